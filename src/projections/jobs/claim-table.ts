@@ -62,6 +62,7 @@ export const JOB_CLAIMS: TableDefinition<ClaimRow> = {
   since: 2,
   indexes: {
     by_job: ['job_id', 'kind', (row) => row.dc_id ?? ''],
+    by_holder: ['holder', 'claimed_at'],
     by_kind: ['kind', 'job_id', (row) => row.dc_id ?? ''],
   },
   counters: { of_job: claimsLabel },

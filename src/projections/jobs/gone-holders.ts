@@ -1,0 +1,61 @@
+/**
+ * What follows for jobs when a node dies or leaves: its claims are released, so that others take them without a takeover.
+ * Claims of jobs that are over stay, as the record of who ran them.
+ *
+ * In `main` this is part of the entry that records the death. Another group has no table of nodes, so its leader
+ * proposes `release_node_claims`.
+ */
+import { z } from 'zod';
+import { DC_JOBS, dcJobKey } from '../dc-jobs/dc-job-table.ts';
+import { IDENTIFIER } from '../machine/identifier.ts';
+import { command, projection, type ReadonlyTables, type Ruling } from '../machine/projection.ts';
+import { claimKey, type ClaimRow, JOB_CLAIMS } from './claim-table.ts';
+import { emitRelease } from './claims.ts';
+import { JOBS } from './job-table.ts';
+
+/** @param gone_at later claims stay: the node made them when it was back */
+export function releaseJobClaimsOf(
+  ruling: Ruling,
+  node_id: string,
+  gone_at = ruling.at,
+): undefined {
+  const held = [...ruling.tables.of(JOB_CLAIMS).select('by_holder', [node_id])];
+  const lost = held.filter((row) => row.claimed_at <= gone_at && isOpen(ruling.tables, row));
+  for (const row of lost) emitRelease(ruling, claimKey(row));
+}
+
+/** The holders of claims of unfinished jobs, each with the time of its oldest claim. */
+export function holdersIn(tables: ReadonlyTables): ReadonlyMap<string, number> {
+  const holders = new Map<string, number>();
+  for (const row of tables.of(JOB_CLAIMS).select('by_holder', []))
+    if (!holders.has(row.holder) && isOpen(tables, row)) holders.set(row.holder, row.claimed_at);
+  return holders;
+}
+
+function isOpen(tables: ReadonlyTables, { kind, job_id, dc_id }: ClaimRow): boolean {
+  const job =
+    kind === 'job_leader'
+      ? tables.of(DC_JOBS).get(dcJobKey({ job_id, dc_id: String(dc_id) }))
+      : tables.of(JOBS).get(job_id);
+  return job?.ended_at === null;
+}
+
+export const goneHolders = projection<never>({
+  name: 'gone_holders',
+  summary: 'What follows in a group besides `main` when a node dies or leaves.',
+  tables: [],
+  commands: {
+    release_node_claims: command({
+      summary: 'Release the claims of unfinished jobs that a node held when it died or left.',
+      origin: 'duty',
+      traffic: 'control',
+      since: 2,
+      schema: z.object({
+        node_id: IDENTIFIER,
+        gone_at: z.int().min(0).describe('When `main` recorded it, in milliseconds since 1970.'),
+      }),
+      decide: (ruling, { node_id, gone_at }) => releaseJobClaimsOf(ruling, node_id, gone_at),
+    }),
+  },
+  folds: {},
+});
