@@ -17,8 +17,13 @@ const PROPERTIES = [
   'test/projections/work-queue/{laws,claim-order}.test.ts',
 ];
 
-/** Packages are imported as Node imports them, not as bundlers do. */
-const deps = { interopDefault: false };
+const IN_BOTH = {
+  // Packages are imported as Node imports them, not as bundlers do.
+  deps: { interopDefault: false },
+  setupFiles: ['test/seed.ts'],
+  // By default `expect.poll` gives up after a second. One flush of a busy disk can take longer.
+  expect: { poll: { timeout: 120_000 } },
+};
 
 export default defineConfig({
   test: {
@@ -29,7 +34,7 @@ export default defineConfig({
           name: 'unit',
           include: ['test/**/*.test.ts'],
           exclude: DEEP,
-          deps,
+          ...IN_BOTH,
           // Files that share a worker share its modules. Loading them anew took a third of the time.
           isolate: false,
           // One worker for each core. Vitest's default leaves one core idle.
@@ -44,7 +49,7 @@ export default defineConfig({
           name: 'deep',
           include: [...DEEP, ...PROPERTIES],
           env: { TEST_RUNS: 'all' },
-          deps,
+          ...IN_BOTH,
           maxWorkers: '100%',
           testTimeout: 1_200_000,
           hookTimeout: 180_000,

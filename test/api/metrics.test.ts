@@ -28,7 +28,7 @@ test('work is counted queue by queue', async () => {
   expect(text).toMatch(/^quorate_work_items\{queue="gpu",state="held"\} 1$/m);
   expect(text).toMatch(/^quorate_work_events_total\{queue="gpu",event="added"\} 3$/m);
   expect(text).toMatch(/^quorate_work_events_total\{queue="gpu",event="dead"\} 1$/m);
-  expect(text).toMatch(/^quorate_work_oldest_pending_seconds\{queue="gpu"\} 0\.\d+$/m);
+  expect(text).toMatch(/^quorate_work_oldest_pending_seconds\{queue="gpu"\} (?!0$)[\d.]+$/m);
 });
 
 test('however many queues there are, their number of series is bounded', async () => {

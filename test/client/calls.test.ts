@@ -24,6 +24,12 @@ async function deadAddress(): Promise<string> {
   return `http://127.0.0.1:${port}`;
 }
 
+/** Each attempt counts as ten seconds. So the time is up between two attempts, however slow the machine is. */
+function timedByAttempts(fates: readonly Fate[]): { fetch: typeof fetch; clock: typeof hurried } {
+  const network = failing(fates);
+  return { fetch: network.fetch, clock: { ...hurried, monotonic: () => network.sent * 10_000 } };
+}
+
 describe('typed commands and reads', () => {
   it('takes an item of work from its start to its end', async () => {
     const quorate = connect((await serveNode()).url);
@@ -119,14 +125,14 @@ describe('failover and repetition', () => {
 
   it('says commit-unknown when the time is up and the command may be applied', async () => {
     const { url } = await serveNode();
-    const environment = { fetch: failing(Array<Fate>(1000).fill('answer lost')).fetch };
-    const failed = connect(url, { environment, timeoutMs: 300 }).work.add({ work_id: 'w1' });
+    const environment = timedByAttempts(Array<Fate>(1000).fill('answer lost'));
+    const failed = connect(url, { environment }).work.add({ work_id: 'w1' });
     await expect(failed).rejects.toMatchObject({ code: 'commit-unknown' });
     expect(await connect(url).work.get('w1')).toBeDefined();
   });
 
   it('says unreachable when nothing can have been applied', async () => {
-    const quorate = connect(await deadAddress(), { timeoutMs: 200 });
+    const quorate = connect(await deadAddress(), { environment: timedByAttempts([]) });
     await expect(quorate.work.add({})).rejects.toMatchObject({ code: 'unreachable' });
   });
 

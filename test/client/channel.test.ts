@@ -65,7 +65,7 @@ test('a worker that claims, extends, completes and is cancelled opens one connec
     else await until('it is cancelled', () => signal.aborted);
     return { work_id };
   };
-  startWorker(connect(node.url, { environment: { fetch: noFetch } }), handler, 3);
+  startWorker(connect(node.url, { environment: { fetch: noFetch } }), handler, 6);
   await add(node, 'long');
   expect(await ends(node, 'long', 'completed')).toMatchObject({ result: { work_id: 'long' } });
   await add(node, 'wrong');

@@ -124,7 +124,7 @@ describe('a worker', () => {
         await quorate.work.claim({ node_id: 'other', work_id });
         reasons.push(await stopped(signal));
       },
-      { lease_seconds: 1 },
+      { lease_seconds: 6 },
     );
     await quorate.work.add({ work_id: 'w1' });
     await until('it is lost', () => events.some(({ kind }) => kind === 'lost'));
@@ -144,10 +144,10 @@ describe('a worker', () => {
       { slots: 2, drainMs: 200 },
     );
     await quorate.work.addAll([{ work_id: 'short' }, { work_id: 'long' }]);
-    await ends(quorate, 'short', 'claimed');
-    await ends(quorate, 'long', 'claimed');
-    const drained = worker.stop();
+    const claims = (): number => worker.events.filter(({ kind }) => kind === 'claimed').length;
+    await until('both handlers run', () => claims() === 2);
     await quorate.work.add({ work_id: 'late' });
+    const drained = worker.stop();
     finish();
     await drained;
     const statuses = ['short', 'long', 'late'].map(

@@ -22,9 +22,10 @@ export async function clone(home: string): Promise<Shell> {
   });
 }
 
-/** @returns 2345 where the ports 23450 to 23452 are free */
+/** @returns 3234 where the ports 32340 to 32342 are free */
 async function freeTens(): Promise<number> {
-  const tens = randomInt(1_100, 3_200);
+  // Above the ports of `free-ports.ts` and `quorate cluster`, below those of outgoing connections.
+  const tens = randomInt(3_201, 3_276);
   const free = await Promise.all([0, 1, 2].map((last) => isFree(tens * 10 + last)));
   return free.every(Boolean) ? tens : freeTens();
 }

@@ -11,6 +11,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { afterAll, expect, test } from 'vitest';
 import { scanRecords } from '../../src/log/leveldb/records.ts';
 import { connect } from '../../src/client/client.ts';
+import { random } from '../seed.ts';
 import { contentOf, copyOf } from './directory-copy.ts';
 import { audited, Ledger, NO_BREACHES } from './ledger.ts';
 import { recordsIn } from './leveldb-records.ts';
@@ -184,7 +185,7 @@ test.each(PLACES)(
 test('a flipped bit at any of twenty-four places anywhere is refused in one clear line, or nothing depends on it', async () => {
   const results: string[] = [];
   for (let place = 0; place < PLACES_TRIED; place += 1) {
-    const share = (place + Math.random()) / PLACES_TRIED;
+    const share = (place + random()) / PLACES_TRIED;
     const { kind } = await expectNothingSilentlyLess(async (log) => flipAnywhere(log, share));
     results.push(kind);
   }

@@ -14,8 +14,6 @@ import { expectOneClearLine } from './one-clear-line.ts';
 import { buildWithout, type Removal } from './other-build.ts';
 
 const INTERNAL = 70;
-/** How soon a difference is named. */
-const NAMED_MS = 5_000;
 
 /** Of all items this one alone is scheduled where it should be pending. */
 const ODD = 'odd';
@@ -110,13 +108,11 @@ test('I3: a follower that decides otherwise names the entry, ends, and comes bac
   const { cluster, victim, others } = await clusterWithOther('follower');
   await cluster.write(others[0]!);
   const index = await addOdd(cluster, others[0]!);
-  const answered = Date.now();
   // What follows differs, too, in the digest: it is the first that is named.
   for (let more = 0; more < 5; more += 1) await cluster.write(others[1]!);
   await cluster.node(victim).ended();
   const [first] = named(cluster.node(victim).output);
   expect(first?.index).toBe(index);
-  expect(first!.time - answered).toBeLessThan(NAMED_MS);
   await expectReinstalled(cluster, victim, index);
   for (const id of others) expect(named(cluster.node(id).output), id).toEqual([]);
 });

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { random } from '../seed.ts';
 import { temporaryFolder } from './folder.ts';
 import { audited, auditedLog, Ledger, NO_BREACHES, NO_LOG_BREACHES } from './ledger.ts';
 import { Load, resolveDoubts } from './load.ts';
@@ -31,7 +32,7 @@ async function killedAgainAndAgain(nodeId: string): Promise<number> {
     checked = ledger.head;
     await resolveDoubts(node.url, ledger);
     const load = await Load.start(node.url, { ledger, http: 4, pipelined: 16 });
-    await load.reaches(1 + Math.floor(Math.random() * ANSWERS_MAX));
+    await load.reaches(1 + Math.floor(random() * ANSWERS_MAX));
     await node.kill();
     await load.stop();
   }

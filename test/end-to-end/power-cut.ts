@@ -1,6 +1,7 @@
 /** The power fails in the middle of everything, and comes back. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { random } from '../seed.ts';
 import { Ext4Image } from './ext4-image.ts';
 import { audited, type Breaches, Ledger } from './ledger.ts';
 import { Load } from './load.ts';
@@ -35,7 +36,7 @@ export class PoweredNode {
   /** One round: load, a cut at a moment nobody chose, and what a node on the disk after the cut breaks. */
   async cutUnderLoad(): Promise<Breaches & { readonly promised: number }> {
     const load = await Load.start(this.#node.url, { ledger: this.#ledger, http: 4, pipelined: 16 });
-    await load.reaches(1 + Math.floor(Math.random() * ANSWERS_MAX));
+    await load.reaches(1 + Math.floor(random() * ANSWERS_MAX));
     await this.#node.freeze();
     const after = await this.#disk.powerCut();
     // Every answer that left before the node stood still has arrived by now.

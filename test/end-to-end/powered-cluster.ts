@@ -7,6 +7,7 @@
  */
 import { mkdir, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { random } from '../seed.ts';
 import { ClusterProcesses } from './cluster-processes.ts';
 import { Ext4Image } from './ext4-image.ts';
 import { temporaryFolder } from './folder.ts';
@@ -45,7 +46,7 @@ export class PoweredCluster {
   /** One round: load at every node, a cut at a moment nobody chose, and what the nodes break afterwards. */
   async cutUnderLoad(): Promise<Breaches> {
     const loads = await Promise.all(this.#ids.map((id) => this.#load(id)));
-    const answers = 1 + Math.floor(Math.random() * ANSWERS_MAX);
+    const answers = 1 + Math.floor(random() * ANSWERS_MAX);
     await Promise.race(loads.map((load) => load.reaches(answers)));
     await this.#cut();
     await Promise.all(loads.map((load) => load.stop()));

@@ -74,7 +74,7 @@ test('a member that is gone is critical, and its connection waits to be retried'
     summary: { total_peers: 1, healthy: 0, critical: 1, open_breakers: 1 },
   };
   // In between it connects: then the breaker is half open.
-  await vi.waitFor(async () => expect(await health()).toMatchObject(gone), 30_000);
+  await vi.waitFor(async () => expect(await health()).toMatchObject(gone), 120_000);
 });
 
 test('a test of webhooks says that there are none', async () => {

@@ -2,7 +2,7 @@
  * However many different requests wait, a claim looks at few of them and writes as much as it is given. Speed follows from
  * that, so looks and rows are counted here, and no time is taken.
  */
-import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { claimable } from '../../../src/projections/work-queue/claiming.ts';
 import { ClaimSearch } from '../../../src/projections/work-queue/claim-search.ts';
 import { CLAIM_FILTER } from '../../../src/projections/work-queue/work-item.ts';
@@ -36,6 +36,11 @@ function looks(): { readonly items: number; readonly parts: number } {
 afterEach(() => {
   isFound.mockClear();
   mayFind.mockClear();
+});
+
+// Test files share their modules, and a spy that stays would record the calls of all later files.
+afterAll(() => {
+  vi.restoreAllMocks();
 });
 
 const FREE = { cpu_milli: 10_000, memory_mib: 1_000_000_000 };
