@@ -2,9 +2,10 @@
 import { assignments, moveJobsOf } from './assignments/assignments.ts';
 import { dcJobs } from './dc-jobs/dc-jobs.ts';
 import { gpuPowers } from './gpu-power.ts';
+import { EVERY_GROUP } from './groups/group-projections.ts';
 import { GROUP_KINDS, type GroupKind } from './groups/group-table.ts';
 import { groups } from './groups/groups.ts';
-import { seal } from './groups/seal.ts';
+import { releaseJobClaimsOf } from './jobs/gone-holders.ts';
 import { jobs } from './jobs/jobs.ts';
 import { locks } from './locks/locks.ts';
 import { histories } from './machine/histories.ts';
@@ -20,6 +21,7 @@ import { workQueue } from './work-queue/work-queue.ts';
 function giveToOthers(ruling: Ruling, node_id: string): void {
   endClaimsOf(ruling, node_id);
   moveJobsOf(ruling, node_id);
+  releaseJobClaimsOf(ruling, node_id);
 }
 
 /** The projections of the group `main`, in the order in which their duties are proposed. */
@@ -37,9 +39,6 @@ export const MAIN_PROJECTIONS: readonly Projection[] = [
   histories,
   stats,
 ];
-
-/** What every group can, whatever it is for: retries are recognised, leases are kept, it can be sealed. */
-const EVERY_GROUP: readonly Projection[] = [rules, sessions, locks, seal, histories];
 
 /** The projections of every other group, by its kind. */
 export const GROUP_PROJECTIONS: Readonly<Record<GroupKind, readonly Projection[]>> = {
