@@ -1,0 +1,51 @@
+/** Webhooks: each method is one command or one read of the service. */
+import type { z } from 'zod';
+import type { WebhookView } from '../projections/webhooks/webhook-queries.ts';
+import type { NEW_WEBHOOK } from '../projections/webhooks/webhooks.ts';
+import {
+  type Calls,
+  type ListOptions,
+  path,
+  type ReadOptions,
+  type WriteOptions,
+} from './calls.ts';
+import type { Written } from './types.ts';
+
+export type Webhook = WebhookView;
+export type WebhookSetup = Omit<z.input<typeof NEW_WEBHOOK>, 'id'>;
+
+export class WebhookCalls {
+  readonly #calls: Calls;
+
+  constructor(calls: Calls) {
+    this.#calls = calls;
+  }
+
+  /** Creates or replaces a webhook. Events that wait for it are kept. */
+  put(id: string, setup: WebhookSetup, options?: WriteOptions): Promise<Written> {
+    return this.#calls.command('PUT', path`/v1/webhooks/${id}`, setup, options);
+  }
+
+  /** Queues a test event. A failed delivery is retried at once. */
+  test(id: string, options?: WriteOptions): Promise<Written> {
+    return this.#calls.command('POST', path`/v1/webhooks/${id}/test`, {}, options);
+  }
+
+  /** Gives up the waiting events up to a sequence number. */
+  skip(id: string, through: number, options?: WriteOptions): Promise<Written> {
+    return this.#calls.command('POST', path`/v1/webhooks/${id}/skip`, { through }, options);
+  }
+
+  delete(id: string, options?: WriteOptions): Promise<Written> {
+    return this.#calls.command('DELETE', path`/v1/webhooks/${id}`, {}, options);
+  }
+
+  /** @returns undefined where there is no such webhook */
+  get(id: string, options?: ReadOptions): Promise<Webhook | undefined> {
+    return this.#calls.find(path`/v1/webhooks/${id}`, options);
+  }
+
+  each(options?: ListOptions): AsyncGenerator<Webhook> {
+    return this.#calls.each('/v1/webhooks', {}, options);
+  }
+}

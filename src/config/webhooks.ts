@@ -1,0 +1,78 @@
+/** The settings by which a node keeps and calls webhooks. */
+import type { Milliseconds } from '../log/time.ts';
+import { type AllowList, isAllowListEntry } from '../protocols/webhooks/allow-list.ts';
+import { parseList } from './quantities.ts';
+import { setting } from './setting.ts';
+import { duration, reader, secret } from './values.ts';
+
+const allowList = reader(
+  'hosts like hooks.example, *.example, 10.0.0.7 or 10.0.0.0/8, without scheme and port, between commas',
+  (text) => {
+    const entries = parseList(text.toLowerCase());
+    return entries.every(isAllowListEntry) ? entries : undefined;
+  },
+);
+
+export const WEBHOOK_SETTINGS = {
+  WEBHOOK_KEY: setting({
+    comment:
+      'Key that encrypts the URLs and secrets of webhooks, the same on all nodes; at least 16 characters',
+    example: 'another-long-random-text',
+    fallback: undefined,
+    schema: secret.optional(),
+    isSecret: true,
+  }),
+  WEBHOOK_FORMER_KEY: setting({
+    comment: 'Previous WEBHOOK_KEY, also accepted while you change the key',
+    example: 'the-other-random-text-of-before',
+    fallback: undefined,
+    schema: secret.optional(),
+    isSecret: true,
+  }),
+  WEBHOOK_ALLOW: setting({
+    comment:
+      'Hosts that webhooks may call, and private addresses that they may have; default: none',
+    example: 'hooks.slack.com,10.0.0.0/8',
+    fallback: undefined,
+    schema: allowList.optional(),
+  }),
+  WEBHOOK_TIMEOUT: setting({
+    comment: 'Time that the receiver of a webhook has to answer',
+    example: '30s',
+    fallback: '15s',
+    schema: duration(100),
+  }),
+  WEBHOOK_RETRY: setting({
+    comment: 'Pause after a failed delivery; it doubles with each failure, up to 5 minutes',
+    example: '5s',
+    fallback: '1s',
+    schema: duration(10),
+  }),
+};
+
+export interface WebhookConfig {
+  /** Undefined: this node neither takes nor calls webhooks. */
+  readonly key: string | undefined;
+  readonly formerKey: string | undefined;
+  readonly allow: AllowList;
+  readonly timeout: Milliseconds;
+  readonly retry: Milliseconds;
+}
+
+interface Said {
+  readonly WEBHOOK_KEY: string | undefined;
+  readonly WEBHOOK_FORMER_KEY: string | undefined;
+  readonly WEBHOOK_ALLOW: AllowList | undefined;
+  readonly WEBHOOK_TIMEOUT: Milliseconds;
+  readonly WEBHOOK_RETRY: Milliseconds;
+}
+
+export function webhooksOf(said: Said): WebhookConfig {
+  return Object.freeze({
+    key: said.WEBHOOK_KEY,
+    formerKey: said.WEBHOOK_FORMER_KEY,
+    allow: Object.freeze(said.WEBHOOK_ALLOW ?? []),
+    timeout: said.WEBHOOK_TIMEOUT,
+    retry: said.WEBHOOK_RETRY,
+  });
+}

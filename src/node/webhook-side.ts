@@ -1,0 +1,131 @@
+/** How a node takes part in webhooks: it seals their secrets and reports divergences; as leader it also sends. */
+import { randomBytes } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
+import type { Logger } from 'pino';
+import { sealFor } from '../api/sealing.ts';
+import type { WebhookConfig } from '../config/webhooks.ts';
+import {
+  allWebhooks,
+  OUTBOX,
+  subscribers,
+  type WebhookRow,
+} from '../projections/webhooks/outbox.ts';
+import type { FoundDivergence } from '../protocols/coordinator/comparing.ts';
+import type { Group } from '../protocols/coordinator/group.ts';
+import { Loop, type LoopStatus } from '../protocols/loop.ts';
+import { Deliveries } from '../protocols/webhooks/deliveries.ts';
+import { Keyring } from '../protocols/webhooks/keyring.ts';
+import { post } from '../protocols/webhooks/posting.ts';
+import { realClock } from './real-clock.ts';
+import { VERSION } from './version.ts';
+
+const INTERVAL_MS = 1_000;
+/** Entries that arrive together are looked at together. */
+const LOOK_MS = 10;
+
+export interface WebhookSideOptions {
+  readonly config: { readonly nodeId: string; readonly webhooks: WebhookConfig };
+  readonly main: Group;
+  readonly groups: { awake(): Iterable<Group> };
+  readonly logger: Logger;
+}
+
+export class WebhookSide {
+  readonly #options: WebhookSideOptions;
+  readonly #keyring: Keyring | undefined;
+  readonly #deliveries: Deliveries;
+  readonly #loop: Loop;
+  readonly #reported = new WeakSet<FoundDivergence>();
+  #cancelLook: (() => void) | undefined;
+  #unlisten: (() => void) | undefined;
+
+  constructor(options: WebhookSideOptions) {
+    this.#options = options;
+    const { config, main, logger } = options;
+    const { key, formerKey, allow, timeout, retry } = config.webhooks;
+    const keyring = key === undefined ? undefined : new Keyring({ key, formerKey, randomBytes });
+    if (keyring !== undefined) sealFor(main, { keyring, allow });
+    const clock = realClock;
+    const resolve = (host: string) => lookup(host, { all: true });
+    const posting = { allow, timeout, clock, resolve, userAgent: `quorate/${VERSION}` };
+    const onError = (err: unknown): void => logger.error({ loop: 'webhooks', err }, 'loop_failed');
+    this.#keyring = keyring;
+    this.#deliveries = new Deliveries({
+      group: main,
+      clock,
+      keyring,
+      retry,
+      random: Math.random,
+      post: (url, message, signal) => post(posting, url, message, signal),
+      onFailure: (webhook, reason) => logger.warn({ webhook, reason }, 'webhook_failed'),
+      onError,
+    });
+    this.#loop = new Loop({
+      name: 'webhooks',
+      clock,
+      interval: INTERVAL_MS,
+      run: () => this.#round(),
+      onError,
+    });
+  }
+
+  start(): void {
+    this.#unlisten = this.#options.main.onApplied(() => this.#lookSoon());
+    this.#loop.start().poke();
+  }
+
+  /** Resolves when nothing is proposed any more: without a majority, only once the group has stopped. */
+  async stop(): Promise<void> {
+    this.#unlisten?.();
+    this.#cancelLook?.();
+    await Promise.all([this.#deliveries.stop(), this.#loop.stop()]);
+  }
+
+  status(): LoopStatus {
+    return this.#loop.status();
+  }
+
+  #lookSoon(): void {
+    if (this.#options.main.machine.tables.of(OUTBOX).size === 0) return;
+    this.#cancelLook ??= realClock.after(LOOK_MS, () => {
+      this.#cancelLook = undefined;
+      this.#deliveries.look();
+    });
+  }
+
+  async #round(): Promise<void> {
+    const { main, groups } = this.#options;
+    const { tables } = main.machine;
+    this.#deliveries.look();
+    if (main.isLeader) await Promise.all(allWebhooks(tables).map((row) => this.#reseal(row)));
+    if (subscribers(tables, 'divergence').length === 0) return;
+    for (const group of [main, ...groups.awake()]) await this.#reportDivergence(group);
+  }
+
+  async #reseal({ id, sealed, changed_index }: WebhookRow): Promise<void> {
+    const renewed = this.#keyring?.resealed(id, sealed);
+    if (renewed === undefined) return;
+    // Conditional, so that it cannot undo a new secret that an operator puts meanwhile.
+    const command = {
+      type: 'reseal_webhook',
+      data: { id, sealed: renewed },
+      if_index: changed_index,
+      actor: 'duty',
+    };
+    await this.#options.main.propose(command, 'control');
+  }
+
+  /** A divergence is the finding of one node. It becomes an entry, so that it is delivered like every other event. */
+  async #reportDivergence({ id, comparing }: Group): Promise<void> {
+    const { last } = comparing.divergences;
+    if (last === null || this.#reported.has(last)) return;
+    const { main, config } = this.#options;
+    const { index: entry, other, verdict } = last;
+    const data = { group: id.id, entry, node_id: config.nodeId, other, verdict };
+    const answer = await main.propose(
+      { type: 'report_divergence', data, actor: 'duty' },
+      'control',
+    );
+    if (answer.kind === 'answered') this.#reported.add(last);
+  }
+}

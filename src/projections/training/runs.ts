@@ -1,0 +1,87 @@
+/** A run is an item of work. This follows it through the facts of the work queue, and rates the model that it made. */
+import { z } from 'zod';
+import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
+import { reactions } from '../machine/reactions.ts';
+import { announce } from '../webhooks/outbox.ts';
+import type { Facts as WorkFacts } from '../work-queue/facts.ts';
+import { TEXT } from '../work-queue/work-item.ts';
+import {
+  alter,
+  ELO_MAX,
+  runKey,
+  thresholdsIn,
+  TRAINING,
+  type TrainingRow,
+  trainingRow,
+} from './training-table.ts';
+
+const RUN_PREFIX = runKey('');
+const MODEL_LENGTH_MAX = 256;
+
+export const ELO = z.number().min(-ELO_MAX).max(ELO_MAX);
+const ELO_AS_TEXT = z
+  .string()
+  .regex(/^-?\d{1,6}(?:\.\d+)?$/)
+  .transform(Number);
+
+/** A result is the worker's own: what cannot be read counts as not said, and never fails the completion. */
+const RESULT = z.object({
+  model: TEXT.max(MODEL_LENGTH_MAX).nullable().catch(null),
+  elo: z.union([ELO, ELO_AS_TEXT]).transform(wholeElo).nullable().catch(null),
+});
+
+/** Adding 0 turns -0 into 0, which is what an encoded row would be read as. */
+export function wholeElo(elo: number): number {
+  return Math.round(elo) + 0;
+}
+
+/** The configuration whose newest run is this item. */
+function configOf(tables: ReadonlyTables, work_id: string): TrainingRow | undefined {
+  if (!work_id.startsWith(RUN_PREFIX)) return undefined;
+  const row = tables.of(TRAINING).get(work_id.slice(RUN_PREFIX.length, work_id.lastIndexOf(':')));
+  return row?.work_id === work_id ? row : undefined;
+}
+
+export const RUN_REACTIONS = reactions<WorkFacts>({
+  work_claimed: (tables, { work_id, node_id }, moment) => {
+    const row = configOf(tables, work_id);
+    if (row === undefined) return;
+    announce(
+      tables,
+      { type: 'training_started', data: { config: row.config, work_id, node_id } },
+      moment,
+    );
+  },
+  work_completed: (tables, { work_id, result }, moment) => {
+    const row = configOf(tables, work_id);
+    if (row === undefined) return;
+    const { config } = row;
+    const { model, elo } = RESULT.parse(result);
+    alter(tables, config, {
+      trained_games: row.run_games,
+      fresh_at: moment.at,
+      completed_runs: row.completed_runs + 1,
+      candidate: { model },
+    });
+    announce(tables, { type: 'training_complete', data: { config, work_id, model, elo } }, moment);
+    if (elo !== null) rate(tables, config, elo, moment);
+  },
+});
+
+/** Rates the candidate. Without one, the rating is that of the promoted model. */
+export function rate(tables: WritableTables, config: string, elo: number, moment: Moment): void {
+  const { candidate, elo: former_elo } = trainingRow(tables, config);
+  if (candidate === null) return alter(tables, config, { elo });
+  if (former_elo !== null && elo - former_elo < thresholdsIn(tables).min_elo_gain)
+    return stagnate(tables, config, moment);
+  const { model } = candidate;
+  alter(tables, config, { candidate: null, model, elo, stagnant_runs: 0 });
+  announce(tables, { type: 'model_promoted', data: { config, model, elo, former_elo } }, moment);
+}
+
+function stagnate(tables: WritableTables, config: string, moment: Moment): void {
+  const stagnant_runs = trainingRow(tables, config).stagnant_runs + 1;
+  alter(tables, config, { candidate: null, stagnant_runs });
+  if (stagnant_runs >= thresholdsIn(tables).max_stagnant_runs)
+    announce(tables, { type: 'training_paused', data: { config, stagnant_runs } }, moment);
+}

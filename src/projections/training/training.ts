@@ -1,0 +1,265 @@
+/**
+ * Training: workers report the games that they played, and the leader adds work of type `training` when a model is due.
+ *
+ * ```
+ *  report_training ─▶ enough games, or a stale model ─▶ training_triggered ─▶ work ─▶ completed {elo}
+ *                                                                                      ├─ gained: promoted
+ *                                              resume_training ◀─ paused ◀─ too often ─┴─ stagnant
+ * ```
+ */
+import { z } from 'zod';
+import { refuse } from '../machine/outcome.ts';
+import {
+  command,
+  type Decision,
+  type Due,
+  type Duty,
+  type FoldsOf,
+  type Moment,
+  NOTHING_DUE,
+  projection,
+  type ReadonlyTables,
+  type Ruling,
+} from '../machine/projection.ts';
+import { bytesOf } from '../machine/row-bytes.ts';
+import { announce } from '../webhooks/outbox.ts';
+import { addWork } from '../work-queue/adding.ts';
+import { JSON_OBJECT, NO_REQUIREMENTS, WORK_ITEM, type WorkItem } from '../work-queue/work-item.ts';
+import { ELO, rate, wholeElo } from './runs.ts';
+import {
+  alter,
+  CONFIG,
+  CONFIGS_MAX,
+  GAMES_MAX,
+  runKey,
+  THRESHOLDS,
+  type Thresholds,
+  thresholdsIn,
+  TRAINING,
+  TRAINING_THRESHOLDS,
+  type TrainingRow,
+  trainingRow,
+} from './training-table.ts';
+import { dueAt, newGames, priorityOf, stateOf } from './trigger.ts';
+
+const PARAMETER_BYTES_MAX = 16 * 1024;
+
+const NAMED = z.strictObject({ config: CONFIG });
+type Named = z.output<typeof NAMED>;
+
+export const REPORT = NAMED.extend({
+  games: z
+    .int()
+    .min(0)
+    .max(GAMES_MAX)
+    .default(0)
+    .describe('Games finished since the last report of this caller. Reports add up.'),
+  elo: ELO.nullable()
+    .default(null)
+    .describe('The rating of the last run, if it has none yet; else of the promoted model.'),
+});
+
+export const SETUP = NAMED.extend({
+  queue: WORK_ITEM.shape.queue.describe('The queue that runs are added to.'),
+  requires: WORK_ITEM.shape.requires.describe('What a worker needs to claim a run.'),
+  parameters: JSON_OBJECT.refine((value) => bytesOf(value) <= PARAMETER_BYTES_MAX, 'at most 16 KiB')
+    .default({})
+    .describe('Passed on in the `config` of each run.'),
+});
+
+const TRIGGER = NAMED.extend({
+  games: z.int().min(0).describe('All games that were reported until now.'),
+  // The fold of `work_added` reads the item from the command, under this name.
+  items: z.array(WORK_ITEM).length(1).describe('The run.'),
+});
+
+type Facts =
+  | ({ readonly type: 'training_config_added' } & Named)
+  /** Its fields are in the command. */
+  | ({ readonly type: 'training_configured' } & Named)
+  | ({
+      readonly type: 'training_reported';
+      readonly games: number;
+      readonly elo: number | null;
+    } & Named)
+  | ({
+      readonly type: 'training_triggered';
+      readonly work_id: string;
+      readonly games: number;
+      readonly priority: number;
+    } & Named)
+  | ({ readonly type: 'training_resumed' } & Named)
+  | ({ readonly type: 'training_deleted' } & Named)
+  | ({ readonly type: 'training_thresholds_set' } & Thresholds);
+
+function tell(ruling: Ruling, fact: Facts): undefined {
+  ruling.emit(fact);
+}
+
+/** Emits a fact about a configuration, which is added if it is new. */
+function ofAny(ruling: Ruling, fact: Facts & Named): Decision {
+  const table = ruling.tables.of(TRAINING);
+  const { config } = fact;
+  if (!table.has(config)) {
+    if (table.size >= CONFIGS_MAX)
+      return refuse(
+        'conflict',
+        `there are ${CONFIGS_MAX} training configurations; delete one first`,
+        { limit: CONFIGS_MAX },
+      );
+    ruling.emit<Facts>({ type: 'training_config_added', config });
+  }
+  return tell(ruling, fact);
+}
+
+function ofKnown(ruling: Ruling, fact: Facts & Named): Decision {
+  const { config } = fact;
+  if (ruling.tables.of(TRAINING).has(config)) return tell(ruling, fact);
+  return refuse('not-found', `there is no training configuration ${config}`, { config });
+}
+
+function trigger(ruling: Ruling, { config, games, items }: z.output<typeof TRIGGER>): Decision {
+  const row = ruling.tables.of(TRAINING).get(config);
+  if (row === undefined || stateOf(row, ruling) !== 'ready' || games > row.games)
+    return refuse('conflict', `no run of ${config} is due`, { config });
+  const item = items[0] as WorkItem;
+  const { work_id, priority } = item;
+  ruling.emit<Facts>({ type: 'training_triggered', config, work_id, games, priority });
+  return addWork(ruling, item);
+}
+
+function due(tables: ReadonlyTables, moment: Moment): Due {
+  if (tables.of(TRAINING).size === 0) return NOTHING_DUE;
+  const { at } = moment;
+  const thresholds = thresholdsIn(tables);
+  const rows = [...tables.of(TRAINING).select('by_name', [])];
+  const ready = rows.filter(
+    (row) => dueAt(row, thresholds) <= at && stateOf(row, { tables, at }) === 'ready',
+  );
+  const next = Math.min(...rows.map((row) => dueAt(row, thresholds)).filter((time) => time > at));
+  return {
+    duties: ready.map((row) => triggerOf(tables, row, moment)),
+    next_at: Number.isFinite(next) ? next : undefined,
+  };
+}
+
+function triggerOf(tables: ReadonlyTables, row: TrainingRow, { at, token }: Moment): Duty {
+  const { config, games, queue, requires, parameters, model, elo } = row;
+  const run = {
+    work_id: `${runKey(config)}:${token}`,
+    work_type: 'training',
+    unique_key: runKey(config),
+    queue,
+    requires,
+    priority: priorityOf(row, { tables, at }),
+    config: { config, games, new_games: newGames(row), model, elo, parameters },
+  };
+  return { type: 'training_triggered', data: TRIGGER.parse({ config, games, items: [run] }) };
+}
+
+function changed(tables: ReadonlyTables, { config }: Named): number {
+  return tables.of(TRAINING).get(config)?.changed_index ?? 0;
+}
+
+const OPERATING = { traffic: 'control', since: 2, role: 'operator', changed } as const;
+const DUTY = { traffic: 'control', since: 2, origin: 'duty', role: 'admin' } as const;
+
+const commands = {
+  report_training: command({
+    summary: 'Report finished games or a rating for a training configuration.',
+    traffic: 'data',
+    since: 2,
+    schema: REPORT,
+    changed,
+    decide: (ruling, { config, games, elo }) =>
+      ofAny(ruling, {
+        type: 'training_reported',
+        config,
+        games,
+        elo: elo === null ? null : wholeElo(elo),
+      }),
+  }),
+  configure_training: command({
+    ...OPERATING,
+    summary: 'Set the queue, the requirements and the parameters of future training runs.',
+    schema: SETUP,
+    decide: (ruling, { config }) => ofAny(ruling, { type: 'training_configured', config }),
+  }),
+  resume_training: command({
+    ...OPERATING,
+    summary: 'Resume training that was paused after stagnant runs.',
+    schema: NAMED,
+    decide: (ruling, { config }) => ofKnown(ruling, { type: 'training_resumed', config }),
+  }),
+  delete_training: command({
+    ...OPERATING,
+    summary: 'Delete a training configuration. A run that was added stays in its queue.',
+    schema: NAMED,
+    decide: (ruling, { config }) => ofKnown(ruling, { type: 'training_deleted', config }),
+  }),
+  training_triggered: command({
+    ...DUTY,
+    summary: 'Add a training run, if it is still due.',
+    schema: TRIGGER,
+    decide: trigger,
+  }),
+  set_training_thresholds: command({
+    ...DUTY,
+    summary: 'Put the training settings of the leader in force.',
+    schema: THRESHOLDS,
+    decide: (ruling, thresholds) =>
+      tell(ruling, { type: 'training_thresholds_set', ...thresholds }),
+  }),
+};
+
+const UNTRAINED = {
+  queue: 'default',
+  requires: NO_REQUIREMENTS,
+  parameters: {},
+  games: 0,
+  trained_games: 0,
+  work_id: null,
+  triggered_at: null,
+  run_games: 0,
+  completed_runs: 0,
+  stagnant_runs: 0,
+  candidate: null,
+  model: null,
+  elo: null,
+} as const;
+
+const folds: FoldsOf<Facts> = {
+  training_config_added: (tables, { config }, { at, token }) =>
+    tables.of(TRAINING).put({ config, ...UNTRAINED, fresh_at: at, changed_index: token }),
+  training_configured: (tables, { config }, { data, token }) => {
+    const { queue, requires, parameters } = data as z.output<typeof SETUP>;
+    alter(tables, config, { queue, requires, parameters, changed_index: token });
+  },
+  training_reported: (tables, { config, games, elo }, moment) => {
+    const sum = trainingRow(tables, config).games + games;
+    alter(tables, config, { games: Math.min(sum, Number.MAX_SAFE_INTEGER) });
+    if (elo !== null) rate(tables, config, elo, moment);
+  },
+  training_triggered: (tables, { type, ...data }, moment) => {
+    alter(tables, data.config, {
+      work_id: data.work_id,
+      triggered_at: moment.at,
+      run_games: data.games,
+    });
+    announce(tables, { type, data }, moment);
+  },
+  training_resumed: (tables, { config }, { token }) =>
+    alter(tables, config, { stagnant_runs: 0, changed_index: token }),
+  training_deleted: (tables, { config }) => tables.of(TRAINING).remove(config),
+  training_thresholds_set: (tables, { type: _type, ...thresholds }) =>
+    tables.of(TRAINING_THRESHOLDS).put(thresholds),
+};
+
+export const training = projection<Facts>({
+  name: 'training',
+  summary: 'Games and ratings of training configurations, and the runs that they trigger.',
+  tables: [TRAINING, TRAINING_THRESHOLDS],
+  commands,
+  folds,
+  due,
+});

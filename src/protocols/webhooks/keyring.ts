@@ -1,0 +1,85 @@
+/**
+ * Encrypts what a webhook must keep secret, because every reader may read the log.
+ *
+ * ```
+ *  "sealed:1:" base64url( nonce 12 │ tag 16 │ AES-256-GCM of the JSON )      associated data: the id of the webhook
+ * ```
+ *
+ * The key is derived from WEBHOOK_KEY with scrypt, which makes guessing it from a copy of the log slow.
+ */
+import { createCipheriv, createDecipheriv, scryptSync } from 'node:crypto';
+
+const PREFIX = 'sealed:1:';
+const CIPHER = 'aes-256-gcm';
+/** Not the id of the cluster: a backup may be restored under another. */
+const SALT = 'quorate webhooks 1';
+const KEY_BYTES = 32;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
+
+export interface Credentials {
+  readonly url: string;
+  /** Each of them signs every request. */
+  readonly secrets: readonly string[];
+}
+
+export interface KeyringOptions {
+  readonly key: string;
+  readonly formerKey: string | undefined;
+  readonly randomBytes: (count: number) => Buffer;
+}
+
+export class Keyring {
+  readonly #key: Buffer;
+  readonly #former: Buffer | undefined;
+  readonly #randomBytes: KeyringOptions['randomBytes'];
+
+  constructor({ key, formerKey, randomBytes }: KeyringOptions) {
+    this.#key = derived(key);
+    this.#former = formerKey === undefined || formerKey === key ? undefined : derived(formerKey);
+    this.#randomBytes = randomBytes;
+  }
+
+  seal(id: string, credentials: Credentials): string {
+    const nonce = this.#randomBytes(NONCE_BYTES);
+    const cipher = createCipheriv(CIPHER, this.#key, nonce).setAAD(Buffer.from(id));
+    const text = [cipher.update(JSON.stringify(credentials)), cipher.final()];
+    return PREFIX + Buffer.concat([nonce, cipher.getAuthTag(), ...text]).toString('base64url');
+  }
+
+  /** @returns undefined where none of the keys sealed this text for this webhook */
+  open(id: string, sealed: string): Credentials | undefined {
+    return decrypted(this.#key, id, sealed) ?? this.#openFormer(id, sealed);
+  }
+
+  /** The same under the current key. @returns undefined unless the former key sealed it */
+  resealed(id: string, sealed: string): string | undefined {
+    const credentials = this.#openFormer(id, sealed);
+    return credentials && this.seal(id, credentials);
+  }
+
+  #openFormer(id: string, sealed: string): Credentials | undefined {
+    return this.#former && decrypted(this.#former, id, sealed);
+  }
+}
+
+function derived(text: string): Buffer {
+  return scryptSync(text, SALT, KEY_BYTES);
+}
+
+function decrypted(key: Buffer, id: string, sealed: string): Credentials | undefined {
+  const bytes = Buffer.from(sealed.slice(PREFIX.length), 'base64url');
+  const start = NONCE_BYTES + TAG_BYTES;
+  try {
+    const cipher = createDecipheriv(CIPHER, key, bytes.subarray(0, NONCE_BYTES), {
+      authTagLength: TAG_BYTES,
+    });
+    cipher.setAAD(Buffer.from(id)).setAuthTag(bytes.subarray(NONCE_BYTES, start));
+    return JSON.parse(
+      Buffer.concat([cipher.update(bytes.subarray(start)), cipher.final()]).toString(),
+    ) as Credentials;
+  } catch {
+    // GCM says "another key" by throwing.
+    return undefined;
+  }
+}

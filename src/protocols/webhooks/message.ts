@@ -1,0 +1,97 @@
+/** An event as an HTTP request, signed as Standard Webhooks 1.0 says (scheme `v1`, HMAC-SHA256). */
+import { createHash, createHmac } from 'node:crypto';
+import type {
+  EventData,
+  EventType,
+  Format,
+  WebhookEvent,
+} from '../../projections/webhooks/events.ts';
+import type { OutboxRow, WebhookRow } from '../../projections/webhooks/outbox.ts';
+
+const SECRET_PREFIX = 'whsec_';
+const SECRET_BYTES = { min: 24, max: 64 } as const;
+const ID_LENGTH = 32;
+
+export interface Message {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
+export function isSigningSecret(secret: string): boolean {
+  const key = keyOf(secret);
+  // Node skips what is not base64, where the library of a receiver would fail.
+  const isExact = secret === SECRET_PREFIX + key.toString('base64');
+  return isExact && key.length >= SECRET_BYTES.min && key.length <= SECRET_BYTES.max;
+}
+
+function keyOf(secret: string): Buffer {
+  return Buffer.from(secret.slice(SECRET_PREFIX.length), 'base64');
+}
+
+/** @param now the wall clock: receivers refuse old signatures, so each attempt is signed anew */
+export function messageOf(
+  { format, incarnation }: Pick<WebhookRow, 'format' | 'incarnation'>,
+  row: OutboxRow,
+  secrets: readonly string[],
+  now: number,
+): Message {
+  const [id, timestamp] = [idOf(incarnation, row), String(Math.floor(now / 1000))];
+  const body = JSON.stringify(BODIES[format](row));
+  const signatures = secrets.map(
+    (secret) =>
+      `v1,${createHmac('sha256', keyOf(secret)).update(`${id}.${timestamp}.${body}`).digest('base64')}`,
+  );
+  const signed = signatures.length === 0 ? {} : { 'webhook-signature': signatures.join(' ') };
+  return {
+    body,
+    headers: {
+      'content-type': 'application/json',
+      'webhook-id': id,
+      'webhook-timestamp': timestamp,
+      ...signed,
+    },
+  };
+}
+
+/** The same at every attempt and leader. A restored log uses indices and sequence numbers again, but at another time. */
+function idOf(incarnation: number, { id, sequence, index, at }: OutboxRow): string {
+  const hash = createHash('sha256').update([id, incarnation, sequence, index, at].join('/'));
+  return `msg_${hash.digest('hex').slice(0, ID_LENGTH)}`;
+}
+
+const BODIES: Readonly<Record<Format, (row: OutboxRow) => object>> = {
+  generic: ({ event: { type, data }, at, index, sequence }) => ({
+    type,
+    timestamp: new Date(at).toISOString(),
+    sequence,
+    index,
+    data,
+  }),
+  slack: ({ event }) => ({ text: escaped(sentenceOf(event)), mrkdwn: false }),
+};
+
+/** The error of a worker must not become a mention or a link. */
+function escaped(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+}
+
+const SENTENCES: { readonly [Type in EventType]: (data: EventData[Type]) => string } = {
+  training_triggered: ({ config, work_id }) => `Training of ${config} is queued as ${work_id}.`,
+  training_started: ({ config, node_id }) => `Training of ${config} started on ${node_id}.`,
+  training_complete: ({ config, elo }) =>
+    `Training of ${config} is complete; Elo: ${elo ?? 'not rated yet'}.`,
+  training_paused: ({ config, stagnant_runs }) =>
+    `Training of ${config} is paused after ${stagnant_runs} stagnant runs.`,
+  model_promoted: ({ config, model, elo }) =>
+    `${model ?? 'A new model'} is promoted for ${config}, with Elo ${elo}.`,
+  node_offline: ({ node_id }) => `Node ${node_id} is offline.`,
+  work_dead: ({ work_id, status, error }) => `Work ${work_id} is given up (${status}): ${error}`,
+  leader_changed: ({ leader_id, term }) => `${leader_id} leads the cluster in term ${term}.`,
+  divergence: ({ node_id, other, entry, group }) =>
+    `${node_id} and ${other} decided entry ${entry} of ${group} differently.`,
+  test: () => 'This is a test of a Quorate webhook.',
+};
+
+function sentenceOf<Type extends EventType>({ type, data }: WebhookEvent<Type>): string {
+  return SENTENCES[type](data);
+}
