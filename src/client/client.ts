@@ -33,6 +33,8 @@ import { type SubscribeOptions, subscription } from './subscription.ts';
 import type { FollowedEntry, Written } from './types.ts';
 import { QueueCalls, WorkCalls } from './work-calls.ts';
 import { Working, type WorkingParts, type WorkOptions } from './working.ts';
+import { TrainingCalls } from './training-calls.ts';
+import { WebhookCalls } from './webhook-calls.ts';
 
 const TIMEOUT_MS: Milliseconds = 30_000;
 
@@ -55,6 +57,8 @@ export class Client {
   readonly jobs: JobCalls;
   readonly groups: GroupCalls;
   readonly nodes: NodeCalls;
+  readonly training: TrainingCalls;
+  readonly webhooks: WebhookCalls;
   readonly log: LogCalls;
   /** For operators: the node in use, voters, leadership, upgrades. */
   readonly cluster: ClusterCalls;
@@ -77,6 +81,8 @@ export class Client {
     this.jobs = new JobCalls(this.#calls);
     this.groups = new GroupCalls(this.#calls);
     this.nodes = new NodeCalls(this.#calls);
+    this.training = new TrainingCalls(this.#calls);
+    this.webhooks = new WebhookCalls(this.#calls);
     this.log = new LogCalls(this.#calls);
     this.cluster = new ClusterCalls(this.#requests);
   }
@@ -169,6 +175,8 @@ export { type WorkContext, type WorkEvent, WorkFailure, type WorkHandler } from 
 export { WorkStopped } from './lease.ts';
 export type { WorkFilter } from './capacity.ts';
 export type { WorkOptions } from './working.ts';
+export type { Training, TrainingReport, TrainingSetup } from './training-calls.ts';
+export type { Webhook, WebhookSetup } from './webhook-calls.ts';
 export type { Measuring } from './measuring.ts';
 export type { SubscribeOptions } from './subscription.ts';
 export type { HeldJob, HeldLock } from './area-calls.ts';

@@ -27,6 +27,9 @@ import {
 import type { LogLevel } from './values.ts';
 import type { Retention } from '../log/retention.ts';
 import type { Milliseconds } from '../log/time.ts';
+import type { Thresholds } from '../projections/training/training-table.ts';
+import { trainingOf } from './training.ts';
+import { type WebhookConfig, webhooksOf } from './webhooks.ts';
 
 export interface Config {
   readonly nodeId: string;
@@ -58,6 +61,8 @@ export interface Config {
   /** Undefined: a node of its own, that no other can reach. */
   readonly cluster: ClusterConfig | undefined;
   readonly membership: MembershipConfig;
+  readonly training: Thresholds;
+  readonly webhooks: WebhookConfig;
 }
 
 export interface WorkQueueLimits {
@@ -197,6 +202,8 @@ function assembled(values: Values): Config {
     workQueue: workQueue === undefined ? undefined : Object.freeze(workQueue),
     stopTimeoutMs: values.STOP_TIMEOUT,
     cluster: clusterOf(values),
+    training: trainingOf(values),
+    webhooks: webhooksOf(values),
     membership: membershipOf(values),
   });
 }

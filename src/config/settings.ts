@@ -24,6 +24,8 @@ import {
   secret,
   shortDuration,
 } from './values.ts';
+import { TRAINING_SETTINGS } from './training.ts';
+import { WEBHOOK_SETTINGS } from './webhooks.ts';
 
 export const PREFIX = 'QUORATE_';
 /** A fleet of the source system may keep its unit files: these names mean the same. */
@@ -153,6 +155,8 @@ export const SETTINGS = {
     schema: shortDuration(30),
   }),
   ...MEMBERSHIP_SETTINGS,
+  ...TRAINING_SETTINGS,
+  ...WEBHOOK_SETTINGS,
   REPAIR_FROM_PEERS: setting({
     comment:
       'Whether a cluster node that finds its data damaged sets the data aside and copies it again from the other nodes',

@@ -4,6 +4,7 @@ import { nearest } from '../../src/api/wire/nearest.ts';
 import { SETTING_NAMES, SETTINGS } from '../../src/config/settings.ts';
 import { flag } from '../../src/config/values.ts';
 import { type Config, type ConfigSources, loadConfig } from '../../src/config/config.ts';
+import { DEFAULT_THRESHOLDS } from '../../src/projections/training/training-table.ts';
 
 function load(sources: Partial<ConfigSources>) {
   return loadConfig({ env: {}, flags: {}, ...sources });
@@ -45,6 +46,8 @@ describe('without anything said', () => {
       disk: { throttle: 0.85, reject: 0.92 },
       workQueue: undefined,
       stopTimeoutMs: 10_000,
+      training: DEFAULT_THRESHOLDS,
+      webhooks: { allow: [], timeout: 15_000, retry: 1_000 },
       membership: { heartbeatMs: 5_000, peerTimeoutMs: 15_000, loadMax: 80 },
       cluster: undefined,
     });

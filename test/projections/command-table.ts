@@ -32,6 +32,7 @@ import { NODE_LEVELS } from '../../src/projections/nodes/node-table.ts';
 import { UNMEETABLE } from '../../src/projections/work-queue/dependency-failures.ts';
 import { ON_DEPENDENCY_FAILURE } from '../../src/projections/work-queue/work-item.ts';
 import { WORK } from '../../src/projections/work-queue/work-table.ts';
+import { EVENT_RECIPES, EVENT_WEIGHTS } from './event-recipes.ts';
 
 export type Data = Readonly<Record<string, unknown>>;
 
@@ -592,6 +593,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
     { items: several(fc.record({ which, work_id: workId })) },
     each('items', at(UNMEETABLE_WORK)),
   ),
+  ...EVENT_RECIPES,
 };
 
 /** How often each type is drawn; what is not named here, once. */
@@ -624,6 +626,7 @@ const WEIGHTS: Readonly<Record<string, number>> = {
   register_node: 2,
   // Half of the commands came with the next version.
   raise_rules_version: 5,
+  ...EVENT_WEIGHTS,
 };
 
 export interface Intent {
