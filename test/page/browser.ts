@@ -1,7 +1,9 @@
 /** The dashboard in Debian's Chromium, and what must never be wrong with a page. */
+import { join } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { onTestFinished } from 'vitest';
+import { until } from '../end-to-end/condition.ts';
 
 /** Another browser of the Chromium family may be named. */
 const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
@@ -32,11 +34,9 @@ export interface Visit {
 
 export async function visit(by: Browser, url: string, look: Look = LOOKS[0]): Promise<Visit> {
   const { width, colorScheme } = look;
-  // The policy of the page allows no other scripts, and the checker is one.
   const context = await by.newContext({
     viewport: { width, height: 800 },
     colorScheme,
-    bypassCSP: true,
   });
   context.setDefaultTimeout(ANSWER_MS_MAX);
   const page = await context.newPage();
@@ -54,16 +54,29 @@ export async function visit(by: Browser, url: string, look: Look = LOOKS[0]): Pr
 /** Shows a view and waits until it has its first answers. */
 export async function show(page: Page, view: string): Promise<void> {
   await page.goto(`${new URL(page.url()).origin}/#/${view}`);
-  await page.locator('main h1').waitFor();
+  // Until the page has followed the address, it shows the view before.
+  const [name, id] = view.split(/\/|\?.*/);
+  await page.locator(`nav a[aria-current][href="#/${name}"]`).waitFor();
+  if (id) await until(`${view} is shown`, async () => (await page.title()).startsWith(id));
   await page.getByText('Loading…').first().waitFor({ state: 'detached' });
+}
+
+/** Saves a picture of the page, if `SCREENSHOTS` names a directory. */
+export async function photograph(page: Page, name: string): Promise<void> {
+  const directory = process.env['SCREENSHOTS'];
+  if (directory === undefined) return;
+  await page.screenshot({ path: join(directory, `${name.replaceAll(/\W/g, '-')}.png`) });
 }
 
 /** What is wrong with the page as it stands: accessibility, and scrolling sideways. */
 export async function wrongWith(page: Page): Promise<readonly string[]> {
   const beyond = Number(await page.evaluate('document.documentElement.scrollWidth - innerWidth'));
-  await page.evaluate(axe.source);
+  if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source);
   const { violations } = await page.evaluate(() =>
-    (globalThis as unknown as { axe: typeof axe }).axe.run(),
+    (globalThis as unknown as { axe: typeof axe }).axe.run({
+      resultTypes: ['violations'],
+      preload: false,
+    }),
   );
   const found = violations.map(
     ({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`,

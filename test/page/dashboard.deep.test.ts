@@ -3,24 +3,62 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { until } from '../end-to-end/condition.ts';
 import { temporaryFolder } from '../end-to-end/folder.ts';
 import { NodeProcess } from '../end-to-end/node-process.ts';
-import { browser, type Look, LOOKS, show, visit, wrongWith } from './browser.ts';
+import { browser, type Look, LOOKS, photograph, show, visit, wrongWith } from './browser.ts';
 
 const PROJECT = join(import.meta.dirname, '..', '..');
 const TSX = join(PROJECT, 'node_modules/tsx/dist/cli.mjs');
-const VIEWS = ['', 'queues', 'work', 'nodes', 'jobs', 'locks', 'assignments', 'log'];
+const VIEWS = [
+  '',
+  'queues',
+  'work',
+  'nodes',
+  'jobs',
+  'measurements',
+  'locks',
+  'assignments',
+  'log',
+];
 const MARKUP = '<img src=x onerror="document.title=1">';
 
 function write(url: string, path: string, body: object): Promise<Record<string, unknown>> {
   return connect(url).request({ method: 'POST', path, body });
 }
 
+/** A minute of windows from three nodes. In the newest step, p50 is 12, p95 is 120 and p99 is 240. */
+async function measure(url: string, job_id: string): Promise<void> {
+  const start = Date.now() - 60_000;
+  const shares = [
+    ['fast', 1, 90],
+    ['slow', 10, 7],
+    ['slowest', 20, 3],
+  ] as const;
+  for (let sequence = 1; sequence <= 12; sequence++)
+    for (const [node_id, factor, count] of shares) {
+      const value = sequence * factor;
+      const windows = [
+        { job_id, count, sum: value * count, min: value, max: value, values: [{ value, count }] },
+      ];
+      const at = start + sequence * 5_000;
+      await connect(url).propose('flush_stats_window', {
+        node_id,
+        boot: 'first',
+        sequence,
+        at,
+        duration_ms: 5_000,
+        windows,
+      });
+    }
+}
+
 /** Every view in every look. */
 async function expectAllWell(
+  state: string,
   url: string,
   views: readonly string[] = VIEWS,
   looks: readonly Look[] = LOOKS,
@@ -31,6 +69,7 @@ async function expectAllWell(
     for (const view of views) {
       await show(page, view);
       expect(await wrongWith(page), `${view} ${JSON.stringify(look)}`).toEqual([]);
+      await photograph(page, `${state} ${look.width} ${look.colorScheme} ${view}`);
     }
     expect(faults).toEqual([]);
     await page.context().close();
@@ -39,7 +78,7 @@ async function expectAllWell(
 
 test('an empty node offers a sample, and its work moves while one looks on', async () => {
   const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
-  await expectAllWell(url);
+  await expectAllWell('empty', url);
   const { page, faults } = await visit(await browser(), url);
   await page.getByRole('button', { name: 'Run the sample' }).click();
   await page.getByRole('heading', { name: 'Leases about to end' }).waitFor();
@@ -58,17 +97,31 @@ test('every row can be reached, text of users stays text, and items can be cance
   const [held] = (await write(url, '/v1/work/claim', { node_id: 'gpu-7' }))['claimed'] as [
     { work_id: string; token: number },
   ];
-  await write(url, `/v1/work/${held.work_id}/fail`, { token: held.token, error: MARKUP });
+  await write(url, `/v1/work/${held.work_id}/fail`, {
+    token: held.token,
+    error: `${MARKUP}\u001b\u202e`,
+  });
   await connect(url).locks.acquire('deploy', { owner: 'gpu-7', ttl_seconds: 600 });
   const node = { node_id: 'gpu-7', gpu_model: 'H100', gpu_count: 8 };
   await write(url, '/v1/commands', { type: 'register_node', data: node });
-  const { jobs } = connect(url);
+  const { jobs, assignments } = connect(url);
+  await assignments.assign({ job_id: 'j'.repeat(128), node_id: 'gpu-7' });
+  await measure(url, 'load');
   await jobs.set('load', { target_dcs: ['east'] });
   const manager = { manager_id: 'manager-1', manager_addr: MARKUP };
   await jobs.manage({ job_id: 'load', dc_id: 'east' }, manager);
-  await expectAllWell(url, [...VIEWS, `work/${held.work_id}`, 'queues/default', 'jobs/load']);
+  await expectAllWell(
+    'filled',
+    url,
+    [...VIEWS, `work/${held.work_id}`, 'queues/default', 'jobs/load'],
+    [LOOKS[1], LOOKS[2]],
+  );
 
   const { page, faults } = await visit(await browser(), url);
+  for (const view of ['assignments?node=gpu-7', 'locks?owner=gpu-7', 'work?status=dead']) {
+    await show(page, view);
+    expect(await page.locator('tbody tr').count(), view).toBe(1);
+  }
   await show(page, 'work');
   const seen = new Set<string>();
   const next = page.getByRole('button', { name: 'Next' });
@@ -82,7 +135,10 @@ test('every row can be reached, text of users stays text, and items can be cance
   expect([...seen].toSorted()).toEqual(ids.toSorted());
 
   await show(page, `work/${held.work_id}`);
-  await page.getByRole('definition').filter({ hasText: MARKUP }).waitFor();
+  await page
+    .getByRole('definition')
+    .filter({ hasText: `${MARKUP}\\u001b\\u202e` })
+    .waitFor();
   await page.getByRole('button', { name: 'Try it again' }).click();
   page.on('dialog', (dialog) => void dialog.accept());
   await page.getByRole('button', { name: 'Cancel this item' }).click();
@@ -91,6 +147,46 @@ test('every row can be reached, text of users stays text, and items can be cance
     return item?.status === 'cancelled';
   });
   expect(faults).toEqual([]);
+});
+
+test('the percentiles of a job are plotted, merged over its nodes', async () => {
+  const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
+  const { page, faults } = await visit(await browser(), url);
+  await show(page, 'measurements');
+  await page.getByRole('textbox', { name: 'Job' }).fill('load');
+  await page.keyboard.press('Enter');
+  await page.getByText('There are no measurements').waitFor();
+  await measure(url, 'load');
+  await page.getByRole('img', { name: 'Percentiles: p50 12, p95 120, p99 240' }).waitFor();
+  await page.locator('.u-legend').getByText('240', { exact: true }).waitFor();
+  await page.getByText('in steps of 5 s').click();
+  expect(await page.locator('details tbody tr').count()).toBe(12);
+  expect(await wrongWith(page)).toEqual([]);
+  await photograph(page, 'percentiles');
+  await page.getByLabel('Last').selectOption('1 h');
+  await page.getByText('in steps of 1 min').waitFor();
+  expect(faults).toEqual([]);
+});
+
+test('an item that does not exist is not shown with the fields of the one before', async () => {
+  const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
+  await connect(url).work.add({ work_id: 'w1' });
+  const { page } = await visit(await browser(), url);
+  await show(page, 'work/w1');
+  await show(page, 'work/missing');
+  await page.getByRole('alert').waitFor();
+  expect(await page.locator('main').innerText()).not.toContain('w1');
+});
+
+test('the page has less than 150 KB when it is compressed', async () => {
+  const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
+  let bytes = 0;
+  for (const path of ['/', '/page/app.js', '/page/app.css']) {
+    const answer = await fetch(`${url}${path}`);
+    expect(answer.status).toBe(200);
+    bytes += gzipSync(await answer.text()).length;
+  }
+  expect(bytes).toBeLessThan(150_000);
 });
 
 test('during the demo, while work moves, each view is well', async () => {
@@ -106,7 +202,7 @@ test('during the demo, while work moves, each view is well', async () => {
   demo.stdout.setEncoding('utf8').on('data', (text: string) => (said += text));
   const url = await until('the demo runs', () => /watch it in a browser: (\S+)/.exec(said)?.[1]);
   // One wide and light, one narrow and dark.
-  await expectAllWell(url, VIEWS, [LOOKS[0], LOOKS[3]]);
+  await expectAllWell('demo', url, VIEWS, [LOOKS[0], LOOKS[3]]);
   expect(demo.exitCode, 'it still runs').toBe(null);
 });
 
@@ -119,7 +215,7 @@ test('with 100 000 items each view still answers, and one item is found by its i
     }));
     await write(url, '/v1/work/batch', { items });
   }
-  await expectAllWell(url);
+  await expectAllWell('large', url);
   const { page } = await visit(await browser(), url);
   await show(page, 'work');
   await page.getByLabel('Find an item').fill('item-99999');

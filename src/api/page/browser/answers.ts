@@ -6,6 +6,7 @@ import type { QueueView, WorkStats, WorkView } from '../../../projections/work-q
 import type { ListedNode } from '../../rest/nodes.ts';
 import type { EntryJson } from '../../wire/entry.ts';
 
+export type { StatsStep } from '../../../projections/stats/stat-queries.ts';
 export type Work = WorkView;
 export type Queue = QueueView;
 export type Lock = LockView;

@@ -1,24 +1,32 @@
-/** Depth and throughput of a queue over time. */
+/** Lines over time, such as depth and throughput of a queue. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { type Sample, useHistory } from './history.ts';
-import { count, timeOfDay } from './words.ts';
+import { amount, timeOfDay } from './words.ts';
 
 const HEIGHT = 180;
 
-interface Line {
-  readonly label: string;
-  readonly color: string;
-  readonly of: (sample: Sample) => number;
+/** Shown around a single sample, which has no range of its own. */
+const MARGIN_SECONDS = 5;
+
+interface Timed {
+  /** Seconds since the epoch. */
+  readonly at: number;
 }
 
-const DEPTH: readonly Line[] = [
+export interface Line<Point> {
+  readonly label: string;
+  readonly color: string;
+  readonly of: (sample: Point) => number;
+}
+
+const DEPTH: readonly Line<Sample>[] = [
   { label: 'waiting', color: '--series-1', of: ({ waiting }) => waiting },
   { label: 'held', color: '--series-2', of: ({ held }) => held },
 ];
-const RATE: readonly Line[] = [
+const RATE: readonly Line<Sample>[] = [
   { label: 'completed per second', color: '--series-3', of: ({ rate }) => rate },
 ];
 
@@ -32,13 +40,17 @@ export function QueueCharts({ queue }: { readonly queue: string }): JSX.Element 
   );
 }
 
-interface ChartProps {
+interface ChartProps<Point> {
   readonly title: string;
-  readonly lines: readonly Line[];
-  readonly samples: readonly Sample[];
+  readonly lines: readonly Line<Point>[];
+  readonly samples: readonly Point[];
 }
 
-function Chart({ title, lines, samples }: ChartProps): JSX.Element {
+export function Chart<Point extends Timed>({
+  title,
+  lines,
+  samples,
+}: ChartProps<Point>): JSX.Element {
   const place = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   useEffect(() => {
@@ -59,8 +71,6 @@ function Chart({ title, lines, samples }: ChartProps): JSX.Element {
     const { current: drawn } = plot;
     if (drawn === undefined) return;
     drawn.setData([samples.map(({ at }) => at), ...lines.map(({ of }) => samples.map(of))]);
-    // The legend shows the values under the pointer, and the newest ones while there is none.
-    if (typeof drawn.cursor.idx !== 'number') drawn.setLegend({ idx: samples.length - 1 });
   }, [samples, lines]);
   return (
     <figure>
@@ -71,33 +81,54 @@ function Chart({ title, lines, samples }: ChartProps): JSX.Element {
 }
 
 /** The newest values, for people who do not see the lines. */
-function wordsOf(lines: readonly Line[], newest: Sample | undefined): string {
+function wordsOf<Point>(lines: readonly Line<Point>[], newest: Point | undefined): string {
   if (newest === undefined) return 'no data yet';
-  return lines.map(({ label, of }) => `${count(round(of(newest)))} ${label}`).join(', ');
+  return lines.map(({ label, of }) => `${label} ${amount(of(newest))}`).join(', ');
 }
 
-/** One decimal is enough for a rate. */
-function round(value: number): number {
-  return Math.round(value * 10) / 10;
+const SCALES: uPlot.Scales = {
+  x: {
+    range: ({ data: [times] }, least, most) =>
+      times.length === 1 ? [least - MARGIN_SECONDS, least + MARGIN_SECONDS] : [least, most],
+  },
+  y: { range: (_plot, least, most) => [Math.min(0, least * 1.1), most > 0 ? most * 1.1 : 1] },
+};
+
+const TICK = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
+
+/** The legend shows the values under the pointer, and the newest ones while there is none. */
+function legend(write: (value: number) => string): uPlot.Series.Value {
+  return (plot, pointed: number | null, series) => {
+    // The first call comes before the plot has data.
+    const columns = (plot.data as uPlot.AlignedData | undefined) ?? [];
+    const value = pointed ?? newestOf(columns[series]);
+    return typeof value === 'number' ? write(value) : '–';
+  };
 }
 
-function optionsOf(lines: readonly Line[], parent: HTMLElement): uPlot.Options {
+function newestOf(column: ArrayLike<unknown> = []): unknown {
+  return column[column.length - 1];
+}
+
+function optionsOf<Point>(lines: readonly Line<Point>[], parent: HTMLElement): uPlot.Options {
   const style = getComputedStyle(parent);
   const axis = { stroke: style.color, grid: { stroke: style.getPropertyValue('--line') } };
   return {
     width: parent.clientWidth,
     height: HEIGHT,
     cursor: { y: false },
-    scales: { y: { range: (_plot, _least, most) => [0, Math.max(1, most * 1.1)] } },
-    axes: [axis, { ...axis, size: 56 }],
+    scales: SCALES,
+    axes: [
+      axis,
+      { ...axis, size: 56, values: (_plot, ticks) => ticks.map((tick) => TICK.format(tick)) },
+    ],
     series: [
-      { value: (_plot, at) => (at === null ? '–' : timeOfDay(at * 1000)) },
+      { value: legend((at) => timeOfDay(at * 1000)) },
       ...lines.map(({ label, color }) => ({
         label,
         stroke: style.getPropertyValue(color),
         width: 2,
-        points: { show: false },
-        value: (_plot: uPlot, value: number | null) => (value === null ? '–' : count(round(value))),
+        value: legend(amount),
       })),
     ],
   };

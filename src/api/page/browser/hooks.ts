@@ -12,24 +12,38 @@ export interface Fresh<Answer> {
 
 export const REFRESH_MS = 2_000;
 
-/** Asks again and again; the last answer stays while the next is on its way. A hidden page asks nothing. */
-export function useAnswer<Answer>(path: string, every = REFRESH_MS): Fresh<Answer> {
+const NO_ANSWER = { data: undefined, error: undefined } as const;
+
+/**
+ * Asks again and again; the last answer stays while the next is on its way. A hidden page asks only once.
+ *
+ * @param complete adds to the path what changes with each request, such as the time
+ */
+export function useAnswer<Answer>(
+  path: string,
+  every = REFRESH_MS,
+  complete = (asked: string): string => asked,
+): Fresh<Answer> {
   const [state, setState] = useState<Omit<Fresh<Answer>, 'reload'> & { readonly path: string }>({
     path,
-    data: undefined,
-    error: undefined,
+    ...NO_ANSWER,
   });
   const [turn, setTurn] = useState(0);
+  const completing = useRef(complete);
+  completing.current = complete;
   useEffect(() => {
+    let hasAsked = false;
     const asking = new AbortController();
     const { signal } = asking;
     const ask = async (): Promise<void> => {
-      if (document.hidden) return;
-      const answer = await get<Answer>(path, signal).then(
+      if (document.hidden && hasAsked) return;
+      hasAsked = true;
+      const answer = await get<Answer>(completing.current(path), signal).then(
         (data) => ({ data, error: undefined }),
         (error: unknown) => ({ error: error as Error }),
       );
-      if (!signal.aborted) setState((before) => ({ ...before, path, ...answer }));
+      if (!signal.aborted)
+        setState((before) => ({ ...(before.path === path ? before : NO_ANSWER), path, ...answer }));
     };
     const stop = repeating(ask, every);
     return () => {
@@ -39,7 +53,7 @@ export function useAnswer<Answer>(path: string, every = REFRESH_MS): Fresh<Answe
   }, [path, every, turn]);
   const reload = useCallback(() => setTurn((before) => before + 1), []);
   // An answer to another question is not shown under this one.
-  return state.path === path ? { ...state, reload } : { data: undefined, error: undefined, reload };
+  return state.path === path ? { ...state, reload } : { ...NO_ANSWER, reload };
 }
 
 /** Runs `work` now and `every` ms after it ended. @returns the way to stop */

@@ -9,6 +9,7 @@ import { AssignmentsView } from './views/assignments.tsx';
 import { JobsView } from './views/jobs.tsx';
 import { LocksView } from './views/locks.tsx';
 import { LogView } from './views/log.tsx';
+import { MeasurementsView } from './views/measurements.tsx';
 import { NodesView } from './views/nodes.tsx';
 import { Overview } from './views/overview.tsx';
 import { QueuesView } from './views/queues.tsx';
@@ -29,6 +30,7 @@ const VIEWS: readonly View[] = [
   { name: 'work', title: 'Work', show: WorkView },
   { name: 'nodes', title: 'Nodes', show: NodesView },
   { name: 'jobs', title: 'Jobs', show: JobsView },
+  { name: 'measurements', title: 'Measurements', show: MeasurementsView },
   { name: 'locks', title: 'Locks', show: LocksView },
   { name: 'assignments', title: 'Assignments', show: AssignmentsView },
   { name: 'log', title: 'Log', show: LogView },

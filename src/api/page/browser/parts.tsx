@@ -4,6 +4,12 @@ import { useState } from 'preact/hooks';
 import type { List } from './answers.ts';
 import { withQuery } from './api.ts';
 import { useAction, useAnswer, type Fresh } from './hooks.ts';
+import { visible } from './words.ts';
+
+/** Plain text may come from users. */
+function shown(content: ComponentChildren): ComponentChildren {
+  return typeof content === 'string' ? visible(content) : content;
+}
 
 export interface Column<Row> {
   readonly title: string;
@@ -41,7 +47,7 @@ export function Table<Row>(props: TableProps<Row>): JSX.Element {
           <tr key={keyOf(row)}>
             {columns.map(({ title, cell, isNumber }) => (
               <td key={title} data-title={title} class={isNumber === true ? 'number' : ''}>
-                {cell(row)}
+                {shown(cell(row))}
               </td>
             ))}
           </tr>
@@ -124,7 +130,7 @@ export function Answered<Answer>({
 export function Trouble({ children }: { readonly children: ComponentChildren }): JSX.Element {
   return (
     <p class="trouble" role="alert">
-      {children}
+      {shown(children)}
     </p>
   );
 }
@@ -183,22 +189,24 @@ export function Action({ children, act, confirm }: ActionProps): JSX.Element {
 }
 
 export function Json({ value }: { readonly value: unknown }): JSX.Element {
-  return <pre tabIndex={0}>{JSON.stringify(value, null, 2)}</pre>;
+  return <pre tabIndex={0}>{visible(JSON.stringify(value, null, 2))}</pre>;
 }
 
 interface ChoiceProps {
   readonly label: string;
   readonly value: string;
   readonly options: readonly string[];
+  /** Leaves out the option `any`. */
+  readonly isRequired?: boolean;
   readonly onChange: (value: string) => void;
 }
 
-export function Choice({ label, value, options, onChange }: ChoiceProps): JSX.Element {
+export function Choice({ label, value, options, isRequired, onChange }: ChoiceProps): JSX.Element {
   return (
     <label>
       {label}
       <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
-        <option value="">any</option>
+        {isRequired !== true && <option value="">any</option>}
         {options.map((option) => (
           <option key={option} value={option}>
             {option}
@@ -241,7 +249,7 @@ export function Fact({ name, children }: FactProps): JSX.Element {
   return (
     <div>
       <dt>{name}</dt>
-      <dd>{children}</dd>
+      <dd>{shown(children)}</dd>
     </div>
   );
 }

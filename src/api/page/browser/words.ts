@@ -1,9 +1,27 @@
-/** Numbers and times as people say them. */
+/** Numbers, times and text, written for people. */
 
 const NUMBER = new Intl.NumberFormat('en');
 
 export function count(value: number): string {
   return NUMBER.format(value);
+}
+
+const SMALL = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
+
+/** A measured value of any size: `0.00123`, `12.3`, `12,345`. */
+export function amount(value: number): string {
+  return Math.abs(value) < 100 ? SMALL.format(value) : count(Math.round(value));
+}
+
+/** Control characters other than tab and newline, and characters that reorder text. */
+const INVISIBLE = /(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu;
+
+/** Writes out what a browser would hide or obey, for example as `\u202e`. */
+export function visible(text: string): string {
+  return text.replaceAll(
+    INVISIBLE,
+    (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
 }
 
 const UNITS: readonly (readonly [string, number])[] = [

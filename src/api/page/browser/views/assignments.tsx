@@ -21,7 +21,7 @@ const COLUMNS: readonly Column<Assignment>[] = [
 export function AssignmentsView({ route }: { readonly route: Route }): JSX.Element {
   const asked = {
     status: route.query.get('status') ?? '',
-    node_id: route.query.get('node_id') ?? '',
+    node: route.query.get('node') ?? '',
   };
   const filter = (changed: Partial<typeof asked>): void => {
     location.hash = linkTo('assignments', '', { ...asked, ...changed });
@@ -38,9 +38,9 @@ export function AssignmentsView({ route }: { readonly route: Route }): JSX.Eleme
         />
         <TextFilter
           label="Node"
-          value={asked.node_id}
+          value={asked.node}
           example="gpu-7"
-          onChange={(node_id) => filter({ node_id })}
+          onChange={(node) => filter({ node })}
         />
       </div>
       <PagedTable<Assignment>

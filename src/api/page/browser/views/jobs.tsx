@@ -5,6 +5,7 @@ import { useAnswer } from '../hooks.ts';
 import { Answered, Badge, Choice, type Column, Fact, Json, PagedTable } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
 import { ago, count, moment } from '../words.ts';
+import { Measurements } from './measurements.tsx';
 
 const JOBS: readonly Column<Job>[] = [
   { title: 'Job', cell: ({ job_id: id }) => <a href={linkTo('jobs', id)}>{id}</a> },
@@ -84,6 +85,8 @@ function OneJob({ id }: { readonly id: string }): JSX.Element {
         {(job) => (
           <>
             <Facts job={job} />
+            <h2>Measurements</h2>
+            <Measurements job={id} endedAt={job.ended_at} />
             <h2>Managers by datacenter</h2>
             <Managers job={id} />
             <h2>All fields</h2>
@@ -102,7 +105,7 @@ function Facts({ job }: { readonly job: Job }): JSX.Element {
         <Badge>{job.status}</Badge>
       </Fact>
       <Fact name="Leader">{job.leader?.leader_id ?? 'nobody'}</Fact>
-      <Fact name="Datacenters">{job.target_dcs.join(', ') || 'not said'}</Fact>
+      <Fact name="Datacenters">{job.target_dcs.join(', ') || 'not set'}</Fact>
       <Fact name="Completed">{count(job.total_completed)}</Fact>
       <Fact name="Failed">{count(job.total_failed)}</Fact>
       <Fact name="Created">{moment(job.created_at)}</Fact>

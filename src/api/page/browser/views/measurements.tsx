@@ -1,0 +1,134 @@
+/** Stats windows of a job, merged over all nodes: percentiles and rate over time. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Job, StatsStep } from '../answers.ts';
+import { withQuery } from '../api.ts';
+import { Chart, type Line } from '../chart.tsx';
+import { useAnswer } from '../hooks.ts';
+import { Answered, Choice, type Column, PagedTable, Table, TextFilter } from '../parts.tsx';
+import { linkTo, type Route } from '../route.ts';
+import { amount, count, moment, span } from '../words.ts';
+
+/** Seconds in a step, by the range that `STEPS` of them cover. Nodes close a window every 5 s. */
+const STEP_SECONDS = { '5 min': 5, '15 min': 15, '1 h': 60, '6 h': 360, '24 h': 1440 } as const;
+type Range = keyof typeof STEP_SECONDS;
+const STEPS = 60;
+const REFRESH_MS = 5_000;
+
+const PERCENTILES: readonly Line<StatsStep>[] = [
+  { label: 'p50', color: '--series-3', of: ({ p50 }) => p50 },
+  { label: 'p95', color: '--series-2', of: ({ p95 }) => p95 },
+  { label: 'p99', color: '--series-1', of: ({ p99 }) => p99 },
+];
+const RATE: readonly Line<StatsStep>[] = [
+  { label: 'per second', color: '--series-2', of: ({ rate }) => rate },
+];
+
+const COLUMNS: readonly Column<StatsStep>[] = [
+  { title: 'From', cell: ({ at }) => moment(at) },
+  { title: 'Count', cell: (step) => count(step.count), isNumber: true },
+  ...(['min', 'mean', 'p50', 'p95', 'p99', 'max'] as const).map((title) => ({
+    title,
+    cell: (step: StatsStep) => amount(step[title]),
+    isNumber: true,
+  })),
+];
+
+const JOBS: readonly Column<Job>[] = [
+  { title: 'Job', cell: ({ job_id: id }) => <a href={linkTo('jobs', id)}>{id}</a> },
+  { title: 'Created', cell: ({ created_at: at }) => moment(at) },
+];
+
+/** Programs may measure under any id, also one that no gate has set as a job. */
+export function MeasurementsView({ route: { id } }: { readonly route: Route }): JSX.Element {
+  return (
+    <>
+      <h1>Measurements</h1>
+      <div class="filters">
+        <TextFilter
+          label="Job"
+          value={id}
+          example="load-test-7"
+          onChange={(job) => {
+            location.hash = linkTo('measurements', job);
+          }}
+        />
+      </div>
+      {id === '' ? (
+        <PagedTable<Job>
+          label="Jobs"
+          path="/v1/jobs"
+          columns={JOBS}
+          keyOf={({ job_id: job }) => job}
+          empty="Enter the id of a job to see its percentiles."
+        />
+      ) : (
+        <Measurements job={id} endedAt={null} />
+      )}
+    </>
+  );
+}
+
+interface MeasurementsProps {
+  readonly job: string;
+  /** The end of the range; null: the range follows the clock. */
+  readonly endedAt: number | null;
+}
+
+export function Measurements({ job, endedAt }: MeasurementsProps): JSX.Element {
+  const [range, setRange] = useState<Range>('5 min');
+  const step = STEP_SECONDS[range];
+  const answer = useAnswer<{ readonly items: readonly StatsStep[] }>(
+    withQuery('/v1/stats/windows', { job, step }),
+    REFRESH_MS,
+    (path) => `${path}&${boundsOf(endedAt ?? Date.now(), step * 1000)}`,
+  );
+  return (
+    <>
+      <div class="filters">
+        <Choice
+          label={endedAt === null ? 'Last' : 'Before the end'}
+          value={range}
+          options={Object.keys(STEP_SECONDS)}
+          isRequired
+          onChange={(chosen) => setRange(chosen as Range)}
+        />
+      </div>
+      <Answered of={answer}>{({ items }) => <Plots steps={items} seconds={step} />}</Answered>
+    </>
+  );
+}
+
+/** On whole steps, so that a step holds the same windows after each refresh. */
+function boundsOf(end: number, stepMs: number): string {
+  const to = (Math.floor(end / stepMs) + 1) * stepMs;
+  return `from=${to - STEPS * stepMs}&to=${to}`;
+}
+
+interface PlotsProps {
+  readonly steps: readonly StatsStep[];
+  readonly seconds: number;
+}
+
+function Plots({ steps, seconds }: PlotsProps): JSX.Element {
+  if (steps.length === 0) return <p class="empty">There are no measurements in this range.</p>;
+  const samples = steps.map((step) => ({ ...step, at: step.at / 1000 }));
+  return (
+    <>
+      <div class="charts">
+        <Chart title="Percentiles" lines={PERCENTILES} samples={samples} />
+        <Chart title="Rate" lines={RATE} samples={samples} />
+      </div>
+      <details>
+        <summary>Numbers, in steps of {span(seconds * 1000)}</summary>
+        <Table
+          label="Measurements"
+          columns={COLUMNS}
+          rows={steps.toReversed()}
+          keyOf={({ at }) => String(at)}
+          empty=""
+        />
+      </details>
+    </>
+  );
+}
