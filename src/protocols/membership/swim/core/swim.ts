@@ -1,99 +1,248 @@
 /**
- * The SWIM core: who is alive, by probes and gossip. It is a pure state machine: time and chance are arguments, and it
- * returns what is to be sent. A driver owns the sockets.
+ * The SWIM core finds out who is alive, by probes and gossip. It is a pure state machine: time and chance are arguments, and each
+ * step returns its effects. A driver (`../gossip.ts`) sends the messages and sets its timer to `wake_at`.
  *
- * ```
- *   const swim = new Swim({ node_id, boot, addresses, random });
- *   carryOut(swim.start(now, seeds));
- *   a datagram or a stream message came   ─▶ carryOut(swim.receive(decode(bytes), from, now))
- *   the system refused a packet to a path ─▶ carryOut(swim.refused(path, now))
- *   `wake_at` has come                    ─▶ carryOut(swim.wake(now))
- *   the node stops                        ─▶ carryOut(swim.leave(now)), and go on until `wake_at` is undefined
- * ```
- *
- * `carryOut` sends each message to its address as `encode(message)`: by datagram, or by a stream where `stream` is set. It
- * reports the events, and replaces the timer by `wake_at`.
- *
- * - `now` is a monotonic clock in milliseconds.
- * - `refused` takes the path as it was in `to`.
- * - `from` is the address from which a datagram came. For a message that came by a stream, it is a name of the driver's
- *   choice for this connection. An answer is sent `to` this name and belongs on the same connection.
- * - A path that cannot be reached for another reason than a refusal needs no report: silence says the same.
+ * `now` is a monotonic clock in milliseconds. Time in which this process was stalled does not count against others.
  */
-import type { MemberState, Message } from './messages.ts';
+import { StallAdjustedClock } from '../../../stall-adjusted-clock.ts';
+import { Beliefs } from './beliefs.ts';
+import { type Member, Members } from './members.ts';
+import {
+  type Claim,
+  type MemberId,
+  type Message,
+  type MessageOf,
+  NOBODY,
+  type Peer,
+} from './messages.ts';
+import { Outbox, type Sending } from './outbox.ts';
+import { Probes } from './probes.ts';
+import { Syncs } from './syncs.ts';
 
-export interface SwimOptions {
-  readonly node_id: string;
-  /** A random number of 0 to 2^32 - 1, drawn anew whenever the process starts. */
-  readonly boot: number;
-  /** Where others reach this node: `host:port` each, the best one first, at most `ADDRESSES_MAX`. */
-  readonly addresses: readonly string[];
-  /** At least 0 and below 1. */
-  readonly random: () => number;
-  readonly timing?: Partial<SwimTiming>;
-  /** Nodes that the fleet is expected to have. News are repeated often enough for so many, even before they are known. */
-  readonly expected_members?: number;
-  /** Members that are remembered, dead ones included. Beyond, a new one is refused. */
-  readonly members_max?: number;
+/** Members that get news in each round of gossip. */
+const FANOUT = 3;
+const ROUNDS_PER_INTERVAL = 4;
+/** A member that leaves has one round only. */
+const LEAVE_FANOUT = 8;
+/** The time-out of a probe, in intervals. */
+export const PROBE_INTERVALS = 2;
+
+export interface SwimTiming {
+  /** One member is probed in each interval. */
+  readonly interval_ms: number;
+  /** The least time that a suspected member of a fleet of ten has to refute. It grows with the logarithm of the fleet. */
+  readonly suspicion_ms: number;
 }
 
-/** In milliseconds. Everything else follows from these. */
-export interface SwimTiming {
-  /** One member is probed in each. */
-  readonly probe_interval: number;
-  /** How long a member may take to answer, helpers included. */
-  readonly probe_timeout: number;
-  /** Least time that a suspected member of a fleet of ten has to refute the suspicion. Larger fleets give more. */
-  readonly suspicion_timeout: number;
+export interface SwimOptions extends Pick<Claim, 'id' | 'node_id' | 'addresses'> {
+  /** At least 0 and below 1. */
+  readonly random: () => number;
+  readonly timing: SwimTiming;
 }
 
 export interface Effects {
   readonly send: readonly Sending[];
-  readonly events: readonly MemberEvent[];
-  readonly warnings: readonly Warning[];
-  /** When to call `wake`; it replaces the time said before. Undefined: never, because this node has left. */
-  readonly wake_at: number | undefined;
+  /** Members that are new or in another state. */
+  readonly events: readonly Claim[];
+  /** Members that were not taken in, because `MEMBERS_MAX` are alive. */
+  readonly rejected: readonly Claim[];
+  /** When to call `wake`. It replaces the time of the step before. */
+  readonly wake_at: number;
 }
 
-export interface Sending {
-  readonly to: string;
-  readonly message: Message;
-  readonly stream?: true;
+export interface MemberView extends Claim {
+  /** How long it has been in its state. */
+  readonly age_ms: number;
 }
 
-/** What the core takes a member for. */
-export interface MemberView {
-  readonly node_id: string;
-  readonly state: MemberState;
-  readonly incarnation: number;
-  readonly addresses: readonly string[];
-  /** Who did not reach it. */
-  readonly observers: readonly string[];
-}
+type Handlers = {
+  readonly [Kind in Message['kind']]: (message: MessageOf<Kind>, from: Peer, now: number) => void;
+};
 
-/** The state of a member changed, or the member is new. */
-export type MemberEvent = MemberView;
+export class Swim {
+  readonly #options: SwimOptions;
+  readonly #clock: StallAdjustedClock;
+  readonly #members: Members;
+  readonly #outbox: Outbox;
+  readonly #beliefs: Beliefs;
+  readonly #probes: Probes;
+  readonly #syncs: Syncs;
+  readonly #startedAt: number;
+  #probeAt: number;
+  #gossipAt: number;
 
-/** What an operator should know. Each is reported once for a member. */
-export type Warning =
-  /** Another process uses the name of a member, this node included. `addresses` are those of the other process. */
-  | {
-      readonly kind: 'name_in_use';
-      readonly node_id: string;
-      readonly addresses: readonly string[];
+  readonly #handlers: Handlers = {
+    ping: (message, from) => this.#probes.answer(message, from),
+    ack: (message, from, now) => {
+      this.#probes.acked(message, from);
+      this.#syncs.compare(message, from, now);
+    },
+    ping_request: (message, from, now) => this.#probes.help(message, from, now),
+    nack: (message, from) => this.#probes.nacked(message, from),
+    gossip: () => undefined,
+    sync: (message, from, now) => this.#syncs.receive(message, from, now),
+  };
+
+  constructor(options: SwimOptions, now: number) {
+    const { id, node_id, addresses, random, timing } = options;
+    const self: Claim = {
+      id,
+      node_id,
+      incarnation: 0,
+      state: 'alive',
+      addresses,
+      via: NOBODY,
+      observers: [],
+      refused: false,
+    };
+    this.#options = options;
+    this.#clock = new StallAdjustedClock(
+      { stall: timing.interval_ms / 4, heartbeat: timing.interval_ms },
+      now,
+    );
+    this.#members = new Members(self, random);
+    this.#outbox = new Outbox(this.#members);
+    this.#beliefs = new Beliefs(this.#members, this.#outbox, timing.suspicion_ms);
+    const parts = { members: this.#members, outbox: this.#outbox, beliefs: this.#beliefs };
+    this.#probes = new Probes(parts, PROBE_INTERVALS * timing.interval_ms);
+    this.#syncs = new Syncs(parts, this.#probes);
+    this.#probeAt = now + random() * timing.interval_ms;
+    this.#gossipAt = now;
+    this.#startedAt = now;
+    this.#outbox.spread(self);
+  }
+
+  get self(): Claim {
+    return this.#members.self;
+  }
+
+  /** 1 while this member is well. */
+  get slowdown(): number {
+    return this.#probes.slowdown;
+  }
+
+  /** Everybody who is known, this member included. */
+  members(now: number): readonly MemberView[] {
+    const at = this.#clock.at(now);
+    const others = [...this.#members.living, ...this.#members.gone];
+    return [{ claim: this.self, since: this.#startedAt }, ...others].map(({ claim, since }) => ({
+      ...claim,
+      age_ms: at - since,
+    }));
+  }
+
+  pathsTo(id: MemberId): readonly string[] {
+    const member = this.#members.get(id);
+    return member === undefined ? [] : this.#members.pathsTo(member.claim);
+  }
+
+  /** Joins the fleet of a member that was found by other means. Does nothing if that member is known to be alive. */
+  introduce(seed: Claim, now: number): Effects {
+    return this.#step(now, (at) => {
+      if (seed.id === this.self.id || this.#members.get(seed.id)?.claim.state === 'alive') return;
+      this.#beliefs.learn(seed, at);
+      this.#syncs.begin(seed, at);
+    });
+  }
+
+  /** From now on `RELAY_PATH` leads to this member, which forwards packets in both directions. */
+  relayBy(relay: Claim, now: number): Effects {
+    return this.#step(now, (at) => {
+      this.#beliefs.learn(relay, at);
+      this.#beliefs.announce({ via: relay.id });
+      this.#syncs.begin(relay, at);
+    });
+  }
+
+  receive(message: Message, from: Peer, now: number): Effects {
+    return this.#step(now, (at) => {
+      const own = message.claims.find(({ id }) => id === this.self.id);
+      const claims = message.claims.filter(({ id }) => id !== this.self.id);
+      if (own !== undefined) this.#refute(own, from);
+      if (message.kind !== 'sync') for (const claim of claims) this.#beliefs.hear(claim, at);
+      this.#handlers[message.kind]({ ...message, claims } as never, from, at);
+    });
+  }
+
+  /** A TCP connection to the address was refused. */
+  refused(address: string): void {
+    this.#probes.refused(address);
+  }
+
+  wake(now: number): Effects {
+    return this.#step(now, (at) => {
+      this.#probes.advance(at);
+      this.#beliefs.expire(at);
+      if (at >= this.#probeAt) this.#probe(at);
+    });
+  }
+
+  /** Tells the others that this member goes. It is the last step. */
+  leave(now: number): Effects {
+    return this.#step(now, () => {
+      this.#beliefs.announce({ state: 'left' });
+      for (const { claim } of this.#members.sample(LEAVE_FANOUT))
+        for (const path of this.#members.pathsTo(claim))
+          this.#outbox.sendSelf({ id: claim.id, path });
+    });
+  }
+
+  #step(now: number, act: (at: number) => void): Effects {
+    const at = this.#clock.at(now);
+    act(at);
+    if (at >= this.#nextGossip) this.#gossip(at);
+    const deadline = Math.min(
+      this.#probeAt,
+      this.#nextGossip,
+      this.#probes.deadline,
+      this.#beliefs.deadline,
+    );
+    return {
+      send: this.#outbox.take(),
+      events: this.#beliefs.events.splice(0),
+      rejected: this.#beliefs.rejected.splice(0),
+      wake_at: this.#clock.wakeAt(Math.max(at, deadline)) ?? now,
+    };
+  }
+
+  get #nextGossip(): number {
+    const hasListeners = this.#members.living.length > 0;
+    return this.#outbox.hasNews && hasListeners ? this.#gossipAt : Number.POSITIVE_INFINITY;
+  }
+
+  #gossip(now: number): void {
+    this.#gossipAt = now + this.#options.timing.interval_ms / ROUNDS_PER_INTERVAL;
+    for (const { claim } of this.#members.sample(FANOUT))
+      if (this.#outbox.hasNews)
+        this.#outbox.send(claim.id, this.#members.pathsTo(claim), { kind: 'gossip' });
+  }
+
+  #probe(now: number): void {
+    const { suspects, gone, living } = this.#members;
+    this.#probeAt = now + this.#options.timing.interval_ms * this.slowdown;
+    const next = this.#members.nextToProbe();
+    if (next !== undefined) this.#probes.begin(next, now);
+    // This member may have missed a refutation.
+    this.#contactOneOf([...suspects], 0);
+    // Cuts heal by this. A dead member gets about one ping in each interval from the whole fleet.
+    this.#contactOneOf(
+      [...gone].filter(({ claim }) => claim.state === 'dead'),
+      living.length,
+    );
+  }
+
+  /** Draws one of at least `lots` places, some of which may be empty. */
+  #contactOneOf(members: readonly Member[], lots: number): void {
+    const member = members[Math.floor(this.#options.random() * Math.max(members.length, lots))];
+    if (member !== undefined) this.#probes.contact(member);
+  }
+
+  #refute({ state, incarnation }: Claim, from: Peer): void {
+    if (state === 'alive') return;
+    if (incarnation >= this.self.incarnation) {
+      this.#beliefs.announce({ incarnation: incarnation + 1 });
+      this.#probes.slowBy(1);
     }
-  /** The member is refused, because so many are known already. */
-  | { readonly kind: 'too_many_members'; readonly node_id: string; readonly limit: number };
-
-export interface SwimCore {
-  /** @param seeds addresses of other nodes; this node's own do no harm */
-  start(now: number, seeds: readonly string[]): Effects;
-  receive(message: Message, from: string, now: number): Effects;
-  /** The operating system says that nobody listens at the path. */
-  refused(path: string, now: number): Effects;
-  wake(now: number): Effects;
-  /** Tells the others that this node goes. */
-  leave(now: number): Effects;
-  /** Everybody who is known, this node included. */
-  members(): readonly MemberView[];
+    this.#outbox.sendSelf(from);
+  }
 }

@@ -1,0 +1,100 @@
+/** The messages that a step of the core sends, and the news that ride on them. */
+import { bytesOf, DATAGRAM_BYTES_MAX, OVERHEAD_BYTES, STREAM_BYTES_MAX } from './codec.ts';
+import type { Members } from './members.ts';
+import type { Body, Claim, MemberId, Message, Peer } from './messages.ts';
+
+/** A member that has just started knows one other. News are repeated for a fleet of at least this size, or they would die out. */
+const EXPECTED_MEMBERS = 50;
+const REPEATS_PER_DECADE = 5;
+/** Beyond, the oldest news are dropped. A sync repairs what was missed. */
+const NEWS_MAX = 256;
+
+export interface Sending {
+  readonly to: Peer;
+  readonly message: Message;
+  /** By a new TCP connection, if the path is an address. */
+  readonly stream: boolean;
+}
+
+interface News {
+  readonly claim: Claim;
+  sent: number;
+}
+
+export class Outbox {
+  readonly #members: Members;
+  readonly #news = new Map<MemberId, News>();
+  #sendings: Sending[] = [];
+
+  constructor(members: Members) {
+    this.#members = members;
+  }
+
+  get hasNews(): boolean {
+    return this.#news.size > 0;
+  }
+
+  spread(claim: Claim): void {
+    this.#news.delete(claim.id);
+    this.#news.set(claim.id, { claim, sent: 0 });
+    const [oldest = claim.id] = this.#news.keys();
+    if (this.#news.size > NEWS_MAX) this.#news.delete(oldest);
+  }
+
+  /** Sends a message with news. Several paths to one member count as one repetition. */
+  send(id: MemberId, paths: readonly string[], body: Body): void {
+    const message = { ...body, claims: this.#withNews(this.#accusation(id)) };
+    for (const path of paths) this.#sendings.push({ to: { id, path }, message, stream: false });
+  }
+
+  /** Sends a message that will probably not arrive, so it uses up no news. */
+  sendBare(to: Peer, body: Body, stream = false): void {
+    this.#sendings.push({ to, message: { ...body, claims: this.#accusation(to.id) }, stream });
+  }
+
+  sendSelf(to: Peer): void {
+    this.#sendings.push({
+      to,
+      message: { kind: 'gossip', claims: [this.#members.self] },
+      stream: false,
+    });
+  }
+
+  sendSync(to: Peer, is_answer: boolean): void {
+    const { self, living, gone } = this.#members;
+    const claims = fitting(
+      [self, ...[...living, ...gone].map(({ claim }) => claim)],
+      STREAM_BYTES_MAX,
+    );
+    this.#sendings.push({ to, message: { kind: 'sync', is_answer, claims }, stream: true });
+  }
+
+  take(): readonly Sending[] {
+    const sendings = this.#sendings;
+    this.#sendings = [];
+    return sendings;
+  }
+
+  /** Every message to a suspected or dead member says so, so that it can refute at once. */
+  #accusation(id: MemberId): readonly Claim[] {
+    const member = this.#members.get(id);
+    return member === undefined || member.claim.state === 'alive' ? [] : [member.claim];
+  }
+
+  #withNews(first: readonly Claim[]): readonly Claim[] {
+    if (!this.hasNews) return first;
+    const news = [...this.#news.values()].sort((one, other) => one.sent - other.sent);
+    const claims = fitting([...first, ...news.map(({ claim }) => claim)], DATAGRAM_BYTES_MAX);
+    const repeats =
+      REPEATS_PER_DECADE * Math.log10(Math.max(EXPECTED_MEMBERS, this.#members.living.length));
+    for (const each of news.slice(0, claims.length - first.length))
+      if (++each.sent >= repeats) this.#news.delete(each.claim.id);
+    return claims;
+  }
+}
+
+function fitting(claims: readonly Claim[], packetBytes: number): readonly Claim[] {
+  let bytes = OVERHEAD_BYTES;
+  const end = claims.findIndex((claim) => (bytes += bytesOf(claim)) > packetBytes);
+  return end < 0 ? claims : claims.slice(0, end);
+}

@@ -1,0 +1,217 @@
+/**
+ * Probes: one member finds out whether another one answers. A failed path is not a failed member, so a probe tries more and more.
+ * An ack ends it at any step. Each step takes a quarter of the probe time-out.
+ *
+ * | step | own probe | probe for another member |
+ * |---|---|---|
+ * | 1 | ping on the path that answered last | ping on every path |
+ * | 2 | ping on every path, and ask three helpers | ping by TCP |
+ * | 3 | ping by TCP | nack |
+ * | 4 | wait for the helpers | end |
+ * | 5 | suspect the member | |
+ *
+ * TCP passes where UDP is blocked, and it tells a closed port from silence. A helper that sends a nack counts as an observer.
+ */
+import type { Beliefs } from './beliefs.ts';
+import type { Member, Members } from './members.ts';
+import { type Claim, type MemberId, type MessageOf, OBSERVERS_MAX, type Peer } from './messages.ts';
+import type { Outbox } from './outbox.ts';
+
+const HELPERS = 3;
+/** Probes under way. Further requests get no answer. */
+const PROBES_MAX = 64;
+/** A member in the worst local health takes so many times longer for everything. */
+const SLOWDOWN_MAX = 8;
+/** The `seq` of a ping whose answer nobody waits for. */
+const UNTRACKED = 0;
+
+type Step = (probe: Probe, now: number) => void;
+
+interface Probe {
+  readonly seq: number;
+  /** As it was at the beginning: a later incarnation overrides the verdict. */
+  readonly target: Claim;
+  readonly paths: readonly string[];
+  readonly steps: Step[];
+  readonly onAck: () => void;
+  due: number;
+  helpers: readonly Member[];
+  /** By helper: whether it found the port closed. */
+  readonly nacks: Map<MemberId, boolean>;
+  readonly closed: Set<string>;
+}
+
+export interface CoreParts {
+  readonly members: Members;
+  readonly outbox: Outbox;
+  readonly beliefs: Beliefs;
+}
+
+export class Probes {
+  /** Lifeguard's local health. It rises with signs that this member itself is slow or cut off. */
+  slowdown = 1;
+  readonly #parts: CoreParts;
+  readonly #stepMs: number;
+  readonly #open = new Map<number, Probe>();
+  #seq = UNTRACKED;
+
+  constructor(parts: CoreParts, timeout: number) {
+    this.#parts = parts;
+    this.#stepMs = timeout / 4;
+  }
+
+  get deadline(): number {
+    return Math.min(...[...this.#open.values()].map(({ due }) => due));
+  }
+
+  begin(member: Member, now: number): void {
+    const steps: Step[] = [
+      (probe) => this.#pingBest(probe, member),
+      (probe) => this.#askHelpers(probe),
+      (probe) => this.#pingByStream(probe),
+      () => undefined,
+      (probe, at) => this.#suspect(probe, at),
+    ];
+    this.#start(member, { steps, onAck: () => this.slowBy(-1) }, now);
+  }
+
+  help({ seq, target }: MessageOf<'ping_request'>, from: Peer, now: number): void {
+    const { members, outbox } = this.#parts;
+    const member = members.get(target);
+    if (member === undefined) return;
+    const back = this.#everyPathBack(from);
+    const steps: Step[] = [
+      (probe) => this.#pingEverywhere(probe.target, probe.seq),
+      (probe) => this.#pingByStream(probe),
+      (probe) => outbox.send(from.id, back, { kind: 'nack', seq, refused: isRefused(probe) }),
+      () => undefined,
+    ];
+    const onAck = (): void =>
+      outbox.send(from.id, back, { kind: 'ack', seq, path: 0, digest: members.digest });
+    this.#start(member, { steps, onAck }, now);
+  }
+
+  /** Pings without a verdict. A member that is suspected or believed dead learns of it and refutes. */
+  contact({ claim }: Member): void {
+    this.#pingEverywhere(claim, UNTRACKED);
+  }
+
+  answer({ seq, path, retry }: MessageOf<'ping'>, from: Peer): void {
+    const { members, outbox } = this.#parts;
+    const paths = retry ? this.#everyPathBack(from) : [from.path];
+    outbox.send(from.id, paths, { kind: 'ack', seq, path, digest: members.digest });
+  }
+
+  acked({ seq, path }: MessageOf<'ack'>, from: Peer): void {
+    const probe = this.#open.get(seq);
+    if (probe === undefined) return;
+    this.#open.delete(seq);
+    const member = this.#parts.members.get(from.id);
+    if (member !== undefined && from.id === probe.target.id) member.path = probe.paths[path];
+    probe.onAck();
+  }
+
+  nacked({ seq, refused }: MessageOf<'nack'>, from: Peer): void {
+    this.#open.get(seq)?.nacks.set(from.id, refused);
+  }
+
+  refused(address: string): void {
+    for (const { target, closed } of this.#open.values())
+      if (target.addresses.includes(address)) closed.add(address);
+  }
+
+  advance(now: number): void {
+    for (const probe of this.#open.values()) if (probe.due <= now) this.#step(probe, now);
+  }
+
+  slowBy(change: number): void {
+    this.slowdown = Math.min(SLOWDOWN_MAX, Math.max(1, this.slowdown + change));
+  }
+
+  #start({ claim }: Member, plan: Pick<Probe, 'steps' | 'onAck'>, now: number): void {
+    if (this.#open.size >= PROBES_MAX) return;
+    const paths = this.#parts.members.pathsTo(claim);
+    const probe: Probe = {
+      ...plan,
+      seq: ++this.#seq,
+      target: claim,
+      paths,
+      due: now,
+      helpers: [],
+      nacks: new Map(),
+      closed: new Set(),
+    };
+    this.#open.set(probe.seq, probe);
+    this.#step(probe, now);
+  }
+
+  #step(probe: Probe, now: number): void {
+    probe.steps.shift()?.(probe, now);
+    probe.due = now + this.#stepMs * this.slowdown;
+    if (probe.steps.length === 0) this.#open.delete(probe.seq);
+  }
+
+  #pingBest({ seq, target, paths }: Probe, member: Member): void {
+    const path = Math.max(0, paths.indexOf(member.path ?? ''));
+    this.#parts.outbox.send(target.id, paths.slice(path, path + 1), {
+      kind: 'ping',
+      seq,
+      path,
+      retry: false,
+    });
+  }
+
+  #pingEverywhere(target: Claim, seq: number): void {
+    const { members, outbox } = this.#parts;
+    for (const [place, path] of members.pathsTo(target).entries())
+      outbox.sendBare({ id: target.id, path }, { kind: 'ping', seq, path: place, retry: true });
+  }
+
+  #pingByStream({ seq, target, paths }: Probe): void {
+    const direct = paths.filter((path) => target.addresses.includes(path));
+    for (const [place, path] of direct.entries())
+      this.#parts.outbox.sendBare(
+        { id: target.id, path },
+        { kind: 'ping', seq, path: place, retry: false },
+        true,
+      );
+  }
+
+  #askHelpers(probe: Probe): void {
+    const { members, outbox } = this.#parts;
+    const { seq, target } = probe;
+    this.#pingEverywhere(target, seq);
+    probe.helpers = members.sample(HELPERS, target.id);
+    for (const { claim } of probe.helpers)
+      outbox.send(claim.id, members.pathsTo(claim), {
+        kind: 'ping_request',
+        seq,
+        target: target.id,
+      });
+  }
+
+  #suspect(probe: Probe, now: number): void {
+    const { members, beliefs } = this.#parts;
+    const { target, helpers, nacks } = probe;
+    // If the helpers are silent too, the fault is probably here.
+    if (nacks.size === 0 && helpers.length > 0) this.slowBy(1);
+    const witnesses = helpers.map(({ claim }) => claim).filter(({ id }) => nacks.has(id));
+    const names = new Set([members.self, ...witnesses].map(({ node_id }) => node_id));
+    const observers = [...names].slice(0, OBSERVERS_MAX);
+    const refused = [isRefused(probe), ...nacks.values()].filter(Boolean).length >= 2;
+    beliefs.hear({ ...target, state: 'suspect', observers, refused }, now);
+  }
+
+  /** A path may work in one direction only. */
+  #everyPathBack(from: Peer): readonly string[] {
+    const { members } = this.#parts;
+    const member = members.get(from.id);
+    return [
+      ...new Set([from.path, ...(member === undefined ? [] : members.pathsTo(member.claim))]),
+    ];
+  }
+}
+
+function isRefused({ target, closed }: Probe): boolean {
+  return closed.size > 0 && closed.size === target.addresses.length;
+}
