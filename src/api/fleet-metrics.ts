@@ -1,9 +1,12 @@
-/** Metrics of the nodes of the fleet. Every node of the cluster reports the same numbers: take their `max`, not their `sum`. */
-import { Gauge, type Registry } from 'prom-client';
+/** Metrics of the nodes of the fleet, and of gossip. */
+import { Counter, Gauge, type Registry } from 'prom-client';
 import { NODE_LEVELS, NODE_STATES, NODES } from '../projections/nodes/node-table.ts';
-import type { ServedNode } from './served-node.ts';
+import type { Gossip } from '../protocols/membership/swim/gossip.ts';
+import type { ServedNode, ServedSwim } from './served-node.ts';
 
-export function measureFleet(registry: Registry, { main }: ServedNode): void {
+/** Every node of the cluster counts the same nodes: take the `max`, not the `sum`. */
+export function measureFleet(registry: Registry, { main, swim }: ServedNode): void {
+  measureGossip(registry, swim);
   const registers = [registry];
   const states: Gauge = new Gauge({
     name: 'quorate_nodes',
@@ -25,4 +28,68 @@ export function measureFleet(registry: Registry, { main }: ServedNode): void {
       for (const level of NODE_LEVELS) levels.set({ level }, alive.count('level', level));
     },
   });
+}
+
+interface GossipMetric {
+  readonly name: string;
+  readonly help: string;
+  readonly label?: string;
+  /** By the value of the label. */
+  readonly read: (gossip: Gossip) => Readonly<Record<string, number>>;
+}
+
+const GOSSIP_METRICS: readonly GossipMetric[] = [
+  {
+    name: 'quorate_gossip_members',
+    help: 'Processes in each state, as this node sees them by gossip.',
+    label: 'state',
+    read: (gossip) => {
+      const states = gossip.members().map(({ state }) => state);
+      return Object.fromEntries(
+        NODE_STATES.map((state) => [state, states.filter((each) => each === state).length]),
+      );
+    },
+  },
+  {
+    name: 'quorate_gossip_relayed_members',
+    help: 'Processes that this node relays gossip for.',
+    read: ({ relayed }) => ({ relayed }),
+  },
+  {
+    name: 'quorate_gossip_slowdown',
+    help: 'Factor by which this node probes more slowly because it doubts its own health; 1 is well.',
+    read: ({ slowdown }) => ({ slowdown }),
+  },
+  {
+    name: 'quorate_gossip_bytes_total',
+    help: 'Bytes of gossip packets.',
+    label: 'direction',
+    read: ({ bytes }) => bytes,
+  },
+  {
+    name: 'quorate_gossip_dropped_packets_total',
+    help: 'Gossip packets that were dropped.',
+    label: 'reason',
+    read: ({ dropped }) => dropped,
+  },
+];
+
+function measureGossip(registry: Registry, swim: ServedSwim): void {
+  for (const { name, help, label, read } of GOSSIP_METRICS) {
+    const collect = (): void => {
+      metric.reset();
+      for (const [key, value] of Object.entries(swim.gossip === undefined ? {} : read(swim.gossip)))
+        metric.inc(label === undefined ? {} : { [label]: key }, value);
+    };
+    const options = {
+      name,
+      help,
+      labelNames: label === undefined ? [] : [label],
+      registers: [registry],
+      collect,
+    };
+    const metric: Pick<Gauge, 'inc' | 'reset'> = name.endsWith('_total')
+      ? new Counter(options)
+      : new Gauge(options);
+  }
 }

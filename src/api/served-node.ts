@@ -1,6 +1,7 @@
 /**
  * What the API needs to know of the node it serves, and nothing more.
  */
+import type { SwimConfig } from '../config/membership.ts';
 import type { Log } from '../log/log.ts';
 import type { Clock, Milliseconds } from '../log/time.ts';
 import type { BatchReport } from '../log/usage.ts';
@@ -8,6 +9,8 @@ import type { GroupRow } from '../projections/groups/group-table.ts';
 import type { Group } from '../protocols/coordinator/group.ts';
 import type { HostingStatus } from '../protocols/coordinator/groups.ts';
 import type { Fleet } from '../protocols/membership/heartbeat/fleet.ts';
+import type { Gossip } from '../protocols/membership/swim/gossip.ts';
+import type { Invitation } from '../protocols/membership/swim/invitation.ts';
 import type { LoopStatus } from '../protocols/loop.ts';
 import type { ClockReport, ElectionReport, Removal } from '../protocols/engine.ts';
 import type { LinkStatus } from '../protocols/transport/network.ts';
@@ -47,6 +50,17 @@ export interface Hosting {
   status(): HostingStatus;
 }
 
+/** The part of a node in gossip. */
+export interface ServedSwim {
+  readonly config: SwimConfig;
+  /** These three are undefined while the node does not gossip. */
+  readonly gossip: Gossip | undefined;
+  readonly port: number | undefined;
+  readonly invitation: Invitation | undefined;
+  /** Why gossip could not start. */
+  readonly trouble: string | undefined;
+}
+
 export interface ServedNode {
   readonly nodeId: string;
   readonly version: string;
@@ -66,6 +80,7 @@ export interface ServedNode {
   readonly loops: readonly LoopSource[];
   /** Where nodes report. */
   readonly fleet: Pick<Fleet, 'report' | 'intervalMs' | 'loadOf'>;
+  readonly swim: ServedSwim;
   /** Undefined: no other node reaches this one. */
   readonly peering: Peering | undefined;
   /**

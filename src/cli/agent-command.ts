@@ -1,5 +1,6 @@
 /** Declares `quorate agent` and `quorate check`. */
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
+import { MEMBERSHIP_SETTINGS, SWIM_PORT } from '../config/membership.ts';
 import { cpus, gpus, memory, names, wholeNumber } from './arguments.ts';
 import { checkFleet, type CheckOptions } from './check.ts';
 import {
@@ -20,7 +21,7 @@ dead, and its work is given to others. After SIGTERM it reports that the machine
 \`quorate worker\` needs no agent.`;
 
 export function addAgentCommand(program: Command, invocation: Invocation, ends: Ends): void {
-  program
+  const agent = program
     .command('agent')
     .description('report this machine and its load to the fleet')
     .requiredOption(
@@ -34,7 +35,6 @@ export function addAgentCommand(program: Command, invocation: Invocation, ends: 
     .option('--cpus <number>', 'CPUs (default: all)', cpus)
     .option('--memory <size>', 'memory, like 64GiB (default: all)', memory)
     .option('--datacenter <name>', 'datacenter of the machine')
-    .option('--address <addresses>', 'addresses of the machine, best first', names)
     .addOption(tokenOption(invocation))
     .addHelpText('after', HELP)
     .addHelpText(
@@ -45,6 +45,34 @@ export function addAgentCommand(program: Command, invocation: Invocation, ends: 
       ),
     )
     .action((options: AgentOptions) => ends(startAgent(invocation, options)));
+  addGossipOptions(agent);
+}
+
+/** For agents and workers. They count if the nodes of the cluster gossip. */
+export function addGossipOptions(command: Command): void {
+  command
+    .option(
+      '--address <addresses>',
+      'addresses of the machine, best first (default: those that lead to the nodes)',
+      names,
+    )
+    .option(
+      '--swim-port <port>',
+      `UDP and TCP port for gossip (default: ${SWIM_PORT}, or a free one)`,
+      port,
+    )
+    .option(
+      '--relay-peers <addresses>',
+      'nodes that relay gossip to a machine that can only dial out',
+      readAddresses,
+    )
+    .option('--show-members', 'print each change of a member that gossip reports');
+}
+
+function port(text: string): number | undefined {
+  const { success, data } = MEMBERSHIP_SETTINGS.SWIM_PORT.schema.safeParse(text);
+  if (success) return data;
+  throw new InvalidArgumentError('a port is a whole number from 0 to 65535');
 }
 
 /** As many nodes as the fleets of the source systems have at least. */

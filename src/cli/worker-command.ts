@@ -1,5 +1,6 @@
 /** Declares `quorate worker`. */
 import { type Command, Option } from 'commander';
+import { addGossipOptions } from './agent-command.ts';
 import { cpus, gpus, memory, names, seconds, wholeNumber } from './arguments.ts';
 import { addressesIn, type Ends, examples, readAddresses, tokenOption } from './family.ts';
 import type { Invocation } from './invocation.ts';
@@ -42,6 +43,7 @@ export function addWorkerCommand(program: Command, invocation: Invocation, ends:
       ),
     );
   worker.addOption(urlOption(invocation)).addOption(tokenOption(invocation));
+  addGossipOptions(worker);
   worker.action(() => {
     const words = worker.processedArgs[0] as readonly string[];
     return ends(startWorker(invocation, worker.opts<WorkerOptions>(), words));

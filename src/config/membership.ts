@@ -1,7 +1,37 @@
 /** The settings by which nodes watch each other. */
 import type { Milliseconds } from '../log/time.ts';
+import type { SwimTiming } from '../protocols/membership/swim/core/swim.ts';
+import { parseAddress } from '../protocols/transport/address.ts';
 import { setting } from './setting.ts';
-import { duration, reader } from './values.ts';
+import type { Values } from './settings.ts';
+import { count, duration, flag, host, listOf, reader, shortDuration } from './values.ts';
+
+export const SWIM_PORT = 7947;
+export const MEMBERSHIP_MODES = ['http', 'swim', 'hybrid'] as const;
+export type MembershipMode = (typeof MEMBERSHIP_MODES)[number];
+
+const mode = reader(`one of ${MEMBERSHIP_MODES.join(', ')}`, (text) =>
+  MEMBERSHIP_MODES.find((each) => each === text.toLowerCase()),
+);
+
+const places = reader(
+  'hosts like 10.0.0.1, or 10.0.0.1:17947 for a mapped port, between commas',
+  (text) =>
+    listOf(text, (part) => (parseAddress(part)?.kind === 'tcp' ? part : host.safeParse(part).data)),
+);
+
+const urls = reader('nodes like http://10.0.0.1:8770 or localhost:8771, between commas', (text) =>
+  listOf(text, urlIn),
+);
+
+function urlIn(text: string): string | undefined {
+  const url = parseAddress(text)?.kind === 'tcp' ? `http://${text}` : text;
+  return isWebUrl(url) ? new URL(url).origin : undefined;
+}
+
+function isWebUrl(text: string): boolean {
+  return /^(?:http|ws)s?:\/\//i.test(text) && URL.canParse(text);
+}
 
 /** A share like 0.8, or percent as the source systems have them. */
 const share = reader('a share like 0.8, or percent like 80', (text) => {
@@ -32,27 +62,110 @@ export const MEMBERSHIP_SETTINGS = {
     schema: share,
     source: ['P2P_LOAD_MAX_FOR_NEW_JOBS', 'LOAD_MAX_FOR_NEW_JOBS'],
   }),
+  MEMBERSHIP_MODE: setting({
+    comment: 'How dead machines are found: http (heartbeats), swim (gossip) or hybrid (both)',
+    example: 'hybrid',
+    fallback: 'http',
+    schema: mode,
+    source: ['MEMBERSHIP_MODE'],
+  }),
+  SWIM_ENABLED: setting({
+    comment: 'If off, the mode is http whatever MEMBERSHIP_MODE says',
+    example: 'off',
+    fallback: 'on',
+    schema: flag,
+    source: ['SWIM_ENABLED'],
+  }),
+  SWIM_PORT: setting({
+    comment: `UDP and TCP port for gossip; default: ${SWIM_PORT}, or a free port if that is taken`,
+    example: String(SWIM_PORT),
+    fallback: undefined,
+    schema: count(0, 65_535).optional(),
+    source: ['SWIM_PORT', 'SWIM_BIND_PORT'],
+  }),
+  SWIM_HOST: setting({
+    comment: 'Listen address for gossip; default: RAFT_HOST in a cluster, otherwise HOST',
+    example: '0.0.0.0',
+    fallback: undefined,
+    schema: host.optional(),
+  }),
+  SWIM_ADDRESSES: setting({
+    comment:
+      'Up to four addresses at which gossip reaches this node, best first; default: SWIM_HOST, or the hosts by which other nodes know it',
+    example: '100.64.0.1,10.0.0.1',
+    fallback: undefined,
+    schema: places.optional(),
+  }),
+  PREFER_PUBLIC: setting({
+    comment: 'Whether gossip tries the public addresses of this node before its private ones',
+    example: 'on',
+    fallback: 'off',
+    schema: flag,
+    source: ['PREFER_PUBLIC'],
+  }),
+  RELAY_PEERS: setting({
+    comment: 'Nodes that relay gossip to this one, if it can only dial out',
+    example: 'http://10.0.0.1:8770,http://10.0.0.2:8770',
+    fallback: undefined,
+    schema: urls.optional(),
+    source: ['RELAY_PEERS'],
+  }),
+  SWIM_GOSSIP_INTERVAL: setting({
+    comment:
+      'How often each member of gossip probes another one; a probe fails after two intervals',
+    example: '400ms',
+    fallback: '400ms',
+    schema: shortDuration(50),
+    source: ['SWIM_GOSSIP_INTERVAL', 'SWIM_PING_INTERVAL'],
+  }),
+  SWIM_SUSPICION_TIMEOUT: setting({
+    comment:
+      'Time for a suspected member to answer, in a fleet of ten; twice that with 100 members; at least three intervals',
+    example: '1500ms',
+    fallback: '1500ms',
+    schema: duration(100),
+    source: ['SWIM_SUSPICION_TIMEOUT'],
+  }),
 };
+
+export interface SwimConfig {
+  readonly mode: MembershipMode;
+  readonly host: string | undefined;
+  readonly port: number | undefined;
+  readonly addresses: readonly string[];
+  readonly preferPublic: boolean;
+  readonly relayPeers: readonly string[];
+  readonly timing: SwimTiming;
+}
 
 export interface MembershipConfig {
   readonly heartbeatMs: Milliseconds;
   readonly peerTimeoutMs: Milliseconds;
   /** In percent. */
   readonly loadMax: number;
-}
-
-interface Said {
-  readonly P2P_HEARTBEAT_INTERVAL: Milliseconds;
-  readonly PEER_TIMEOUT: Milliseconds;
-  readonly LOAD_MAX_FOR_NEW_JOBS: number;
+  readonly swim: SwimConfig;
 }
 
 /** One lost heartbeat is no death: fleets bring an interval from the source systems, and no time-out that fits it. */
-export function membershipOf(said: Said): MembershipConfig {
+export function membershipOf(said: Values): MembershipConfig {
   const heartbeatMs = said.P2P_HEARTBEAT_INTERVAL;
   return Object.freeze({
     heartbeatMs,
     peerTimeoutMs: Math.max(said.PEER_TIMEOUT, 2 * heartbeatMs),
     loadMax: said.LOAD_MAX_FOR_NEW_JOBS,
+    swim: swimOf(said),
+  });
+}
+
+function swimOf(said: Values): SwimConfig {
+  const interval_ms = said.SWIM_GOSSIP_INTERVAL;
+  return Object.freeze({
+    mode: said.SWIM_ENABLED ? said.MEMBERSHIP_MODE : 'http',
+    host: said.SWIM_HOST,
+    port: said.SWIM_PORT,
+    addresses: said.SWIM_ADDRESSES ?? [],
+    preferPublic: said.PREFER_PUBLIC,
+    relayPeers: said.RELAY_PEERS ?? [],
+    timing: { interval_ms, suspicion_ms: Math.max(said.SWIM_SUSPICION_TIMEOUT, 3 * interval_ms) },
   });
 }

@@ -7,16 +7,9 @@ import { SETTING_NAMES, type Setting, SETTINGS, SOURCE_PREFIX } from './settings
 
 /** Names without prefix. One that a setting takes over leaves this list by itself. */
 const OF_COORDINATION = [
-  'SWIM_ENABLED',
-  'MEMBERSHIP_MODE',
   'RAFT_ENABLED',
   'CONSENSUS_MODE',
-  'SWIM_PORT',
-  'SWIM_BIND_PORT',
-  'SWIM_GOSSIP_INTERVAL',
   'SWIM_FAILURE_TIMEOUT',
-  'SWIM_SUSPICION_TIMEOUT',
-  'SWIM_PING_INTERVAL',
   'SWIM_INDIRECT_PINGS',
   'SWIM_INDIRECT_PING_COUNT',
   'SWIM_TRANSPORT',

@@ -130,7 +130,10 @@ export const identifier = reader('a name of 1 to 128 letters, digits or . _ : -'
 );
 
 /** Every part of a list between commas, or nothing where one of them cannot be read. */
-function listOf<Item>(text: string, read: (part: string) => Item | undefined): Item[] | undefined {
+export function listOf<Item>(
+  text: string,
+  read: (part: string) => Item | undefined,
+): Item[] | undefined {
   const items = parseList(text).map(read);
   return items.length > 0 && items.every((item) => item !== undefined) ? items : undefined;
 }

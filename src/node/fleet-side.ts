@@ -1,15 +1,13 @@
 /** How a node takes part in watching the fleet: it hears the reports of others, and reports itself. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Logger } from 'pino';
-import type { Config } from '../config/config.ts';
+import type { ServedNode } from '../api/served-node.ts';
 import { rulesInForce } from '../projections/machine/rules.ts';
 import { type NodeRow, NODES } from '../projections/nodes/node-table.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
 import { Loop, type LoopStatus } from '../protocols/loop.ts';
 import { Fleet } from '../protocols/membership/heartbeat/fleet.ts';
 import { type Registration, together } from '../protocols/membership/heartbeat/registration.ts';
 import { Reporter } from '../protocols/membership/heartbeat/reporter.ts';
-import type { NodeQuestions } from '../protocols/transport/router.ts';
+import { GossipSide, type GossipSideOptions } from './gossip-side.ts';
 import { Machine } from './machine.ts';
 import { realClock } from './real-clock.ts';
 import { VERSION } from './version.ts';
@@ -17,18 +15,14 @@ import { VERSION } from './version.ts';
 /** The rules version that knows nodes. */
 const RULES_MIN = 2;
 
-export interface FleetSideOptions {
-  readonly config: Config;
-  readonly main: Group;
-  /** Undefined: there are no other nodes. */
-  readonly exchange: NodeQuestions | undefined;
-  readonly logger: Logger;
+export interface FleetSideOptions extends GossipSideOptions {
   /** Where this node serves, once it does. */
   readonly url: () => string;
 }
 
 export class FleetSide {
-  readonly fleet: Fleet;
+  readonly #fleet: Fleet;
+  readonly #swim: GossipSide;
   readonly #options: FleetSideOptions;
   readonly #machine: Machine;
   readonly #reporting: Loop;
@@ -38,7 +32,9 @@ export class FleetSide {
     const { config, main, exchange, logger } = options;
     const { heartbeatMs: interval, peerTimeoutMs: peerTimeout, loadMax } = config.membership;
     const onError = (err: unknown): void => logger.warn({ err }, 'membership_failed');
-    this.fleet = new Fleet({
+    this.#swim = new GossipSide(options);
+    this.#fleet = new Fleet({
+      gossip: this.#swim.view,
       nodeId: config.nodeId,
       clock: realClock,
       group: main,
@@ -62,20 +58,25 @@ export class FleetSide {
     });
   }
 
+  get served(): Pick<ServedNode, 'fleet' | 'swim'> {
+    return { fleet: this.#fleet, swim: this.#swim };
+  }
+
   start(): void {
     const { main } = this.#options;
-    main.onApplied((applied) => this.fleet.note(applied));
-    this.fleet.start();
+    main.onApplied((applied) => this.#fleet.note(applied));
+    this.#fleet.start();
+    this.#swim.start();
     this.#reporting.start();
   }
 
   /** Resolves when nothing is proposed any more: without a majority, only once the group has stopped. */
   async stop(): Promise<void> {
-    await Promise.all([this.fleet.stop(), this.#reporting.stop()]);
+    await Promise.all([this.#fleet.stop(), this.#reporting.stop(), this.#swim.stop()]);
   }
 
   loops(): readonly LoopStatus[] {
-    return [...this.fleet.loops(), this.#reporting.status()];
+    return [...this.#fleet.loops(), this.#reporting.status(), ...this.#swim.loops()];
   }
 
   #reporter(): Reporter {
@@ -84,7 +85,7 @@ export class FleetSide {
       origin: this.#machine.origin,
       load: () => this.#machine.load(),
       register: () => this.#register(),
-      report: (report) => this.fleet.report(nodeId, report),
+      report: (report) => this.#fleet.report(nodeId, report),
     });
   }
 

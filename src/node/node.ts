@@ -220,7 +220,7 @@ export class Node {
         { name: 'cluster', loops: () => cluster?.loops() ?? [] },
         { name: 'fleet', loops: () => this.#fleetSide.loops() },
       ],
-      fleet: this.#fleetSide.fleet,
+      ...this.#fleetSide.served,
       peering: cluster,
       sections: { set_aside: () => allSetAside(this.#parts.config.dataDir) },
       get isStopping(): boolean {

@@ -20,6 +20,22 @@ import { realClock } from '../../src/node/real-clock.ts';
 
 export { until } from '../end-to-end/condition.ts';
 
+const NO_GOSSIP: ServedNode['swim'] = {
+  config: {
+    mode: 'http',
+    host: undefined,
+    port: undefined,
+    addresses: [],
+    preferPublic: false,
+    relayPeers: [],
+    timing: { interval_ms: 400, suspicion_ms: 1500 },
+  },
+  gossip: undefined,
+  port: undefined,
+  invitation: undefined,
+  trouble: undefined,
+};
+
 const MAIN = { id: 'main', incarnation: 0 } as const;
 /** For what never comes: a machine that is busy with other things makes everything else late. */
 const PATIENCE_MS = 120_000;
@@ -104,6 +120,7 @@ export async function startNode(changes: NodeChanges = {}): Promise<RunningNode>
     hosting: undefined,
     loops: [{ name: 'main', loops: () => group.loops() }],
     fleet,
+    swim: NO_GOSSIP,
     peering: undefined,
     sections: {},
     isStopping: false,

@@ -149,7 +149,7 @@ describe('faults', () => {
 
   test('variables of others are nobody’s fault, nor are those of the quorate command', () => {
     const env = {
-      RINGRIFT_SWIM_BIND_PORT: '1',
+      RINGRIFT_SWIM_INDIRECT_PINGS: '1',
       PATH: '/bin',
       QUORATE_URL: 'http://localhost:8770',
       QUORATE_TOKEN: 'of-a-client',

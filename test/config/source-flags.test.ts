@@ -6,15 +6,15 @@ import { unreadFlags } from '../../src/config/source-flags.ts';
 test('known flags without effect and slips are named, and those of other programs are not', () => {
   const env = {
     RINGRIFT_P2P_PORT: '8770',
-    RINGRIFT_SWIM_ENABLED: 'true',
+    RINGRIFT_SWIM_TRANSPORT: 'tcp',
     RINGRIFT_CONSENSUS_MODE: 'raft',
-    RINGRIFT_SWIM_PORT: '',
+    RINGRIFT_SWIM_INDIRECT_PINGS: '',
     RINGRIFT_RAFT_PROT: '4321',
     RINGRIFT_MIN_TRAINING_GAMES: '1000',
     HOME: '/root',
   };
   expect(unreadFlags(env)).toEqual({
-    without_effect: ['RINGRIFT_CONSENSUS_MODE', 'RINGRIFT_SWIM_ENABLED'],
+    without_effect: ['RINGRIFT_CONSENSUS_MODE', 'RINGRIFT_SWIM_TRANSPORT'],
     unknown: ['RINGRIFT_RAFT_PROT (RINGRIFT_RAFT_PORT?)'],
   });
   expect(unreadFlags({ RINGRIFT_P2P_PORT: '1', RINGRIFT_BOARD: 'hex8' })).toBeUndefined();

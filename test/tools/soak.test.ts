@@ -8,7 +8,15 @@ const MINUTES = 12;
 function quietRun(change: (sample: Sample) => Partial<Sample> = () => ({})): Samples {
   const all = Array.from({ length: MINUTES }, (_, minute) => {
     const memory = [100, 102, 98];
-    const sample = { minute, term: 1, entries: 9, completed: 5 * minute, memory, rows: 0 };
+    const sample = {
+      minute,
+      term: 1,
+      entries: 9,
+      completed: 5 * minute,
+      memory,
+      rows: 0,
+      worker: 60,
+    };
     return { ...sample, ...change(sample) };
   });
   return { all } as unknown as Samples;
@@ -48,4 +56,9 @@ test('memory may grow by the rows, and no more', async () => {
     }));
   expect(await broken(fleetWith([]), growing(true))).toEqual([]);
   expect(await broken(fleetWith([]), growing(false))).toEqual(['memory stayed, but for the rows']);
+});
+
+test('workers that grow are told', async () => {
+  const samples = quietRun(({ minute }) => ({ worker: 60 + 10 * minute }));
+  expect(await broken(fleetWith([]), samples)).toEqual(['the memory of the workers stayed']);
 });

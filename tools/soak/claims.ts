@@ -40,14 +40,30 @@ export async function fleetClaims(run: Run): Promise<readonly Claim[]> {
       because: `${last.completed} completed, ${failed} attempts failed`,
     },
     memoryClaim(all),
+    workerMemoryClaim(all),
   ];
 }
 
 /** The median of a half of the settled time, so that one sample beside a collection decides nothing. */
-function memoryClaim(all: readonly Sample[]): Claim {
+function memoryOfHalves(all: readonly Sample[]): readonly number[] {
   const settled = all.slice(Math.floor(all.length * SETTLED));
   const middle = Math.ceil(settled.length / 2);
-  const [before, after] = [settled.slice(0, middle), settled.slice(-middle)].map(medianMemory);
+  return [settled.slice(0, middle), settled.slice(-middle)].map(medianMemory);
+}
+
+function workerMemoryClaim(all: readonly Sample[]): Claim {
+  const [before, after] = memoryOfHalves(
+    all.map((sample) => ({ ...sample, memory: [sample.worker] })),
+  );
+  return {
+    claim: 'the memory of the workers stayed',
+    holds: after! <= before! * (1 + TOLERANCE),
+    because: `${Math.round(before!)} MiB a worker, later ${Math.round(after!)} MiB`,
+  };
+}
+
+function memoryClaim(all: readonly Sample[]): Claim {
+  const [before, after] = memoryOfHalves(all);
   const rows = all.at(-1)!.rows - all[0]!.rows;
   return {
     claim: 'memory stayed, but for the rows',

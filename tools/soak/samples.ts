@@ -2,6 +2,7 @@
 import type { Client } from '../../src/client/client.ts';
 import type { Nodes } from '../demo/nodes.ts';
 import { memoryOf } from '../process-figures.ts';
+import type { Workers } from './workers.ts';
 
 export interface Sample {
   readonly minute: number;
@@ -10,6 +11,8 @@ export interface Sample {
   readonly completed: number;
   /** Resident memory of each node, MiB. */
   readonly memory: readonly number[];
+  /** Mean resident memory of the workers, MiB. */
+  readonly worker: number;
   /** What a node keeps of items, machines and the rest, MiB. */
   readonly rows: number;
 }
@@ -20,12 +23,14 @@ const MINUTE_MS = 60_000;
 export class Samples {
   readonly all: Sample[] = [];
   readonly #nodes: Nodes;
+  readonly #workers: Workers;
   readonly #quorate: Client;
   readonly #say: (line: string) => void;
   readonly #start = performance.now();
 
-  constructor(nodes: Nodes, quorate: Client, say: (line: string) => void) {
+  constructor(nodes: Nodes, workers: Workers, quorate: Client, say: (line: string) => void) {
     this.#nodes = nodes;
+    this.#workers = workers;
     this.#quorate = quorate;
     this.#say = say;
   }
@@ -43,6 +48,7 @@ export class Samples {
       entries: last,
       completed: totals.completed,
       memory: memory.map(({ rss }) => Math.round(rss)),
+      worker: await this.#workers.memory(),
       rows: rowsIn(Buffer.from(metrics.body).toString()),
     };
     this.all.push(sample);
@@ -56,7 +62,7 @@ function rowsIn(metrics: string): number {
   return Number(bytes) / MIB;
 }
 
-function lineOf({ minute, term, entries, completed, memory, rows }: Sample): string {
+function lineOf({ minute, term, entries, completed, memory, rows, worker }: Sample): string {
   const parts = [
     `${minute} min`,
     `term ${term}`,
@@ -64,6 +70,7 @@ function lineOf({ minute, term, entries, completed, memory, rows }: Sample): str
     `${completed} items completed`,
     `memory ${memory.join(', ')} MiB`,
     `of it rows ${rows.toFixed(1)} MiB`,
+    `a worker ${Math.round(worker)} MiB`,
   ];
   return parts.join('  ');
 }

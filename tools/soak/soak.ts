@@ -9,8 +9,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Command, InvalidArgumentError } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { type Client, connect } from '../../src/client/client.ts';
+import { MEMBERSHIP_MODES } from '../../src/config/membership.ts';
 import { Nodes } from '../demo/nodes.ts';
 import { claimLines } from '../demo/summary.ts';
 import { Screen } from '../demo/screen.ts';
@@ -36,6 +37,7 @@ interface Options {
   readonly nodes: number;
   readonly workers: number;
   readonly minutes: number;
+  readonly mode: string;
 }
 
 const program = new Command('soak')
@@ -43,6 +45,11 @@ const program = new Command('soak')
   .option('--nodes <n>', 'voters', count, 5)
   .option('--workers <n>', 'workers, each a machine of its own name', count, 25)
   .option('--minutes <n>', 'how long', count, 120)
+  .addOption(
+    new Option('--mode <mode>', 'how machines are watched')
+      .choices(MEMBERSHIP_MODES)
+      .default('swim'),
+  )
   .showHelpAfterError('(--help shows what there is)');
 
 async function until(what: string, met: () => Promise<boolean>): Promise<void> {
@@ -80,7 +87,7 @@ async function run(options: Options, directory: string, tokens: Tokens): Promise
   const screen = new Screen();
   const tokensFile = join(directory, 'tokens.json');
   writeTokens(tokensFile, tokens);
-  const env = { QUORATE_RAFT_SNAPSHOT_INTERVAL: '1m' };
+  const env = { QUORATE_RAFT_SNAPSHOT_INTERVAL: '1m', QUORATE_MEMBERSHIP_MODE: options.mode };
   const access = { tokensFile, token: tokens.watcher, env };
   const nodes = await Nodes.planned(directory, options.nodes, access);
   const workers = new Workers({ count: options.workers, urls: nodes.urls, token: tokens.workers });
@@ -94,7 +101,7 @@ async function run(options: Options, directory: string, tokens: Tokens): Promise
       async () => (await aliveWorkers(feeder)) === options.workers,
     );
     const { last } = await feeder.log.stats();
-    const samples = new Samples(nodes, feeder, (line) => screen.say(line));
+    const samples = new Samples(nodes, workers, feeder, (line) => screen.say(line));
     await fed(feeder, samples, options);
     await until('everything is completed', async () => {
       const { by_status } = await feeder.work.stats();

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { PROGRAM } from '../node-process.ts';
+import { memoryOf } from '../process-figures.ts';
 
 const COMMAND = ['sh', '-c', 'sleep 1; echo "{}"'];
 
@@ -21,6 +22,14 @@ export class Workers {
 
   get running(): number {
     return this.#processes.filter(isRunning).length;
+  }
+
+  /** Mean resident memory of those that run, MiB. */
+  async memory(): Promise<number> {
+    const all = await Promise.all(
+      this.#processes.filter(isRunning).map(({ pid }) => memoryOf(pid!)),
+    );
+    return all.reduce((sum, { rss }) => sum + rss, 0) / all.length;
   }
 
   start(): void {

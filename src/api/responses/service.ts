@@ -75,7 +75,7 @@ const LOOP = z
 
 const SWIM_RAFT = z
   .looseObject({
-    membership_mode: z.string().describe('How nodes watch each other; `static`: not yet.'),
+    membership_mode: z.string().describe('How nodes watch each other: `http`, `swim` or `hybrid`.'),
     consensus_mode: z.string(),
     swim: z
       .looseObject({
@@ -102,6 +102,8 @@ const SWIM_RAFT = z
             completed: COUNT,
           })
           .describe('Items of work.'),
+        work_queue_size: COUNT.describe('Items that wait or are held.'),
+        pending_jobs: COUNT.describe('Items that wait.'),
       })
       .describe('Consensus by Raft.'),
     hybrid_status: z

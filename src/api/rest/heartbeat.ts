@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import type { Heard } from '../../protocols/membership/heartbeat/fleet.ts';
 import { REPORT } from '../../protocols/membership/heartbeat/report.ts';
+import { INVITATION } from '../../protocols/membership/swim/invitation.ts';
 import { problem } from '../wire/problem.ts';
 import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
 import { readBody, readPart, together } from './request.ts';
@@ -16,6 +17,9 @@ export const HeardReport = z
       .boolean()
       .describe('The node is drained: it gets no new work, and finishes the work it has.'),
     interval_ms: z.int().min(1).describe('Milliseconds until the next report is expected.'),
+    gossip: INVITATION.optional().describe(
+      'How to join the gossip of the fleet; left out if the answering node does not gossip.',
+    ),
   })
   .meta({ id: 'HeartbeatHeard', description: 'The leader received the report.' });
 export type HeardReport = z.output<typeof HeardReport>;
@@ -29,7 +33,11 @@ async function heartbeat({ node }: Serving, incoming: Incoming): Promise<Reply> 
   const { params, body } = request.values;
   const { node_id } = params;
   const heard = await node.fleet.report(node_id, body);
-  return REPLIES[heard.kind](heard as never, { node_id, interval_ms: node.fleet.intervalMs });
+  return REPLIES[heard.kind](heard as never, {
+    node_id,
+    interval_ms: node.fleet.intervalMs,
+    gossip: node.swim.invitation,
+  });
 }
 
 const REPLIES: {

@@ -52,6 +52,7 @@ import { documentation } from './openapi.ts';
 import { PEERS_PATH, servePeers } from './peers.ts';
 import { QUEUES } from './queues.ts';
 import { RAFT } from './raft.ts';
+import { serveRelay } from './relay.ts';
 import { type Exchange, Received } from './received.ts';
 import { send } from './sending.ts';
 import { SERVICE } from './service.ts';
@@ -148,6 +149,7 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
     send(node, refusal(found), reply);
   streams.serve(server, refuse);
   servePeers(server, node, refuse);
+  serveRelay(server, node, (reply) => refuse(NOT_AN_UPGRADE, reply));
   const endpoints = [...served, ...documentation([...served, STREAM], node.version)];
   for (const endpoint of endpoints) addEndpoint(server, serving, endpoint);
   refuseOtherMethods(server, node, endpoints);

@@ -1,20 +1,23 @@
 /** The member `swim_raft` of `/status`: how nodes find each other and how they agree. */
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
-import { NODES } from '../../projections/nodes/node-table.ts';
+import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
 import { workStats } from '../../projections/work-queue/queries.ts';
+import { byNode } from '../../protocols/membership/swim/gossip-detector.ts';
 import { leaderAddress } from '../rest/raft-view.ts';
 import type { ServedNode } from '../served-node.ts';
 
-export function swimRaftOf({ main }: ServedNode): object {
+export function swimRaftOf(node: ServedNode): object {
+  const { main, swim } = node;
   const { engine } = main.status();
-  const { tables } = main.machine;
-  const { by_status } = workStats(tables);
+  const { by_status } = workStats(main.machine.tables);
   const isReady = main.leader !== undefined;
+  const pending = by_status.scheduled + by_status.pending;
+  const claimed = by_status.claimed + by_status.running;
+  const enabled = swim.config.mode !== 'http';
+  const started = swim.gossip !== undefined;
   return {
-    membership_mode: 'http',
+    membership_mode: swim.config.mode,
     consensus_mode: engine,
-    // Heartbeats do what SWIM does in the source systems, so only its figures are theirs.
-    swim: { enabled: false, available: false, started: false, ...memberCounts(tables) },
+    swim: { enabled, available: true, started, ...memberCounts(seenNodes(node)) },
     raft: {
       enabled: engine === 'raft',
       available: true,
@@ -22,14 +25,32 @@ export function swimRaftOf({ main }: ServedNode): object {
       is_leader: main.isLeader,
       leader_address: leaderAddress(main),
       should_use_raft: isReady,
-      work_queue: {
-        pending: by_status.scheduled + by_status.pending,
-        claimed: by_status.claimed + by_status.running,
-        completed: by_status.completed,
-      },
+      work_queue: { pending, claimed, completed: by_status.completed },
+      work_queue_size: pending + claimed,
+      pending_jobs: pending,
     },
-    hybrid_status: { swim_fallback_active: false, raft_fallback_active: false },
+    hybrid_status: { swim_fallback_active: enabled && !started, raft_fallback_active: false },
   };
+}
+
+export interface SeenNode extends Pick<
+  NodeRow,
+  'node_id' | 'state' | 'incarnation' | 'addresses' | 'state_since'
+> {
+  /** The node that relays for it. */
+  readonly via?: string | undefined;
+}
+
+/** The fleet as this node sees it by gossip. Without gossip, as the log has it. */
+export function seenNodes({ swim, main, clock }: ServedNode): readonly SeenNode[] {
+  if (swim.gossip === undefined) return [...main.machine.tables.of(NODES).rows()];
+  const members = swim.gossip.members();
+  const names = new Map(members.map(({ id, node_id }) => [id, node_id]));
+  return [...byNode(members).values()].map((member) => ({
+    ...member,
+    via: names.get(member.via),
+    state_since: Math.round(clock.now() - member.age_ms),
+  }));
 }
 
 interface MemberCounts {
@@ -38,13 +59,13 @@ interface MemberCounts {
   readonly failed_count: number;
 }
 
-/** Nodes of the fleet in each state. One that has left on purpose has not failed. */
-export function memberCounts(tables: ReadonlyTables): MemberCounts {
-  const nodes = tables.of(NODES);
-  const [alive_count, suspected_count, failed_count] = [
-    nodes.count('state', 'alive'),
-    nodes.count('state', 'suspect'),
-    nodes.count('state', 'dead'),
-  ];
-  return { alive_count, suspected_count, failed_count };
+/** A node that has left on purpose has not failed. */
+export function memberCounts(nodes: readonly SeenNode[]): MemberCounts {
+  const count = (wanted: SeenNode['state']): number =>
+    nodes.filter(({ state }) => state === wanted).length;
+  return {
+    alive_count: count('alive'),
+    suspected_count: count('suspect'),
+    failed_count: count('dead'),
+  };
 }

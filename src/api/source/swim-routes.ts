@@ -1,21 +1,49 @@
-/** Routes about the membership of the fleet, under the names that SWIM has in the source systems. */
+/** Routes about gossip, with the fields of the source systems. They show one node's view; `/v1/nodes` shows what is agreed. */
 import { z } from 'zod';
-import { listNodes } from '../../projections/nodes/node-queries.ts';
-import { type NodeRow, NODES_MAX, type NodeState } from '../../projections/nodes/node-table.ts';
+import { MEMBERSHIP_MODES, SWIM_PORT } from '../../config/membership.ts';
+import type { NodeState } from '../../projections/nodes/node-table.ts';
+import { PROBE_INTERVALS } from '../../protocols/membership/swim/core/swim.ts';
 import { COUNT } from '../responses/parts.ts';
 import { ok } from '../rest/endpoint.ts';
+import type { ServedNode, ServedSwim } from '../served-node.ts';
 import { SECONDS } from './answers.ts';
 import { seconds, sourceRoute, type SourceRoute } from './source-route.ts';
-import { memberCounts } from './swim-raft.ts';
+import { memberCounts, type SeenNode, seenNodes } from './swim-raft.ts';
 
-const SwimStatusOld = z.object({
+const ALIVE = COUNT.describe('Nodes that are alive.');
+const SUSPECTED = COUNT.describe('Nodes that may be dead.');
+const FAILED = COUNT.describe('Nodes that are dead.');
+
+const ANSWER = z.object({
   node_id: z.string(),
-  started: z.boolean().describe('Nodes are watched: by heartbeats.'),
-  membership_mode: z.literal('http').describe('How nodes are watched.'),
-  members: COUNT.describe('Nodes that are alive, suspected or dead.'),
-  alive: COUNT.describe('Nodes that are alive.'),
-  suspected: COUNT.describe('Nodes that may be dead.'),
-  failed: COUNT.describe('Nodes that are dead.'),
+  swim_started: z.boolean().describe('This node gossips. If not, the answer comes from the log.'),
+  message: z.string().optional().describe('Why this node does not gossip.'),
+  timestamp: SECONDS.describe('The time of the answer, in seconds since 1970.'),
+});
+
+const SwimStatusOld = ANSWER.extend({
+  swim_enabled: z.boolean().describe('The mode is `swim` or `hybrid`.'),
+  swim_available: z.boolean().describe('This build has SWIM.'),
+  membership_mode: z.enum(MEMBERSHIP_MODES).describe('How nodes are watched.'),
+  swim: z
+    .object({
+      members: COUNT.describe('Nodes that are alive, suspected or dead.'),
+      alive: ALIVE,
+      suspected: SUSPECTED,
+      failed: FAILED,
+    })
+    .describe('The nodes by state.'),
+  config: z
+    .object({
+      bind_port: COUNT.describe('The UDP and TCP port of gossip.'),
+      failure_timeout: SECONDS.describe('Seconds after which a probe fails.'),
+      suspicion_timeout: SECONDS.describe('The least seconds to refute a suspicion.'),
+      ping_interval: SECONDS.describe('Seconds between probes.'),
+    })
+    .describe('The settings in force.'),
+  dropped_packets: z
+    .record(z.string(), COUNT)
+    .describe('Packets that this node has dropped, by reason.'),
 });
 
 /** States in the words of the source systems. */
@@ -26,24 +54,78 @@ const OLD_STATES = {
   left: 'left',
 } as const satisfies Readonly<Record<NodeState, string>>;
 
-const SwimMembersOld = z.object({
-  members: z
-    .array(
-      z.object({
-        node_id: z.string(),
-        address: z.string().describe('Its best address; empty: not said.'),
-        state: z.enum(Object.values(OLD_STATES)).describe('As the log says.'),
-        incarnation: COUNT.describe('Rises when the node refutes what was said of it.'),
-        since: SECONDS.describe('When it came into its state, in seconds since 1970.'),
-      }),
-    )
-    .describe('The nodes of the fleet, by name.'),
-  count: COUNT.describe('The length of the list.'),
+const MEMBER = z.object({
+  id: z.string().describe('The name of the node.'),
+  state: z.enum(Object.values(OLD_STATES)).describe('Its state.'),
+  address: z.string().describe('Its best address; empty: it has none.'),
+  addresses: z.array(z.string()).readonly().describe('All its addresses, best first.'),
+  via: z.string().nullable().describe('The node that relays for it; null: none.'),
+  incarnation: COUNT.describe('Rises when the node refutes what was said of it.'),
+  since: SECONDS.describe('When its state or incarnation changed, in seconds since 1970.'),
 });
 
-function memberOf({ node_id, addresses, state, incarnation, state_since }: NodeRow): object {
+const SwimMembersOld = ANSWER.extend({
+  members: z.array(MEMBER).describe('The nodes of the fleet, by name.'),
+  alive_count: ALIVE,
+  suspected_count: SUSPECTED,
+  failed_count: FAILED,
+});
+
+function answerOf({ nodeId, swim, clock }: ServedNode): z.output<typeof ANSWER> {
+  const swim_started = swim.gossip !== undefined;
+  const message =
+    swim.config.mode === 'http'
+      ? 'gossip is off: MEMBERSHIP_MODE is http, or SWIM_ENABLED is false'
+      : swim.trouble;
+  return { node_id: nodeId, swim_started, message, timestamp: seconds(clock.now()) };
+}
+
+function statusOf(node: ServedNode): z.output<typeof SwimStatusOld> {
+  const {
+    alive_count: alive,
+    suspected_count: suspected,
+    failed_count: failed,
+  } = memberCounts(seenNodes(node));
+  const { config, gossip } = node.swim;
+  return {
+    ...answerOf(node),
+    swim_enabled: config.mode !== 'http',
+    swim_available: true,
+    membership_mode: config.mode,
+    swim: { members: alive + suspected + failed, alive, suspected, failed },
+    config: settingsOf(node.swim),
+    dropped_packets: { ...gossip?.dropped },
+  };
+}
+
+function settingsOf({ port, config }: ServedSwim): z.output<typeof SwimStatusOld>['config'] {
+  const { interval_ms, suspicion_ms } = config.timing;
+  return {
+    bind_port: port ?? config.port ?? SWIM_PORT,
+    failure_timeout: seconds(PROBE_INTERVALS * interval_ms),
+    suspicion_timeout: seconds(suspicion_ms),
+    ping_interval: seconds(interval_ms),
+  };
+}
+
+function memberOf({
+  node_id,
+  addresses,
+  via,
+  state,
+  incarnation,
+  state_since,
+}: SeenNode): z.output<typeof MEMBER> {
   const [address = ''] = addresses;
-  return { node_id, address, state: OLD_STATES[state], incarnation, since: seconds(state_since) };
+  return {
+    id: node_id,
+    state: OLD_STATES[state],
+    address,
+    addresses,
+    via: via ?? null,
+    incarnation,
+    since: seconds(state_since),
+  };
 }
 
 export const SWIM_ROUTES: readonly SourceRoute[] = [
@@ -51,34 +133,22 @@ export const SWIM_ROUTES: readonly SourceRoute[] = [
     method: 'GET',
     path: '/swim/status',
     operation: 'getSwimStatus',
-    summary: 'Count the nodes of the fleet by state.',
+    summary: 'Show the state and the settings of gossip on this node.',
     role: 'reader',
     response: SwimStatusOld,
-    reply: ({ serving: { node } }) => {
-      const { alive_count: alive, ...others } = memberCounts(node.main.machine.tables);
-      const { suspected_count: suspected, failed_count: failed } = others;
-      return ok({
-        node_id: node.nodeId,
-        started: true,
-        membership_mode: 'http',
-        members: alive + suspected + failed,
-        alive,
-        suspected,
-        failed,
-      });
-    },
+    reply: ({ serving: { node } }) => ok(statusOf(node)),
   }),
   sourceRoute({
     method: 'GET',
     path: '/swim/members',
     operation: 'getSwimMembers',
-    summary: 'List the nodes of the fleet with their states.',
+    summary: 'List the nodes of the fleet as this node sees them.',
     role: 'reader',
     response: SwimMembersOld,
     reply: ({ serving: { node } }) => {
-      const page = { limit: NODES_MAX, after: undefined };
-      const members = listNodes(node.main.machine.tables, page).rows.map(memberOf);
-      return ok({ members, count: members.length });
+      const seen = seenNodes(node);
+      const members = seen.map(memberOf).sort((one, other) => (one.id < other.id ? -1 : 1));
+      return ok({ ...answerOf(node), members, ...memberCounts(seen) });
     },
   }),
 ];

@@ -9,6 +9,7 @@ import { EXIT, type Exit } from '../exit.ts';
 import type { Invocation } from '../invocation.ts';
 import { readAddress } from '../node-address.ts';
 import { faultOf } from './fault.ts';
+import { type GossipFlags, Gossiping } from './gossiping.ts';
 import { Reporting } from './reporting.ts';
 import { onTerminate } from './signals.ts';
 
@@ -24,7 +25,7 @@ export interface MachineOptions {
   readonly address?: readonly string[];
 }
 
-export interface AgentOptions extends MachineOptions {
+export interface AgentOptions extends MachineOptions, GossipFlags {
   readonly join: readonly string[];
   readonly token?: string;
 }
@@ -37,7 +38,16 @@ export async function startAgent({ screen }: Invocation, options: AgentOptions):
   const ended = screen.outliveReader();
   const node = registrationOf(machine, { role: ['agent'], ...options });
   const tell = (line: string): void => screen.tell(line);
-  const reporting = new Reporting({ client, clock: realClock, machine, node, tell, isFatal });
+  const gossiping = new Gossiping({ ...options, node_id: node.node_id, urls: options.join, tell });
+  const reporting = new Reporting({
+    client,
+    gossiping,
+    clock: realClock,
+    machine,
+    node,
+    tell,
+    isFatal,
+  });
   tell(`${node.node_id} reports to ${options.join.join(', ')}; Ctrl-C stops it`);
   try {
     await reporting.run(stop.signal);

@@ -16,6 +16,8 @@ import type { Heard } from '../../protocols/membership/heartbeat/fleet.ts';
 import { type Registration, together } from '../../protocols/membership/heartbeat/registration.ts';
 import { Reporter } from '../../protocols/membership/heartbeat/reporter.ts';
 import type { Report } from '../../protocols/membership/heartbeat/report.ts';
+import type { Invitation } from '../../protocols/membership/swim/invitation.ts';
+import type { Gossiping } from './gossiping.ts';
 
 /** Until a service has said how often. */
 const INTERVAL_MS: Milliseconds = 5_000;
@@ -31,6 +33,7 @@ export interface ReportingOptions {
   readonly clock: Clock;
   readonly machine: Pick<Machine, 'origin' | 'load'>;
   readonly node: Registration;
+  readonly gossiping: Pick<Gossiping, 'follow' | 'stop'>;
   /** Told of trouble, once until it is over. */
   readonly tell: (line: string) => void;
   /** Whether to end after this refusal. */
@@ -42,6 +45,7 @@ export class Reporting {
   readonly #reporter: Reporter;
   #interval = INTERVAL_MS;
   #timeout: Milliseconds | undefined;
+  #invitation: Invitation | undefined;
   #trouble = '';
   #isHeard = false;
   readonly #tried = new AbortController();
@@ -60,7 +64,11 @@ export class Reporting {
   /** Resolves after the last report. @throws QuorateError for a refusal that is fatal */
   async run(signal: AbortSignal): Promise<void> {
     let delay: Milliseconds = 0;
-    while (await passed(this.#options.clock, delay, signal)) delay = await this.#beat();
+    try {
+      while (await passed(this.#options.clock, delay, signal)) delay = await this.#beat();
+    } finally {
+      await this.#options.gossiping.stop();
+    }
     this.#timeout = LEAVE_MS;
     // If no node answers, the machine is found dead after PEER_TIMEOUT instead.
     await this.#reporter.leave().catch(() => undefined);
@@ -79,6 +87,7 @@ export class Reporting {
     try {
       await this.#reporter.beat();
       this.#isHeard = true;
+      await this.#options.gossiping.follow(this.#invitation);
       if (this.#trouble !== '') this.#options.tell(`reports of ${this.#name} arrive again`);
       this.#trouble = '';
       return this.#interval;
@@ -116,6 +125,7 @@ export class Reporting {
     try {
       const heard = await client.nodes.report(this.#name, report, { timeoutMs: this.#timeout });
       this.#interval = heard.interval_ms;
+      this.#invitation = heard.gossip;
       return { kind: 'heard', is_drained: heard.is_drained };
     } catch (error) {
       if (error instanceof QuorateError && error.code === 'not-found')

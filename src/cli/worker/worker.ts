@@ -21,11 +21,12 @@ import type { Screen } from '../screen.ts';
 import { harmless } from '../text.ts';
 import { registrationOf } from './agent.ts';
 import { faultOf } from './fault.ts';
+import { type GossipFlags, Gossiping } from './gossiping.ts';
 import { runItem } from './item-process.ts';
 import { Reporting } from './reporting.ts';
 import { onTerminate } from './signals.ts';
 
-export interface WorkerOptions extends Asking {
+export interface WorkerOptions extends Asking, GossipFlags {
   readonly as?: string;
   readonly queue?: string[];
   readonly type?: string[];
@@ -87,6 +88,7 @@ function startReporting(client: Client, screen: Screen, options: WorkerOptions):
     clock: realClock,
     machine,
     node,
+    gossiping: new Gossiping({ ...options, node_id: node.node_id, urls: options.url, tell }),
     tell,
     isFatal: () => false,
   });

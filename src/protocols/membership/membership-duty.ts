@@ -63,6 +63,7 @@ export class MembershipDuty {
   }
 
   async #proposeEvents(rows: readonly NodeRow[]): Promise<void> {
+    this.#options.detector.refresh?.();
     const events = rows.flatMap((row) => this.#eventOf(row) ?? []).slice(0, EVENTS_MAX);
     if (events.length > 0) await this.#options.propose('node_membership_event', { events });
   }
@@ -72,7 +73,7 @@ export class MembershipDuty {
     const opinion = detector.opinionOf(row, group.now());
     if (opinion === undefined || opinion.event === row.state || isOver(row, opinion.event))
       return undefined;
-    return { node_id: row.node_id, source: detector.source, ...opinion };
+    return { node_id: row.node_id, ...opinion };
   }
 
   async #endClaims(): Promise<void> {

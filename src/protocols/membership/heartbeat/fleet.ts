@@ -21,6 +21,7 @@ import { Loop, type LoopStatus } from '../../loop.ts';
 import type { Fields } from '../../transport/fields.ts';
 import type { NodeQuestions } from '../../transport/router.ts';
 import { MembershipDuty, type MembershipGroup } from '../membership-duty.ts';
+import { GossipDetector, type GossipView } from '../swim/gossip-detector.ts';
 import { Heartbeats } from './heartbeats.ts';
 import { type Load, REPORT, type Report } from './report.ts';
 
@@ -60,6 +61,8 @@ export interface FleetOptions {
   readonly peerTimeout: Milliseconds;
   /** In percent. */
   readonly loadMax: number;
+  /** Undefined: heartbeats alone decide. */
+  readonly gossip?: GossipView | undefined;
   readonly onError: (error: unknown) => void;
 }
 
@@ -92,11 +95,13 @@ export class Fleet {
 
   constructor(options: FleetOptions) {
     this.#options = options;
-    const { group, exchange, clock } = options;
-    this.#heartbeats = new Heartbeats(options);
+    const { group, exchange, clock, gossip } = options;
+    const heartbeats = new Heartbeats(options);
+    this.#heartbeats = heartbeats;
     const duty = new MembershipDuty({
       group,
-      detector: this.#heartbeats,
+      detector:
+        gossip === undefined ? heartbeats : new GossipDetector({ ...options, gossip, heartbeats }),
       propose: (type, data) => group.propose({ type, data, actor: 'duty' }, 'control'),
     });
     this.#loop = new Loop({

@@ -54,7 +54,6 @@ interface Known {
 const UNHEARD = { at: Number.NEGATIVE_INFINITY, word: 'alive', load: undefined } as const;
 
 export class Heartbeats implements Detector {
-  readonly source = 'http';
   readonly #options: HeartbeatsOptions;
   /** By node: at most as many as can be registered. */
   readonly #known = new Map<string, Known>();
@@ -101,18 +100,33 @@ export class Heartbeats implements Detector {
   opinionOf(row: NodeRow, now: number): Opinion | undefined {
     const event = this.#eventFor(row, now);
     if (event === undefined) return undefined;
-    return { event, incarnation: row.incarnation, observers: [this.#options.nodeId] };
+    return {
+      event,
+      source: 'http',
+      incarnation: row.incarnation,
+      observers: [this.#options.nodeId],
+    };
   }
 
   /** A new leader has not heard those that died before: it waits as long as for a node. */
   isProcessGone(row: NodeRow, process: number, now: number): boolean {
-    const since = this.#now - this.#patienceFor(row, now);
+    const since = this.#now - this.timeoutFor(row, now);
     const signs = this.#known.get(row.node_id)?.signs;
     return signs !== undefined && this.#leadsSince <= since && signs.isGone(process, since);
   }
 
   levelOf({ node_id }: NodeRow): NodeLevel | undefined {
     return this.#known.get(node_id)?.level.levelAt(this.#now);
+  }
+
+  /** The time since the last sign of life; infinite if there was none. */
+  silenceOf(node_id: string): Milliseconds {
+    return this.#now - (this.#known.get(node_id) ?? UNHEARD).at;
+  }
+
+  /** The silence after which the node is dead. @param now log time */
+  timeoutFor(row: NodeRow, now: number): Milliseconds {
+    return this.#options.peerTimeout * (isFlapping(row, now) ? FLAPPING_PATIENCE : 1);
   }
 
   get #now(): Milliseconds {
@@ -123,12 +137,7 @@ export class Heartbeats implements Detector {
     const { at, word } = this.#known.get(row.node_id) ?? UNHEARD;
     if (!this.#isSilent(at)) return word;
     const silence = this.#now - Math.max(at, this.#leadsSince);
-    return silence >= this.#patienceFor(row, now) ? 'dead' : undefined;
-  }
-
-  #patienceFor({ died_at }: NodeRow, now: number): Milliseconds {
-    const isFlapping = died_at !== null && now - died_at < FLAPPING_MS;
-    return this.#options.peerTimeout * (isFlapping ? FLAPPING_PATIENCE : 1);
+    return silence >= this.timeoutFor(row, now) ? 'dead' : undefined;
   }
 
   #of(node_id: string): Known | undefined {
@@ -183,6 +192,11 @@ export class Heartbeats implements Detector {
   #isSilent(last: Milliseconds): boolean {
     return this.#now - last >= this.#options.peerTimeout;
   }
+}
+
+/** @param now log time */
+export function isFlapping({ died_at }: NodeRow, now: number): boolean {
+  return died_at !== null && now - died_at < FLAPPING_MS;
 }
 
 function nameOf({ machine, process }: Report): string {

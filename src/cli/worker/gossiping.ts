@@ -1,0 +1,101 @@
+/** The gossip of an agent or a worker. It follows the answers to heartbeats, so the machine needs no settings for it. */
+import { isDeepStrictEqual } from 'node:util';
+import { hostsTowards, startGossip } from '../../node/real-gossip.ts';
+import { MEMBERS_MAX } from '../../protocols/membership/swim/core/members.ts';
+import type { Gossip, GossipListener } from '../../protocols/membership/swim/gossip.ts';
+import type { Invitation } from '../../protocols/membership/swim/invitation.ts';
+import { readAddress } from '../node-address.ts';
+
+/** A node that has just started invites nobody for a moment. Gossip ends after so many answers without an invitation. */
+const UNINVITED_MAX = 2;
+
+export interface GossipFlags {
+  readonly address?: readonly string[];
+  readonly swimPort?: number;
+  readonly relayPeers?: readonly string[];
+  readonly showMembers?: boolean;
+}
+
+export interface GossipingOptions extends GossipFlags {
+  readonly node_id: string;
+  /** The nodes that this machine reports to. They relay for it if it turns out to be unreachable. */
+  readonly urls: readonly string[];
+  readonly tell: (line: string) => void;
+}
+
+export class Gossiping {
+  readonly #options: GossipingOptions;
+  #gossip: Gossip | undefined;
+  #timing: Invitation['timing'] | undefined;
+  #uninvited = 0;
+  #told = '';
+
+  constructor(options: GossipingOptions) {
+    this.#options = options;
+  }
+
+  /** Never rejects: a machine that cannot gossip goes on reporting, and tries again. */
+  async follow(invitation: Invitation | undefined): Promise<void> {
+    if (invitation !== undefined)
+      await this.#join(invitation).catch(({ message }: Error) =>
+        this.#tellOnce(`cannot gossip: ${message}`),
+      );
+    else if (++this.#uninvited >= UNINVITED_MAX) await this.stop();
+  }
+
+  async stop(): Promise<void> {
+    await this.#gossip?.stop();
+    this.#gossip = undefined;
+  }
+
+  async #join(invitation: Invitation): Promise<void> {
+    this.#uninvited = 0;
+    if (!isDeepStrictEqual(invitation.timing, this.#timing)) await this.stop();
+    this.#timing = invitation.timing;
+    this.#gossip ??= await this.#start(invitation);
+    this.#gossip.useKeys(invitation.keys);
+    this.#gossip.introduce(invitation.seed);
+  }
+
+  async #start({ keys, timing, seed }: Invitation): Promise<Gossip> {
+    const { node_id, swimPort: port, relayPeers, urls } = this.#options;
+    const advertised = await this.#advertised(seed.addresses);
+    const relays = {
+      urls: (relayPeers ?? urls).map(readAddress),
+      always: relayPeers !== undefined,
+    };
+    const { gossip } = await startGossip({
+      node_id,
+      keys,
+      timing,
+      advertised,
+      port,
+      relays,
+      listener: this.#listener(),
+    });
+    if (advertised.length > 0) this.#tellOnce(`gossips at ${gossip.self.addresses.join(', ')}`);
+    return gossip;
+  }
+
+  async #advertised(towards: readonly string[]): Promise<readonly string[]> {
+    const { address, relayPeers } = this.#options;
+    return address ?? (relayPeers === undefined ? hostsTowards(towards) : []);
+  }
+
+  #listener(): GossipListener {
+    const { tell, showMembers } = this.#options;
+    return {
+      onEvent: ({ node_id, state }) => {
+        if (showMembers === true) tell(`member ${node_id} ${state}`);
+      },
+      onRejected: ({ node_id }) =>
+        this.#tellOnce(`refuses ${node_id}: gossip has ${MEMBERS_MAX} members already`),
+      onRelay: (url) => this.#tellOnce(`gossips through ${url}`),
+    };
+  }
+
+  #tellOnce(news: string): void {
+    if (news !== this.#told) this.#options.tell(`${this.#options.node_id} ${news}`);
+    this.#told = news;
+  }
+}

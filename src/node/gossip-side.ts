@@ -1,0 +1,157 @@
+/** How a node of the cluster takes part in gossip: it derives the keys, finds the other nodes, and invites agents. */
+import { randomUUID } from 'node:crypto';
+import type { Logger } from 'pino';
+import type { ServedSwim } from '../api/served-node.ts';
+import type { Config } from '../config/config.ts';
+import type { SwimConfig } from '../config/membership.ts';
+import { NO_CLUSTER } from '../log/identity.ts';
+import type { Log } from '../log/log.ts';
+import type { Group } from '../protocols/coordinator/group.ts';
+import { Loop, type LoopStatus } from '../protocols/loop.ts';
+import { MEMBERS_MAX } from '../protocols/membership/swim/core/members.ts';
+import type { GossipView } from '../protocols/membership/swim/gossip-detector.ts';
+import type { Gossip, GossipListener } from '../protocols/membership/swim/gossip.ts';
+import {
+  answerWithSeed,
+  askForSeed,
+  type Invitation,
+} from '../protocols/membership/swim/invitation.ts';
+import { gossipKey } from '../protocols/membership/swim/seal.ts';
+import { isLoopback, parseAddress } from '../protocols/transport/address.ts';
+import type { NodeQuestions } from '../protocols/transport/router.ts';
+import { realClock } from './real-clock.ts';
+import { startGossip, withoutWildcard } from './real-gossip.ts';
+
+/** How often a node tries to start gossip, and then checks that its leader is a member. */
+const LOOK_MS = 1_000;
+
+export interface GossipSideOptions {
+  readonly config: Config;
+  readonly log: Pick<Log, 'identity'>;
+  readonly main: Group;
+  /** Undefined: there are no other nodes. */
+  readonly exchange: NodeQuestions | undefined;
+  readonly logger: Logger;
+}
+
+export class GossipSide implements ServedSwim {
+  readonly config: SwimConfig;
+  gossip: Gossip | undefined;
+  port: number | undefined;
+  trouble: string | undefined;
+  readonly #options: GossipSideOptions;
+  readonly #loop: Loop;
+  #keys: readonly string[] = [];
+
+  constructor(options: GossipSideOptions) {
+    this.#options = options;
+    this.config = options.config.membership.swim;
+    this.#loop = new Loop({
+      name: 'gossip',
+      clock: realClock,
+      interval: LOOK_MS,
+      run: () => this.#look(),
+      onError: (error) => this.#failed(error),
+    });
+    if (options.exchange !== undefined) answerWithSeed(options.exchange, () => this.gossip?.self);
+  }
+
+  /** Undefined in the mode `http`. */
+  get view(): GossipView | undefined {
+    const { mode } = this.config;
+    return mode === 'http' ? undefined : { mode, members: () => this.gossip?.members() };
+  }
+
+  get invitation(): Invitation | undefined {
+    return this.gossip && { keys: this.#keys, seed: this.gossip.self, timing: this.config.timing };
+  }
+
+  start(): void {
+    if (this.config.mode !== 'http') this.#loop.poke();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.gossip?.stop(), this.#loop.stop()]);
+    // The last run of the loop may have started it.
+    await this.gossip?.stop();
+  }
+
+  loops(): readonly LoopStatus[] {
+    return this.config.mode === 'http' ? [] : [this.#loop.status()];
+  }
+
+  async #look(): Promise<void> {
+    if (this.gossip === undefined) await this.#begin();
+    const seed = await this.#leaderAsSeed();
+    if (seed !== undefined) this.gossip?.introduce(seed);
+  }
+
+  async #leaderAsSeed(): ReturnType<typeof askForSeed> {
+    const { main, exchange } = this.#options;
+    if (exchange === undefined || main.leader === undefined || main.isLeader) return undefined;
+    return askForSeed(exchange, main.leader);
+  }
+
+  async #begin(): Promise<void> {
+    const { config, log, logger } = this.#options;
+    const { clusterId } = log.identity;
+    if (clusterId === NO_CLUSTER) return;
+    this.#keys = secretsOf(config).map((secret) => gossipKey(secret, clusterId));
+    const { gossip, port } = await startGossip({
+      ...this.config,
+      node_id: config.nodeId,
+      keys: this.#keys,
+      host: listenHost(config),
+      advertised: advertisedBy(config),
+      relays: { urls: this.config.relayPeers, always: true },
+      listener: logging(logger),
+    });
+    Object.assign(this, { gossip, port, trouble: undefined });
+    logger.info({ mode: this.config.mode, addresses: gossip.self.addresses }, 'gossip_started');
+  }
+
+  #failed(error: unknown): void {
+    const trouble = `${(error as Error).message}. Heartbeats decide until gossip starts`;
+    if (trouble !== this.trouble) this.#options.logger.warn({ trouble }, 'gossip_not_started');
+    this.trouble = trouble;
+  }
+}
+
+function secretsOf(config: Config): readonly string[] {
+  const { cluster } = config;
+  // A node alone draws a key at each start. Its agents get it with their next heartbeat.
+  if (cluster === undefined) return [randomUUID()];
+  if (cluster.secret !== undefined)
+    return [cluster.secret, cluster.formerSecret].filter((secret) => secret !== undefined);
+  if ([listenHost(config), config.host].every(isLoopback)) return [''];
+  throw new Error(
+    'beyond loopback the gossip key is derived from CLUSTER_SECRET; set it on all nodes',
+  );
+}
+
+function listenHost(config: Config): string {
+  return config.membership.swim.host ?? (config.cluster ?? config).host;
+}
+
+function advertisedBy(config: Config): readonly string[] {
+  const { addresses, host } = config.membership.swim;
+  if (addresses.length > 0) return addresses;
+  return (host === undefined ? knownHosts(config) : [host]).flatMap(withoutWildcard);
+}
+
+/** The hosts by which other nodes, or else clients, know this node. */
+function knownHosts({ cluster, host }: Config): readonly string[] {
+  if (cluster === undefined) return [host];
+  const named = cluster.advertised.flatMap((address) => parseAddress(address)?.host ?? []);
+  return named.length > 0 ? named : [cluster.advertiseHost];
+}
+
+function logging(logger: Logger): GossipListener {
+  return {
+    onEvent: ({ node_id, state, observers }) =>
+      logger.debug({ member: node_id, state, observers }, 'gossip_member_changed'),
+    onRejected: ({ node_id }) =>
+      logger.warn({ member: node_id, limit: MEMBERS_MAX }, 'gossip_member_refused'),
+    onRelay: (url) => logger.info({ url }, 'gossip_relayed'),
+  };
+}

@@ -1,0 +1,153 @@
+/** Gossip on a real machine, for nodes, agents and workers: its addresses, its port, and websockets to relays. */
+import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { BlockList, isIPv6 } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { WebSocket } from 'ws';
+import { RELAY_ROUTE, relayLink } from '../api/rest/relay.ts';
+import { SWIM_PORT } from '../config/membership.ts';
+import { STREAM_BYTES_MAX } from '../protocols/membership/swim/core/codec.ts';
+import { ADDRESSES_MAX, MEMBER_ID_MAX } from '../protocols/membership/swim/core/messages.ts';
+import { Gossip, type GossipOptions } from '../protocols/membership/swim/gossip.ts';
+import { NO_NETWORK, type RelayLink } from '../protocols/membership/swim/network.ts';
+import type { Relays } from '../protocols/membership/swim/relay.ts';
+import { GossipSockets } from '../protocols/membership/swim/sockets.ts';
+import { endpoint, isLoopback, parseAddress } from '../protocols/transport/address.ts';
+import { realClock } from './real-clock.ts';
+
+export interface RealGossipOptions extends Pick<
+  GossipOptions,
+  'node_id' | 'keys' | 'timing' | 'listener'
+> {
+  /** `host` or `host:port` each, best first. Empty: no port is opened. */
+  readonly advertised: readonly string[];
+  /** Undefined: loopback if only that is advertised, otherwise every interface. */
+  readonly host?: string | undefined;
+  /** Undefined: the usual port, or a free one if that is taken. */
+  readonly port: number | undefined;
+  readonly preferPublic?: boolean;
+  readonly relays: Omit<Relays, 'dial'>;
+}
+
+interface Place {
+  readonly host: string;
+  /** Said where a router or container maps the port to another one. */
+  readonly port?: number;
+}
+
+/** @throws if no advertised name can be resolved, or the port cannot be opened */
+export async function startGossip(
+  options: RealGossipOptions,
+): Promise<{ gossip: Gossip; port: number | undefined }> {
+  const { network, addresses, port } = await listening(options);
+  const relays = { ...options.relays, dial };
+  const id = randomInt(1, MEMBER_ID_MAX);
+  return {
+    port,
+    gossip: new Gossip({
+      ...options,
+      id,
+      network,
+      addresses,
+      relays,
+      clock: realClock,
+      random: Math.random,
+    }),
+  };
+}
+
+type Listening = Pick<GossipOptions, 'network' | 'addresses'> & { readonly port?: number };
+
+async function listening(options: RealGossipOptions): Promise<Listening> {
+  if (options.advertised.length === 0) return { network: NO_NETWORK, addresses: [] };
+  const places = await resolved(options.advertised);
+  const network = await openSockets(options.host ?? listenHost(places), options.port);
+  const ordered = options.preferPublic === true ? publicFirst(places) : places;
+  const addresses = new Set(ordered.map(({ host, port = network.port }) => endpoint(host, port)));
+  return { network, addresses: [...addresses].slice(0, ADDRESSES_MAX), port: network.port };
+}
+
+/** The name of a dead overlay may not resolve. The other addresses still count. */
+async function resolved(advertised: readonly string[]): Promise<readonly Place[]> {
+  const found = await Promise.allSettled(
+    advertised
+      .map(placeIn)
+      .map(async (place) => ({ ...place, host: (await lookup(place.host)).address })),
+  );
+  const places = found.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+  if (places.length > 0) return places;
+  throw new Error(
+    `${advertised.join(', ')} cannot be resolved; give an IP address of this machine`,
+  );
+}
+
+function placeIn(text: string): Place {
+  return (
+    parseAddress(text.replace(/^http(?=s?:\/\/)/, 'ws')) ?? { host: text.replace(/^\[|\]$/g, '') }
+  );
+}
+
+function listenHost(places: readonly Place[]): string {
+  const hosts = places.map(({ host }) => host);
+  if (hosts.every(isLoopback)) return String(hosts[0]);
+  return hosts.some((host) => isIPv6(host)) ? '::' : '0.0.0.0';
+}
+
+function openSockets(host: string, port: number | undefined): Promise<GossipSockets> {
+  const open = (port: number): Promise<GossipSockets> =>
+    GossipSockets.open({ host, port }, realClock);
+  const opening = port === undefined ? open(SWIM_PORT).catch(() => open(0)) : open(port);
+  return opening.catch(({ message }: Error) => {
+    throw new Error(`${message}; free the port, or choose another one with --swim-port`);
+  });
+}
+
+/** RFC 1918, 4193, and 6598, whose range overlays such as Tailscale use. */
+const PRIVATE = new BlockList();
+PRIVATE.addSubnet('10.0.0.0', 8);
+PRIVATE.addSubnet('172.16.0.0', 12);
+PRIVATE.addSubnet('192.168.0.0', 16);
+PRIVATE.addSubnet('100.64.0.0', 10);
+PRIVATE.addSubnet('fc00::', 7, 'ipv6');
+
+export function publicFirst(places: readonly Place[]): readonly Place[] {
+  const rank = ({ host }: Place): number =>
+    Number(isLoopback(host) || PRIVATE.check(host, isIPv6(host) ? 'ipv6' : 'ipv4'));
+  return places.toSorted((one, other) => rank(one) - rank(other));
+}
+
+/** A wildcard stands for the IPv4 addresses of all interfaces. */
+export function withoutWildcard(host: string): readonly string[] {
+  if (host !== '0.0.0.0' && host !== '::') return [host];
+  const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+  const outer = all.filter(({ internal, family }) => !internal && family === 'IPv4');
+  return outer.length === 0 ? ['127.0.0.1'] : outer.map(({ address }) => address);
+}
+
+/** The addresses of this machine from which the system would reach these others. No packet is sent. */
+export async function hostsTowards(addresses: readonly string[]): Promise<readonly string[]> {
+  const found = await Promise.all(addresses.map((address) => hostTowards(placeIn(address))));
+  return [...new Set(found.flat())];
+}
+
+async function hostTowards({ host }: Place): Promise<readonly string[]> {
+  const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
+  try {
+    socket.connect(SWIM_PORT, host);
+    await once(socket, 'connect');
+    return [socket.address().address];
+  } catch {
+    return [];
+  } finally {
+    socket.close();
+  }
+}
+
+function dial(url: string): RelayLink {
+  const target = url.replace(/^http/, 'ws').replace(/\/$/, '') + RELAY_ROUTE;
+  return relayLink(
+    new WebSocket(target, { perMessageDeflate: false, maxPayload: STREAM_BYTES_MAX }),
+  );
+}

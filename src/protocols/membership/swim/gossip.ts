@@ -1,0 +1,237 @@
+/**
+ * Drives a SWIM core: it seals and opens packets, forwards those of relayed members, and keeps the timer.
+ *
+ * ```
+ *  network, relay links ─▶ open ─┬─ for this member ─▶ core ─▶ seal ─▶ network, relay links
+ *                                ├─ from or for a relayed member ─▶ forwarded
+ *                                └─ anything else ─▶ counted and dropped
+ * ```
+ */
+import type { Clock } from '../../../log/time.ts';
+import { DATAGRAM_BYTES_MAX, decode, encode } from './core/codec.ts';
+import { type Claim, type Message, NOBODY, type Peer, RELAY_PATH } from './core/messages.ts';
+import type { Sending } from './core/outbox.ts';
+import { type Effects, type MemberView, Swim, type SwimOptions } from './core/swim.ts';
+import type { GossipNetwork, RelayLink } from './network.ts';
+import { Downlinks, type Relays, Uplink } from './relay.ts';
+import { DROP_REASONS, type DropReason, type Opened, ReplayWindow, Seal } from './seal.ts';
+
+/** A rejected member is named at most so often. */
+const REJECTION_PAUSE_MS = 60_000;
+const KEEP_ALIVE: Message = { kind: 'ping', seq: 0, path: 0, retry: false, claims: [] };
+
+export interface GossipListener {
+  /** A member is new, or in another state. */
+  onEvent(member: Claim): void;
+  /** There is no room for this member. */
+  onRejected(member: Claim): void;
+  /** This member is now reached through the node at the URL. */
+  onRelay(url: string): void;
+}
+
+export interface GossipOptions extends SwimOptions {
+  readonly clock: Clock;
+  readonly keys: readonly string[];
+  readonly network: GossipNetwork;
+  readonly relays: Relays;
+  readonly listener: GossipListener;
+}
+
+export class Gossip {
+  readonly dropped = Object.fromEntries(DROP_REASONS.map((reason) => [reason, 0])) as Record<
+    DropReason,
+    number
+  >;
+  readonly bytes = { sent: 0, received: 0 };
+  readonly #options: GossipOptions;
+  readonly #core: Swim;
+  readonly #seal: Seal;
+  readonly #replays = new ReplayWindow();
+  readonly #downlinks = new Downlinks();
+  readonly #uplink: Uplink;
+  #timer = { at: Number.NaN, cancel: (): void => undefined };
+  #cancelTick = (): void => undefined;
+  #rejectedAt = Number.NEGATIVE_INFINITY;
+  #isStopped = false;
+
+  constructor(options: GossipOptions) {
+    this.#options = options;
+    this.#core = new Swim(options, this.#now);
+    this.#seal = new Seal(options.id, Math.floor(options.random() * 2 ** 47));
+    this.#uplink = new Uplink(options.relays, (packet) => this.#fromUplink(packet));
+    this.useKeys(options.keys);
+    options.network.listen({
+      packet: (packet, path) => this.#fromNetwork(packet, path),
+      tooLarge: () => this.#drop('too_large'),
+      refused: (address) => this.#core.refused(address),
+    });
+    this.#wake();
+    this.#tick();
+  }
+
+  get self(): Claim {
+    return this.#core.self;
+  }
+
+  get slowdown(): number {
+    return this.#core.slowdown;
+  }
+
+  /** How many members this one relays for. */
+  get relayed(): number {
+    return this.#downlinks.size;
+  }
+
+  members(): readonly MemberView[] {
+    return this.#core.members(this.#now);
+  }
+
+  useKeys(keys: readonly string[]): void {
+    this.#seal.useKeys(keys);
+  }
+
+  introduce(seed: Claim): void {
+    // Without an address, this member joins through its relay.
+    if (this.self.addresses.length > 0) this.#carryOut(this.#core.introduce(seed, this.#now));
+  }
+
+  /** Becomes the relay of the member that dialled this link. */
+  accept(link: RelayLink): void {
+    if (this.#isStopped || this.self.addresses.length === 0) return link.close();
+    link.listen(
+      (packet) => this.#fromDownlink(packet, link),
+      () => this.#downlinks.close(link),
+    );
+    this.#downlinks.add(link);
+    for (const packet of this.#seal.close(NOBODY, encode({ kind: 'gossip', claims: [this.self] })))
+      link.send(packet);
+  }
+
+  /** Tells the others that this member leaves, and closes everything. */
+  async stop(): Promise<void> {
+    if (this.#isStopped) return;
+    this.#carryOut(this.#core.leave(this.#now));
+    this.#isStopped = true;
+    this.#timer.cancel();
+    this.#cancelTick();
+    this.#uplink.close();
+    this.#downlinks.closeAll();
+    await this.#options.network.close();
+  }
+
+  get #now(): number {
+    return this.#options.clock.monotonic();
+  }
+
+  #fromNetwork(packet: Buffer, path: string): void {
+    const opened = this.#open(packet);
+    if (opened === undefined) return;
+    const link = this.#downlinks.of(opened.to);
+    if (link === undefined) this.#receive(opened, path);
+    else link.send(packet);
+  }
+
+  #fromDownlink(packet: Buffer, link: RelayLink): void {
+    const opened = this.#open(packet);
+    if (opened === undefined) return;
+    if (opened.to !== this.self.id) return this.#forward(packet, opened, link);
+    this.#downlinks.heard(link, opened.from);
+    this.#receive(opened, RELAY_PATH);
+  }
+
+  #forward(packet: Buffer, { from, to }: Opened, link: RelayLink): void {
+    if (this.#downlinks.of(from) !== link) return this.#drop('misaddressed');
+    if (packet.length > DATAGRAM_BYTES_MAX) return this.#drop('too_large');
+    for (const path of this.#core.pathsTo(to)) this.#transmit({ id: to, path }, [packet], false);
+  }
+
+  #fromUplink(packet: Buffer): void {
+    const opened = this.#open(packet);
+    if (opened === undefined) return;
+    this.#uplink.heard();
+    if (opened.to === NOBODY) this.#greeted(opened);
+    else this.#receive(opened, RELAY_PATH);
+  }
+
+  #greeted(opened: Opened): void {
+    const relay = decode(opened.message)?.claims[0];
+    // One list of relays may be given to every node. A link to itself falls silent, and the next relay is dialled.
+    if (relay === undefined || relay.id === this.self.id) return;
+    this.#options.listener.onRelay(this.#uplink.url);
+    this.#carryOut(this.#core.relayBy(relay, this.#now));
+  }
+
+  #open(packet: Buffer): Opened | undefined {
+    if (this.#isStopped) return undefined;
+    this.bytes.received += packet.length;
+    const opened = this.#seal.open(packet);
+    if (typeof opened === 'string') return this.#drop(opened);
+    return this.#replays.isFirst(opened) ? opened : this.#drop('replayed');
+  }
+
+  #receive(opened: Opened, path: string): void {
+    if (opened.to !== this.self.id) return this.#drop('misaddressed');
+    const message = decode(opened.message);
+    if (message === undefined) return this.#drop('malformed');
+    if (message.kind === 'ping') this.#uplink.reached();
+    this.#carryOut(this.#core.receive(message, { id: opened.from, path }, this.#now));
+  }
+
+  #drop(reason: DropReason): undefined {
+    this.dropped[reason] += 1;
+  }
+
+  #carryOut({ send, events, rejected, wake_at }: Effects): void {
+    if (this.#isStopped) return;
+    for (const sending of send) this.#send(sending);
+    this.#wakeAt(wake_at);
+    for (const event of events) this.#options.listener.onEvent(event);
+    this.#tellRejected(rejected);
+  }
+
+  #tellRejected([member]: readonly Claim[]): void {
+    if (member === undefined || this.#now - this.#rejectedAt < REJECTION_PAUSE_MS) return;
+    this.#rejectedAt = this.#now;
+    this.#options.listener.onRejected(member);
+  }
+
+  #send({ to, message, stream }: Sending): void {
+    this.#transmit(to, this.#seal.close(to.id, encode(message)), stream);
+  }
+
+  #transmit(to: Peer, packets: readonly Buffer[], stream: boolean): void {
+    const { network } = this.#options;
+    for (const { length } of packets) this.bytes.sent += length;
+    if (to.path === RELAY_PATH) this.#sendByLink(to, packets);
+    else if (stream) network.stream(to.path, packets);
+    else network.send(to.path, packets);
+  }
+
+  #sendByLink({ id }: Peer, packets: readonly Buffer[]): void {
+    const link = this.#downlinks.of(id) ?? this.#uplink.link;
+    for (const packet of packets) link?.send(packet);
+  }
+
+  #wakeAt(at: number): void {
+    if (at === this.#timer.at) return;
+    this.#timer.cancel();
+    const delay = Math.max(1, Math.ceil(at - this.#now));
+    this.#timer = { at, cancel: this.#options.clock.after(delay, () => this.#wake()) };
+  }
+
+  #wake(): void {
+    this.#timer.at = Number.NaN;
+    this.#carryOut(this.#core.wake(this.#now));
+  }
+
+  /** Watches the relay links. */
+  #tick(): void {
+    const { clock, timing } = this.#options;
+    const { via } = this.self;
+    this.#cancelTick = clock.after(timing.interval_ms, () => this.#tick());
+    if (via !== NOBODY)
+      this.#send({ to: { id: via, path: RELAY_PATH }, message: KEEP_ALIVE, stream: false });
+    this.#uplink.tick();
+    this.#downlinks.tick();
+  }
+}

@@ -1,0 +1,42 @@
+/** How a process finds the gossip of its fleet. Agents get an invitation with each heartbeat; nodes of the cluster ask each other. */
+import { z } from 'zod';
+import type { NodeQuestions } from '../../transport/router.ts';
+import { CLAIM } from './core/codec.ts';
+import type { Claim } from './core/messages.ts';
+
+/** The question has no values. The answer is the node's own claim as JSON, or `null`. */
+const SEED_TOPIC = 'gossip-seed';
+
+export const INVITATION = z.object({
+  keys: z
+    .array(z.string())
+    .readonly()
+    .describe(
+      'The keys that seal packets, in base64. There are two while the secret of the cluster is changed.',
+    ),
+  seed: CLAIM.describe('The answering node, as a member of gossip.'),
+  timing: z
+    .object({
+      interval_ms: z.number().describe('Milliseconds between probes.'),
+      suspicion_ms: z.number().describe('The least time to refute a suspicion, in milliseconds.'),
+    })
+    .describe('The timing of gossip in this fleet.'),
+});
+export type Invitation = z.output<typeof INVITATION>;
+
+export function answerWithSeed(exchange: NodeQuestions, self: () => Claim | undefined): void {
+  exchange.answer(SEED_TOPIC, () => Promise.resolve([JSON.stringify(self() ?? null)]));
+}
+
+/** @returns undefined if the node is away, does not gossip, or is of an older build */
+export async function askForSeed(
+  exchange: NodeQuestions,
+  nodeId: string,
+): Promise<Claim | undefined> {
+  try {
+    const answer = await exchange.askNode({ nodeId }, SEED_TOPIC, []);
+    return CLAIM.parse(JSON.parse(answer.text()));
+  } catch {
+    return undefined;
+  }
+}

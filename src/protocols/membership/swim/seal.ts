@@ -1,0 +1,144 @@
+/**
+ * Packets of gossip are sealed with AES-256-GCM.
+ *
+ * ```
+ *  [2: "Q" 1][4: key id][6: sender][6: counter][6: receiver][message, encrypted][16: tag]
+ *                       └────── nonce ───────┘
+ * ```
+ *
+ * The header is authenticated. A recorded packet is of no use: only the process that it names takes it, and only once. No clock is
+ * needed for that.
+ *
+ * The key is derived from the secret of the cluster by HKDF. Agents get the key, and cannot find the secret from it.
+ */
+import { createCipheriv, createDecipheriv, createHash, hkdfSync } from 'node:crypto';
+import { MEMBERS_MAX } from './core/members.ts';
+import type { MemberId } from './core/messages.ts';
+
+const MAGIC = 0x5101;
+const AT = { key: 2, sender: 6, counter: 12, receiver: 18, message: 24 } as const;
+const NUMBER_BYTES = 6;
+const TAG_BYTES = 16;
+const CIPHER = 'aes-256-gcm';
+/** A packet counts as replayed once so many later ones of its sender have overtaken it. */
+const REORDERED_MAX = 64;
+const SENDERS_MAX = 2 * MEMBERS_MAX;
+
+/** Why a packet is dropped. `docs/gossip.md` explains them. */
+export const DROP_REASONS = [
+  'stranger',
+  'other_cluster',
+  'damaged',
+  'too_large',
+  'replayed',
+  'misaddressed',
+  'malformed',
+] as const;
+export type DropReason = (typeof DROP_REASONS)[number];
+
+export interface Opened {
+  readonly from: MemberId;
+  readonly to: MemberId;
+  readonly counter: number;
+  readonly message: Buffer;
+}
+
+/** @returns the key in base64 */
+export function gossipKey(secret: string, clusterId: string): string {
+  return Buffer.from(hkdfSync('sha256', secret, clusterId, 'quorate gossip', 32)).toString(
+    'base64',
+  );
+}
+
+export class Seal {
+  readonly #id: MemberId;
+  #keys: ReadonlyMap<number, Buffer> = new Map();
+  #counter: number;
+
+  /** @param counter a random start, so that even two processes that draw one id share no nonce */
+  constructor(id: MemberId, counter: number) {
+    this.#id = id;
+    this.#counter = counter;
+  }
+
+  useKeys(keys: readonly string[]): void {
+    const raw = keys.map((key) => Buffer.from(key, 'base64'));
+    this.#keys = new Map(
+      raw.map((key) => [createHash('sha256').update(key).digest().readUInt32BE(), key]),
+    );
+  }
+
+  /** One packet for each key: while the secret is changed, the receiver may know either. */
+  close(to: MemberId, message: Uint8Array): readonly Buffer[] {
+    this.#counter += 1;
+    return [...this.#keys].map(([keyId, key]) => {
+      const header = Buffer.allocUnsafe(AT.message);
+      header.writeUInt16BE(MAGIC);
+      header.writeUInt32BE(keyId, AT.key);
+      header.writeUIntBE(this.#id, AT.sender, NUMBER_BYTES);
+      header.writeUIntBE(this.#counter, AT.counter, NUMBER_BYTES);
+      header.writeUIntBE(to, AT.receiver, NUMBER_BYTES);
+      const cipher = createCipheriv(CIPHER, key, nonceOf(header)).setAAD(header);
+      return Buffer.concat([header, cipher.update(message), cipher.final(), cipher.getAuthTag()]);
+    });
+  }
+
+  open(packet: Buffer): Opened | DropReason {
+    if (!hasMagic(packet)) return 'stranger';
+    if (packet.length < AT.message + TAG_BYTES) return 'damaged';
+    const key = this.#keys.get(packet.readUInt32BE(AT.key));
+    return key === undefined ? 'other_cluster' : opened(packet, key);
+  }
+}
+
+function hasMagic(packet: Buffer): boolean {
+  return packet.length >= AT.key && packet.readUInt16BE() === MAGIC;
+}
+
+function nonceOf(packet: Buffer): Buffer {
+  return packet.subarray(AT.sender, AT.receiver);
+}
+
+function opened(packet: Buffer, key: Buffer): Opened | 'damaged' {
+  const decipher = createDecipheriv(CIPHER, key, nonceOf(packet));
+  decipher.setAAD(packet.subarray(0, AT.message)).setAuthTag(packet.subarray(-TAG_BYTES));
+  const number = (at: number): number => packet.readUIntBE(at, NUMBER_BYTES);
+  try {
+    const message = Buffer.concat([
+      decipher.update(packet.subarray(AT.message, -TAG_BYTES)),
+      decipher.final(),
+    ]);
+    return {
+      from: number(AT.sender),
+      to: number(AT.receiver),
+      counter: number(AT.counter),
+      message,
+    };
+  } catch {
+    return 'damaged';
+  }
+}
+
+/** Remembers the highest counters of each sender. Of too many senders, it forgets the one that has been silent longest. */
+export class ReplayWindow {
+  /** In rising order. Everything up to the first counter is refused. */
+  readonly #counters = new Map<MemberId, number[]>();
+
+  isFirst({ from, counter }: Opened): boolean {
+    const seen = this.#of(from);
+    const below = seen.findLastIndex((each) => each <= counter);
+    if (below < 0 || seen[below] === counter) return false;
+    seen.splice(below + 1, 0, counter);
+    if (seen.length > REORDERED_MAX) seen.shift();
+    return true;
+  }
+
+  #of(sender: MemberId): number[] {
+    const seen = this.#counters.get(sender) ?? [0];
+    this.#counters.delete(sender);
+    this.#counters.set(sender, seen);
+    const [oldest = sender] = this.#counters.keys();
+    if (this.#counters.size > SENDERS_MAX) this.#counters.delete(oldest);
+    return seen;
+  }
+}
