@@ -48,7 +48,12 @@ describe('without anything said', () => {
       stopTimeoutMs: 10_000,
       training: DEFAULT_THRESHOLDS,
       webhooks: { allow: [], timeout: 15_000, retry: 1_000 },
-      membership: { heartbeatMs: 5_000, peerTimeoutMs: 15_000, loadMax: 80 },
+      membership: {
+        heartbeatMs: 5_000,
+        peerTimeoutMs: 15_000,
+        loadMax: 80,
+        swim: expect.objectContaining({ mode: 'http' }),
+      },
       cluster: undefined,
     });
   });

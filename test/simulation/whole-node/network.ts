@@ -103,7 +103,7 @@ export class SimulatedNetworks {
     for (const way of ways) this.#count(way, 1);
     const { chance, loop } = this.#parts;
     loop.after(chance.between(200, 1_200), () => {
-      for (const [from, to] of ways) if (!this.#isOpen(from, to)) this.#lose(from, to);
+      for (const [from, to] of ways) if (!this.isOpen(from, to)) this.#lose(from, to);
     });
     return () => {
       if (healed !== this.#healed) return;
@@ -190,7 +190,7 @@ export class SimulatedNetworks {
 
   /** Whether what one sends arrives at the other at this moment. */
   reaches(from: string, to: string): boolean {
-    return this.#up.has(pairOf(from, to)) && this.#isOpen(from, to);
+    return this.#up.has(pairOf(from, to)) && this.isOpen(from, to);
   }
 
   delay(): number {
@@ -244,7 +244,7 @@ export class SimulatedNetworks {
       await new Promise<void>((resolve) => {
         here.life.later(this.delay(), resolve);
       });
-      if (this.place(from, to) !== there || !this.#isOpen(from, to))
+      if (this.place(from, to) !== there || !this.isOpen(from, to))
         throw new LinkLost(`the way to ${to} is cut`);
       pipe.push(bytes);
     }
@@ -261,7 +261,7 @@ export class SimulatedNetworks {
     return arrival - loop.now;
   }
 
-  #isOpen(from: string, to: string): boolean {
+  isOpen(from: string, to: string): boolean {
     return (this.#cuts.get(wayOf(from, to)) ?? 0) === 0;
   }
 
@@ -280,7 +280,7 @@ export class SimulatedNetworks {
     const [here, there] = [this.#places.get(one), this.#places.get(other)];
     const pair = pairOf(one, other);
     if (here === undefined || there === undefined || this.#up.has(pair)) return;
-    if (!this.#isOpen(one, other) || !this.#isOpen(other, one)) return;
+    if (!this.isOpen(one, other) || !this.isOpen(other, one)) return;
     this.#up.add(pair);
     here.life.run(() => here.events.up(there.identity));
     there.life.run(() => there.events.up(here.identity));

@@ -48,6 +48,8 @@ export interface Seams {
   readonly stop?: (node: SimulatedNode, stop: () => Promise<void>) => Promise<void>;
   /** In front of the engine: what it hands over goes through here. */
   readonly sink?: (node: SimulatedNode, sink: EngineSink) => EngineSink;
+  /** Starts further parts of a node that has opened. */
+  readonly started?: (node: SimulatedNode, exchange: Exchange) => void;
 }
 
 /** What a world wants to hear of its nodes. */
@@ -251,6 +253,7 @@ export class SimulatedNode {
     clocks.start();
     asking.start();
     groups.start();
+    seams.started?.(this, exchange);
   }
 
   #joining(log: Log, life: Life, engine: RaftEngine, exchange: Exchange): Joining {
