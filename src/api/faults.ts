@@ -3,10 +3,19 @@
  * that a caller fixes a request in one round.
  */
 import type { z } from 'zod';
+import { memberOf, type Outline, outlineOf } from './outline.ts';
+import { isParent } from './wire/json.ts';
+import { nearest } from './wire/nearest.ts';
 import type { RequestFault } from './wire/problem.ts';
 
 /** The most faults told; a batch of a thousand bad items would repeat itself. */
-const FAULTS_MAX = 100;
+export const FAULTS_MAX = 100;
+/** So many unknown names are compared with those that are known: it takes a while. */
+const COMPARED_MAX = 3;
+/** Longer names are compared with nothing, and longer values are cut. */
+const TEXT_LENGTH_MAX = 64;
+/** Fields whose values are not repeated: refusals end up in logs. */
+const SECRET = /secret|token|password|url/i;
 
 type Issue = z.core.$ZodIssue;
 
@@ -24,18 +33,70 @@ export function pointerTo(path: readonly PropertyKey[]): string {
     .join('');
 }
 
-export function faultsOf(issues: readonly Issue[], locate: Locate): readonly RequestFault[] {
-  return issues.flatMap((issue) => faultsIn(issue, locate)).slice(0, FAULTS_MAX);
+/** A value and the schema that refused it. */
+interface Sent {
+  readonly schema: z.ZodType;
+  readonly value: unknown;
 }
 
-function faultsIn(issue: Issue, locate: Locate): readonly RequestFault[] {
-  if (issue.code !== 'unrecognized_keys')
-    return [{ pointer: locate(issue.path), code: codeOf(issue), detail: issue.message }];
-  return issue.keys.map((name) => ({
-    pointer: locate([...issue.path, name]),
+export function faultsOf(
+  issues: readonly Issue[],
+  locate: Locate,
+  sent: Sent,
+): readonly RequestFault[] {
+  return issues
+    .slice(0, FAULTS_MAX)
+    .flatMap((issue) => faultsIn(issue, locate, sent))
+    .slice(0, FAULTS_MAX);
+}
+
+function faultsIn(issue: Issue, locate: Locate, { schema, value }: Sent): readonly RequestFault[] {
+  const { path, message: detail } = issue;
+  if (issue.code !== 'unrecognized_keys') {
+    const pointer = locate(path);
+    return [
+      { pointer, code: codeOf(issue), detail, ...shown(pointer, path.reduce(inside, value)) },
+    ];
+  }
+  const outline = path.map(String).reduce(memberOf, outlineOf(schema));
+  return issue.keys.slice(0, FAULTS_MAX).map((name, place) => ({
+    pointer: locate([...path, name]),
     code: 'unknown',
-    detail: 'no such field',
+    detail: noSuchField(name, outline, place),
   }));
+}
+
+function inside(value: unknown, name: PropertyKey): unknown {
+  return isParent(value) ? Reflect.get(value, name) : undefined;
+}
+
+/** The value as a fault repeats it. */
+export function shown(pointer: string, value: unknown): Pick<RequestFault, 'value'> {
+  return value === undefined || isParent(value) || SECRET.test(pointer)
+    ? {}
+    : { value: shortened(value) };
+}
+
+function shortened(value: unknown): unknown {
+  if (typeof value !== 'string') return value;
+  const text = value.length > TEXT_LENGTH_MAX ? `${value.slice(0, TEXT_LENGTH_MAX)}…` : value;
+  // Half a character becomes U+FFFD: strict readers of JSON refuse it.
+  return Buffer.from(text).toString();
+}
+
+/**
+ * The detail for an unknown field, with the one that may be meant.
+ * @param place how many were reported before it
+ */
+export function noSuchField(name: string, outline: Outline, place: number): string {
+  const meant = place < COMPARED_MAX ? fieldMeant(name, outline) : undefined;
+  return meant === undefined ? 'no such field' : `no such field; did you mean ${meant}?`;
+}
+
+function fieldMeant(name: string, { fields }: Outline): string | undefined {
+  return fields === undefined || name.length > TEXT_LENGTH_MAX
+    ? undefined
+    : nearest(name, [...fields.keys()]);
 }
 
 /** zod's codes in our spelling. */

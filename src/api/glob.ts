@@ -2,6 +2,8 @@
  * Filters by name: `*` stands for any characters, everything else for itself. No regular expressions from
  * callers, so no pattern can be made to take long.
  */
+import { parseList } from './wire/quantities.ts';
+
 const GLOBS_MAX = 32;
 const GLOB_LENGTH_MAX = 128;
 
@@ -9,8 +11,8 @@ export type Matches = (name: string) => boolean;
 
 /** Reads a comma-separated list of globs; undefined where it is not one. */
 export function readGlobs(list: string): Matches | undefined {
-  const globs = list.split(',');
-  if (globs.length > GLOBS_MAX || !globs.every(isGlob)) return undefined;
+  const globs = parseList(list.toLowerCase());
+  if (globs.length === 0 || globs.length > GLOBS_MAX || !globs.every(isGlob)) return undefined;
   const tests = globs.map(matching);
   return (name) => tests.some((test) => test(name));
 }

@@ -5,37 +5,27 @@
  * Command schemas ignore unknown fields, because a command in the log may come from a newer build. A caller's
  * request is another matter: what it says and we do not know would be lost without a word.
  */
-import { z } from 'zod';
-import { type Locate, pointerTo } from './faults.ts';
-import { nearest } from './wire/nearest.ts';
+import type { z } from 'zod';
+import { FAULTS_MAX, type Locate, noSuchField, pointerTo, shown } from './faults.ts';
+import { ANYTHING, memberOf, type Outline, outlineOf } from './outline.ts';
+import { isParent } from './wire/json.ts';
 import type { RequestFault } from './wire/problem.ts';
 
-const FAULTS_MAX = 100;
 /** Integers that are written out, not as 1e20. */
 const LONG_INTEGERS = /(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 const STRINGS = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 const WELL_FORMED = /^[^\ud800-\udfff]*$/u;
-/** So many unknown names are compared with those that are known: it takes a while. */
-const COMPARED_MAX = 3;
-/** Longer names are compared with nothing. */
-const NAME_LENGTH_MAX = 64;
 /** Milliseconds before this are in 1970 to 1973: somebody meant seconds. */
 const MILLISECONDS_MIN = 1e11;
 
 type Fields = Readonly<Record<string, unknown>>;
-type Path = readonly PropertyKey[];
-
-interface Place {
-  readonly path: Path;
-  readonly shape: z.ZodRawShape;
-}
 
 /** What is known of the request that a value came in. */
 interface Request {
   /** Fields of the path. */
   readonly inPath?: Fields;
   /** Numbers of it that have lost digits. */
-  readonly inexact?: () => ReadonlySet<number>;
+  readonly inexact?: (() => ReadonlySet<number>) | undefined;
   readonly locate?: Locate;
 }
 
@@ -45,37 +35,9 @@ export function misreadIn(
   value: unknown,
   request: Request = {},
 ): readonly RequestFault[] {
-  if (isSimple(schema, value)) return [];
   const looking = new Looking(request);
-  looking.at(schema, value, []);
+  looking.at(outlineOf(schema), value);
   return looking.faults;
-}
-
-/** Most commands have a few known fields with plain values; this tells by comparisons what a walk takes longer for. */
-function isSimple(schema: unknown, value: unknown): boolean {
-  return (
-    schema instanceof z.ZodObject && isParent(value) && hasOnlyPlain(value as Fields, schema.shape)
-  );
-}
-
-function hasOnlyPlain(fields: Fields, shape: z.ZodRawShape): boolean {
-  for (const name in fields) if (!(name in shape && isPlain(name, fields[name]))) return false;
-  return true;
-}
-
-function isPlain(name: string, value: unknown): boolean {
-  if (typeof value === 'string') return !isCut(value);
-  return typeof value === 'boolean' || (typeof value === 'number' && isSmall(name, value));
-}
-
-function isSmall(name: string, value: number): boolean {
-  return !isLong(value) && name !== 'not_before';
-}
-
-/** The fault of a name that is not known, with the one that may be meant. */
-export function noSuch(what: string, name: string, known: object): string {
-  const meant = name.length > NAME_LENGTH_MAX ? undefined : nearest(name, Object.keys(known));
-  return meant === undefined ? `no such ${what}` : `no such ${what}; did you mean ${meant}?`;
 }
 
 const NONE: ReadonlySet<number> = new Set();
@@ -89,6 +51,8 @@ export function inexactNumbers(text: () => string): () => ReadonlySet<number> {
 /** Walks a value beside its schema. */
 class Looking {
   readonly faults: RequestFault[] = [];
+  /** Where the walk stands. */
+  readonly #path: PropertyKey[] = [];
   readonly #inPath: Fields;
   readonly #inexact: () => ReadonlySet<number>;
   readonly #locate: Locate;
@@ -99,57 +63,66 @@ class Looking {
     this.#locate = locate;
   }
 
-  at(schema: unknown, value: unknown, path: Path): void {
-    if (isParent(value)) this.#members(unwrapped(schema), value, path);
-    else this.#alone(value, path);
+  at(outline: Outline, value: unknown): void {
+    if (!isParent(value)) this.#alone(value);
+    else if (Array.isArray(value)) this.#items(outline, value);
+    else this.#fields(outline, value as Fields);
   }
 
-  #alone(value: unknown, path: Path): void {
-    if (isCut(value)) this.#fault(path, 'malformed', 'the text holds half a character');
+  #alone(value: unknown): void {
+    if (isCut(value))
+      this.#fault('malformed', 'the text holds half a character; cut it between characters');
     if (isLong(value) && this.#inexact().has(value))
-      this.#fault(path, 'too-big', 'an integer above 2^53 would lose digits; send it as a string');
+      this.#fault('too-big', 'an integer above 2^53 would lose digits; send it as a string');
   }
 
-  #members(schema: unknown, value: object, path: Path): void {
-    const fields = schema instanceof z.ZodObject ? schema : undefined;
-    if (fields !== undefined) this.#fields(fields, value as Fields, path);
-    for (const [name, member] of Object.entries(value))
-      this.at(memberOf(schema, name), member, [...path, name]);
+  #items({ element = ANYTHING }: Outline, items: readonly unknown[]): void {
+    for (let place = 0; place < items.length; place++) {
+      this.#path.push(place);
+      this.at(element, items[place]);
+      this.#path.pop();
+    }
   }
 
-  #time(time: unknown, path: Path): void {
-    if (typeof time === 'number' && time > 0 && time < MILLISECONDS_MIN)
-      this.#fault(path, 'too-small', 'milliseconds since 1970, not seconds');
+  #fields(outline: Outline, fields: Fields): void {
+    for (const name in fields) {
+      const member = memberOf(outline, name);
+      this.#path.push(name);
+      if (outline.fields === undefined) this.#alone(name);
+      else if (member === ANYTHING) this.#unknown(outline, name, fields[name]);
+      else this.#known(name, fields[name]);
+      this.at(member, fields[name]);
+      this.#path.pop();
+    }
   }
 
-  #fields({ shape, def }: z.ZodObject, value: Fields, path: Path): void {
-    if ('not_before' in shape) this.#time(value['not_before'], [...path, 'not_before']);
-    // Strict schemas refuse unknown fields themselves.
-    if (def.catchall !== undefined) return;
-    const strange = Object.keys(value).filter((name) => !(name in shape));
-    for (const name of strange) this.#unknown(name, value[name], { path, shape });
+  #known(name: string, value: unknown): void {
+    if (name === 'not_before' && isSeconds(value))
+      this.#fault('too-small', 'milliseconds since 1970, not seconds; multiply it by 1000', value);
   }
 
-  /** The fields of the path may be repeated in the body, as long as both say the same. */
-  #unknown(name: string, said: unknown, { path, shape }: Place): void {
-    if (path.length > 0 || !(name in this.#inPath))
-      this.#fault([...path, name], 'unknown', this.#noSuchField(name, shape));
+  /** Strict schemas refuse unknown fields themselves. Fields of the path may be repeated, as long as both say the same. */
+  #unknown(outline: Outline, name: string, said: unknown): void {
+    if (!outline.dropsUnknown) return;
+    if (!this.#isInPath(name))
+      this.#fault('unknown', noSuchField(name, outline, this.faults.length));
     else if (said !== this.#inPath[name])
-      this.#fault([name], 'contradiction', `the path says ${String(this.#inPath[name])}`);
+      this.#fault('contradiction', `the path says ${String(this.#inPath[name])}`, said);
   }
 
-  #noSuchField(name: string, shape: z.ZodRawShape): string {
-    return noSuch('field', name, this.faults.length < COMPARED_MAX ? shape : {});
+  #isInPath(name: string): boolean {
+    return this.#path.length === 1 && Object.hasOwn(this.#inPath, name);
   }
 
-  #fault(path: Path, code: string, detail: string): void {
-    if (this.faults.length < FAULTS_MAX)
-      this.faults.push({ pointer: this.#locate(path), code, detail });
+  #fault(code: string, detail: string, value?: unknown): void {
+    if (this.faults.length === FAULTS_MAX) return;
+    const pointer = this.#locate(this.#path);
+    this.faults.push({ pointer, code, detail, ...shown(pointer, value) });
   }
 }
 
-function isParent(value: unknown): value is object {
-  return typeof value === 'object' && value !== null;
+function isSeconds(time: unknown): boolean {
+  return typeof time === 'number' && time > 0 && time < MILLISECONDS_MIN;
 }
 
 function isCut(value: unknown): boolean {
@@ -169,22 +142,4 @@ function inexactIn(text: string): ReadonlySet<number> {
       Number.isFinite(number) && BigInt(digits) !== BigInt(number) ? [number] : [],
     ),
   );
-}
-
-/** The schema inside of what makes it optional, nullable or gives it a default. */
-function unwrapped(schema: unknown): unknown {
-  let inner = schema;
-  while (isWrapper(inner)) inner = inner.unwrap();
-  return inner;
-}
-
-function isWrapper(schema: unknown): schema is { unwrap(): unknown } {
-  return WRAPPERS.some((wrapper) => schema instanceof wrapper);
-}
-
-const WRAPPERS = [z.ZodOptional, z.ZodNullable, z.ZodDefault, z.ZodPrefault] as const;
-
-function memberOf(schema: unknown, name: string): unknown {
-  if (schema instanceof z.ZodArray) return schema.element;
-  return schema instanceof z.ZodObject ? schema.shape[name] : undefined;
 }

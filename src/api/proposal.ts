@@ -10,15 +10,12 @@ import { nodesBehind } from '../protocols/upgrade/upgrade.ts';
 import type { Group } from '../protocols/coordinator/group.ts';
 import { authorize } from './access/access.ts';
 import type { Caller } from './access/roles.ts';
-import { faultsOf, type Locate } from './faults.ts';
+import type { Locate } from './faults.ts';
+import { misreadIn } from './misread.ts';
+import { parse } from './parsing.ts';
+import { sealed } from './sealing.ts';
 import { type OutcomeJson, outcomeJson } from './wire/entry.ts';
-import {
-  invalid,
-  problem,
-  type Problem,
-  type ProblemCode,
-  type RequestFault,
-} from './wire/problem.ts';
+import { invalid, problem, type Problem, type ProblemCode } from './wire/problem.ts';
 
 export type Prepared =
   | {
@@ -49,14 +46,36 @@ export function prepare(
   const rule = group.machine.command(type);
   if (rule === undefined) return refused(unknownType(type, places));
   const forbidden = notForClients(group, type, rule) ?? authorize(caller, rule.role);
-  return forbidden === undefined ? parsed(rule, data, places) : refused(forbidden);
+  return forbidden === undefined
+    ? sealed(group, type, parsed(rule, data, places), places.data)
+    : refused(forbidden);
+}
+
+/** Where the parts of a command by name lie, and which numbers of the request have lost digits. */
+export interface NamedPlaces extends Places {
+  /** Left out where the request was checked for them as a whole. */
+  readonly inexact?: () => ReadonlySet<number>;
+}
+
+/** The same for a command by its name: its data is as the caller wrote it, so what would be misread is refused, too. */
+export function prepareNamed(
+  group: Group,
+  proposal: Proposal,
+  places: NamedPlaces,
+  caller: Caller,
+): Prepared {
+  const prepared = prepare(group, proposal, places, caller);
+  if (prepared.kind === 'problem') return prepared;
+  const { data: locate, inexact } = places;
+  const faults = misreadIn(prepared.rule.schema, proposal.data, { locate, inexact });
+  return faults.length === 0 ? prepared : refused(invalid(faults));
 }
 
 function parsed(rule: CommandRule, data: unknown, places: Places): Prepared {
-  const read = rule.schema.safeParse(data);
-  return read.success
-    ? { kind: 'prepared', rule, data: read.data }
-    : refused(invalid(faultsOf(read.error.issues, places.data)));
+  const read = parse(rule.schema, data, places.data);
+  return read.kind === 'read'
+    ? { kind: 'prepared', rule, data: read.value }
+    : refused(invalid(read.faults));
 }
 
 function refused(found: Problem): Prepared {
@@ -96,27 +115,11 @@ export interface Written extends OutcomeJson {
   readonly claimed?: readonly object[];
   /** Decided, and not written. */
   readonly dry_run?: boolean;
-  readonly warnings?: readonly RequestFault[];
 }
 
 export type Answered =
   | { readonly kind: 'written'; readonly written: Written; readonly replayed: boolean }
   | { readonly kind: 'problem'; readonly problem: Problem; readonly replayed: boolean };
-
-/** Told of one command; a caller that has more to mend is told so when it repeats the command. */
-const WARNINGS_MAX = 10;
-
-/**
- * Tells the caller what of its command was ignored. The first release took such commands, and programs may send them: so
- * they are carried out as before.
- */
-export function warned(result: Answered, ignored: readonly RequestFault[]): Answered {
-  if (ignored.length === 0) return result;
-  const warnings = ignored.slice(0, WARNINGS_MAX);
-  return result.kind === 'written'
-    ? { ...result, written: { ...result.written, warnings } }
-    : { ...result, problem: { ...result.problem, warnings } };
-}
 
 type Said<Kind extends Answer['kind']> = Extract<Answer, { readonly kind: Kind }>;
 
@@ -142,6 +145,7 @@ const REASONS: { readonly [Code in EngineCode]: string } = {
   'no-leader': 'the group has no leader at the moment',
   recovering: 'this node is still reading its log',
   'shutting-down': 'this node is stopping; send the request to another node',
+  sealed: 'the group is sealed; its log can only be read',
   'idempotency-in-flight': 'a request with this key has not been answered yet',
 } satisfies { readonly [Code in EngineCode & ProblemCode]: string };
 

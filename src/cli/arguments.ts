@@ -1,7 +1,9 @@
 /** Reads the values of options and arguments as people write them. What is wrong is told with an example. */
 import { InvalidArgumentError } from 'commander';
-import { parseDuration, parseList, parseSize } from '../config/quantities.ts';
-import { jsonOf } from './text.ts';
+import { z } from 'zod';
+import { inexactNumbers, misreadIn } from '../api/misread.ts';
+import { readJson } from '../api/wire/json.ts';
+import { parseDuration, parseList, parseSize } from '../api/wire/quantities.ts';
 
 /** @param wanted reads on after "write" */
 function argument<Value>(
@@ -50,11 +52,20 @@ export const time = argument('a time like 2030-01-31T08:00Z', (text) => {
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 export const jsonObject = argument(`a JSON object like '{"steps": 100}'`, (text) => {
-  const value = jsonOf(text);
+  const value = exactJson(text.trim());
   return typeof value === 'object' && value !== null && !Array.isArray(value)
     ? (value as JsonObject)
     : undefined;
 });
+
+/** The node cannot refuse a number that has lost its digits here already. */
+function exactJson(text: string): unknown {
+  const read = readJson(text);
+  if (read.kind === 'malformed') return undefined;
+  const [fault] = misreadIn(z.unknown(), read.value, { inexact: inexactNumbers(() => text) });
+  if (fault !== undefined) throw new InvalidArgumentError(`${fault.pointer}: ${fault.detail}.`);
+  return read.value;
+}
 
 interface Gpus {
   readonly model: string;

@@ -1,5 +1,6 @@
 /** The families `quorate cluster`, `raft …` and `voters …`: several nodes that agree. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { parseList } from '../api/wire/quantities.ts';
 import type { ClusterOptions } from './cluster/cluster.ts';
 import type { Exit } from './exit.ts';
 import {
@@ -7,7 +8,6 @@ import {
   asksNode,
   type Ends,
   examples,
-  namesIn,
   outputOption,
   type Reporting,
   shown,
@@ -114,14 +114,14 @@ function addVoters(program: Command, invocation: Invocation, ends: Ends): void {
       ends(shown(invocation, options, votersShown(invocation, options))),
     );
   asksNode(
-    voters.command('set').argument('<names>', 'node ids between commas', namesIn),
+    voters.command('set').argument('<names>', 'node ids between commas', parseList),
     invocation,
   )
     .description('set the voters; each must be a member already')
     .option(
       '--learners <names>',
       'members without a vote, "" for none (default: unchanged)',
-      namesIn,
+      parseList,
     )
     .addHelpText(
       'after',

@@ -1,5 +1,6 @@
 /** What the commands have in common when they are declared: the form of their output, their examples. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { parseList } from '../api/wire/quantities.ts';
 import type { Exit } from './exit.ts';
 import type { Invocation } from './invocation.ts';
 import { type Format, FORMATS, type Report, show } from './report.ts';
@@ -37,12 +38,12 @@ function urlOption({ env }: Invocation): Option {
 export function addressesIn({
   QUORATE_URL = '',
 }: NodeJS.ProcessEnv): readonly string[] | undefined {
-  const named = namesIn(QUORATE_URL);
+  const named = parseList(QUORATE_URL);
   return named.length === 0 ? undefined : named;
 }
 
 export function readAddresses(text: string): readonly string[] {
-  const named = namesIn(text);
+  const named = parseList(text);
   if (named.length > 0) return named;
   throw new InvalidArgumentError(`write an address like ${URL_DEFAULT}.`);
 }
@@ -54,14 +55,6 @@ export function tokenOption({ env }: Invocation): Option {
     'access token; prefer QUORATE_TOKEN, which other users of this machine cannot see',
   );
   return QUORATE_TOKEN === '' ? option : option.default(QUORATE_TOKEN, 'QUORATE_TOKEN');
-}
-
-/** `a, b,c,`: spaces and empty places do not count. */
-export function namesIn(text: string): readonly string[] {
-  return text
-    .split(',')
-    .map((name) => name.trim())
-    .filter((name) => name !== '');
 }
 
 export interface Reporting {

@@ -123,7 +123,7 @@ function addDump(log: Command, invocation: Invocation, ends: Ends): void {
       'after',
       examples(
         'quorate log dump --from 100 --limit 20',
-        "quorate log dump --type 'lock_*,acquire_lock' -o ndjson | jq .outcome",
+        "quorate log dump --type '*_lock,claim_work' -o ndjson | jq .outcome",
       ),
     )
     .action((options: DumpOptions) => ends(logDump(invocation, { ...OFF, ...options })));

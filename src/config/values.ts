@@ -8,7 +8,7 @@ import { homedir } from 'node:os';
 import { z } from 'zod';
 import { parseRetention, type Retention } from '../log/retention.ts';
 import type { Milliseconds } from '../log/time.ts';
-import { isBare, parseDuration, parseList, parseSize } from './quantities.ts';
+import { isBare, parseDuration, parseList, parseSize } from '../api/wire/quantities.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
 
 /** A reader made of a function that answers undefined where the text says nothing it knows. */

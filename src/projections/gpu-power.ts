@@ -59,7 +59,7 @@ type Facts = {
 };
 
 /** Makers and their families of cards, which drivers put before the model. */
-const MAKERS = /^(?:(?:NVIDIA|AMD|Intel|GeForce|Tesla|Quadro|Radeon|Instinct) )+/;
+const MAKERS = /^(?:(?:NVIDIA|AMD|Intel|GeForce|Tesla|Quadro|Radeon|Instinct) )+/i;
 
 /** The power of a model, in thousandths. */
 export function gpuPower(tables: ReadonlyTables, model: string): number {
@@ -94,7 +94,17 @@ export function gpuNames(tables: ReadonlyTables, model: string): ReadonlySet<str
 function spellingsOf(model: string, spelling: keyof typeof KNOWN_NAMES): readonly string[] {
   if (spelling === 'exact') return [model];
   const plain = model.replace(MAKERS, '');
-  return [model, plain, plain.replaceAll(' ', '_')];
+  const spellings = [model, plain, plain.replaceAll(' ', '_')];
+  return spellings.flatMap((spelled) => [
+    spelled,
+    inOtherCase(spelled, /[a-z]/g),
+    inOtherCase(spelled, /[A-Z]/g),
+  ]);
+}
+
+/** For ASCII letters only, so that no outcome depends on the Unicode tables of a runtime. */
+function inOtherCase(text: string, letters: RegExp): string {
+  return text.replaceAll(letters, (letter) => String.fromCharCode(letter.charCodeAt(0) ^ 0x20));
 }
 
 function powerOfName(tables: ReadonlyTables, name: string): number | undefined {

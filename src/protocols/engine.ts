@@ -15,7 +15,13 @@ import type { Traffic } from '../log/traffic.ts';
 
 /** Why an engine does not take a proposal. Nothing was appended, nothing will be applied. */
 export type EngineRefusal =
-  'backpressure' | 'too-large' | 'not-leader' | 'no-leader' | 'recovering' | 'shutting-down';
+  | 'backpressure'
+  | 'too-large'
+  | 'not-leader'
+  | 'no-leader'
+  | 'recovering'
+  | 'shutting-down'
+  | 'sealed';
 
 export type Proposed =
   /** Durable on a quorum and applied here. */

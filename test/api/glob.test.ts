@@ -13,6 +13,7 @@ test.each([
   ['a*b*c', 'acb', false],
   ['ab*ba', 'aba', false],
   ['x,lock_*', 'lock_acquired', true],
+  [' x , *_Lock,', 'acquire_lock', true],
   ['a**b', 'ab', true],
   ['a.b', 'aab', false],
 ])('%s against %s: %s', (list, name, expected) => {
@@ -31,7 +32,7 @@ test('a glob means what the same regular expression means', () => {
   );
 });
 
-test.each(['', ',', 'a,,b', '(a+)+', 'a b', 'x'.repeat(129), Array(33).fill('a').join(',')])(
+test.each(['', ',', '(a+)+', 'a b', 'x'.repeat(129), Array(33).fill('a').join(',')])(
   'what is not a list of globs is not read as one',
   (list) => expect(readGlobs(list)).toBeUndefined(),
 );

@@ -1,5 +1,7 @@
 /** Requests that would be misread are refused with the cause. */
+import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { ENDPOINTS } from '../../src/api/rest/server.ts';
 import { Asking } from './ask.ts';
 import { type RunningNode, startNode } from './running-node.ts';
 
@@ -50,27 +52,57 @@ test.each([
     'lease_s',
   ],
   ['complete_work', { result: { caption: 'party \ud83c' } }, '/data/result/caption', 'half a char'],
-])('%s with %j is carried out, with a warning', async (type, said, pointer, cause) => {
+  ['complete_work', { result: { '\ud83c': 1 } }, '/data/result/\ud83c', 'half a char'],
+  ['complete_work', { constructor: 1 }, '/data/constructor', 'no such field'],
+])('%s by name with %j is refused', async (type, said, pointer, cause) => {
   const data = 'items' in said ? said : { work_id: id, ...said };
-  const warnings = [{ pointer, detail: expect.stringContaining(cause) }];
-  const answer = await ask.post('/v1/commands', { type, data });
-  expect(answer.status).toBe(200);
-  expect(answer.body).toMatchObject({ outcome: 'applied', warnings });
+  const { body } = await ask.post('/v1/commands', { type, data });
+  expect(body.errors).toMatchObject([{ pointer, detail: expect.stringContaining(cause) }]);
+  expect((await ask.get(`/v1/work/${id}`)).body['status']).toBe('claimed');
 });
 
-test('a refusal warns as well, and each command of a batch has its own warnings', async () => {
+test('a batch with a command that would be misread is not begun', async () => {
   const commands = [
+    { type: 'add_work', data: { work_id: `${id}-fine` } },
     { type: 'release_work', data: { work_id: id, token: 1, node: 'n' } },
     { type: 'add_work', data: { work_id: `${id}-more`, not_before: 1_900_000_000 } },
-    { type: 'add_work', data: { work_id: `${id}-fine` } },
   ];
   const { body } = await ask.post('/v1/commands/batch', { commands });
-  expect(body.results).toMatchObject([
-    { problem: { code: 'stale-token', warnings: [{ pointer: '/commands/0/data/node' }] } },
-    { warnings: [{ pointer: '/commands/1/data/not_before' }] },
-    { outcome: 'applied' },
+  expect(body.errors).toMatchObject([
+    { pointer: '/commands/1/data/node' },
+    { pointer: '/commands/2/data/not_before', value: 1_900_000_000 },
   ]);
-  expect(body.results[2]).not.toHaveProperty('warnings');
+  expect((await ask.get(`/v1/work/${id}-fine`)).status).toBe(404);
+});
+
+test('every write under /v1 refuses an unknown field', async () => {
+  const writes = ENDPOINTS.filter(
+    ({ method, path }) => method !== 'GET' && path.startsWith('/v1/'),
+  );
+  expect(writes.length).toBeGreaterThan(30);
+  for (const { method, path } of writes) {
+    const url = path.replaceAll(/\{\w+\}/g, 'x');
+    const { statusCode, body } = await node.server.inject({
+      method,
+      url,
+      payload: { mistyped: 1 },
+    });
+    expect([statusCode, body], `${method} ${path}`).toEqual([
+      400,
+      expect.stringContaining('"/mistyped"'),
+    ]);
+  }
+});
+
+test('a fault repeats the value, but no token and no long text', async () => {
+  const item = { queue: 'q '.repeat(500), priority: 101, requires: { min_gpu: 1 } };
+  expect((await ask.post('/v1/work', item)).body.errors).toMatchObject([
+    { pointer: '/queue', value: `${'q '.repeat(32)}…` },
+    { pointer: '/priority', value: 101 },
+    { pointer: '/requires/min_gpu', detail: 'no such field; did you mean min_gpus?' },
+  ]);
+  const { status, body } = await ask.post(`/v1/work/${id}/complete`, { token: 'hidden' });
+  expect([status, JSON.stringify(body)]).toEqual([400, expect.not.stringContaining('hidden')]);
 });
 
 test('seconds are not taken for milliseconds', async () => {
@@ -94,29 +126,42 @@ async function sent(
   return [statusCode, body];
 }
 
-test('bytes that are no UTF-8, are compressed, or are missing are refused; a byte order mark is not', async () => {
-  const latin = Buffer.from('{"config":{"name":"café"}}', 'latin1');
-  expect(await sent(latin)).toEqual([400, expect.stringContaining('not UTF-8')]);
-  const gzip = await sent(Buffer.from('{}'), { 'content-encoding': 'gzip' });
-  expect(gzip).toEqual([415, expect.stringContaining('not as gzip')]);
-  expect(await sent(Buffer.alloc(0))).toEqual([400, expect.stringContaining('the body is empty')]);
-  expect((await sent(Buffer.from('\ufeff{"work_id":"marked"}')))[0]).toBe(200);
-  expect((await ask.get('/v1/work/marked')).status).toBe(200);
+const GZIP = { 'content-encoding': 'gzip' };
+
+test.each([
+  ['/v1/work', '{"config":{"name":"café"}}'],
+  ['/v1/commands', '{"type":"add_work","data":{"work_id":"ID","config":{"name":"café"}}}'],
+  ['/work/add', '{"work_type":"training","config":{"name":"café"}}'],
+])('%s takes gzip and a byte order mark, and no other text than UTF-8', async (url, text) => {
+  expect(await sent(Buffer.from(text, 'latin1'), {}, url)).toEqual([
+    400,
+    expect.stringContaining('not UTF-8'),
+  ]);
+  expect((await sent(Buffer.from(`\ufeff${text}`), {}, url))[0]).toBe(200);
+  expect((await sent(gzipSync(text.replace('ID', 'zipped')), GZIP, url))[0]).toBe(200);
 });
 
-test('commands by name take what they took, and say what of it is lost', async () => {
-  const text = '{"type":"acquire_lock","data":{"name":"a","owner":"café"}}';
-  const marked = await sent(Buffer.from(`\ufeff${text.replace('é', 'e')}`), {}, '/v1/commands');
-  expect(marked).toEqual([200, expect.not.stringContaining('warnings')]);
-  const work = text.replace('acquire_lock', 'add_work').replace('"name"', '"work_id"');
-  const latin = Buffer.from(
-    work.replace('"owner":', '"config":{"n":').replace('"}}', '"}}}'),
-    'latin1',
-  );
-  const taken = await sent(latin, {}, '/v1/commands');
-  expect(taken).toEqual([200, expect.stringContaining('not UTF-8')]);
-  const gzip = await sent(Buffer.from('{}'), { 'content-encoding': 'gzip' }, '/v1/commands');
-  expect(gzip[0]).toBe(415);
+test('a retry is recognised whether it is compressed or not', async () => {
+  const [text, key] = ['{"config":{"name":"café"}}', { 'idempotency-key': 'either-way' }];
+  const first = await sent(gzipSync(text), { ...GZIP, ...key });
+  expect(await sent(Buffer.from(text), key)).toEqual([200, first[1]]);
+});
+
+test.each([
+  ['once it is decompressed', gzipSync(`{}${' '.repeat(2 ** 20)}`), GZIP, 413],
+  ['not gzip', Buffer.from('{}'), GZIP, 400],
+  ['unexpected end', gzipSync('{}').subarray(0, -4), GZIP, 400],
+  ['Content-Encoding is br', Buffer.from('{}'), { 'content-encoding': 'br' }, 415],
+  ['the body is empty', Buffer.alloc(0), {}, 400],
+])('a body is refused with the cause "%s"', async (cause, bytes, headers, status) => {
+  expect(await sent(bytes, headers)).toEqual([status, expect.stringContaining(cause)]);
+});
+
+test.each([
+  ['/v1/work?status=Claimed&consistency=LOCAL&timeout=1m', '"status":"claimed"'],
+  ['/v1/log?type=Claim_Work,%20*_lock,', '"type":"claim_work"'],
+])('%s is taken as it is meant', async (url, part) => {
+  expect(JSON.stringify((await ask.get(url)).body.items)).toContain(part);
 });
 
 test.each([
@@ -126,6 +171,8 @@ test.each([
   ['/v1/log?after=9007199254740993', '/query/after', ''],
   ['/v1/log?limt=5', '/query/limt', 'no such field'],
   ['/v1/log?type=work_*,ad_lock', '/query/type', 'begin with a verb, as in *_work'],
+  ['/v1/stream?type=work_*', '/query/type', 'add_work, add_work_batch'],
+  ['/v1/stream?after=', '/query/after', 'whole number'],
   ['/v1/log/2.5', '/path/index', 'whole number'],
   ['/v1/work?queue=', '/query/queue', 'empty'],
   ['/v1/work?limit=1001', '/query/limit', '1000'],
@@ -149,6 +196,7 @@ test('an item whose id is a word of a path can be read back', async () => {
     const found = await ask.get(`/v1/work?work_id=${work_id}&status=pending`);
     expect(found.body.items).toMatchObject([{ work_id }]);
   }
+  expect((await ask.get('/v1/work/claim')).body).toMatchObject({ work_id: 'claim' });
   expect((await ask.get('/v1/work?work_id=stats&status=running')).body.items).toEqual([]);
   await ask.post('/v1/assignments', { job_id: 'stats', node_id: 'n' });
   expect((await ask.get('/v1/assignments?job=stats')).body.items).toHaveLength(1);

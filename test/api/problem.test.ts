@@ -14,6 +14,7 @@ const ENGINE: Readonly<Record<EngineRefusal, true>> = {
   'no-leader': true,
   recovering: true,
   'shutting-down': true,
+  sealed: true,
 };
 
 test('every reason of a rule and of an engine to refuse has its row', () => {

@@ -40,18 +40,17 @@ test('a proposal is answered with its place and what it led to', async () => {
   });
 });
 
-test('what a proposal says and nobody reads is answered with a warning', async () => {
+test('what a proposal says and nobody reads refuses that proposal alone', async () => {
   client.say([
     add(1, 'w', { idempotency_key: 'k1' }),
     { kind: 'propose', ref: 2, type: 'acquire_lock', data: { name: 'a', owner: 'b', ttl: 9 } },
     add(3, 'u', { key: 'k3' }),
   ]);
-  await client.hears('proposed', 3);
-  const told = client.of('proposed').map(({ warnings }) => warnings);
+  expect(await client.hears('proposed')).toMatchObject({ ref: 3, index: 2 });
+  const told = client.of('refused').map(({ problem }) => (problem as { errors: unknown }).errors);
   expect(told).toEqual([
     [{ pointer: '/idempotency_key', code: 'unknown', detail: expect.stringMatching(/mean key\?/) }],
     [{ pointer: '/data/ttl', code: 'unknown', detail: expect.stringMatching(/mean ttl_seconds/) }],
-    undefined,
   ]);
 });
 

@@ -108,7 +108,9 @@ describe('a log that is as it was written', () => {
   test('log dump gives one array where JSON is asked for, even of nothing', async () => {
     const words = ['log', 'dump', '--data-dir', written.directory, '-o', 'json'];
     expect(JSON.parse((await quorate([...words, '--limit', '3'])).out)).toHaveLength(3);
-    expect(JSON.parse((await quorate([...words, '--type', 'nothing_such'])).out)).toEqual([]);
+    expect(JSON.parse((await quorate([...words, '--type', 'purge_work'])).out)).toEqual([]);
+    const { err } = await quorate([...words, '--type', 'work_*']);
+    expect(err).toMatch(/no command matches work_\*.*add_work/);
   });
 
   test('log dump --raw gives the stored frames', async () => {

@@ -13,6 +13,8 @@ test.each([
   ['NVIDIA GeForce RTX 4090', 'RTX_4090', 500],
   ['NVIDIA GH200 480GB', 'GH200', 1200],
   ['Tesla T4', 'T4', 250],
+  ['nvidia h100', 'H100', 1000],
+  ['NVIDIA H100 PCIe', 'h100', 1000],
 ])('since rules version 2, %s is a %s', (driver, name, milli) => {
   const world = new World();
   expect([goesBy(driver, name, world), power(driver, world)]).toEqual([false, UNKNOWN_POWER_MILLI]);

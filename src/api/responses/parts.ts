@@ -34,6 +34,10 @@ const Fault = z.object({
   pointer: z.string().describe('A JSON pointer into the body, or /query/…, /path/…, /headers/….'),
   code: z.string().describe('The kind of fault.'),
   detail: z.string().describe('The rule that the value breaks.'),
+  value: z
+    .unknown()
+    .optional()
+    .describe('What was sent there, unless it is an object, a list or a secret. Long text is cut.'),
 });
 
 export const Problem = z
@@ -79,7 +83,6 @@ export const Written = z
     of: INDEX.optional().describe('The entry that applied the command first, if it was replayed.'),
     token: TOKEN.optional(),
     dry_run: z.literal(true).optional().describe('Decided, but not written.'),
-    warnings: z.array(Fault).optional().describe('Parts of the command that were ignored.'),
   })
   .meta({ id: 'Written', description: 'The outcome of a command.' });
 export type Written = z.output<typeof Written>;

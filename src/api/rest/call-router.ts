@@ -11,10 +11,9 @@
 import createRouter from 'find-my-way';
 import { authorize } from '../access/access.ts';
 import type { Caller } from '../access/roles.ts';
-import { readJson } from '../wire/json.ts';
 import { problem, type Problem } from '../wire/problem.ts';
+import { bodyOf } from './body.ts';
 import {
-  type Body,
   type Endpoint,
   PARAM_LENGTH_MAX,
   refusal,
@@ -112,14 +111,14 @@ async function replyOf(found: Found, { called, gone, serving }: Asked): Promise<
   const obstacle = obstacleTo(endpoint, serving);
   if (obstacle !== undefined) return refusal(obstacle);
   const { params, searchParams: query } = found;
-  const { method, path, headers, body } = called;
+  const { method, path, headers, body = '' } = called;
   return endpoint.reply(serving, {
     method,
     path: bare(path),
     params,
     query,
     headers,
-    body: bodyOf(body),
+    body: bodyOf(Buffer.from(body)),
     gone: () => gone,
     caller: serving.caller,
   });
@@ -133,8 +132,4 @@ function obstacleTo({ role }: Endpoint, { node, caller }: Serving): Problem | un
 /** A path without its query. */
 function bare(path: string): string {
   return path.replace(/\?.*$/s, '');
-}
-
-function bodyOf(text = ''): Body | undefined {
-  return text === '' ? undefined : { bytes: Buffer.from(text), json: readJson(text) };
 }

@@ -7,9 +7,8 @@ import type { CommandRule } from '../../projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import type { Caller } from '../access/roles.ts';
-import { below, type Locate, pointerTo } from '../faults.ts';
-import { inexactNumbers, misreadIn } from '../misread.ts';
-import { type Answered, type Prepared, prepare, warned } from '../proposal.ts';
+import { below, FAULTS_MAX, pointerTo } from '../faults.ts';
+import { type Answered, type Prepared, prepareNamed } from '../proposal.ts';
 import { invalid, type Problem, type RequestFault } from '../wire/problem.ts';
 import {
   type Body,
@@ -20,7 +19,6 @@ import {
   type Reply,
   type Serving,
 } from './endpoint.ts';
-import { isText, legible, NOT_TEXT } from './exact-body.ts';
 import { MAIN, WRITE, WRITE_HEADERS } from './fields.ts';
 import { MEANT, meantGroup } from './meant-group.ts';
 import { query } from './query.ts';
@@ -77,28 +75,11 @@ async function one(serving: Serving, incoming: Incoming): Promise<Reply> {
   if (meant.kind === 'problem') return refusal(meant.problem);
   const { group } = meant;
   const places = { type: '/type', data: below('/data') };
-  const prepared = prepare(group, body, places, serving.caller);
+  const prepared = prepareNamed(group, body, places, serving.caller);
   if (prepared.kind === 'problem') return refusal(prepared.problem);
   const { rule, data } = prepared;
   const write = { rule, data, type: body.type, headers, options, incoming };
-  const ignored = new Ignored(incoming).in(rule, body.data, places.data);
-  return replyTo(warned(await propose(serving, group, write), ignored));
-}
-
-/** Finds what of the commands in a body is not carried out. */
-class Ignored {
-  readonly #garbled: readonly RequestFault[];
-  readonly #inexact: () => ReadonlySet<number>;
-
-  constructor({ body }: Incoming) {
-    this.#garbled = isText(body) ? [] : [NOT_TEXT];
-    this.#inexact = inexactNumbers(() => String(body?.bytes));
-  }
-
-  /** @param said the fields as the caller wrote them */
-  in({ schema }: CommandRule, said: unknown, locate: Locate): readonly RequestFault[] {
-    return [...this.#garbled, ...misreadIn(schema, said, { inexact: this.#inexact, locate })];
-  }
+  return replyTo(await propose(serving, group, write));
 }
 
 async function many(serving: Serving, incoming: Incoming): Promise<Reply> {
@@ -114,12 +95,10 @@ async function many(serving: Serving, incoming: Incoming): Promise<Reply> {
   const { group } = meant;
   const batch = preparedBatch(group, body.commands, serving.caller);
   if (batch.kind === 'problem') return refusal(batch.problem);
-  const ignored = new Ignored(incoming);
   return proposed(serving, group, {
-    commands: batch.commands.map(({ rule, type, data, said }, place) => ({
+    commands: batch.commands.map(({ rule, type, data }, place) => ({
       rule,
       command: numbered(commandOf({ rule, type, data, headers, incoming }), place),
-      ignored: ignored.in(rule, said, below(pointerTo(['commands', place, 'data']))),
     })),
     options: { ...options, dry_run: false },
   });
@@ -133,7 +112,6 @@ function numbered(asked: Command, place: number): Command {
 
 type PreparedCommand = Extract<Prepared, { readonly kind: 'prepared' }> & {
   readonly type: string;
-  readonly said: unknown;
 };
 
 type Batch =
@@ -145,14 +123,18 @@ function preparedBatch(group: Group, proposals: readonly Proposal[], caller: Cal
   const commands: PreparedCommand[] = [];
   const faults: RequestFault[] = [];
   for (const [place, proposal] of proposals.entries()) {
+    if (faults.length >= FAULTS_MAX) break;
     const at = pointerTo(['commands', place]);
     const places = { type: `${at}/type`, data: below(`${at}/data`) };
-    const prepared = prepare(group, proposal, places, caller);
-    if (prepared.kind === 'prepared')
-      commands.push({ ...prepared, type: proposal.type, said: proposal.data });
+    const prepared = prepareNamed(group, proposal, places, caller);
+    if (prepared.kind === 'prepared') commands.push({ ...prepared, type: proposal.type });
     else faults.push(...faultsFrom(prepared.problem, at));
   }
-  if (faults.length > 0) return { kind: 'problem', problem: invalid(faults) };
+  return batchOf(commands, faults);
+}
+
+function batchOf(commands: readonly PreparedCommand[], faults: readonly RequestFault[]): Batch {
+  if (faults.length > 0) return { kind: 'problem', problem: invalid(faults.slice(0, FAULTS_MAX)) };
   return { kind: 'batch', commands };
 }
 
@@ -164,7 +146,6 @@ interface ProposedBatch {
   readonly commands: readonly {
     readonly rule: CommandRule;
     readonly command: Command;
-    readonly ignored: readonly RequestFault[];
   }[];
   readonly options: WriteOptions;
 }
@@ -176,9 +157,7 @@ async function proposed(
   { commands, options }: ProposedBatch,
 ): Promise<Reply> {
   const results = await Promise.all(
-    commands.map(async ({ rule, command, ignored }) =>
-      warned(await settled(serving, group, command, { rule, options }), ignored),
-    ),
+    commands.map(({ rule, command }) => settled(serving, group, command, { rule, options })),
   );
   return ok({ results: results.map(resultOf) });
 }
@@ -224,7 +203,7 @@ export const COMMANDS: readonly Endpoint[] = [
     consistency: 'local',
     reply: () => ok({ items: commandLines() }),
   }),
-  legible({
+  {
     method: 'POST',
     path: '/v1/commands',
     summary: 'Propose a command by its name.',
@@ -234,8 +213,8 @@ export const COMMANDS: readonly Endpoint[] = [
     body: ONE,
     problems: PROBLEMS,
     reply: one,
-  }),
-  legible({
+  },
+  {
     method: 'POST',
     path: '/v1/commands/batch',
     summary: 'Propose up to 1 000 commands. Each is decided separately, in order.',
@@ -245,5 +224,5 @@ export const COMMANDS: readonly Endpoint[] = [
     body: MANY,
     problems: PROBLEMS,
     reply: many,
-  }),
+  },
 ];

@@ -1,5 +1,6 @@
 /** Schemas of what stands in queries and headers, where everything is text. */
 import { z } from 'zod';
+import { parseDuration } from '../wire/quantities.ts';
 
 /** The group that every node has. */
 export const MAIN = 'main';
@@ -8,19 +9,14 @@ export const MAIN = 'main';
 export const WAIT_MS_MAX = 60_000;
 /** The most items of a list. */
 const LIMIT_MAX = 1000;
-const TIMEOUT_DEFAULT = '5s';
+const TIMEOUT_DEFAULT_MS = 5000;
 
 /** `30s`, `500ms`, or seconds as a bare number; becomes milliseconds. */
 const DURATION = z
   .string()
-  .regex(/^\d{1,6}(\.\d{1,3})?(ms|s)?$/, 'a duration such as 30s, 500ms or 2.5')
-  .transform(milliseconds)
+  .refine((text) => parseDuration(text) !== undefined, 'a duration such as 30s, 500ms or 2.5')
+  .transform((text) => parseDuration(text) ?? z.NEVER)
   .refine((wait) => wait <= WAIT_MS_MAX, `at most ${WAIT_MS_MAX / 1000} seconds`);
-
-function milliseconds(text: string): number {
-  const unit = text.endsWith('ms') ? 1 : 1000;
-  return Math.round(Number.parseFloat(text) * unit);
-}
 
 const DIGITS = /^\d{1,16}$/;
 /** What is no number is told so; a number out of range gets the reason of zod. */
@@ -51,7 +47,7 @@ const UNLESS_OFF = z
 export const WAIT = DURATION.default(0).describe(
   'The longest time to wait for new entries, such as 30s.',
 );
-const TIMEOUT = DURATION.default(milliseconds(TIMEOUT_DEFAULT)).describe(
+const TIMEOUT = DURATION.default(TIMEOUT_DEFAULT_MS).describe(
   'The longest time to wait for the answer; 5s by default.',
 );
 

@@ -2,13 +2,12 @@
  * Reads a request with the schemas of its endpoint: everything it got wrong is told at once.
  */
 import type { z } from 'zod';
-import { below, faultsOf } from '../faults.ts';
+import { below } from '../faults.ts';
+import { parse, parseQuery, type Read } from '../parsing.ts';
 import { invalid, type Problem, type RequestFault } from '../wire/problem.ts';
 import type { Body, Incoming } from './endpoint.ts';
 
-export type Read<Value> =
-  | { readonly kind: 'read'; readonly value: Value }
-  | { readonly kind: 'faults'; readonly faults: readonly RequestFault[] };
+export type { Read };
 
 type Readings = Readonly<Record<string, Read<unknown>>>;
 
@@ -56,10 +55,7 @@ function parsedPart<Schema extends z.ZodObject>(
   schema: Schema,
   given: Fields,
 ): Read<z.output<Schema>> {
-  const parsed = schema.safeParse(given);
-  return parsed.success
-    ? { kind: 'read', value: parsed.data }
-    : { kind: 'faults', faults: faultsOf(parsed.error.issues, below(PLACES[part])) };
+  return part === 'query' ? parseQuery(schema, given) : parse(schema, given, below(PLACES[part]));
 }
 
 /** What a schema reads where nothing is said, and how to tell that nothing is. */
@@ -99,10 +95,7 @@ export function readBody<Schema extends z.ZodType>(
 ): Read<z.output<Schema>> {
   const sent = objectIn(body);
   if (sent.kind === 'faults') return sent;
-  const parsed = schema.safeParse(sent.value);
-  return parsed.success
-    ? { kind: 'read', value: parsed.data }
-    : { kind: 'faults', faults: faultsOf(parsed.error.issues, below('')) };
+  return parse(schema, sent.value, below(''));
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -27,13 +27,12 @@ import {
   STREAM_ROLE,
   Streams,
 } from '../stream/stream.ts';
-import { readJson } from '../wire/json.ts';
 import type { Problem } from '../wire/problem.ts';
 import { ASSIGNMENTS } from './assignments.ts';
+import { bodyOf, decoded, type UnreadableBody } from './body.ts';
 import { callRouter, STOPPING } from './call-router.ts';
 import { COMMANDS } from './commands.ts';
 import {
-  type Body,
   BODY_BYTES_MAX,
   content,
   type Endpoint,
@@ -43,6 +42,7 @@ import {
   type Serving,
   type Shared,
 } from './endpoint.ts';
+import { exact } from './exact-body.ts';
 import { JOBS } from './jobs.ts';
 import { LOCKS } from './locks.ts';
 import { LOG } from './log.ts';
@@ -103,8 +103,7 @@ const STREAM: Endpoint = {
   reply: () => refusal(NOT_AN_UPGRADE),
 };
 
-/** Every endpoint that is served, in the order of the documentation. */
-export const ENDPOINTS: readonly Endpoint[] = [
+const OWN_ENDPOINTS: readonly Endpoint[] = [
   ...WORK,
   ...QUEUES,
   ...ASSIGNMENTS,
@@ -120,6 +119,11 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...UPGRADE,
   ...SERVICE,
   ...SESSION_ENDPOINTS,
+];
+
+/** Every endpoint that is served, in the order of the documentation. Those of the source systems ignore unknown fields. */
+export const ENDPOINTS: readonly Endpoint[] = [
+  ...OWN_ENDPOINTS.map(exact),
   ...SOURCE_ENDPOINTS,
   ...PAGE,
 ];
@@ -210,18 +214,19 @@ function servingOf(
   };
 }
 
-/** Bodies are kept as they came, too: their fingerprint tells retries apart. */
 function acceptJson(server: FastifyInstance): void {
   server.removeAllContentTypeParsers();
   server.addContentTypeParser(
     'application/json',
     { parseAs: 'buffer' },
-    (_request, bytes: Buffer, done) => done(null, bodyOf(bytes)),
+    ({ headers }, bytes: Buffer, done) => {
+      try {
+        done(null, bodyOf(decoded(bytes, headers['content-encoding'])));
+      } catch (error) {
+        done(error as UnreadableBody);
+      }
+    },
   );
-}
-
-function bodyOf(bytes: Buffer): Body | undefined {
-  return bytes.length === 0 ? undefined : { bytes, json: readJson(bytes.toString()) };
 }
 
 function guard(server: FastifyInstance, node: ServedNode, access: Access): void {

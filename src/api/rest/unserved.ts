@@ -7,6 +7,7 @@ import { Compacted } from '../../log/fault.ts';
 import type { FaultLog } from '../fault-log.ts';
 import type { ServedNode } from '../served-node.ts';
 import { problem, type Problem, type ProblemCode } from '../wire/problem.ts';
+import { UnreadableBody } from './body.ts';
 import { BODY_BYTES_MAX, type Endpoint, type Method, refusal, routePattern } from './endpoint.ts';
 import { send } from './sending.ts';
 
@@ -18,10 +19,12 @@ export function refuseOtherMethods(
   node: ServedNode,
   endpoints: readonly Endpoint[],
 ): void {
+  const readsAnId = (method: Method, path: string): boolean =>
+    method === 'GET' && endpoints.some((endpoint) => readsLastWord(endpoint, path));
   for (const [path, known] of methodsByPath(endpoints)) {
     const allow = known.join(', ');
     server.route({
-      method: METHODS.filter((method) => !known.includes(method)),
+      method: METHODS.filter((method) => !known.includes(method) && !readsAnId(method, path)),
       url: routePattern(path),
       config: { role: null },
       handler: (_request, reply) => {
@@ -33,6 +36,14 @@ export function refuseOtherMethods(
       },
     });
   }
+}
+
+/** `GET /v1/work/claim` reads the item with the id `claim`. */
+function readsLastWord(endpoint: Endpoint, path: string): boolean {
+  return (
+    endpoint.method === 'GET' &&
+    endpoint.path.replace(/\{\w+\}$/, '*') === path.replace(/\w+$/, '*')
+  );
 }
 
 function methodsByPath(endpoints: readonly Endpoint[]): ReadonlyMap<string, readonly Method[]> {
@@ -69,7 +80,7 @@ export function faultAnswer(
 ): (error: unknown, request: FastifyRequest, reply: FastifyReply) => void {
   return (error, request, reply) => {
     const { method, url } = request;
-    const found = problemOf(error as Fault);
+    const found = error instanceof UnreadableBody ? error.problem : problemOf(error as Fault);
     if (found.code === 'internal' && !hungUp(request))
       log.error({ err: error, method, url }, 'request_failed');
     // Fastify would hang up on a caller who is still sending, who then never reads why. What comes is

@@ -22,8 +22,7 @@ import {
   type Reply,
   type Serving,
 } from '../rest/endpoint.ts';
-import { objectIn, readPart, type Read, together } from '../rest/request.ts';
-import { faultsOf, below } from '../faults.ts';
+import { readBody, readPart, type Read, together } from '../rest/request.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -125,14 +124,11 @@ function readSent({ params, query, body }: Parts, incoming: Incoming): AllRead {
   return { kind: 'read', values: { ...others, ...inPath } };
 }
 
+const NO_FIELDS = z.object({});
+
 /** Reads the body; what the schema does not name is ignored. */
-function readLenient(schema: z.ZodObject = z.object({}), { body }: Incoming): Read<Fields> {
-  const sent = objectIn(body);
-  if (sent.kind === 'faults') return sent;
-  const parsed = schema.safeParse(sent.value);
-  return parsed.success
-    ? { kind: 'read', value: parsed.data }
-    : { kind: 'faults', faults: faultsOf(parsed.error.issues, below('')) };
+function readLenient(schema: z.ZodObject = NO_FIELDS, { body }: Incoming): Read<Fields> {
+  return readBody(schema, body);
 }
 
 /** Where a browser says that a request comes from, if it comes from the user or from a page of ours. */

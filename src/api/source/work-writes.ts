@@ -1,6 +1,7 @@
 /** The routes below `/work` that change the queue: add, claim, start, complete, fail, cancel. */
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
+import { parseList } from '../wire/quantities.ts';
 import { type WorkView, workView } from '../../projections/work-queue/queries.ts';
 import type { Reply } from '../rest/endpoint.ts';
 import { now } from '../rest/query.ts';
@@ -150,7 +151,7 @@ const NO_WORK = { status: 'no_work_available' } as const;
 
 function claimed({ sent, ...asked }: Sent<typeof CLAIMER>, max: number): Promise<Reply> {
   const { node_id, capabilities = '' } = sent;
-  const kinds = capabilities.split(',').flatMap((kind) => kind.trim() || []);
+  const kinds = parseList(capabilities);
   const filter = { max, capabilities: kinds, work_types: kinds.length === 0 ? null : kinds };
   return relay(asked, CLAIM, { body: { node_id, lease_seconds: LEASE_SECONDS, filter } });
 }

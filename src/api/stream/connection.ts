@@ -18,7 +18,13 @@ import type { AskPath } from '../rest/query-router.ts';
 import { type Divergence, divergence } from '../history.ts';
 import { invalid, problem, type Problem } from '../wire/problem.ts';
 import { Calls } from './calls.ts';
-import { type Message, type MessagesRead, readFrameText } from './messages.ts';
+import {
+  type Asking,
+  type Message,
+  type MessagesRead,
+  readFrameText,
+  unknownMember,
+} from './messages.ts';
 import { Outlet, STALL_MS_MAX } from './outlet.ts';
 import { type Answers, Proposals } from './proposals.ts';
 import { Reads } from './reads.ts';
@@ -41,9 +47,6 @@ export const CLOSE = {
 
 /** After this a connection that does not close is cut. */
 const CLOSE_MS_MAX = 1000;
-
-/** A message that is answered. */
-type Asking = Exclude<Message, { readonly kind: 'abandon' }>;
 
 interface ConnectionOptions extends Pick<SubscriptionOptions, 'hub' | 'filter' | 'oldest'> {
   /** The index to go on behind; none: there is no subscription. */
@@ -165,13 +168,14 @@ export class Connection {
     if (this.#socket.readyState !== WebSocket.OPEN) return;
     const read = isBinary ? NOT_TEXT : readFrameText(data.toString());
     if (read.kind === 'bad') this.#fail(invalid(read.faults), CLOSE.badFrame);
-    else this.#take(read);
+    else this.#take(read, data);
   }
 
-  #take({ messages, isArray }: MessagesRead): void {
+  #take({ messages, isArray }: MessagesRead, frame: Buffer): void {
     this.#replies.frameCame(isArray);
-    this.#proposals.frameCame();
+    this.#proposals.frameCame(frame);
     for (const message of messages) this.#answer(message);
+    this.#proposals.frameTaken();
     if (!this.#outlet.hasRoom) this.#socket.pause();
   }
 
@@ -181,7 +185,9 @@ export class Connection {
   }
 
   #begin(message: Asking): void {
-    if (message.kind === 'propose') this.#proposals.take(message);
+    const unknown = unknownMember(message);
+    if (unknown !== undefined) this.#replies.refuse(message.ref, invalid([unknown]));
+    else if (message.kind === 'propose') this.#proposals.take(message);
     else if (message.kind === 'get') this.#reads.take(message);
     else this.#calls.take(message);
   }

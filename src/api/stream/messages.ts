@@ -11,7 +11,9 @@
  */
 import { z } from 'zod';
 import type { RequestFault } from '../wire/problem.ts';
-import { below, faultsOf } from '../faults.ts';
+import { below, noSuchField, pointerTo } from '../faults.ts';
+import { ANYTHING, memberOf, outlineOf } from '../outline.ts';
+import { parse } from '../parsing.ts';
 import { CALL_METHODS } from '../rest/call-router.ts';
 import { readJson } from '../wire/json.ts';
 
@@ -26,7 +28,7 @@ const PATH_LENGTH_MAX = 4096;
 /** The caller's name for a message; its answer carries it. */
 const REF = z.union([z.string().max(REF_LENGTH_MAX), z.int()]);
 
-/** Other members are kept, so that their sender can be told that they mean nothing. */
+/** Other members are kept, so that only their message is refused, not the frame. */
 const PROPOSE = z.looseObject({
   kind: z.literal('propose'),
   ref: REF,
@@ -37,9 +39,6 @@ const PROPOSE = z.looseObject({
   seq: z.int().min(1).optional(),
 });
 
-/** The members of a proposal that mean something. */
-export const PROPOSE_MEMBERS: object = PROPOSE.shape;
-
 /** Half a mark would be none: a retry would be done twice. */
 const MARKED = PROPOSE.refine(
   ({ key, session, seq }) =>
@@ -47,14 +46,14 @@ const MARKED = PROPOSE.refine(
   { message: 'key, or session and seq' },
 );
 
-const GET = z.object({
+const GET = z.looseObject({
   kind: z.literal('get'),
   ref: REF,
   /** With its query. */
   path: z.string().max(PATH_LENGTH_MAX),
 });
 
-const CALL = z.object({
+const CALL = z.looseObject({
   kind: z.literal('call'),
   ref: REF,
   method: z.enum(CALL_METHODS),
@@ -79,6 +78,20 @@ export type Get = z.output<typeof GET>;
 export type Call = z.output<typeof CALL>;
 export type Message = Propose | Get | Call | z.output<typeof ABANDON>;
 type Frequent = Propose | Get;
+
+/** A message that is answered. */
+export type Asking = Propose | Get | Call;
+
+const OUTLINES = { propose: outlineOf(PROPOSE), get: outlineOf(GET), call: outlineOf(CALL) };
+
+/** The first member that means nothing, such as another name for `key`. */
+export function unknownMember(message: Asking): RequestFault | undefined {
+  const outline = OUTLINES[message.kind];
+  for (const name in message)
+    if (memberOf(outline, name) === ANYTHING)
+      return { pointer: pointerTo([name]), code: 'unknown', detail: noSuchField(name, outline, 0) };
+  return undefined;
+}
 
 export interface MessagesRead {
   readonly kind: 'messages';
@@ -147,13 +160,9 @@ function readMessages(values: readonly unknown[], isArray: boolean): FrameRead {
 function judged(values: readonly unknown[], isArray: boolean): FrameRead {
   const messages: Message[] = [];
   for (const [place, value] of values.entries()) {
-    const parsed = MESSAGE.safeParse(value);
-    if (!parsed.success)
-      return {
-        kind: 'bad',
-        faults: faultsOf(parsed.error.issues, below(isArray ? `/${place}` : '')),
-      };
-    messages.push(parsed.data);
+    const read = parse(MESSAGE, value, below(isArray ? `/${place}` : ''));
+    if (read.kind === 'faults') return { kind: 'bad', faults: read.faults };
+    messages.push(read.value);
   }
   return { kind: 'messages', messages, isArray };
 }

@@ -14,31 +14,29 @@ import type { Clock } from '../../log/time.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import { Waiters } from '../../protocols/waiters.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
-import { below, pointerTo } from '../faults.ts';
+import { below } from '../faults.ts';
 import { fingerprint } from '../fingerprint.ts';
-import { misreadIn, noSuch } from '../misread.ts';
+import { inexactNumbers } from '../misread.ts';
 import {
   answered,
   type Answered,
   commitUnknown,
-  prepare,
-  warned,
+  type NamedPlaces,
+  prepareNamed,
   type Written,
 } from '../proposal.ts';
-import type { RequestFault } from '../wire/problem.ts';
-import { type Propose, PROPOSE_MEMBERS, type Ref } from './messages.ts';
+import type { Propose, Ref } from './messages.ts';
 import { FAILED, type Replies } from './replies.ts';
 
 const PLACES = { type: '/type', data: below('/data') };
-const AT_DATA = { locate: PLACES.data };
 
 /** How much a client is told of what its proposals led to. */
 export type Answers = 'full' | 'brief';
 
 const TELLING: { readonly [Kind in Answers]: (written: Written) => object } = {
   full: (written) => written,
-  brief: ({ index, term, outcome, of, token, results, warnings }) => {
-    return { index, term, outcome, of, token, results, warnings };
+  brief: ({ index, term, outcome, of, token, results }) => {
+    return { index, term, outcome, of, token, results };
   },
 };
 
@@ -63,6 +61,8 @@ export class Proposals {
   #beaten = 0;
   /** Told when the first proposal of the frame in hand is answered. */
   #timed: (() => void) | undefined;
+  /** Of the frame in hand. */
+  #places: NamedPlaces = PLACES;
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
@@ -72,25 +72,31 @@ export class Proposals {
   }
 
   /** A frame has come: one proposal of it is timed. */
-  frameCame(): void {
+  frameCame(frame: Buffer): void {
+    this.#places = { ...PLACES, inexact: inexactNumbers(() => frame.toString()) };
     const { clock, onCommitted } = this.#options;
     const started = clock.monotonic();
     this.#timed = () => onCommitted(clock.monotonic() - started);
   }
 
+  /** An idle connection keeps no frame in memory. */
+  frameTaken(): void {
+    this.#places = PLACES;
+    this.#timed = undefined;
+  }
+
   take(message: Propose): void {
     const { ref } = message;
-    const prepared = prepare(this.#group, message, PLACES, this.#options.caller);
+    const prepared = prepareNamed(this.#group, message, this.#places, this.#options.caller);
     if (prepared.kind === 'problem') return this.#replies.refuse(ref, prepared.problem);
     const { data, rule } = prepared;
-    const ignored = [...unknownIn(message), ...misreadIn(rule.schema, message.data, AT_DATA)];
     const number = this.#underWay.add(ref);
     const timed = this.#timed;
     this.#timed = undefined;
     this.#group.propose(this.#commandOf(message, data), rule.traffic).then(
       (answer) => {
         timed?.();
-        if (this.#isOpen(number)) this.#settle(ref, warned(answered(answer), ignored));
+        if (this.#isOpen(number)) this.#settle(ref, answered(answer));
       },
       (error: unknown) => {
         this.#options.onFault(error);
@@ -122,16 +128,6 @@ export class Proposals {
     if (result.kind === 'problem') this.#replies.refuse(ref, result.problem);
     else this.#replies.answer('proposed', ref, JSON.stringify(this.#telling(result.written)));
   }
-}
-
-/** The first member that means nothing, such as another name for `key`. */
-function unknownIn(message: Propose): readonly RequestFault[] {
-  for (const name in message)
-    if (!(name in PROPOSE_MEMBERS)) {
-      const detail = noSuch('member', name, PROPOSE_MEMBERS);
-      return [{ pointer: pointerTo([name]), code: 'unknown', detail }];
-    }
-  return [];
 }
 
 function retryMark({ type, data, key, session, seq }: Propose): RetryMark | undefined {

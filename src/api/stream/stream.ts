@@ -19,13 +19,15 @@ import type { Access } from '../access/access.ts';
 import type { ReadsOf } from '../access/permitted-reads.ts';
 import type { Caller } from '../access/roles.ts';
 import type { AppliedIndex } from '../applied-index.ts';
-import { below, faultsOf } from '../faults.ts';
 import { HISTORY_HEADER } from '../history.ts';
-import { readGlobs } from '../glob.ts';
 import type { Metrics } from '../metrics.ts';
 import type { FaultLog } from '../fault-log.ts';
+import { below } from '../faults.ts';
+import { parse } from '../parsing.ts';
 import type { AnswerCall } from '../rest/call-router.ts';
+import { INDEX } from '../rest/fields.ts';
 import type { ServedNode } from '../served-node.ts';
+import { TYPE_FILTER } from '../type-filter.ts';
 import { FRAME_BYTES_MAX } from '../wire/json.ts';
 import { invalid, problem, type Problem } from '../wire/problem.ts';
 import { behind } from './ahead.ts';
@@ -43,20 +45,10 @@ export const STREAM_ROLE = 'reader';
 
 const EVERYTHING: Filter = { text: '*', matches: undefined };
 
-const FILTER = z
-  .string()
-  .max(4096)
-  .transform((text, context): Filter => {
-    const matches = readGlobs(text);
-    if (matches !== undefined) return { text, matches };
-    context.addIssue({ code: 'custom', message: 'a comma-separated list such as *_work,*_lock' });
-    return z.NEVER;
-  });
-
 export const STREAM_QUERY = z.strictObject({
-  group: z.string().max(255).default('main'),
+  group: z.string().min(1).max(255).default('main'),
   after: z
-    .union([z.enum(['head', 'none']), z.coerce.number().int().min(0)])
+    .union([z.enum(['head', 'none']), INDEX], 'a whole number, head or none')
     .default('head')
     .describe(
       'Send the entries after this index; head: only new ones; none: no entries, for clients that only propose.',
@@ -64,7 +56,7 @@ export const STREAM_QUERY = z.strictObject({
   history: HISTORY_ID.optional().describe(
     'The history that `after` is of, as the first message says it. The header `Quorate-History` says the same.',
   ),
-  type: FILTER.optional().describe('Only these types: a list in which * stands for anything.'),
+  type: TYPE_FILTER.optional().describe('Only these types: a list in which * stands for anything.'),
   answers: z
     .enum(['full', 'brief'])
     .default('full')
@@ -158,9 +150,9 @@ export class Streams {
   }
 
   async #refusal({ query }: FastifyRequest): Promise<Problem | undefined> {
-    const parsed = STREAM_QUERY.safeParse(query);
-    if (!parsed.success) return invalid(faultsOf(parsed.error.issues, below('/query')));
-    if ((await this.#node.wake(parsed.data.group)) === undefined)
+    const read = parse(STREAM_QUERY, query, below('/query'));
+    if (read.kind === 'faults') return invalid(read.faults);
+    if ((await this.#node.wake(read.value.group)) === undefined)
       return problem('unknown-group', 'this node has no such group');
     return this.#connections.size >= CONNECTIONS_MAX ? TOO_MANY : undefined;
   }

@@ -28,21 +28,33 @@ export function readJson(text: string): JsonRead {
   return fault === undefined ? { kind: 'json', value } : { kind: 'malformed', detail: fault };
 }
 
+/** Whether it is an object or a list. */
+export function isParent(value: unknown): value is object {
+  return typeof value === 'object' && value !== null;
+}
+
 /** Says what is wrong with a value, if anything; looks `levels` deep and no deeper. */
 function faultIn(value: unknown, levels: number): string | undefined {
   if (typeof value === 'number') return faultOfNumber(value);
-  return typeof value === 'object' && value !== null ? faultOfObject(value, levels) : undefined;
+  return isParent(value) ? faultOfObject(value, levels) : undefined;
 }
 
 /** Schemas would say so of each one by itself, which takes seconds for a body full of them. */
 function faultOfNumber(value: number): string | undefined {
-  return Number.isFinite(value) ? undefined : 'a number beyond ±1.8e308';
+  return Number.isFinite(value) ? undefined : 'a number beyond ±1.8e308; send it as a string';
 }
 
 function faultOfObject(value: object, levels: number): string | undefined {
-  return levels === 0
-    ? `nested deeper than ${JSON_DEPTH_MAX} levels`
-    : faultAmong(value, levels - 1);
+  if (levels === 0) return `nested deeper than ${JSON_DEPTH_MAX} levels`;
+  return Array.isArray(value) ? faultOfList(value, levels - 1) : faultAmong(value, levels - 1);
+}
+
+function faultOfList(items: readonly unknown[], levels: number): string | undefined {
+  for (const item of items) {
+    const fault = faultIn(item, levels);
+    if (fault !== undefined) return fault;
+  }
+  return undefined;
 }
 
 function faultAmong(members: object, levels: number): string | undefined {

@@ -69,6 +69,8 @@ export interface RequestFault {
   readonly pointer: string;
   readonly code: string;
   readonly detail: string;
+  /** What was sent there, unless it is an object, a list or a secret. Long text is cut. */
+  readonly value?: unknown;
 }
 
 export interface Problem {

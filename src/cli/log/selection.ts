@@ -1,7 +1,9 @@
 /** Which entries are meant: a range, types, how many. */
+import { TYPE_FILTER } from '../../api/type-filter.ts';
 import { decodeEntry } from '../../log/command.ts';
 import type { Sighting } from '../../log/sighting.ts';
 import type { Evidence } from '../../projections/history/evidence.ts';
+import { CommandFault, EXIT } from '../exit.ts';
 
 export interface Selection {
   readonly from: number;
@@ -30,12 +32,8 @@ const ANYTHING = '*';
 
 function matching(list: string): (seen: Sighting) => boolean {
   if (list === ANYTHING) return () => true;
-  const pattern = new RegExp(`^(?:${list.split(',').map(patternOf).join('|')})$`);
-  return (seen) => seen.kind === 'damage' || pattern.test(decodeEntry(seen.frame).type);
-}
-
-/** A type as a regular expression: every other letter than the names of types have is itself. */
-function patternOf(glob: string): string {
-  const literal = (part: string): string => part.replaceAll(/[^\w-]/g, (letter) => `\\${letter}`);
-  return glob.trim().split(ANYTHING).map(literal).join('.*');
+  const filter = TYPE_FILTER.safeParse(list);
+  if (!filter.success)
+    throw new CommandFault(EXIT.usage, `--type: ${filter.error.issues[0]?.message}`);
+  return (seen) => seen.kind === 'damage' || filter.data.matches(decodeEntry(seen.frame).type);
 }

@@ -14,8 +14,21 @@ const ATTEMPTS_MAX = 1000;
 /** Milliseconds since the epoch that a number of seconds can still be added to. */
 const TIME_MAX = 2 ** 52;
 
+/** What zod calls `z.json()` in a JSON Schema. */
+const JSON_ID = '__schema0';
+/**
+ * Described as `z.json()` is, but not checked: it comes from `JSON.parse`. zod cannot compile a schema that contains a
+ * recursive one.
+ */
+const ANY_JSON = z
+  .unknown()
+  .meta({
+    id: JSON_ID,
+    ...z.toJSONSchema(z.array(z.json())).$defs?.[JSON_ID],
+  }) as z.ZodType<z.core.util.JSONType>;
+
 /** A JSON object; the bound on a command's bytes is its bound. */
-export const JSON_OBJECT = z.record(z.string(), z.json());
+export const JSON_OBJECT = z.record(z.string(), ANY_JSON);
 export type Json = z.output<typeof JSON_OBJECT>;
 
 /** What callers write for people. Well-formed, so that it survives its own encoding. */

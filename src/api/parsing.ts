@@ -1,0 +1,124 @@
+/**
+ * Parses what a caller sent with a schema, so that a refusal costs no more than an acceptance.
+ *
+ * zod describes every fault of a value, and a body of 1 MiB can hold half a million: that takes seconds, and hundreds of
+ * megabytes. So a large value is first checked piece by piece, which ends when enough faults are found.
+ */
+import { z } from 'zod';
+import { below, FAULTS_MAX, faultsOf, type Locate } from './faults.ts';
+import { ANYTHING, memberOf, type Outline, outlineOf } from './outline.ts';
+import { isParent } from './wire/json.ts';
+import type { RequestFault } from './wire/problem.ts';
+
+export type Read<Value> =
+  | { readonly kind: 'read'; readonly value: Value }
+  | { readonly kind: 'faults'; readonly faults: readonly RequestFault[] };
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A value with fewer members than this, at any depth, is parsed at once. */
+const FEW_MEMBERS = 2000;
+
+export function parse<Schema extends z.ZodType>(
+  schema: Schema,
+  value: unknown,
+  locate: Locate,
+): Read<z.output<Schema>> {
+  if (roomAfter(value, FEW_MEMBERS) > 0) return parseWhole(schema, value, locate);
+  const pieces = new Pieces(locate);
+  pieces.check(outlineOf(schema), value);
+  return pieces.faults.length === 0
+    ? parseWhole(schema, value, locate)
+    : { kind: 'faults', faults: pieces.faults.slice(0, FAULTS_MAX) };
+}
+
+/** People type queries, so a word of an enumeration counts in any letter case. */
+export function parseQuery<Schema extends z.ZodType>(
+  schema: Schema,
+  query: Fields,
+): Read<z.output<Schema>> {
+  const outline = outlineOf(schema);
+  const spelled = Object.entries(query).map(([name, text]) => {
+    const lower = String(text).toLowerCase();
+    return [
+      name,
+      memberOf(outline, name).words.find((word) => word.toLowerCase() === lower) ?? text,
+    ];
+  });
+  return parse(schema, Object.fromEntries(spelled), below('/query'));
+}
+
+function parseWhole<Schema extends z.ZodType>(
+  schema: Schema,
+  value: unknown,
+  locate: Locate,
+): Read<z.output<Schema>> {
+  const parsed = compiled(schema).safeParse(value);
+  return parsed.success
+    ? { kind: 'read', value: parsed.data }
+    : { kind: 'faults', faults: faultsOf(parsed.error.issues, locate, { schema, value }) };
+}
+
+const COMPILED = new WeakMap<z.ZodType, z.ZodType>();
+
+/** Compiled at its first use: most nodes use few of their schemas. */
+function compiled<Schema extends z.ZodType>(schema: Schema): Schema {
+  if (!COMPILED.has(schema)) COMPILED.set(schema, z.compile(schema));
+  return COMPILED.get(schema) as Schema;
+}
+
+/** What is left of `room` when the value and each of its members have taken one place. */
+function roomAfter(value: unknown, room: number): number {
+  if (!isParent(value)) return room - 1;
+  return roomAfterAll(Array.isArray(value) ? value : Object.values(value), room - 1);
+}
+
+function roomAfterAll(members: readonly unknown[], room: number): number {
+  let left = room;
+  for (let at = 0; at < members.length && left > 0; at++) left = roomAfter(members[at], left);
+  return left;
+}
+
+/** Finds the first faults in the members of a large value. */
+class Pieces {
+  readonly faults: RequestFault[] = [];
+  readonly #path: PropertyKey[] = [];
+  readonly #locate: Locate;
+
+  constructor(locate: Locate) {
+    this.#locate = (path) => locate([...this.#path, ...path]);
+  }
+
+  check(outline: Outline, value: unknown): void {
+    if (outline.schema.def.type === 'unknown') return;
+    if (roomAfter(value, FEW_MEMBERS) > 0) this.#small(outline, value);
+    else if (Array.isArray(value)) this.#list(outline, value);
+    else this.#object(outline, value as Fields);
+  }
+
+  #small({ schema }: Outline, value: unknown): void {
+    const read = parseWhole(schema, value, this.#locate);
+    if (read.kind === 'faults') this.faults.push(...read.faults);
+  }
+
+  #list({ element = ANYTHING, lengthMax }: Outline, items: readonly unknown[]): void {
+    if (items.length <= lengthMax)
+      return items.forEach((item, at) => this.#member(element, at, item));
+    const detail = `the list has ${items.length} items; send at most ${lengthMax}`;
+    this.faults.push({ pointer: this.#locate([]), code: 'too-big', detail });
+  }
+
+  #object(outline: Outline, fields: Fields): void {
+    for (const name of Object.keys(fields)) {
+      this.#member(outline.key ?? ANYTHING, name, name);
+      this.#member(memberOf(outline, name), name, fields[name]);
+    }
+  }
+
+  #member(outline: Outline, name: PropertyKey, value: unknown): void {
+    if (this.faults.length >= FAULTS_MAX) return;
+    this.#path.push(name);
+    this.check(outline, value);
+    this.#path.pop();
+  }
+}

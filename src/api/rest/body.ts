@@ -1,0 +1,73 @@
+/** The body of a request: from the bytes that came to the JSON that they say. */
+import { isUtf8 } from 'node:buffer';
+import { gunzipSync } from 'node:zlib';
+import { type JsonRead, readJson } from '../wire/json.ts';
+import { invalid, problem, type Problem } from '../wire/problem.ts';
+import { type Body, BODY_BYTES_MAX } from './endpoint.ts';
+
+/** Some editors put it before the text, and JSON does not know it. */
+const BYTE_ORDER_MARK = /^\ufeff/;
+const NOT_TEXT: JsonRead = {
+  kind: 'malformed',
+  detail: 'the text is not UTF-8; encode it as UTF-8',
+};
+
+/** A body that cannot be decompressed. */
+export class UnreadableBody extends Error {
+  readonly problem: Problem;
+
+  constructor(found: Problem) {
+    super(found.detail);
+    this.problem = found;
+  }
+}
+
+/** The bytes are kept, too: their fingerprint tells retries apart. */
+export function bodyOf(bytes: Buffer): Body | undefined {
+  if (bytes.length === 0) return undefined;
+  return {
+    bytes,
+    json: isUtf8(bytes) ? readJson(bytes.toString().replace(BYTE_ORDER_MARK, '')) : NOT_TEXT,
+  };
+}
+
+const unchanged = (bytes: Buffer): Buffer => bytes;
+
+const DECODERS: ReadonlyMap<string, (bytes: Buffer) => Buffer> = new Map([
+  ['', unchanged],
+  ['identity', unchanged],
+  // Some HTTP libraries name the character set here.
+  ['utf-8', unchanged],
+  ['gzip', gunzipped],
+  ['x-gzip', gunzipped],
+]);
+
+/**
+ * @param encoding the header `Content-Encoding`
+ * @throws UnreadableBody
+ */
+export function decoded(bytes: Buffer, encoding = ''): Buffer {
+  const decode = DECODERS.get(encoding.toLowerCase());
+  if (decode !== undefined) return decode(bytes);
+  const detail = `Content-Encoding is ${encoding}; send the body as gzip or uncompressed`;
+  throw new UnreadableBody(problem('unsupported-media-type', detail));
+}
+
+/** Synchronous, because it ends at the limit of a body: that takes less time than parsing it. */
+function gunzipped(bytes: Buffer): Buffer {
+  try {
+    return gunzipSync(bytes, { maxOutputLength: BODY_BYTES_MAX });
+  } catch (error) {
+    throw new UnreadableBody(problemOf(error as NodeJS.ErrnoException));
+  }
+}
+
+function problemOf({ code, message }: NodeJS.ErrnoException): Problem {
+  if (code === 'ERR_BUFFER_TOO_LARGE')
+    return problem(
+      'too-large',
+      `a body has at most ${BODY_BYTES_MAX} bytes once it is decompressed; split it`,
+    );
+  const detail = `the body is not gzip (${message}); compress it, or leave out Content-Encoding`;
+  return invalid([{ pointer: '', code: 'malformed', detail }]);
+}
