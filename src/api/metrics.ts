@@ -7,6 +7,7 @@ import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Usage } from '../log/usage.ts';
 import { troubledLoops } from './background-loops.ts';
 import { Durations } from './durations.ts';
+import { measureTraining, measureWebhooks } from './event-metrics.ts';
 import { measureFleet } from './fleet-metrics.ts';
 import type { ServedNode } from './served-node.ts';
 import { quorumOf } from './source/alive.ts';
@@ -183,6 +184,8 @@ export class Metrics {
     for (const reading of READINGS) this.gauge(reading);
     measureWork(this.#registry, node);
     measureFleet(this.#registry, node);
+    measureTraining(this.#registry, node);
+    measureWebhooks(this.#registry, node);
     this.#unlisten = this.#observeBatches();
     this.#delay = monitorEventLoopDelay({ resolution: LOOP_DELAY_MS });
     this.#delay.enable();

@@ -33,8 +33,11 @@ function exitOf({ code, status = 0 }: Refusal): Exit {
   return status >= 500 && !ANSWERED.has(code) ? EXIT.unreachable : EXIT.finding;
 }
 
+/** Fields of a webhook: what a command prints often ends up in the log of a script. */
+const CONFIDENTIAL = /\/(?:url|secret|former_secret)$/;
+
 function faultLine({ pointer, detail }: RequestFault, sent: unknown): string {
-  const value = valueAt(sent, pointer);
+  const value = CONFIDENTIAL.test(pointer) ? undefined : valueAt(sent, pointer);
   const shown = value === undefined ? '' : ` is ${shortened(JSON.stringify(value))}`;
   return `${pointer === '' ? 'the request' : pointer}${shown}: ${detail}`;
 }

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import type { Logger } from 'pino';
+import { answeredWithin } from '../api/rest/deadline.ts';
 import { sealFor } from '../api/sealing.ts';
 import type { WebhookConfig } from '../config/webhooks.ts';
 import {
@@ -22,6 +23,8 @@ import { VERSION } from './version.ts';
 const INTERVAL_MS = 1_000;
 /** Entries that arrive together are looked at together. */
 const LOOK_MS = 10;
+/** How long a report waits for a leader. */
+const REPORT_MS_MAX = 5_000;
 
 export interface WebhookSideOptions {
   readonly config: { readonly nodeId: string; readonly webhooks: WebhookConfig };
@@ -99,7 +102,16 @@ export class WebhookSide {
     this.#deliveries.look();
     if (main.isLeader) await Promise.all(allWebhooks(tables).map((row) => this.#reseal(row)));
     if (subscribers(tables, 'divergence').length === 0) return;
-    for (const group of [main, ...groups.awake()]) await this.#reportDivergence(group);
+    for (const group of [main, ...groups.awake()]) {
+      this.#watch(group);
+      await this.#reportDivergence(group);
+    }
+  }
+
+  /** A node that ends of a divergence has no next round to report it in. */
+  #watch(group: Group): void {
+    const limit = { clock: realClock, within: REPORT_MS_MAX, otherwise: undefined };
+    group.comparing.beforeFault = () => answeredWithin(this.#reportDivergence(group), limit);
   }
 
   async #reseal({ id, sealed, changed_index }: WebhookRow): Promise<void> {
@@ -125,6 +137,7 @@ export class WebhookSide {
     const answer = await main.propose(
       { type: 'report_divergence', data, actor: 'duty' },
       'control',
+      REPORT_MS_MAX,
     );
     if (answer.kind === 'answered') this.#reported.add(last);
   }

@@ -10,10 +10,15 @@ import { jobs } from './jobs/jobs.ts';
 import { locks } from './locks/locks.ts';
 import { histories } from './machine/histories.ts';
 import type { Projection, Ruling } from './machine/projection.ts';
+import { withReactions } from './machine/reactions.ts';
 import { rules } from './machine/rules.ts';
 import { sessions } from './machine/sessions.ts';
 import { nodesWith } from './nodes/nodes.ts';
 import { stats } from './stats/stats.ts';
+import { RUN_REACTIONS } from './training/runs.ts';
+import { training } from './training/training.ts';
+import { ANNOUNCEMENTS, announcingLeaders } from './webhooks/announcing.ts';
+import { webhooks } from './webhooks/webhooks.ts';
 import { endClaimsOf } from './work-queue/expiring.ts';
 import { workQueue } from './work-queue/work-queue.ts';
 
@@ -26,18 +31,20 @@ function giveToOthers(ruling: Ruling, node_id: string): void {
 
 /** The projections of the group `main`, in the order in which their duties are proposed. */
 export const MAIN_PROJECTIONS: readonly Projection[] = [
-  rules,
+  announcingLeaders(rules),
   sessions,
   locks,
   assignments,
   gpuPowers,
-  workQueue,
+  withReactions(workQueue, RUN_REACTIONS, ANNOUNCEMENTS),
   groups,
-  nodesWith(giveToOthers),
+  withReactions(nodesWith(giveToOthers), ANNOUNCEMENTS),
   jobs,
   dcJobs,
   histories,
   stats,
+  training,
+  webhooks,
 ];
 
 /** The projections of every other group, by its kind. */

@@ -74,7 +74,12 @@ describe('the commands that are generated', () => {
     const applied = new Set<string>();
     const refused = new Set<string>();
     const histories = fc.array(anyStep, { minLength: 700, maxLength: 700 });
-    for (const lived of fc.sample(histories, { numRuns: 25, seed: 7 })) {
+    const factless = ['configuration'];
+    const isCovered = () =>
+      applied.size === types.length - factless.length && refused.size > types.length / 2;
+    // As many histories as it takes: each new command makes the others rarer.
+    for (let seed = 1; seed <= 150 && !isCovered(); seed++) {
+      const [lived = []] = fc.sample(histories, { numRuns: 1, seed, unbiased: true });
       const chronicle = new Chronicle(OPTIONS);
       liveThrough(chronicle, lived);
       for (const { type, outcome } of chronicle.told()) {
@@ -82,7 +87,6 @@ describe('the commands that are generated', () => {
         if (outcome.kind === 'applied' && outcome.facts.length > 0) applied.add(type);
       }
     }
-    const factless = ['no_op', 'configuration'];
     expect(types.filter((type) => !applied.has(type))).toEqual(factless);
     expect(refused.size).toBeGreaterThan(types.length / 2);
   });

@@ -43,6 +43,13 @@ const BODIES: Readonly<Record<string, unknown>> = {
   addWork: { ...pick('work_id', 'work_type', 'priority', 'config'), requires: { min_gpus: 1 } },
   assignJob: pick('job_id', 'job_type', 'node_id'),
   reportNode: { machine: 'gpu-7 at 10.0.0.7', load: { cpu_percent: 80, memory_percent: 40 } },
+  reportTraining: { games: 250 },
+  configureTraining: { requires: { min_gpus: 1 }, parameters: { epochs: 5 } },
+  putWebhook: {
+    url: 'https://alerts.example/quorate',
+    events: ['node_offline', 'work_dead'],
+    secret: 'whsec_ and 32 random bytes in base64',
+  },
   postSession: { token: 'the token of a person or program' },
   postCommands: { type: 'acquire_lock', data: pick('name', 'owner') },
   postCommandsBatch: { commands: [{ type: 'acquire_lock', data: pick('name', 'owner') }] },

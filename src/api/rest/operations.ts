@@ -30,6 +30,16 @@ export const AREAS: readonly Area[] = [
     description: 'Jobs across datacenters: who leads them, and who manages them where.',
     paths: /^\/v1\/(jobs|dc-jobs|dc-managers|datacenters|gates|stats)/,
   },
+  {
+    name: 'Training',
+    description: 'Games and ratings, and the runs that they trigger.',
+    paths: /^\/v1\/training/,
+  },
+  {
+    name: 'Webhooks',
+    description: 'Events that are posted to other services.',
+    paths: /^\/v1\/webhooks/,
+  },
   { name: 'Locks', description: 'Locks with leases and fencing tokens.', paths: /^\/v1\/locks/ },
   { name: 'Commands', description: 'Propose any command by its name.', paths: /^\/v1\/commands/ },
   {

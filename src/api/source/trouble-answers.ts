@@ -64,6 +64,8 @@ export const PeerHealthOld = z.object({
 });
 
 export const WebhookTestedOld = z.object({
-  success: z.literal(false).describe('No notification was sent.'),
-  message: z.string().describe('The cause.'),
+  success: z
+    .boolean()
+    .describe('A test event is queued for every webhook, and there is at least one.'),
+  message: z.string().describe('The same in words.'),
 });

@@ -2,8 +2,10 @@
 import { z } from 'zod';
 import { WORK as WORK_TABLE } from '../../projections/work-queue/work-table.ts';
 import { workStats } from '../../projections/work-queue/queries.ts';
-import { ok, refusal } from '../rest/endpoint.ts';
+import { allWebhooks } from '../../projections/webhooks/outbox.ts';
+import { ok, refusal, type Reply } from '../rest/endpoint.ts';
 import { QUEUES } from '../rest/queues.ts';
+import { COMMANDS } from '../rest/commands.ts';
 import type { ServedNode } from '../served-node.ts';
 import { invalid } from '../wire/problem.ts';
 import { peerHealth } from './peer-health.ts';
@@ -12,6 +14,7 @@ import {
   type Fields,
   relay,
   saying,
+  type Sent,
   sourceRoute,
   type SourceRoute,
 } from './source-route.ts';
@@ -24,6 +27,7 @@ import {
 import { oldCounts } from './work-reads.ts';
 
 const PURGE = among(QUEUES, 'POST /v1/queues/{queue}/purge');
+const BATCH = among(COMMANDS, 'POST /v1/commands/batch');
 const FLUSHED = { queue: 'default', statuses: ['failed', 'dead', 'timeout'] } as const;
 
 /** Removing items of every type in place of one would lose results that somebody wants to keep. */
@@ -52,6 +56,25 @@ const FLAG = z
   .string()
   .optional()
   .transform((text) => text?.toLowerCase() === 'true');
+
+async function testWebhooks(asked: Sent<z.ZodRawShape>): Promise<Reply> {
+  const commands = allWebhooks(asked.serving.node.main.machine.tables).map(({ id }) => ({
+    type: 'test_webhook',
+    data: { id },
+  }));
+  if (commands.length === 0)
+    return ok({
+      success: false,
+      message: 'No webhook is configured. Add one with `quorate webhooks put`.',
+    });
+  return saying(await relay(asked, BATCH, { body: { commands } }), ({ results }) => {
+    const queued = (results as readonly Fields[]).filter((result) => !('problem' in result)).length;
+    return {
+      success: queued === commands.length,
+      message: `A test event is queued for ${queued} of ${commands.length} webhooks.`,
+    };
+  });
+}
 
 export const TROUBLE_ROUTES: readonly SourceRoute[] = [
   sourceRoute({
@@ -98,13 +121,9 @@ export const TROUBLE_ROUTES: readonly SourceRoute[] = [
     method: 'POST',
     path: '/webhook/test',
     operation: 'testWebhook',
-    summary: 'Ask for a test notification. There are no webhooks, so none is sent.',
+    summary: 'Queue a test event for every webhook.',
     role: 'operator',
     response: WebhookTestedOld,
-    reply: () =>
-      ok({
-        success: false,
-        message: 'No webhook is configured. Quorate sends no notifications: alert on GET /metrics.',
-      }),
+    reply: testWebhooks,
   }),
 ];

@@ -37,7 +37,7 @@ export function addWorkCommands(program: Command, invocation: Invocation, ends: 
 }
 
 /** The resources of a machine: needed by an item, or free at a claimer. */
-function sized(command: Command): Command {
+export function sized(command: Command): Command {
   return command
     .option('--gpu <model>', 'GPUs, like H100 or 8xH100', gpus)
     .option('--cpus <number>', 'CPUs, like 4 or 0.5', cpus)

@@ -59,7 +59,12 @@ function itemOf(adding: Adding, work_id: string | undefined): NewWork {
   };
 }
 
-function requirementsOf({ gpu, cpus, memory, capabilities }: Requiring): NewWork['requires'] {
+export function requirementsOf({
+  gpu,
+  cpus,
+  memory,
+  capabilities,
+}: Requiring): NewWork['requires'] {
   return {
     capabilities: capabilities && [...capabilities],
     gpu_models: gpu && [gpu.model],
@@ -279,7 +284,7 @@ function objectWords(value: object | null): string | undefined {
   return value === null || Object.keys(value).length === 0 ? undefined : JSON.stringify(value);
 }
 
-function requiredWords(requires: WorkItem['requires']): string {
+export function requiredWords(requires: WorkItem['requires']): string {
   return Object.entries(requires)
     .map(([name, amount]) => [name, amount.toString()] as const)
     .filter(([, amount]) => amount !== '0' && amount !== '')

@@ -1,5 +1,6 @@
 /** What can be asked about training. */
 import { type Page, pageOfRows, type PageRequest } from '../machine/page.ts';
+import type { WorkView } from '../work-queue/queries.ts';
 import { type Thresholds, thresholdsIn, TRAINING, type TrainingRow } from './training-table.ts';
 import {
   dueAt,
@@ -10,7 +11,11 @@ import {
   type TrainingState,
 } from './trigger.ts';
 
-export interface TrainingView extends Omit<TrainingRow, 'trained_games' | 'run_games'> {
+export interface TrainingView extends Omit<
+  TrainingRow,
+  'trained_games' | 'run_games' | 'requires'
+> {
+  readonly requires: WorkView['requires'];
   readonly state: TrainingState;
   readonly new_games: number;
   /** Of a run that was triggered now. */
@@ -38,11 +43,13 @@ const WAITING: ReadonlySet<TrainingState> = new Set(['rate_limited', 'collecting
 
 function viewOf(row: TrainingRow, now: TablesAt): TrainingView {
   const { trained_games: _trained, run_games: _run, ...shown } = row;
+  const { min_gpu_power_milli, ...amounts } = row.requires;
   const thresholds = thresholdsIn(now.tables);
   const [state, due] = [stateOf(row, now), dueAt(row, thresholds)];
   const due_at = WAITING.has(state) && Number.isFinite(due) ? due : null;
   return {
     ...shown,
+    requires: { min_gpu_power: min_gpu_power_milli / 1000, ...amounts },
     state,
     new_games: newGames(row),
     priority: priorityOf(row, now),

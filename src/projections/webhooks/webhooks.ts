@@ -67,6 +67,7 @@ const ATTEMPT = NAMED.extend({
   sequence: SEQUENCE,
   error: z
     .string()
+    .min(1)
     .nullable()
     .describe('Why the attempt failed; null: the receiver took the event.'),
 });

@@ -102,6 +102,8 @@ export class Comparing {
   #last: FoundDivergence | null = null;
   /** What `root-checking.ts` has found. */
   agreedRoot = 0;
+  /** Awaited before this node ends of a divergence: the others may not have noticed it. Must settle soon. */
+  beforeFault: () => Promise<void> = () => Promise.resolve();
 
   constructor(options: ComparingOptions) {
     this.#options = options;
@@ -229,7 +231,9 @@ export class Comparing {
     if (engine().status().leader_id === self)
       await engine().transfer(undefined, 'it decided otherwise').catch(onError);
     await this.#rebuildOnce(index);
-    if ((await this.#verdict(index)) === 'wrong') onFault(new Divergence(index));
+    if ((await this.#verdict(index)) !== 'wrong') return;
+    await this.beforeFault().catch(onError);
+    onFault(new Divergence(index));
   }
 
   /** Deciding the same again for a third time would help no more than for a second. */

@@ -1,0 +1,90 @@
+/** Webhooks over HTTP. No answer has a secret, or more of a URL than its origin. */
+import { z } from 'zod';
+import { EVENT_TYPES } from '../../projections/webhooks/events.ts';
+import { listWebhooks, webhookView } from '../../projections/webhooks/webhook-queries.ts';
+import { NEW_WEBHOOK, PUT_WEBHOOK } from '../../projections/webhooks/webhooks.ts';
+import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
+import { type Endpoint, ok } from './endpoint.ts';
+import { exact } from './exact-body.ts';
+import { list, LIST } from './list.ts';
+import { notFound, query } from './query.ts';
+import { command } from './write.ts';
+
+const Webhook = z
+  .object({
+    id: NEW_WEBHOOK.shape.id,
+    origin: z.string().describe('Scheme, host and port of its URL.'),
+    events: z.array(z.enum(EVENT_TYPES)).describe('The types of events that it gets.'),
+    format: NEW_WEBHOOK.shape.format.unwrap().describe('The form of the body.'),
+    cursor: COUNT.describe('Events up to this sequence number were delivered, skipped or dropped.'),
+    backlog: COUNT.describe('Events that wait.'),
+    delivered: COUNT.describe('Events that the receiver took.'),
+    skipped: COUNT.describe('Events that an operator gave up.'),
+    dropped: COUNT.describe('Events that were lost because too many waited.'),
+    delivered_at: TIME.nullable().describe('The time of the last delivery.'),
+    error: z.string().nullable().describe('Why the next event is not delivered yet.'),
+    failing_since: TIME.nullable().describe(
+      'The time of the first failure since the last delivery.',
+    ),
+    changed_index: INDEX,
+  })
+  .meta({ id: 'Webhook', description: 'A receiver of events, and how far it has got them.' });
+
+const path = '/v1/webhooks/{id}';
+
+const ENDPOINTS: readonly Endpoint[] = [
+  query({
+    path: '/v1/webhooks',
+    operation: 'listWebhooks',
+    summary: 'List the webhooks.',
+    response: pageOf(Webhook).meta({ id: 'WebhookPage', description: 'A page of webhooks.' }),
+    query: LIST,
+    consistency: 'local',
+    reply: ({ group, query: asked }) =>
+      list(asked, (page) => listWebhooks(group.machine.tables, page)),
+  }),
+  query({
+    path,
+    operation: 'getWebhook',
+    summary: 'Get a webhook and the state of its deliveries.',
+    response: Webhook,
+    params: { id: NEW_WEBHOOK.shape.id },
+    consistency: 'linearizable',
+    problems: ['not-found'],
+    reply: ({ group, params: { id } }) => {
+      const view = webhookView(group.machine.tables, id);
+      // Deliveries do not change the ETag, so there is no 304.
+      return view === undefined
+        ? notFound(`webhook ${id}`)
+        : ok(view, { etag: `"${view.changed_index}"` });
+    },
+  }),
+  {
+    ...command({ method: 'PUT', path, type: PUT_WEBHOOK, problems: ['conflict'] }),
+    operation: 'putWebhook',
+  },
+  {
+    ...command({
+      method: 'POST',
+      path: `${path}/test`,
+      type: 'test_webhook',
+      problems: ['not-found'],
+    }),
+    operation: 'sendTestEvent',
+  },
+  {
+    ...command({
+      method: 'POST',
+      path: `${path}/skip`,
+      type: 'skip_webhook_events',
+      problems: ['not-found', 'conflict'],
+    }),
+    operation: 'skipWebhookEvents',
+  },
+  {
+    ...command({ method: 'DELETE', path, type: 'delete_webhook', problems: ['not-found'] }),
+    operation: 'deleteWebhook',
+  },
+];
+
+export const WEBHOOKS = ENDPOINTS.map(exact);
