@@ -59,8 +59,10 @@ import { SERVICE } from './service.ts';
 import { NODES } from './nodes.ts';
 import { UPGRADE } from './upgrade.ts';
 import { STATS } from './stats.ts';
+import { TRAINING } from './training.ts';
 import { hangUp } from './unparsed.ts';
 import { answerFaults, faultAnswer, refuseOtherMethods } from './unserved.ts';
+import { WEBHOOKS } from './webhooks.ts';
 import { WORK } from './work.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
@@ -110,6 +112,8 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
   ...JOBS,
   ...DC_JOBS,
   ...STATS,
+  ...TRAINING,
+  ...WEBHOOKS,
   ...LOCKS,
   ...COMMANDS,
   ...LOG,
