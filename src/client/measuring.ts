@@ -8,21 +8,32 @@
  *
  * A crash loses the open window and those that wait.
  */
+import { DDSketch } from '@datadog/sketches-js';
 import type { Milliseconds } from '../log/time.ts';
 import type { Environment } from './environment.ts';
 
 const WINDOW_MS: Milliseconds = 5_000;
-/** Five minutes without a leader; beyond, the oldest window is lost. */
+/** Five minutes without a leader, or so many bytes; beyond, the oldest window is lost. */
 const WAITING_MAX = 60;
-/** Sizes in one entry, about 200 KiB; a window with more of them is written in parts. */
-const VALUES_MAX = 5000;
-/** Jobs of one window; measurements of others are lost. */
-const JOBS_MAX = 100;
-/** Values are rounded to powers of this, so a quantile is within 1 % of what was measured. */
-const BASE = 1.02;
-/** Sizes that are told apart; the rest count as the nearest of them. */
-const SMALLEST = 1e-4;
-const LARGEST = 1e12;
+const WAITING_BYTES_MAX = 32 * 1024 * 1024;
+/** A window that reaches this size, or this many buckets of one job, is closed early. */
+const OPEN_BYTES_MAX = WAITING_BYTES_MAX / 2;
+const BUCKETS_MAX = 2000;
+/** Of one entry; a larger window is written in parts. */
+const PART_BYTES_MAX = 255 * 1024;
+const PART_JOBS_MAX = 1000;
+/** Roughly, as JSON. */
+const JOB_BYTES = 140;
+const BUCKET_BYTES = 34;
+/** Sums of larger values could overflow. */
+const LARGEST = 1e100;
+const NAME = /^[A-Za-z0-9._:-]{1,128}$/;
+
+/**
+ * The buckets of DDSketch. Only those with values are kept and written, since the library's own store is dense.
+ * The accuracy leaves room within 1 % for writing five digits.
+ */
+const BUCKETS = new DDSketch({ relativeAccuracy: 0.0099 }).mapping;
 
 export type Propose = (type: string, data: Readonly<Record<string, unknown>>) => Promise<unknown>;
 
@@ -34,11 +45,24 @@ interface Window {
   readonly values: Map<number, number>;
 }
 
-/** Of about the same size: all collectors round to the same values, so that theirs add up. */
+/** A closed window, with the parts that are not written yet. */
+interface Closed {
+  readonly bytes: number;
+  readonly parts: { readonly count: number; readonly data: Readonly<Record<string, unknown>> }[];
+}
+
+/** All collectors round to the same values, so that their counts add up. */
 function rounded(value: number): number {
-  const size = Math.min(Math.max(Math.abs(value), SMALLEST), LARGEST);
-  const power = BASE ** Math.round(Math.log(size) / Math.log(BASE));
-  return Math.abs(value) < SMALLEST ? 0 : Math.sign(value) * Number(power.toPrecision(6));
+  const size = Math.abs(value);
+  return size < BUCKETS.minPossible ? 0 : Math.sign(value) * BUCKETS.value(BUCKETS.key(size));
+}
+
+/** A node would refuse the whole entry, with the measurements of all other jobs. */
+function checked(name: string): string {
+  if (NAME.test(name)) return name;
+  throw new RangeError(
+    `${JSON.stringify(name)} is not a name of 1 to 128 letters, digits or . _ : -`,
+  );
 }
 
 function emptyWindow(): Window {
@@ -51,12 +75,14 @@ export class Measuring {
   readonly #propose: Propose;
   readonly #environment: Pick<Environment, 'clock'>;
   readonly #boot: string;
-  readonly #waiting: Readonly<Record<string, unknown>>[] = [];
+  readonly #waiting: Closed[] = [];
   #open = new Map<string, Window>();
+  #openBytes = 0;
   #openedAt: Milliseconds;
   #sequence = 0;
   #lost = 0;
-  #writing: Promise<void> = Promise.resolve();
+  #error: unknown;
+  #writing: Promise<void> | undefined;
   #cancel: () => void;
 
   constructor(
@@ -64,7 +90,7 @@ export class Measuring {
     propose: Propose,
     environment: Pick<Environment, 'clock' | 'newKey'>,
   ) {
-    this.#nodeId = nodeId;
+    this.#nodeId = checked(nodeId);
     this.#propose = propose;
     this.#environment = environment;
     this.#boot = environment.newKey();
@@ -72,32 +98,42 @@ export class Measuring {
     this.#cancel = this.#later();
   }
 
-  /** Measurements and windows that found no room. */
+  /** Measurements that were given up: they waited too long, or were no finite numbers. */
   get lost(): number {
     return this.#lost;
   }
 
-  /** Notes a measurement, such as a latency. Writes nothing yet. */
-  add(job_id: string, value: number): void {
-    const window = this.#windowOf(job_id);
-    if (window === undefined || !Number.isFinite(value)) this.#lost += 1;
-    else note(window, value);
+  /** Why the last write failed; undefined where it succeeded. Look at it after `stop`. */
+  get error(): unknown {
+    return this.#error;
   }
 
-  /** @returns undefined where there are too many jobs */
-  #windowOf(job_id: string): Window | undefined {
-    const known = this.#open.get(job_id);
-    if (known !== undefined || this.#open.size === JOBS_MAX) return known;
+  /** Notes a measurement, such as a latency. Writes nothing yet. @throws RangeError where the id is no valid name */
+  add(job_id: string, value: number): void {
+    if (Number.isFinite(value) && Math.abs(value) <= LARGEST) this.#note(job_id, value);
+    else this.#lost += 1;
+  }
+
+  #note(job_id: string, value: number): void {
+    const window = this.#open.get(job_id) ?? this.#begin(job_id);
+    const before = window.values.size;
+    note(window, value);
+    this.#openBytes += (window.values.size - before) * BUCKET_BYTES;
+    if (window.values.size === BUCKETS_MAX || this.#openBytes >= OPEN_BYTES_MAX) void this.flush();
+  }
+
+  #begin(job_id: string): Window {
     const window = emptyWindow();
-    this.#open.set(job_id, window);
+    this.#open.set(checked(job_id), window);
+    this.#openBytes += bytesOf([job_id, window]);
     return window;
   }
 
   /** Writes what was gathered. Resolves when it is written, or when it has to wait for the next time. */
   flush(): Promise<void> {
     this.#close();
-    this.#writing = this.#writing.then(() => this.#write());
-    return this.#writing;
+    if (this.#waiting.length > 0) this.#writing ??= this.#write();
+    return this.#writing ?? Promise.resolve();
   }
 
   /** Writes the rest, and gathers no more. */
@@ -118,53 +154,82 @@ export class Measuring {
     const now = this.#environment.clock.now();
     const at = Math.round(this.#openedAt);
     const duration_ms = Math.max(1, Math.round(now - this.#openedAt));
-    const windows = [...this.#open].filter(([, { count }]) => count > 0);
+    const parts = partsOf([...this.#open]).map((windows) => {
+      this.#sequence += 1;
+      const from = { node_id: this.#nodeId, boot: this.#boot, sequence: this.#sequence };
+      const data = { ...from, at, duration_ms, windows: windows.map(written) };
+      return { count: total(windows.map(([, { count }]) => count)), data };
+    });
+    if (parts.length > 0) this.#wait({ bytes: this.#openBytes, parts });
     this.#openedAt = now;
     this.#open = new Map();
-    for (const part of partsOf(windows))
-      this.#wait({ at, duration_ms, windows: part.map(written) });
+    this.#openBytes = 0;
   }
 
-  #wait(part: object): void {
-    this.#sequence += 1;
-    const from = { node_id: this.#nodeId, boot: this.#boot, sequence: this.#sequence };
-    this.#waiting.push({ ...from, ...part });
-    if (this.#waiting.length <= WAITING_MAX) return;
-    this.#waiting.shift();
-    this.#lost += 1;
-  }
-
-  /** In order, up to the first that is not written. */
-  async #write(): Promise<void> {
-    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
-      const isWritten = await this.#propose('flush_stats_window', next).then(
-        () => true,
-        () => false,
-      );
-      if (!isWritten) return;
-      if (this.#waiting[0] === next) this.#waiting.shift();
+  #wait(closed: Closed): void {
+    const waiting = this.#waiting;
+    waiting.push(closed);
+    while (
+      waiting.length > WAITING_MAX ||
+      total(waiting.map(({ bytes }) => bytes)) > WAITING_BYTES_MAX
+    ) {
+      const parts = waiting.splice(0, 1).flatMap((oldest) => oldest.parts.splice(0));
+      this.#lost += total(parts.map(({ count }) => count));
     }
+  }
+
+  /** In order, up to the first part that is not written. */
+  async #write(): Promise<void> {
+    try {
+      for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0])
+        await this.#writeWindow(next);
+      this.#error = undefined;
+    } catch (error) {
+      this.#error = error;
+    }
+    this.#writing = undefined;
+  }
+
+  async #writeWindow(closed: Closed): Promise<void> {
+    for (let part = closed.parts[0]; part !== undefined; part = closed.parts[0]) {
+      await this.#propose('flush_stats_window', part.data);
+      closed.parts.shift();
+    }
+    if (this.#waiting[0] === closed) this.#waiting.shift();
   }
 }
 
 type JobWindow = readonly [job_id: string, window: Window];
 
+function total(numbers: readonly number[]): number {
+  return numbers.reduce((sum, number) => sum + number, 0);
+}
+
+function bytesOf([job_id, { values }]: JobWindow): number {
+  return JOB_BYTES + job_id.length + values.size * BUCKET_BYTES;
+}
+
 function partsOf(windows: readonly JobWindow[]): readonly (readonly JobWindow[])[] {
   const parts: JobWindow[][] = [];
-  let size = VALUES_MAX;
+  let part: JobWindow[] = [];
+  let room = 0;
   for (const window of windows) {
-    size += window[1].values.size;
-    if (size > VALUES_MAX) {
-      parts.push([]);
-      size = window[1].values.size;
+    if (bytesOf(window) > room || part.length === PART_JOBS_MAX) {
+      part = [];
+      parts.push(part);
+      room = PART_BYTES_MAX;
     }
-    parts.at(-1)?.push(window);
+    part.push(window);
+    room -= bytesOf(window);
   }
   return parts;
 }
 
 function written([job_id, window]: JobWindow): object {
-  const values = [...window.values].map(([value, count]) => ({ value, count }));
+  const values = [...window.values].map(([value, count]) => ({
+    value: Number(value.toPrecision(5)),
+    count,
+  }));
   return { job_id, ...window, values };
 }
 

@@ -19,7 +19,8 @@ import type { TableDefinition } from '../machine/table.ts';
 
 /** Windows that are kept; beyond, the oldest go. The log still has them. */
 export const WINDOWS_MAX = 20_000;
-/** Nodes whose last window is remembered, so that a retry is not counted twice. */
+export const WINDOW_BYTES_MAX = 32 * 1024 * 1024;
+/** Runs of nodes whose last window is remembered, so that a retry is not counted twice. */
 export const SOURCES_MAX = 10_000;
 /** Jobs of one entry, and values of one distribution. */
 const JOBS_MAX = 1000;
@@ -50,7 +51,15 @@ const FLUSH = z.object({
     .describe('The number of the flush. A flush that is not above the last one is ignored.'),
   at: z.int().min(0).describe('The start of the window, in milliseconds since 1970.'),
   duration_ms: z.int().min(1).describe('The length of the window.'),
-  windows: z.array(WINDOW).min(1).max(JOBS_MAX).describe('The measurements of each job.'),
+  windows: z
+    .array(WINDOW)
+    .min(1)
+    .max(JOBS_MAX)
+    .refine(
+      (all) => new Set(all.map(({ job_id }) => job_id)).size === all.length,
+      'each job at most once',
+    )
+    .describe('The measurements of each job.'),
 });
 type Flush = z.output<typeof FLUSH>;
 
@@ -80,6 +89,7 @@ export const STATS_WINDOWS: TableDefinition<StatsWindowRow> = {
   ],
   since: 2,
   indexes: { by_job: ['job_id', 'at'], by_age: ['changed_index'] },
+  heavy: { columns: ['values'], isOver: () => true },
 };
 
 interface SourceRow {
@@ -91,7 +101,8 @@ interface SourceRow {
 
 export const STATS_SOURCES: TableDefinition<SourceRow> = {
   name: 'stats_sources',
-  key: (row) => row.node_id,
+  // A flush of the run before may still be on its way when a node has started again.
+  key: (row) => `${row.node_id}/${row.boot}`,
   columns: ['node_id', 'boot', 'sequence', 'changed_index'],
   since: 2,
   indexes: { by_age: ['changed_index'] },
@@ -104,8 +115,8 @@ interface Flushed {
 }
 
 function flush(ruling: Ruling, { node_id, boot, sequence }: Flush): Decision {
-  const last = ruling.tables.of(STATS_SOURCES).get(node_id);
-  const isRepeated = last?.boot === boot && sequence <= last.sequence;
+  const last = ruling.tables.of(STATS_SOURCES).get(`${node_id}/${boot}`);
+  const isRepeated = last !== undefined && sequence <= last.sequence;
   if (!isRepeated) ruling.emit<Flushed>({ type: 'stats_window_flushed', node_id });
   return undefined;
 }
@@ -124,7 +135,7 @@ function keep(tables: WritableTables, _fact: Flushed, { data, index }: Moment): 
 
 function trim<Row>(tables: WritableTables, definition: TableDefinition<Row>, most: number): void {
   const table = tables.of(definition);
-  while (table.size > most) {
+  while (table.size > most || table.saidOver > WINDOW_BYTES_MAX) {
     const [oldest] = table.select('by_age', []);
     if (oldest === undefined) return;
     table.remove(definition.key(oldest));

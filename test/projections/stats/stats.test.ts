@@ -46,7 +46,7 @@ class Measured extends World {
 }
 
 test('quantiles of what several nodes measured are within 1 % of the truth', async () => {
-  const values = fc.array(fc.double({ min: 0.001, max: 1e9, noNaN: true }), {
+  const values = fc.array(fc.double({ min: 1e-30, max: 1e30, noNaN: true }), {
     minLength: 1,
     maxLength: 200,
   });
@@ -67,7 +67,7 @@ test('quantiles of what several nodes measured are within 1 % of the truth', asy
         ['p99', 0.99],
       ] as const) {
         const truth = all[Math.ceil(share * all.length) - 1]!;
-        expect(Math.abs(step![name] - truth) / truth).toBeLessThan(0.0101);
+        expect(Math.abs(step![name] - truth) / truth).toBeLessThan(0.01);
       }
     }),
     runs(60),
@@ -83,6 +83,7 @@ test('what could not be written waits, and is written once', async () => {
   collector.add('j', 3);
   await collector.flush();
   expect(world.steps()).toEqual([]);
+  expect(collector.error).toEqual(new Error('no leader'));
   world.isLeaderless = false;
   world.tick();
   await collector.stop();
@@ -94,7 +95,7 @@ test('what could not be written waits, and is written once', async () => {
 test('a window with many sizes is written in parts, and none of it twice', async () => {
   const world = new Measured();
   const collector = world.collector('n1');
-  for (const job of ['j', 'k', 'l', 'm'])
+  for (const job of ['j', 'k', 'l', 'm', 'n', 'o'])
     for (let size = -1500; size < 1500; size++)
       collector.add(job, Math.sign(size) * 1.02 ** (Math.abs(size) / 2));
   await collector.stop();
@@ -119,4 +120,39 @@ test('I8: a collector keeps sixty windows, and the tables the newest', async () 
   for (let sequence = 1; sequence <= WINDOWS_MAX / 1000 + 1; sequence++)
     world.do('flush_stats_window', { ...from, sequence, windows });
   expect(world.tables.of(STATS_WINDOWS).size).toBe(WINDOWS_MAX);
+});
+
+const ONE = { job_id: 'j', count: 1, sum: 1, min: 1, max: 1, values: [{ value: 1, count: 1 }] };
+const FLUSH = { node_id: 'n1', boot: 'b', sequence: 1, at: 1, duration_ms: 1, windows: [ONE] };
+
+test('I4: a late repeat from before a restart is not counted, nor does it let the next repeat in', () => {
+  const world = new Measured();
+  for (const boot of ['old', 'new', 'old', 'new'])
+    world.elect().do('flush_stats_window', { ...FLUSH, boot });
+  expect(world.steps()).toMatchObject([{ count: 2 }]);
+  expect(() => world.do('flush_stats_window', { ...FLUSH, windows: [ONE, ONE] })).toThrow(
+    /at most once/,
+  );
+});
+
+test.each([
+  [1000, 1],
+  [2500, 3],
+])('%i jobs at once take %i entries, and none is lost', async (jobs, entries) => {
+  const world = new Measured();
+  const collector = world.collector('n1');
+  for (let job = 0; job < jobs; job++) collector.add(`j${job}`, job);
+  await collector.stop();
+  expect(world.entries.filter(({ type }) => type === 'flush_stats_window')).toHaveLength(entries);
+  expect([world.tables.of(STATS_WINDOWS).size, collector.lost]).toEqual([jobs, 0]);
+});
+
+test('what a node would refuse does not hold up other measurements', async () => {
+  const world = new Measured();
+  const collector = world.collector('n1');
+  expect(() => collector.add('no name', 1)).toThrow(/"no name" is not a name/);
+  for (const value of [Number.NaN, Number.MAX_VALUE, Number.MAX_VALUE]) collector.add('j', value);
+  for (let power = 0; power < 3000; power++) collector.add('j', 1.03 ** power);
+  await collector.stop();
+  expect([world.steps()[0]?.count, collector.lost]).toEqual([3000, 3]);
 });
