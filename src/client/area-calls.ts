@@ -11,6 +11,8 @@ import type {
   AssignmentStats,
   Candidate,
   Group,
+  GroupSummary,
+  SealedGroup,
   Lock,
   LogEntry,
   LogRange,
@@ -135,8 +137,12 @@ export class AssignmentCalls {
   }
 
   /** @returns undefined where there is no such assignment */
-  get(job_id: string, options?: ReadOptions): Promise<Assignment | undefined> {
-    return this.#calls.find(path`/v1/assignments/${job_id}`, options);
+  async get(job_id: string, options?: ReadOptions): Promise<Assignment | undefined> {
+    if (!['stats', '.', '..'].includes(job_id))
+      return this.#calls.find(path`/v1/assignments/${job_id}`, options);
+    // In a path, these ids mean something else.
+    const fresh = { consistency: 'linearizable', ...options } as const;
+    return (await this.#calls.page<Assignment>('/v1/assignments', { job: job_id }, fresh)).items[0];
   }
 
   /** The candidates that were considered, and the choice. @returns undefined where the job was not placed */
@@ -198,6 +204,21 @@ export class GroupCalls {
   destroy(id: string, options?: WriteOptions): Promise<Written> {
     const body = { type: 'destroy_group', data: { id } };
     return this.#calls.command('POST', '/v1/commands', body, options);
+  }
+
+  /** Ends a group, and keeps its log for audits. */
+  seal(group: string, options?: WriteOptions): Promise<Written> {
+    return this.#calls.command('POST', '/v1/commands', { group, type: 'seal', data: {} }, options);
+  }
+
+  /** The sealed groups whose logs are kept. */
+  sealed(options?: ListOptions): AsyncGenerator<SealedGroup> {
+    return this.#calls.each('/v1/groups/sealed', {}, options);
+  }
+
+  /** How many jobs each group has in each status. It wakes no group. */
+  summaries(options?: ListOptions): AsyncGenerator<GroupSummary> {
+    return this.#calls.each('/v1/groups/summaries', {}, options);
   }
 
   /** The groups of the node that is asked. */

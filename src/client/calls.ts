@@ -30,9 +30,16 @@ type Query = NonNullable<Call['query']>;
 
 export class Calls {
   readonly #requests: Requests;
+  readonly #group: string | undefined;
 
-  constructor(requests: Requests) {
+  constructor(requests: Requests, group?: string) {
     this.#requests = requests;
+    this.#group = group;
+  }
+
+  /** The same calls, to another group than `main`. */
+  in(group: string | undefined): Calls {
+    return new Calls(this.#requests, group);
   }
 
   /** Sends one command. Its body is its fields without those of the path. */
@@ -42,7 +49,7 @@ export class Calls {
     body: object,
     { key, ifMatch, dryRun, waitMs = 0, ...options }: WriteOptions & Pick<Call, 'waitMs'> = {},
   ): Promise<Answer> {
-    const query = { dry_run: dryRun === true ? true : undefined };
+    const query = { group: this.#group, dry_run: dryRun === true ? true : undefined };
     const headers = { ...keyHeader(key), ...conditionOf(ifMatch) };
     return this.#requests.json({ method, path, query, body, headers, waitMs }, options);
   }
@@ -52,7 +59,7 @@ export class Calls {
     { consistency, minIndex, waitMs = 0, ...options }: ReadOptions & Pick<Call, 'waitMs'> = {},
     query: Query = {},
   ): Promise<Answer> {
-    const asked = { ...query, consistency, min_index: minIndex };
+    const asked = { group: this.#group, ...query, consistency, min_index: minIndex };
     return this.#requests.json({ method: 'GET', path, query: asked, waitMs }, options);
   }
 

@@ -113,9 +113,9 @@ export class Client {
   }
 
   /** Gathers measurements of jobs in the name of a node, and writes them every 5 seconds. Stop it at the end. */
-  measure(nodeId: string): Measuring {
+  measure(nodeId: string, to: GroupNamed = {}): Measuring {
     const { environment } = this.#parts;
-    return new Measuring(nodeId, (type, data) => this.propose(type, data), environment);
+    return new Measuring(nodeId, (type, data) => this.propose(type, data, to), environment);
   }
 
   /** Proposes any command by its name; `GET /v1/commands` lists them. */
@@ -189,6 +189,8 @@ export type {
   ListedNode,
   DcManager,
   Group,
+  GroupSummary,
+  SealedGroup,
   Job,
   Lock,
   FollowedEntry,

@@ -61,6 +61,11 @@ export class JobCalls {
     this.#calls = calls;
   }
 
+  /** The same calls for the jobs of a group, such as `job/7`; undefined: of `main`. */
+  in(group: string | undefined): JobCalls {
+    return new JobCalls(this.#calls.in(group));
+  }
+
   /** Adds a job, or says how far it is. */
   set(job_id: string, report: JobReport = {}, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('PUT', path`/v1/jobs/${job_id}`, report, options);

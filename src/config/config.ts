@@ -44,6 +44,7 @@ export interface Config {
   readonly snapshotIntervalMs: Milliseconds;
   /** After so long without anything new a group besides `main` leaves memory. */
   readonly groupRestMs: Milliseconds;
+  readonly sealedGroupRetentionMs: Milliseconds;
   readonly retention: Retention;
   /** The data directory was put back from an older copy. */
   readonly restored: boolean;
@@ -193,6 +194,7 @@ function assembled(values: Values): Config {
     logLevel: values.LOG_LEVEL,
     snapshotIntervalMs: values.RAFT_SNAPSHOT_INTERVAL,
     groupRestMs: values.GROUP_REST,
+    sealedGroupRetentionMs: values.SEALED_GROUP_RETENTION,
     retention: Object.freeze(values.LOG_RETENTION),
     restored: values.RESTORED,
     historyBytes: values.HISTORY_BUDGET,

@@ -20,10 +20,12 @@ import {
   logLevel,
   path,
   peers,
+  reader,
   retention,
   secret,
   shortDuration,
 } from './values.ts';
+import { parseDuration } from '../api/wire/quantities.ts';
 import { TRAINING_SETTINGS } from './training.ts';
 import { WEBHOOK_SETTINGS } from './webhooks.ts';
 
@@ -183,6 +185,13 @@ export const SETTINGS = {
     fallback: '30s',
     schema: duration(1_000),
   }),
+  SEALED_GROUP_RETENTION: setting({
+    comment:
+      'How long the log of a group can be read after its seal; a change counts for later seals',
+    example: '90d',
+    fallback: '30d',
+    schema: reader('a duration like 12h or 30d, up to 36500d', keptFor),
+  }),
   LOG_RETENTION: setting({
     comment: 'How much of the log to keep on disk',
     example: '30d',
@@ -288,4 +297,10 @@ export function isSettingName(name: string): name is SettingName {
 /** `P2P_PORT` as it is said on the command line. */
 export function flagOf(name: SettingName): string {
   return `--${name.toLowerCase().replaceAll('_', '-')}`;
+}
+
+/** No timer waits for it, so it may be longer than other durations. */
+function keptFor(text: string): number | undefined {
+  const milliseconds = parseDuration(text);
+  return Number(milliseconds) <= 36_500 * 86_400_000 ? milliseconds : undefined;
 }

@@ -29,22 +29,20 @@ import { Log } from '../log/log.ts';
 import { removeNodeFile, writeNodeFile } from '../log/node-file.ts';
 import { allSetAside } from '../log/set-aside.ts';
 import type { BatchReport } from '../log/usage.ts';
-import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../projections/registry.ts';
-import { Group, type GroupOptions } from '../protocols/coordinator/group.ts';
-import { Groups, HOSTING_TIMES } from '../protocols/coordinator/groups.ts';
-import { NO_DIRECTORY } from '../protocols/coordinator/hosted-group.ts';
+import type { Group } from '../protocols/coordinator/group.ts';
+import type { Groups } from '../protocols/coordinator/groups.ts';
+import type { Loop } from '../protocols/loop.ts';
 import { NewHistories } from './new-histories.ts';
+import { hostGroups, type MainParts, openMain } from './node-groups.ts';
 import { putQueueLimits } from './queue-limits.ts';
-import { yieldTurn, realClock } from './real-clock.ts';
-import { startAlone } from './start-alone.ts';
-import { stateShare } from './state-share.ts';
+import { realClock } from './real-clock.ts';
+import { thresholdsLoop } from './training-thresholds.ts';
 import { VERSION } from './version.ts';
+import { WebhookSide } from './webhook-side.ts';
 
 /** How a node's life ended. */
 export type NodeEnd =
   { readonly kind: 'clean' } | { readonly kind: 'fault'; readonly fault: Error };
-
-const MAIN = { id: 'main', incarnation: 0 } as const;
 
 interface Parts {
   readonly config: Config;
@@ -67,6 +65,8 @@ export class Node {
   readonly #server: FastifyInstance;
   readonly #unanswered: Unanswered;
   readonly #fleetSide: FleetSide;
+  readonly #webhooks: WebhookSide;
+  readonly #thresholds: Loop;
   #url = '';
   #stopping: Promise<void> | undefined;
   #fault: Error | undefined;
@@ -81,6 +81,8 @@ export class Node {
     });
     const exchange = parts.cluster?.groupDirectory;
     this.#fleetSide = new FleetSide({ ...parts, exchange, url: () => this.#url });
+    this.#webhooks = new WebhookSide(parts);
+    this.#thresholds = thresholdsLoop(parts.main, parts.config.training);
     this.#server = buildServer(this.#served(), {
       logger: httpLogger(parts.logger),
       access: parts.clients.access,
@@ -137,6 +139,8 @@ export class Node {
     cluster?.takePart();
     groups.start();
     this.#fleetSide.start();
+    this.#webhooks.start();
+    this.#thresholds.start().poke();
   }
 
   /** Where it listens, like http://127.0.0.1:8770. */
@@ -173,7 +177,11 @@ export class Node {
     const cut = setTimeout(() => server.server.closeAllConnections(), config.stopTimeoutMs);
     const closed = server.close().catch((error: unknown) => logger.warn({ error }, 'close_failed'));
     await Promise.race([closed, this.#unanswered.over]);
-    const unwatched = this.#fleetSide.stop();
+    const unwatched = Promise.all([
+      this.#fleetSide.stop(),
+      this.#webhooks.stop(),
+      this.#thresholds.stop(),
+    ]);
     await groups.stop();
     await main.stop();
     await unwatched;
@@ -219,6 +227,7 @@ export class Node {
         { name: 'groups', loops: () => groups.loops() },
         { name: 'cluster', loops: () => cluster?.loops() ?? [] },
         { name: 'fleet', loops: () => this.#fleetSide.loops() },
+        { name: 'events', loops: () => [this.#webhooks.status(), this.#thresholds.status()] },
       ],
       ...this.#fleetSide.served,
       peering: cluster,
@@ -272,14 +281,6 @@ function openLog({ config, logger, faults, batches }: LogParts): Promise<Log> {
   });
 }
 
-interface MainParts {
-  readonly config: Config;
-  readonly logger: Logger;
-  readonly log: Log;
-  readonly faults: Feed<Error>;
-  readonly histories: NewHistories;
-}
-
 /** Whatever goes wrong from here on, the log is not left open. */
 function closing(log: Log, clients?: ClientAccess): (fault: unknown) => Promise<never> {
   return async (fault) => {
@@ -295,64 +296,4 @@ async function openCluster(parts: MainParts): Promise<ClusterSide | undefined> {
   if (cluster === undefined) return undefined;
   const onFault = (fault: Error): void => faults.tell(fault);
   return ClusterSide.start({ config, cluster, logger, log, checks: [histories], onFault });
-}
-
-interface OpenMain extends MainParts {
-  readonly cluster: ClusterSide | undefined;
-}
-
-async function openMain(parts: OpenMain): Promise<Group> {
-  const { histories } = parts;
-  const main = await openGroup(parts, {
-    id: MAIN,
-    projections: MAIN_PROJECTIONS,
-    undo: parts.config.undo,
-    stateBytes: stateShare(),
-    startEngine: parts.cluster?.startEngine ?? startAlone(parts),
-    newHistory: histories.ofMain,
-  });
-  await histories.follow(main);
-  return main;
-}
-
-/** The groups besides `main`, with the node's own ways of opening them. */
-function hostGroups(parts: OpenMain, main: Group): Groups {
-  const { config, logger, log, cluster } = parts;
-  return new Groups({
-    nodeId: config.nodeId,
-    main,
-    log,
-    clock: realClock,
-    times: { ...HOSTING_TIMES, rest: config.groupRestMs },
-    exchange: cluster?.groupDirectory ?? NO_DIRECTORY,
-    open: (id, { kind, members }) =>
-      openGroup(parts, {
-        id,
-        projections: GROUP_PROJECTIONS[kind],
-        startEngine: cluster?.startGroupEngine(members) ?? startAlone(parts),
-        newHistory: parts.histories.ofGroup(id),
-      }),
-    askToReturn: async (id, others) => cluster?.askToReturn(id, others),
-    onError: (group, err) => logger.error({ group, err }, 'group_failed'),
-  });
-}
-
-type OwnOfGroup = Pick<
-  GroupOptions,
-  'id' | 'projections' | 'startEngine' | 'undo' | 'stateBytes' | 'newHistory'
->;
-
-function openGroup({ config, logger, log, faults }: MainParts, own: OwnOfGroup): Promise<Group> {
-  const { snapshotIntervalMs: snapshotInterval, retention, historyBytes } = config;
-  return Group.open({
-    ...own,
-    log,
-    clock: realClock,
-    snapshotInterval,
-    retention,
-    historyBytes,
-    yieldTurn,
-    onFault: (fault) => faults.tell(fault),
-    onLoopError: (loop, error) => logger.error({ loop, err: error }, 'loop_failed'),
-  });
 }

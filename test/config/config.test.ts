@@ -38,6 +38,7 @@ describe('without anything said', () => {
       logLevel: 'info',
       snapshotIntervalMs: 60_000,
       groupRestMs: 30_000,
+      sealedGroupRetentionMs: 30 * 24 * 3_600_000,
       retention: { kind: 'all' },
       restored: false,
       historyBytes: 2 ** 30,

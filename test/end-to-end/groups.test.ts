@@ -159,9 +159,14 @@ test('I1, I7: a group is written at every node, rests, is woken, loses its leade
   // The node that was away removes it after it has read in main that it is over.
   for (const at of ids)
     await until(`${at} has removed it`, async () => (await jobs.line(at, OTHER)) === undefined);
+  for (const at of ids)
+    expect(await jobs.taken(at, `${JOB}@${before}`, locks)).toEqual(locks.toSorted());
   await cluster.stop();
   for (const id of ids)
-    expect(await groupsOn(cluster.directory(id))).toEqual([{ id: JOB, incarnation: after }]);
+    expect(await groupsOn(cluster.directory(id))).toEqual([
+      { id: JOB, incarnation: before },
+      { id: JOB, incarnation: after },
+    ]);
   const [first = ''] = ids;
   const words = ['--data-dir', cluster.directory(first), '--group', JOB];
   expect(await quorate('log', 'verify', ...words)).toMatchObject({ code: 0 });

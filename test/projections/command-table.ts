@@ -21,6 +21,7 @@ import {
   WORKFLOWS,
 } from '../../src/projections/dc-jobs/dc-job-table.ts';
 import { GROUPS } from '../../src/projections/groups/group-table.ts';
+import { SEALED_LOGS } from '../../src/projections/groups/sealed-logs.ts';
 import { type ClaimKind, JOB_CLAIMS } from '../../src/projections/jobs/claim-table.ts';
 import { JOB_STATUSES } from '../../src/projections/jobs/job-states.ts';
 import { DC_STATUSES } from '../../src/projections/jobs/result-table.ts';
@@ -373,8 +374,28 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
       incarnation: fc.integer({ min: 1, max: 60 }),
       index: fc.integer({ min: 1, max: 9 }),
       root: HASH,
+      kept: fc.record({ term: fc.constant(1), retention_ms: fc.constantFrom(0, 1e9) }),
     },
     ofGroup,
+  ),
+  delete_sealed_log: recipe({ id: group, incarnation: fc.constant(1) }, (machine, data) => {
+    const [row] = machine.tables.of(SEALED_LOGS).select('by_end', []);
+    return row === undefined ? data : { id: row.id, incarnation: row.incarnation };
+  }),
+  summarize_groups: recipe(
+    {
+      summaries: several(
+        fc.record({
+          which,
+          group,
+          incarnation: fc.constant(1),
+          index: fc.integer({ min: 1, max: 9 }),
+          jobs: fc.subarray([{ status: 'running', count: 2 }]),
+          dc_jobs: fc.subarray([{ status: 'failed', count: 1 }]),
+        }),
+      ),
+    },
+    each('summaries', ofGroup),
   ),
 
   add_work: { data: item, aim: fromNow },
@@ -587,7 +608,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
         max: fc.constantFrom(2, 1e9),
         values: fc.constantFrom([], [{ value: 1.02, count: 3 }]),
       }),
-    ),
+    ).map((windows) => [...new Map(windows.map((it) => [it['job_id'], it])).values()]),
   }),
   settle_dependents: recipe(
     { items: several(fc.record({ which, work_id: workId })) },
@@ -610,7 +631,8 @@ const WEIGHTS: Readonly<Record<string, number>> = {
   activate_work: 2,
   create_group: 2,
   found_group: 3,
-  job_sealed: 2,
+  job_sealed: 3,
+  delete_sealed_log: 2,
   set_job: 8,
   update_dc_manager: 4,
   release_dc_managers: 2,

@@ -4,6 +4,7 @@ import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { DcJob, DcJobPage, WorkflowPage } from '../responses/dc-jobs.ts';
 import type { Endpoint } from './endpoint.ts';
 import { list, LIST } from './list.ts';
+import { IN_GROUP } from './meant-group.ts';
 import { now, query, resourceOr404 } from './query.ts';
 
 const PLACE = { job_id: IDENTIFIER, dc_id: IDENTIFIER };
@@ -14,7 +15,7 @@ export const DC_JOBS: readonly Endpoint[] = [
     operation: 'listDcJobs',
     summary: 'List the jobs inside datacenters.',
     response: DcJobPage,
-    query: { ...LIST, job: IDENTIFIER.optional() },
+    query: { ...IN_GROUP, ...LIST, job: IDENTIFIER.optional() },
     consistency: 'local',
     reply: ({ group, query: asked }) =>
       list(asked, (page) =>
@@ -27,6 +28,7 @@ export const DC_JOBS: readonly Endpoint[] = [
     summary: 'Get a job inside a datacenter, as its manager coordinates it.',
     response: DcJob,
     params: PLACE,
+    query: IN_GROUP,
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
@@ -40,7 +42,7 @@ export const DC_JOBS: readonly Endpoint[] = [
     summary: 'List the workflows of a job inside a datacenter, with their parts on workers.',
     response: WorkflowPage,
     params: PLACE,
-    query: LIST,
+    query: { ...IN_GROUP, ...LIST },
     consistency: 'local',
     reply: ({ group, params, query: asked }) =>
       list(asked, (page) => listWorkflows(group.machine.tables, { ...page, ...params })),

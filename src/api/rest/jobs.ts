@@ -24,6 +24,7 @@ import { type Endpoint, type Method, ok } from './endpoint.ts';
 import { exact } from './exact-body.ts';
 import { INDEX } from './fields.ts';
 import { list, LIST } from './list.ts';
+import { IN_GROUP } from './meant-group.ts';
 import { query, resourceOr404 } from './query.ts';
 import { command } from './write.ts';
 
@@ -37,6 +38,7 @@ const READS: readonly Endpoint[] = [
     summary: 'List the jobs across datacenters.',
     response: JobPage,
     query: {
+      ...IN_GROUP,
       ...LIST,
       status: z.enum(JOB_STATUSES).optional().describe('Only jobs in this status.'),
     },
@@ -50,6 +52,7 @@ const READS: readonly Endpoint[] = [
     summary: 'Get a job, with its leader and its manager in each datacenter.',
     response: Job,
     params: JOB,
+    query: IN_GROUP,
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
@@ -62,7 +65,7 @@ const READS: readonly Endpoint[] = [
     operation: 'listDcManagers',
     summary: 'List the managers of jobs in each datacenter (the DC-manager map).',
     response: DcManagerPage,
-    query: { ...LIST, job: IDENTIFIER.optional() },
+    query: { ...IN_GROUP, ...LIST, job: IDENTIFIER.optional() },
     consistency: 'local',
     reply: ({ group, query: asked }) =>
       list(asked, (page) => listDcManagers(group.machine.tables, { ...page, job_id: asked.job })),
@@ -73,6 +76,7 @@ const READS: readonly Endpoint[] = [
     summary: 'Get the manager of a job in a datacenter.',
     response: DcManager,
     params: PLACE,
+    query: IN_GROUP,
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
@@ -86,7 +90,7 @@ const READS: readonly Endpoint[] = [
     summary: 'List the results of the workflows of a job, by datacenter.',
     response: WorkflowDcResultPage,
     params: JOB,
-    query: LIST,
+    query: { ...IN_GROUP, ...LIST },
     consistency: 'local',
     reply: ({ group, params, query: asked }) =>
       list(asked, (page) => listWorkflowResults(group.machine.tables, { ...page, ...params })),
@@ -96,7 +100,7 @@ const READS: readonly Endpoint[] = [
     operation: 'listGates',
     summary: 'List the gates that coordinate jobs.',
     response: GatePage,
-    query: LIST,
+    query: { ...IN_GROUP, ...LIST },
     consistency: 'local',
     reply: ({ group, query: asked }) =>
       list(asked, (page) => listGates(group.machine.tables, page)),
@@ -149,6 +153,7 @@ function write([type, [method, path]]: readonly [string, readonly [Method, strin
     method,
     path: `/v1/jobs/{job_id}${path}`,
     type,
+    inAnyGroup: true,
     // Some clients drop the body of a DELETE.
     ...(RELEASES.has(type) && { query: { token: INDEX.optional() } }),
     problems: PROBLEMS,

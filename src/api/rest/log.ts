@@ -12,9 +12,8 @@ import { z } from 'zod';
 import { firstOfPage, PAGE_ENTRIES } from '../../log/outcome-page.ts';
 import type { GroupRow } from '../../projections/groups/group-table.ts';
 import { HISTORY_ID } from '../../projections/machine/histories.ts';
-import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../projections/registry.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
-import { type Matches, readGlobs } from '../glob.ts';
+import { TYPE_FILTER } from '../type-filter.ts';
 import type { ServedNode } from '../served-node.ts';
 import { Groups, LogEntry, LogPage, LogRange, LogStats } from '../responses/log.ts';
 import { divergence } from '../history.ts';
@@ -23,6 +22,7 @@ import { problem, type Problem } from '../wire/problem.ts';
 import { content, type Endpoint, JSON_TYPE, ok, type Reply } from './endpoint.ts';
 import { bytesOf, type Found, pageTexts, scan, textOf } from './entry-lists.ts';
 import { COUNT, INDEX, LIMIT, MAIN, WAIT } from './fields.ts';
+import { OTHER_GROUPS } from './groups.ts';
 import { type Asked, longQuery, notFound, query } from './query.ts';
 
 const OCTETS = 'application/octet-stream';
@@ -35,34 +35,7 @@ function etagOf({ id, machine }: Group, index: number): string {
   return life === 0 ? `"${index}"` : `"${life}-${index}"`;
 }
 
-/** Every command that an entry can hold, as far as this build knows. */
-const KNOWN_TYPES = [
-  // Those of the engines.
-  'no_op',
-  'configuration',
-  ...[MAIN_PROJECTIONS, ...Object.values(GROUP_PROJECTIONS)]
-    .flat()
-    .flatMap(({ commands }) => Object.keys(commands)),
-];
-
-/** Why a filter would never find anything; undefined where it can. */
-function futile(list: string): string | undefined {
-  const matches = readGlobs(list);
-  if (matches === undefined) return 'a comma-separated list such as *_work,*_lock';
-  return KNOWN_TYPES.some(matches)
-    ? undefined
-    : `no command matches ${list}; names begin with a verb, as in *_work, and GET /v1/commands lists them`;
-}
-
-const TYPES = z
-  .string()
-  .max(4096)
-  .transform((list, context): Matches => {
-    const message = futile(list);
-    if (message === undefined) return readGlobs(list) ?? z.NEVER;
-    context.addIssue({ code: 'custom', message });
-    return z.NEVER;
-  })
+const TYPES = TYPE_FILTER.transform(({ matches }) => matches)
   .optional()
   .describe(
     'Only these commands: a comma-separated list in which * stands for anything, such as `*_work,*_lock`.',
@@ -237,6 +210,7 @@ export const LOG: readonly Endpoint[] = [
     consistency: 'local',
     reply: ({ serving }) => ok({ items: groupLines(serving.node) }),
   }),
+  ...OTHER_GROUPS,
   ...logOf('/v1/log', {}, ''),
   ...logOf('/v1/groups/{group}/log', { group: GROUP_ID }, 'OfGroup'),
 ];

@@ -58,7 +58,7 @@ export interface Query extends Endpoint {
   readonly fresh: Fresh;
 }
 
-/** Declares a read of the group `main`, or of the group its path names, that is answered from memory. */
+/** Declares a read of the group `main`, or of the group its path or query names as `group`, that is answered from memory. */
 export function query<
   const Params extends Shape = Record<string, z.ZodNever>,
   const Fields extends Shape = Record<string, z.ZodNever>,
@@ -171,7 +171,7 @@ async function freshly<Answer>(
   });
   if (request.kind === 'problem') return refusing(request.problem);
   const { params, query: options } = request.values;
-  const group = await groupNamed(serving, params);
+  const group = await groupNamed(serving, params, options);
   if (group === undefined) return refusing(unknownGroup());
   const freshness = { consistency: reader.consistency, ...options } as Freshness;
   const stale = await staleness(group, freshness, { serving, incoming });
@@ -234,9 +234,11 @@ export function unknownGroup(): Problem {
 
 function groupNamed(
   { node }: Serving,
-  params: Readonly<Record<string, unknown>>,
+  params: Values<Shape>,
+  options: Values<Shape>,
 ): Group | Promise<Group | undefined> {
-  return 'group' in params ? node.wake(String(params['group'])) : node.main;
+  const name = params['group'] ?? options['group'];
+  return typeof name === 'string' ? node.wake(name) : node.main;
 }
 
 interface Freshness {

@@ -6,6 +6,7 @@ import { COUNT as A_COUNT, INDEX as A_TIME } from './fields.ts';
 import { COUNT, TIME } from '../responses/parts.ts';
 import { invalid } from '../wire/problem.ts';
 import { type Endpoint, ok, refusal, type Reply } from './endpoint.ts';
+import { IN_GROUP } from './meant-group.ts';
 import { now, query } from './query.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
@@ -43,6 +44,7 @@ export const STATS: readonly Endpoint[] = [
     summary: 'Get the measurements of a job, merged over all nodes.',
     response: StatsWindows,
     query: {
+      ...IN_GROUP,
       job: IDENTIFIER,
       from: A_TIME.optional().describe(
         'The start of the range, in milliseconds since 1970. By default, an hour before `to`.',

@@ -15,9 +15,8 @@
 import { z } from 'zod';
 import type { Command, RetryMark } from '../../log/command.ts';
 import type { Milliseconds } from '../../log/time.ts';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
-import { projectionsOf } from '../../projections/registry.ts';
+import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
 import { type Locate, pointerTo } from '../faults.ts';
@@ -36,7 +35,7 @@ import {
   type Serving,
 } from './endpoint.ts';
 import { MAIN, WRITE, WRITE_HEADERS } from './fields.ts';
-import { groupNamed, MEANT_IN_QUERY, meantGroup, namesIn } from './meant-group.ts';
+import { MEANT_IN_QUERY, meantGroup, namesIn } from './meant-group.ts';
 import { objectIn, readPart, together } from './request.ts';
 import { type Fields, UNWRAPPED, type Wrapping } from './wrapping.ts';
 
@@ -60,11 +59,11 @@ export interface Write {
 
 interface CommandSpec {
   readonly method: Method;
-  /** Names in braces are fields of the command, or only name its group. */
+  /** Names in braces are fields of the command. */
   readonly path: string;
   readonly type: string;
-  /** The group it is written to, like `job/{job_id}` with a name of the path; left out, `main`. */
-  readonly group?: string;
+  /** Whether `?group=` may send it to another group than `main`. */
+  readonly inAnyGroup?: boolean;
   /** Fields that may stand in the query instead of the body: for DELETE, whose body some clients drop. */
   readonly query?: z.ZodRawShape;
   /** Fields the caller may leave to us. */
@@ -76,17 +75,15 @@ interface CommandSpec {
   readonly problems?: readonly ProblemCode[];
 }
 
-/** The rule of a command, for the tables of endpoints. `group` may be a template like `job/{job_id}`. */
-export function ruleOf(type: string, group: string = MAIN): CommandRule {
-  const rule = projectionsOf(group)
-    .map(({ commands }) => commands[type])
-    .find(Boolean);
-  if (rule === undefined) throw new Error(`no projection of ${group} has the command ${type}`);
+/** The rule of a command, for the tables of endpoints. */
+export function ruleOf(type: string): CommandRule {
+  const rule = MAIN_PROJECTIONS.map(({ commands }) => commands[type]).find(Boolean);
+  if (rule === undefined) throw new Error(`no projection has the command ${type}`);
   return rule;
 }
 
 const PLAIN = {
-  group: MAIN,
+  inAnyGroup: false,
   wrapping: UNWRAPPED,
   query: {},
   fills: {},
@@ -105,17 +102,16 @@ export const WRITE_PROBLEMS = [
 /** Declares a write: one command whose fields are the path's names, the body's members, the query's. */
 export function command(spec: CommandSpec): Endpoint {
   const whole = { ...PLAIN, ...spec };
-  const { method, path, type, group, problems, wrapping, query, fills, revise } = whole;
-  const rule = ruleOf(type, group);
-  const ofGroup = group === MAIN ? NOTHING_OF_GROUP : OF_GROUP;
+  const { method, path, type, inAnyGroup, problems, wrapping, query, fills, revise } = whole;
+  const rule = ruleOf(type);
+  const ofGroup = inAnyGroup ? OF_GROUP : NOTHING_OF_GROUP;
   const options = z.strictObject({ ...WRITE, ...ofGroup.query, ...query });
   // Commands take objects; so their fields can be told apart by where they stand.
   const shape = wrapping.shape(rule.schema as unknown as z.ZodObject);
   const declared: Declared = {
     type,
-    group,
     wrapping,
-    named: namesIn(path).filter((name) => name in shape),
+    named: namesIn(path),
     options,
     fills: Object.entries(fills),
     revise,
@@ -137,20 +133,19 @@ export function command(spec: CommandSpec): Endpoint {
 /** What a write to another group than `main` takes besides, and can meet. */
 const OF_GROUP = {
   query: MEANT_IN_QUERY,
-  problems: ['unknown-group', 'conflict', 'behind'],
+  problems: ['unknown-group', 'sealed', 'behind'],
 } as const;
 const NOTHING_OF_GROUP = { query: {}, problems: [] } as const;
 
-/** The fields of a path. A name that is no field of the command only says which group is meant. */
+/** The fields of a path. */
 function paramsSchema(path: string, shape: z.ZodRawShape): z.ZodObject {
   return z.object(
-    Object.fromEntries(namesIn(path).map((name) => [name, shape[name] ?? IDENTIFIER])),
+    Object.fromEntries(namesIn(path).map((name) => [name, shape[name] as z.ZodType])),
   );
 }
 
 interface Declared {
   readonly type: string;
-  readonly group: string;
   readonly wrapping: Wrapping;
   /** Fields of the command that stand in the path. */
   readonly named: readonly string[];
@@ -176,11 +171,10 @@ async function written(declared: Declared, serving: Serving, incoming: Incoming)
   });
   if (request.kind === 'problem') return refusal(request.problem);
   const { headers, body, query } = request.values;
-  const { dry_run, forward, timeout, incarnation, ...inQuery } = query;
+  const { dry_run, forward, timeout, group: _group, incarnation: _incarnation, ...inQuery } = query;
   const options = { dry_run, forward, timeout } as WriteOptions;
   const { type, wrapping, revise } = declared;
-  const name = groupNamed(declared.group, incoming.params);
-  const named = { group: name, incarnation: incarnation as number | undefined };
+  const named = { group: MAIN, ...query };
   const meant = await meantGroup(serving, named, { timeout: options.timeout, incoming });
   if (meant.kind === 'problem') return refusal(meant.problem);
   const { group } = meant;

@@ -75,13 +75,13 @@ async function copyAll(
   asking: Asking,
   writer: BackupWriter,
 ): Promise<void> {
-  const copied = new Set<string>();
+  const copied = new Set<number>();
   await askNode(invocation, asking, async (service) => {
     const { client, call } = service;
     const { cluster } = understood(STATUS, await client.cluster.status(call));
     await writer.begin({ ...cluster, created_at: new Date().toISOString() });
     await copyGroup(service, writer, MAIN);
-    copied.add(MAIN.id);
+    copied.add(MAIN.incarnation);
     await copyOthers(service, writer, copied);
   });
   for (const url of asking.url.slice(1))
@@ -99,18 +99,57 @@ function passOver(error: unknown): void {
 async function copyOthers(
   service: Service,
   writer: BackupWriter,
-  copied: Set<string>,
+  copied: Set<number>,
 ): Promise<void> {
   const { client, call } = service;
   for (const { group: id, incarnation } of await client.groups.list(call)) {
-    if (copied.has(id)) continue;
+    if (copied.has(incarnation)) continue;
     await copyGroup(service, writer, { id, incarnation });
-    copied.add(id);
+    copied.add(incarnation);
+  }
+  // Asked second, so that a group that is sealed meanwhile is in one of the lists. Release 0.1.0 has no such list.
+  await copySealed(service, writer, copied).catch(unless('not-found'));
+}
+
+async function copySealed(
+  service: Service,
+  writer: BackupWriter,
+  copied: Set<number>,
+): Promise<void> {
+  const { client, call } = service;
+  for await (const { id, incarnation } of client.groups.sealed(call)) {
+    const name = `${id}@${incarnation}`;
+    if (copied.has(incarnation) || !(await isReadable(service, name))) continue;
+    await copyGroup(service, writer, { id, incarnation, name });
+    copied.add(incarnation);
   }
 }
 
+/** A sealed log that is lost must not keep everything else from being backed up. */
+async function isReadable({ client, call, screen }: Service, group: string): Promise<boolean> {
+  const stats = await client.log
+    .stats({ group }, { ...call, retry: false })
+    .catch(unless('unknown-group'));
+  if (stats === undefined)
+    screen.tell(
+      `${client.url} does not have the sealed log ${group}; it is not copied from there.`,
+    );
+  return stats !== undefined;
+}
+
+function unless(code: QuorateError['code']): (error: unknown) => undefined {
+  return (error) => {
+    if (!(error instanceof QuorateError && error.code === code)) throw error;
+  };
+}
+
+interface Copied extends GroupId {
+  /** How the node is asked for it; left out: by its id. */
+  readonly name?: string;
+}
+
 /** Tries again where the log was trimmed meanwhile. */
-async function copyGroup(service: Service, writer: BackupWriter, group: GroupId): Promise<void> {
+async function copyGroup(service: Service, writer: BackupWriter, group: Copied): Promise<void> {
   for (let tries = 1; !(await isCopied(service, writer, group)); tries += 1)
     if (tries === TRIES_MAX)
       throw new CommandFault(
@@ -120,7 +159,7 @@ async function copyGroup(service: Service, writer: BackupWriter, group: GroupId)
 }
 
 /** @returns false where entries that come next are no longer kept */
-async function isCopied(service: Service, writer: BackupWriter, group: GroupId): Promise<boolean> {
+async function isCopied(service: Service, writer: BackupWriter, group: Copied): Promise<boolean> {
   try {
     await copyOnce(service, writer, group);
     return true;
@@ -135,11 +174,11 @@ function isTrimmed(error: unknown): boolean {
   return error instanceof QuorateError && ['compacted', 'not-found'].includes(error.code);
 }
 
-async function copyOnce(service: Service, writer: BackupWriter, group: GroupId): Promise<void> {
+async function copyOnce(service: Service, writer: BackupWriter, group: Copied): Promise<void> {
+  const { id, incarnation, name = id } = group;
   // The snapshot comes first: what is asked for afterwards is not older.
-  const { snapshot, after, parts } = await beginningOf(service, group.id);
-  const { evidence, live } = await openNode(service, group.id, 'linearizable');
-  const { id, incarnation } = group;
+  const { snapshot, after, parts } = await beginningOf(service, name);
+  const { evidence, live } = await openNode(service, name, 'linearizable');
   const { last } = evidence;
   const { digest } = live;
   const header = { group: id, incarnation, after, last, digest, snapshot };

@@ -18,8 +18,9 @@ import { realClock } from '../../node/real-clock.ts';
 import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
 import { baseHistory, historyOfGroupIn } from '../../projections/machine/histories.ts';
 import { historyFrames } from '../../projections/machine/new-history.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import { sealedLog } from '../../projections/groups/sealed-logs.ts';
 import { readManifest } from '../../projections/machine/snapshot.ts';
+import { CLOSED } from '../../protocols/coordinator/sealed-log.ts';
 import { CommandFault, EXIT } from '../exit.ts';
 import type { Invocation } from '../invocation.ts';
 import { grouped } from '../layout.ts';
@@ -127,16 +128,17 @@ function unhostedBy(nodeId: string, { main }: VerifiedBackup): readonly string[]
 
 type Wanted = Parameters<typeof historyFrames>[0];
 
-/** Nobody goes back to an older release with a new cluster, so it may have the newest rules. */
+/** Nobody goes back to an older release with a new cluster, so it may have the newest rules. A sealed log does not go on. */
 function wantedHistory(
-  { header }: VerifiedBackup,
-  { evidence: { group }, tables }: VerifiedSection,
+  { header, main }: VerifiedBackup,
+  { evidence: { group }, rules }: VerifiedSection,
   ofMain: string,
 ): Wanted {
+  if (sealedLog(main, group) !== undefined) return undefined;
   return {
     history: historyOfGroupIn(ofMain, group),
     base: baseHistory(header.cluster_id, group),
-    raisesRules: rulesInForce(tables) < 2,
+    raisesRules: rules < 2,
   };
 }
 
@@ -163,9 +165,10 @@ class GroupRestoring {
     const [snapshot] = section.evidence.snapshots;
     if (snapshot !== undefined) await this.#beginAfter(snapshot);
     await this.#entries();
-    await this.#beginHistory(wanted);
+    if (wanted !== undefined) await this.#beginHistory(wanted);
     const { lastTerm: term } = log.bounds(this.#group);
-    await log.saveHardState(this.#group, this.#onlyMember(term));
+    const vote = wanted === undefined ? CLOSED : '';
+    await log.saveHardState(this.#group, { ...this.#onlyMember(term), vote });
   }
 
   /** A finished snapshot never lies beyond its log, so the log comes first. */

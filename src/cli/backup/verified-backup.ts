@@ -1,6 +1,7 @@
 /** A backup file that was replayed: each group comes to the digest that its node had. */
 import { replay, type Stop } from '../../projections/history/replay.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
 import { CommandFault, EXIT } from '../exit.ts';
 import { progressOf } from '../progress.ts';
 import type { Screen } from '../screen.ts';
@@ -15,8 +16,8 @@ export interface VerifiedBackup {
 }
 
 export interface VerifiedSection extends Section {
-  /** The tables of the group after its last entry. */
-  readonly tables: ReadonlyTables;
+  /** The rules version after its last entry. The tables of thousands of groups would not fit in memory. */
+  readonly rules: number;
 }
 
 interface Verifying {
@@ -38,12 +39,15 @@ export async function withVerified<Result>(
 }
 
 async function verified(verifying: Verifying, backup: Backup): Promise<VerifiedBackup> {
-  const sections: VerifiedSection[] = [];
-  for (const section of backup.sections)
-    sections.push({ ...section, tables: await tablesOf(verifying, section) });
-  const [main, ...others] = sections;
-  if (main !== undefined && backup.isWhole)
-    return { header: backup.header, sections: [main, ...others], main: main.tables };
+  const [first, ...others] = backup.sections;
+  if (first === undefined) throw cutOff(verifying, undefined);
+  const main = await tablesOf(verifying, first);
+  const sections: [VerifiedSection, ...VerifiedSection[]] = [
+    { ...first, rules: rulesInForce(main) },
+  ];
+  for (const section of others)
+    sections.push({ ...section, rules: rulesInForce(await tablesOf(verifying, section)) });
+  if (backup.isWhole) return { header: backup.header, sections, main };
   throw cutOff(verifying, sections.at(-1));
 }
 

@@ -93,11 +93,20 @@ async function readableArchive(clone: string): Promise<Archive> {
 function groupNamed(archive: Archive, name: string): GroupId {
   const groups = archive.groups();
   // The name of a group that is over may have been given to a new one.
-  const [found] = groups.filter(({ id }) => id === name).sort(newestFirst);
+  const [found] = groups
+    .filter((group) => [group.id, fullName(group)].includes(name))
+    .sort(newestFirst);
   // A log that was never written to has no groups yet.
   if (found !== undefined || name === 'main') return found ?? { id: name, incarnation: 0 };
-  const known = groups.map(({ id }) => id).join(', ');
+  const known = groups.slice(0, NAMED_MAX).map(fullName).join(', ');
   throw new CommandFault(EXIT.usage, `there is no group ${name} in this log; it has: ${known}`);
+}
+
+/** Groups that an error names. */
+const NAMED_MAX = 50;
+
+function fullName({ id, incarnation }: GroupId): string {
+  return incarnation === 0 ? id : `${id}@${incarnation}`;
 }
 
 function newestFirst(one: GroupId, other: GroupId): number {

@@ -30,6 +30,12 @@ export function addJobCommands(program: Command, invocation: Invocation, ends: E
     .command('jobs')
     .description('submit and show jobs across datacenters, and claim them for gates and managers');
   for (const declare of [look, submit, claim]) declare(jobs, { invocation, ends });
+  for (const command of jobs.commands)
+    command.option('--group <name>', 'the group that has the job, such as job/7; by default main');
+}
+
+interface InGroup {
+  readonly group?: string;
 }
 
 function look(jobs: Command, surroundings: Surroundings): void {
@@ -107,24 +113,29 @@ function claim(jobs: Command, surroundings: Surroundings): void {
   acts(manage, surroundings, manageJob);
 }
 
-type JobListing = Listing & { readonly status?: Job['status'] };
+type JobListing = Listing & InGroup & { readonly status?: Job['status'] };
 
 function listJobs(service: Service, options: JobListing): Promise<Report> {
   const which = options.status === undefined ? {} : { status: options.status };
-  return listed(service, service.client.jobs.each(which, listCall(service, options)), options, {
-    none: 'there are no such jobs',
-    titles: ['JOB', 'STATUS', 'LEADER', 'DATACENTERS', 'COMPLETED', 'FAILED', 'CREATED'],
-    alignments: ['left', 'left', 'left', 'left', 'right', 'right'],
-    row: (job) => [
-      job.job_id,
-      job.status,
-      job.leader?.leader_id ?? '-',
-      datacentersOf(job),
-      grouped(job.total_completed),
-      grouped(job.total_failed),
-      fromNow(job.created_at, service.now),
-    ],
-  });
+  return listed(
+    service,
+    service.client.jobs.in(options.group).each(which, listCall(service, options)),
+    options,
+    {
+      none: 'there are no such jobs',
+      titles: ['JOB', 'STATUS', 'LEADER', 'DATACENTERS', 'COMPLETED', 'FAILED', 'CREATED'],
+      alignments: ['left', 'left', 'left', 'left', 'right', 'right'],
+      row: (job) => [
+        job.job_id,
+        job.status,
+        job.leader?.leader_id ?? '-',
+        datacentersOf(job),
+        grouped(job.total_completed),
+        grouped(job.total_failed),
+        fromNow(job.created_at, service.now),
+      ],
+    },
+  );
 }
 
 /** `east: manager-1, west: -`: the datacenters of a job, with who manages it there. */
@@ -136,10 +147,10 @@ function datacentersOf({ target_dcs, dc_managers }: Job): string {
 
 async function showJob(
   { client, call, screen, now }: Service,
-  _options: object,
+  { group }: InGroup,
   id: string,
 ): Promise<Report> {
-  const job = await client.jobs.get(id, call);
+  const job = await client.jobs.in(group).get(id, call);
   if (job === undefined) throw new CommandFault(EXIT.finding, `there is no job ${id}`);
   return { exit: EXIT.fine, data: job, lines: factLines(screen, factsOf(job, now)) };
 }
@@ -169,10 +180,12 @@ function resultOf({ aggregate: { status, decided_by } }: Job): string | undefine
 
 function listManagers(
   service: Service,
-  options: Listing & { readonly job?: string },
+  options: Listing & InGroup & { readonly job?: string },
 ): Promise<Report> {
   const which = options.job === undefined ? {} : { job: options.job };
-  const managers = service.client.jobs.managers(which, listCall(service, options));
+  const managers = service.client.jobs
+    .in(options.group)
+    .managers(which, listCall(service, options));
   return listed<DcManager>(service, managers, options, {
     none: 'no job has a manager',
     titles: ['JOB', 'DATACENTER', 'MANAGER', 'ADDRESS', 'FENCING TOKEN', 'SINCE'],
@@ -188,10 +201,11 @@ function listManagers(
   });
 }
 
-type Submitting = Writing & {
-  readonly datacenters?: readonly string[];
-  readonly submission?: JsonObject;
-};
+type Submitting = Writing &
+  InGroup & {
+    readonly datacenters?: readonly string[];
+    readonly submission?: JsonObject;
+  };
 
 async function submitJob(service: Service, submitting: Submitting, id: string): Promise<Report> {
   const { datacenters, submission } = submitting;
@@ -200,27 +214,35 @@ async function submitJob(service: Service, submitting: Submitting, id: string): 
     ...(submission !== undefined && { submission }),
   };
   const call = { ...writeCall(service, submitting), ifMatch: 'absent' } as const;
-  return written(await service.client.jobs.set(id, job, call), `${id} is submitted`);
+  return written(
+    await service.client.jobs.in(submitting.group).set(id, job, call),
+    `${id} is submitted`,
+  );
 }
 
-async function deleteJob(service: Service, writing: Writing, id: string): Promise<Report> {
+async function deleteJob(
+  service: Service,
+  writing: Writing & InGroup,
+  id: string,
+): Promise<Report> {
   return written(
-    await service.client.jobs.delete(id, writeCall(service, writing)),
+    await service.client.jobs.in(writing.group).delete(id, writeCall(service, writing)),
     `${id} is deleted`,
   );
 }
 
-type Claiming = Writing & {
-  readonly as: string;
-  readonly address?: string;
-  readonly takeOver?: number;
-};
+type Claiming = Writing &
+  InGroup & {
+    readonly as: string;
+    readonly address?: string;
+    readonly takeOver?: number;
+  };
 
 async function leadJob(service: Service, claiming: Claiming, id: string): Promise<Report> {
   const { as: leader_id, address, takeOver } = claiming;
   const leader = { leader_id, ...(address !== undefined && { leader_addr: address }) };
   const call = writeCall(service, claiming);
-  const { jobs } = service.client;
+  const jobs = service.client.jobs.in(claiming.group);
   const data = await (takeOver === undefined
     ? jobs.lead(id, leader, call)
     : jobs.takeOverLead(id, { ...leader, seen_token: takeOver }, call));
@@ -240,6 +262,8 @@ async function manageJob(
     ...(takeOver !== undefined && { seen_token: takeOver }),
   };
   const call = writeCall(service, claiming);
-  const data = await service.client.jobs.manage({ job_id, dc_id }, manager, call);
+  const data = await service.client.jobs
+    .in(claiming.group)
+    .manage({ job_id, dc_id }, manager, call);
   return written(data, `${manager_id} manages ${job_id} in ${dc_id}, fencing token ${data.token}`);
 }

@@ -3,6 +3,7 @@ import { assert } from '../machine/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
+import { jobData } from '../jobs/job-table.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import type { WorkflowStatus } from './dc-job-states.ts';
 
@@ -72,6 +73,8 @@ export const DC_JOBS: TableDefinition<DcJobRow> = {
     by_id: ['job_id', 'dc_id'],
     by_end: (row) => (row.ended_at === null ? [] : [[row.ended_at]]),
   },
+  heavy: jobData('submission', 'context'),
+  counters: { status: (row) => row.status },
 };
 
 export interface WorkflowPlace extends DcJobPlace {
@@ -108,6 +111,7 @@ export const WORKFLOWS: TableDefinition<WorkflowRow> = {
   ],
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id'] },
+  heavy: jobData('workflow', 'error'),
 };
 
 export interface PartPlace extends WorkflowPlace {
@@ -144,6 +148,7 @@ export const SUB_WORKFLOWS: TableDefinition<PartRow> = {
   ],
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id', 'worker_id'] },
+  heavy: jobData('progress', 'result'),
   counters: {
     workflow: workflowKey,
     unfinished: (row) => (row.result === null ? workflowKey(row) : undefined),

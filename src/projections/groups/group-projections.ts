@@ -1,10 +1,24 @@
 /** Which projections fold a group besides `main`. */
+import { dcJobs } from '../dc-jobs/dc-jobs.ts';
+import { goneHolders } from '../jobs/gone-holders.ts';
+import { jobs } from '../jobs/jobs.ts';
 import { locks } from '../locks/locks.ts';
 import { histories } from '../machine/histories.ts';
 import type { Projection } from '../machine/projection.ts';
 import { rules } from '../machine/rules.ts';
 import { sessions } from '../machine/sessions.ts';
+import { stats } from '../stats/stats.ts';
 import { seal } from './seal.ts';
 
-/** What every group can, whatever it is for: retries are recognised, leases are kept, it can be sealed. */
-export const EVERY_GROUP: readonly Projection[] = [rules, sessions, locks, seal, histories];
+/** Both kinds take the commands of gates and of managers: the claims and the fence of a job span both. */
+export const EVERY_GROUP: readonly Projection[] = [
+  rules,
+  sessions,
+  locks,
+  seal,
+  histories,
+  jobs,
+  dcJobs,
+  stats,
+  goneHolders,
+];

@@ -23,6 +23,15 @@ const TRIM_MAX = 8;
 export const GROUP_KINDS = ['job', 'gate'] as const;
 export type GroupKind = (typeof GROUP_KINDS)[number];
 
+export const GROUP_ID = z.string().regex(/^(job|gate)\/[A-Za-z0-9._:-]{1,128}$/);
+export const INCARNATION = z.int().min(1);
+
+/** `job/7@41` means one group among all that had the name `job/7`. */
+export function meantBy(name: string): { readonly id: string; readonly incarnation?: number } {
+  const [, id, incarnation] = /^(.+)@(\d+)$/.exec(name) ?? [];
+  return id === undefined ? { id: name } : { id, incarnation: Number(incarnation) };
+}
+
 /** As the log knows a member: the same shape in every room, and plain data here. */
 export const MEMBER = z.object({
   id: IDENTIFIER,
@@ -87,6 +96,13 @@ export function liveCount(tables: ReadonlyTables): number {
 export function liveGroup(tables: ReadonlyTables, id: string): GroupRow | undefined {
   const row = tables.of(GROUPS).get(id);
   return row === undefined || isOver(row) ? undefined : row;
+}
+
+/** The same by a name that may say the incarnation. */
+export function liveGroupNamed(tables: ReadonlyTables, name: string): GroupRow | undefined {
+  const { id, incarnation } = meantBy(name);
+  const row = liveGroup(tables, id);
+  return incarnation === undefined || row?.incarnation === incarnation ? row : undefined;
 }
 
 /** Replaces columns of a row that a fact speaks of. */

@@ -11,7 +11,7 @@
  * Whoever creates a group names nodes at most. Which stores these are is what the leader of `main` knows,
  * and it says so once, in `found_group`: from that entry every voter founds the group with the same
  * members, and a disk that was emptied since is none of them. A group is over when its own log was sealed
- * and that is recorded here, or when it is destroyed with whatever it holds.
+ * and that is recorded here, or when it is destroyed with whatever it holds. A sealed log is kept (`sealed-logs.ts`).
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
@@ -25,24 +25,38 @@ import {
 } from '../machine/projection.ts';
 import {
   change,
+  GROUP_ID,
   GROUP_KINDS,
   type GroupKind,
   type GroupMember,
   type GroupRow,
   GROUPS,
+  INCARNATION,
   liveCount,
   liveGroup,
   MAX_GROUPS,
   MEMBER,
   trim,
 } from './group-table.ts';
+import {
+  deleteSealedLog,
+  expiredLogs,
+  keepLog,
+  SEALED_LOG_FOLDS,
+  SEALED_LOGS,
+  type SealedLogFacts,
+} from './sealed-logs.ts';
+import {
+  GROUP_SUMMARIES,
+  type GroupSummarized,
+  summarizeGroups,
+  SUMMARY_FOLDS,
+} from './summaries.ts';
 
 const VOTERS_MAX = 7;
 /** When to try again where there is no room: jobs end every now and then. */
 const RETRY_SECONDS = 10;
 
-const ID = z.string().regex(/^(job|gate)\/[A-Za-z0-9._:-]{1,128}$/);
-const INCARNATION = z.int().min(1);
 const VOTERS = z.array(IDENTIFIER).max(VOTERS_MAX);
 
 interface Named {
@@ -51,6 +65,8 @@ interface Named {
 }
 
 type Facts =
+  | SealedLogFacts
+  | GroupSummarized
   | ({
       readonly type: 'group_created';
       readonly kind: GroupKind;
@@ -114,7 +130,7 @@ function spokenOf({ tables }: Ruling, { id, incarnation }: Named): GroupRow | un
 }
 
 const FOUND = z.object({
-  group: ID,
+  group: GROUP_ID,
   incarnation: INCARNATION,
   members: z.array(MEMBER).min(1).max(VOTERS_MAX),
 });
@@ -132,10 +148,17 @@ function found(
 }
 
 const SEALED = z.object({
-  group: ID,
+  group: GROUP_ID,
   incarnation: INCARNATION,
   index: z.int().min(1),
   root: z.string().regex(/^[0-9a-f]{64}$/),
+  kept: z
+    .object({
+      term: z.int().min(1).describe('The term of the entry that sealed the log.'),
+      retention_ms: z.int().min(0).describe('How long the log is kept.'),
+    })
+    .optional()
+    .describe('Left out before rules version 2, where a sealed log is deleted.'),
 });
 
 /** Said again, it changes nothing. */
@@ -145,7 +168,22 @@ function sealed(ruling: Ruling, said: z.output<typeof SEALED>): Decision {
   if (row === undefined) return noSuchGroup(id);
   if (row.state !== 'founded') return undefined;
   ruling.emit<Facts>({ type: 'group_sealed', id, incarnation, sealed_index, sealed_root });
+  keep(ruling, said);
   return undefined;
+}
+
+function keep(
+  ruling: Ruling,
+  { group: id, incarnation, index, root, kept }: z.output<typeof SEALED>,
+): void {
+  if (ruling.rules < 2 || kept === undefined) return;
+  const seal = {
+    sealed_index: index,
+    sealed_term: kept.term,
+    sealed_root: root,
+    sealed_at: ruling.at,
+  };
+  keepLog(ruling, { id, incarnation, ...seal, kept_until: ruling.at + kept.retention_ms });
 }
 
 function groupChanged(tables: ReadonlyTables, { id }: { readonly id: string }): number {
@@ -166,14 +204,15 @@ const ENGINES = { origin: 'engine', role: 'admin', traffic: 'control' } as const
 export const groups = projection<Facts>({
   name: 'groups',
   summary: 'The groups besides `main`, with their members and their ends.',
-  tables: [GROUPS],
+  tables: [GROUPS, SEALED_LOGS, GROUP_SUMMARIES],
+  due: expiredLogs,
   commands: {
     create_group: command({
       ...OPERATORS,
       summary: 'Create a group. By default, its voters are those of `main`.',
       schema: z
         .object({
-          id: ID.describe('The name of the group, such as `job/42`.'),
+          id: GROUP_ID.describe('The name of the group, such as `job/42`.'),
           kind: z.enum(GROUP_KINDS),
           voters: VOTERS.default([]),
         })
@@ -187,7 +226,7 @@ export const groups = projection<Facts>({
     destroy_group: command({
       ...OPERATORS,
       summary: 'Destroy a group and its log.',
-      schema: z.object({ id: ID }),
+      schema: z.object({ id: GROUP_ID }),
       changed: groupChanged,
       decide: (ruling, { id }) => destroy(ruling, id),
     }),
@@ -218,8 +257,12 @@ export const groups = projection<Facts>({
       schema: SEALED,
       decide: sealed,
     }),
+    delete_sealed_log: deleteSealedLog,
+    summarize_groups: summarizeGroups,
   },
   folds: {
+    ...SEALED_LOG_FOLDS,
+    ...SUMMARY_FOLDS,
     group_created: (tables, { type: _type, ...created }, moment) => {
       tables.of(GROUPS).put({
         members: [],
@@ -245,7 +288,8 @@ export const groups = projection<Facts>({
       change(tables, id, { ...ended, sealed_index, sealed_root });
       trim(tables, moment);
     },
-    group_destroyed: (tables, { id }, moment) => {
+    group_destroyed: (tables, { id, incarnation }, moment) => {
+      tables.of(GROUP_SUMMARIES).remove(String(incarnation));
       const ended_at = moment.at;
       change(tables, id, { state: 'destroyed', ended_at, changed_index: moment.token });
       trim(tables, moment);

@@ -4,7 +4,7 @@
  * still gets to the seal.
  *
  * ```
- *  open ──── seal ─────▶ sealed        recorded in `main` by `job_sealed`, then the group is removed
+ *  open ──── seal ─────▶ sealed        recorded in `main` by `job_sealed`, then its log can only be read
  * ```
  */
 import { z } from 'zod';
@@ -48,6 +48,8 @@ export const seal = projection<LogSealed>({
   summary: 'The end of the log of a group.',
   tables: [SEAL],
   closed,
+  // `job_sealed` names the term of this entry.
+  held: (tables) => sealOf(tables)?.sealed_index,
   commands: {
     seal: command({
       summary: 'Seal the group: every later command is refused.',

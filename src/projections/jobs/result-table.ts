@@ -1,6 +1,7 @@
 /** What came of a job in each datacenter, and the aggregate of it. */
 import type { TableDefinition } from '../machine/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
+import { jobData } from './job-table.ts';
 
 /** All results of workflows; beyond, the next one is refused. */
 export const WORKFLOW_RESULTS_MAX = 100_000;
@@ -45,6 +46,7 @@ export const DC_RESULTS: TableDefinition<DcResultRow> = {
     'changed_index',
   ],
   since: 2,
+  heavy: jobData('errors'),
   indexes: { by_job: ['job_id', 'dc_id'] },
   counters: { job: (row) => row.job_id },
 };
@@ -69,6 +71,7 @@ export const WORKFLOW_DC_RESULTS: TableDefinition<WorkflowResultRow> = {
   columns: ['job_id', 'dc_id', 'workflow_id', 'result', 'changed_index'],
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id'] },
+  heavy: jobData('result'),
   counters: { place: resultKey },
 };
 

@@ -4,17 +4,27 @@
  *
  * ```
  *  created, and all who were named take part in main ─▶ found_group
+ *  the status of a job has changed ───────────────────▶ summarize_groups
  *  sealed, and main has not recorded it yet ──────────▶ job_sealed
  * ```
  *
  * Each round checks what `main` still lacks, so a lost command is proposed again in the next round.
  */
+import type { Log } from '../../log/log.ts';
 import { type Member, membersById, named } from '../../log/members.ts';
 import type { Clock, Milliseconds } from '../../log/time.ts';
 import { type GroupMember, GROUPS, liveGroup } from '../../projections/groups/group-table.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import {
+  isNews,
+  jobCounts,
+  SUMMARIES_MAX,
+  type SummaryRow,
+} from '../../projections/groups/summaries.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
 import type { Group } from './group.ts';
+import { termAt } from './sealed-copy.ts';
 
 /** Foundings proposed at once; each that is applied calls for another round. */
 const FOUNDINGS_MAX = 100;
@@ -25,16 +35,23 @@ const HEARD_MS: Milliseconds = 5_000;
 /** What `found_group` says. */
 type Founding = Readonly<{ group: string; incarnation: number; members: readonly GroupMember[] }>;
 
+interface RegistrationOptions {
+  readonly main: Group;
+  readonly log: Log;
+  readonly clock: Clock;
+  readonly sealedRetention: Milliseconds;
+}
+
 export class GroupRegistration {
+  readonly #options: RegistrationOptions;
   readonly #main: Group;
-  readonly #clock: Clock;
   /** What `main` was told and has not answered: a few foundings and seals. */
   readonly #unheard = new Set<() => void>();
   #stopped = false;
 
-  constructor(main: Group, clock: Clock) {
-    this.#main = main;
-    this.#clock = clock;
+  constructor(options: RegistrationOptions) {
+    this.#options = options;
+    this.#main = options.main;
   }
 
   /** Settles when all was answered, or nobody waits for it any more. */
@@ -43,9 +60,25 @@ export class GroupRegistration {
   }
 
   /** Settles as `foundings` does. @param awake the groups in memory */
-  async seals(awake: readonly Group[]): Promise<void> {
+  async report(awake: readonly Group[]): Promise<void> {
     const leading = awake.filter((group) => group.isLeader);
-    await Promise.all(leading.map((group) => this.#tellSeal(group)));
+    const summaries = leading
+      .filter((group) => this.#hasNews(group))
+      .slice(0, SUMMARIES_MAX)
+      .map(summaryOf);
+    if (summaries.length > 0) await this.#tell('summarize_groups', { summaries });
+    // After the seal is recorded, nobody is left to send the last summary.
+    const summarized = leading.filter((group) => !this.#hasNews(group));
+    await Promise.all(summarized.map((group) => this.#tellSeal(group)));
+  }
+
+  /** Whether `main` knows all that it has to know of a group. Until then the group must stay in memory. */
+  isReported(group: Group): boolean {
+    return sealOf(group.machine.tables) === undefined && !this.#hasNews(group);
+  }
+
+  #hasNews(group: Group): boolean {
+    return rulesInForce(this.#tables) >= 2 && isNews(this.#tables, summaryOf(group));
   }
 
   /** Nothing is told any more, and no answer waited for. */
@@ -83,7 +116,19 @@ export class GroupRegistration {
     if (seal === undefined || liveGroup(this.#tables, id) === undefined) return;
     const { sealed_index: index } = seal;
     const root = await group.history.digestAt(index);
-    await this.#tell('job_sealed', { group: id, incarnation, index, root });
+    const sealed = { group: id, incarnation, index, root };
+    const rules = Math.max(rulesInForce(this.#tables), rulesInForce(group.machine.tables));
+    await (rules < 2 ? this.#tell('job_sealed', sealed) : this.#tellKept(group, sealed));
+  }
+
+  async #tellKept(group: Group, sealed: { readonly index: number }): Promise<void> {
+    const { log, sealedRetention: retention_ms } = this.#options;
+    // Others may have committed the seal before it is on the disk here.
+    await log.flush();
+    const term = await termAt(log, group.id, sealed.index);
+    // A snapshot took the place of the seal here: the node that sent it has the entry.
+    if (term === undefined) void group.transfer(undefined).catch(() => undefined);
+    else await this.#tell('job_sealed', { ...sealed, kept: { term, retention_ms } });
   }
 
   async #tell(type: string, data: Readonly<Record<string, unknown>>): Promise<void> {
@@ -99,11 +144,15 @@ export class GroupRegistration {
         this.#unheard.delete(end);
         resolve();
       };
-      const cancel = this.#clock.after(HEARD_MS, end);
+      const cancel = this.#options.clock.after(HEARD_MS, end);
       this.#unheard.add(end);
       answer.catch(reject).finally(end);
     });
   }
+}
+
+function summaryOf({ id: { id: group, incarnation }, machine }: Group): SummaryRow {
+  return { group, incarnation, index: machine.position.index, ...jobCounts(machine.tables) };
 }
 
 function plain({ id, store, addresses }: Member): GroupMember {

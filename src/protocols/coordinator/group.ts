@@ -52,6 +52,8 @@ export interface GroupOptions {
   readonly startEngine: StartEngine;
   /** The history that the log has to begin before it goes on; undefined: it goes on as it was. */
   readonly newHistory?: (tables: ReadonlyTables) => NewHistory | undefined;
+  /** The log is sealed: no loop runs, and nothing is written when it stops. */
+  readonly isReadOnly?: boolean;
   readonly undo?: UndoLimits;
   /** What the rows may take in memory before commands that bring more are refused; left out: no limit. */
   readonly stateBytes?: number;
@@ -149,6 +151,10 @@ export class Group implements EngineSink {
 
   get isLeader(): boolean {
     return this.#engine?.isLeader ?? false;
+  }
+
+  get isReadOnly(): boolean {
+    return this.#options.isReadOnly === true;
   }
 
   /** Nobody listens, nothing is under way: it may leave memory until somebody asks for it. */
@@ -261,7 +267,7 @@ export class Group implements EngineSink {
     await Promise.all([this.#engine?.stop(why), ...proposing]);
     this.#listeners.clear();
     const page = this.machine.unfinishedPage();
-    if (page !== undefined) this.#storePage(page);
+    if (page !== undefined && !this.isReadOnly) this.#storePage(page);
   }
 
   async #start(): Promise<Engine> {
@@ -313,6 +319,7 @@ export class Group implements EngineSink {
 
   #serve(engine: Engine): void {
     this.#engine = engine;
+    if (this.isReadOnly) return;
     this.#snapshotLoop.start();
     this.comparing.start();
     this.#duties.poke();

@@ -6,7 +6,7 @@
  *  main applied ─▶ greeting ─┬─ a new one ─────────────▶ hosted: woken, rests when it is quiet
  *                            └─ created, we lead main ─▶ found_group
  *
- *  every second   ─▶ round: over, and sealed here too ─▶ ended: its log goes with it
+ *  every second   ─▶ round: over ─▶ ended: its log goes with it, unless it is kept (`sealed-groups.ts`)
  *                           what is quiet rests, what is due wakes, where we lead a sealed group: job_sealed,
  *                           what this store has no vote in, since its predecessor was lost: asks to come back
  * ```
@@ -17,25 +17,30 @@
  * keeps `main` waiting.
  */
 import type { GroupId } from '../../log/group.ts';
-import type { Log } from '../../log/log.ts';
-import { isIn } from '../../log/members.ts';
 import type { Clock, Milliseconds } from '../../log/time.ts';
-import { type GroupRow, GROUPS, isOver, liveGroup } from '../../projections/groups/group-table.ts';
-import { sealOf } from '../../projections/groups/seal.ts';
+import {
+  type GroupRow,
+  GROUPS,
+  isOver,
+  liveGroupNamed,
+} from '../../projections/groups/group-table.ts';
+import { SEALED_LOGS, sealedLog } from '../../projections/groups/sealed-logs.ts';
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
-import type { GroupDirectory } from '../transport/router.ts';
+import type { GroupDirectory, NodeQuestions } from '../transport/router.ts';
 import type { Group } from './group.ts';
 import { HostedGroup } from './hosted-group.ts';
 import { ClockCorrections } from './clock-corrections.ts';
 import { Loop, type LoopStatus } from '../loop.ts';
 import { GroupRegistration } from './group-registration.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
+import { FollowingMain } from './following-main.ts';
+import { GroupReturns, type ReturnOptions, type SharedGroup } from './group-returns.ts';
+import { SealedGroups } from './sealed-groups.ts';
+import { isClosed } from './sealed-log.ts';
 
 /** Groups that are opened at once: each reads its log, and then asks for votes. */
 const OPENINGS_MAX = 4;
-/** Groups asked at once to take this node back; the others come in later rounds, as these come through. */
-const RETURNS_MAX = 100;
 
 export interface HostingTimes {
   /** How often it is looked what may rest, and what is due. */
@@ -44,7 +49,8 @@ export interface HostingTimes {
   readonly rest: Milliseconds;
   /**
    * How long a node that has not come to the seal of a group waits for it, once `main` has recorded it. The
-   * others end the group meanwhile, so that nobody may be left to ask.
+   * others end the group meanwhile, so that nobody may be left to ask. A log that is kept is copied instead,
+   * and a copy that failed is tried again after this time.
    */
   readonly sealPatience: Milliseconds;
   /** How long a request that wakes a group waits for its leader. */
@@ -58,17 +64,18 @@ export const HOSTING_TIMES: HostingTimes = {
   led: 3_000,
 };
 
-export interface GroupsOptions {
-  readonly nodeId: string;
+export interface GroupsOptions extends ReturnOptions {
   readonly main: Group;
-  readonly log: Log;
   readonly clock: Clock;
   readonly times?: HostingTimes;
   readonly exchange: GroupDirectory;
+  /** How sealed logs are copied between nodes; undefined: this node is alone. */
+  readonly questions: NodeQuestions | undefined;
+  /** How long the log of a group is kept whose seal this node reports. */
+  readonly sealedRetention: Milliseconds;
+  readonly yieldTurn: () => Promise<void>;
   /** Opens a group, and founds it with its members where its log is empty. */
   readonly open: (id: GroupId, row: GroupRow) => Promise<Group>;
-  /** Asks the other nodes of a group to let this node's new store take the place of its lost one. */
-  readonly askToReturn: (id: GroupId, others: readonly string[]) => Promise<unknown>;
   readonly onError: (group: string, error: unknown) => void;
 }
 
@@ -84,10 +91,10 @@ export interface HostingStatus {
   readonly returning: number;
 }
 
-interface Hosted {
-  readonly group: HostedGroup;
-  /** Who takes part in it besides this node. */
-  readonly others: readonly string[];
+interface Hosted extends SharedGroup {
+  readonly following: FollowingMain;
+  /** Its engine is being stopped for good. */
+  ended?: Promise<void>;
   /** On the monotonic clock: when `main` was seen to have recorded its seal. */
   sealSeenAt: Milliseconds | undefined;
 }
@@ -101,6 +108,7 @@ export class Groups {
   readonly #hosted = new Map<string, Hosted>();
   readonly #openings = new ConcurrencyLimit(OPENINGS_MAX);
   readonly #telling: GroupRegistration;
+  readonly #sealed: SealedGroups;
   readonly #clocks: ClockCorrections;
   /** Whether the tables of `main` are those of now: at a start they are as old as its newest snapshot. */
   #main: 'old' | 'asked' | 'current' = 'old';
@@ -109,12 +117,9 @@ export class Groups {
   /** Rows of `main` that were not looked at yet, by the names of their groups. */
   readonly #changed = new Set<string>();
   readonly #unlisten: () => void;
-  /** Groups in which this node has no vote yet, when they were last looked through. */
-  #returning: readonly Hosted[] = [];
+  readonly #returns: GroupReturns;
   /** The tables that were looked at; others take their place when a snapshot is installed. */
   #seen: ReadonlyTables | undefined;
-  /** Where the next round begins to ask, among the groups that are to take this node back. */
-  #returnsFrom = 0;
   #stopped = false;
 
   constructor(options: GroupsOptions) {
@@ -122,7 +127,15 @@ export class Groups {
     this.#options = options;
     this.#times = times;
     this.#clocks = new ClockCorrections(onError);
-    this.#telling = new GroupRegistration(main, clock);
+    this.#returns = new GroupReturns(options);
+    this.#telling = new GroupRegistration(options);
+    this.#sealed = new SealedGroups({
+      ...options,
+      rest: times.rest,
+      retry: times.sealPatience,
+      mayHave: (id) => this.#mayHave(id),
+      release: (id) => this.#release(id),
+    });
     const scheduler = {
       clock,
       interval: times.round,
@@ -140,16 +153,15 @@ export class Groups {
 
   /** The groups in memory. */
   awake(): readonly Group[] {
-    const groups: Group[] = [];
-    for (const { group: hosted } of this.#hosted.values())
-      if (hosted.group !== undefined) groups.push(hosted.group);
-    return groups;
+    return [...this.#hosted.values()].flatMap(({ group }) => group.group ?? []);
   }
 
   /** A group that is in memory. */
   inMemory(name: string): Group | undefined {
-    const row = liveGroup(this.#tables, name);
-    return row === undefined ? undefined : this.#hosted.get(keyOf(idOf(row)))?.group.group;
+    const row = liveGroupNamed(this.#tables, name);
+    return row === undefined
+      ? this.#sealed.inMemory(name)
+      : this.#hosted.get(keyOf(row))?.group.group;
   }
 
   /** The groups this node has, in memory or not, oldest first. */
@@ -158,13 +170,17 @@ export class Groups {
     return [...founded].filter((row) => this.#isOurs(row));
   }
 
-  /** A group by its name, woken if need be; undefined where this node has no such group. */
+  /**
+   * A group by its name, woken if need be; undefined where this node has no such group. A name without an incarnation
+   * means the living group, or else the one that was sealed last.
+   */
   async group(name: string): Promise<Group | undefined> {
-    const row = liveGroup(this.#tables, name);
-    const hosted = row === undefined ? undefined : this.#hosted.get(keyOf(idOf(row)));
-    if (hosted === undefined) return undefined;
-    const group = hosted.group.group;
-    return group ?? this.#ledAgain(await hosted.group.wake('urgent'));
+    const row = liveGroupNamed(this.#tables, name);
+    if (row === undefined) return this.#sealed.group(name);
+    // It may have been founded in this very turn.
+    this.#hostFounded(row);
+    const hosted = this.#hosted.get(keyOf(row));
+    return hosted && this.#ready(hosted);
   }
 
   status(): HostingStatus {
@@ -173,17 +189,14 @@ export class Groups {
     const { awake, asleep, waking } = counts;
     // Of this moment: who has lost a disk waits for zero before the next one is emptied.
     const all = [...this.#hosted.values()];
-    const returning = all.filter((hosted) => this.#isReturning(hosted)).length;
+    const returning = all.filter(this.#returns.isReturning).length;
     const led = this.awake().filter((group) => isLed(group)).length;
     return { hosted: all.length, awake, asleep, led, waking, returning };
   }
 
   loops(): readonly LoopStatus[] {
-    return [
-      this.#greeting.status(),
-      this.#round.status(),
-      ...this.awake().flatMap((group) => group.loops()),
-    ];
+    const own = [this.#greeting.status(), this.#round.status()];
+    return [...own, ...this.awake().flatMap((group) => group.loops())];
   }
 
   /** Wakes what rests and is due at a moment of log time. */
@@ -196,7 +209,7 @@ export class Groups {
     this.#stopped = true;
     this.#telling.stop();
     this.#unlisten();
-    await Promise.all([this.#greeting.stop(), this.#round.stop()]);
+    await Promise.all([this.#greeting.stop(), this.#round.stop(), this.#sealed.stop()]);
     await Promise.all([...this.#hosted.values()].map(({ group }) => group.stop()));
     this.#hosted.clear();
   }
@@ -205,16 +218,25 @@ export class Groups {
     return this.#options.main.machine.tables;
   }
 
-  /** A group that has just been woken has no leader yet: whoever woke it would be refused. */
-  async #ledAgain(group: Group | undefined): Promise<Group | undefined> {
-    const { clock } = this.#options;
-    const until = clock.monotonic() + this.#times.led;
-    while (!this.#stopped && !isLed(group) && clock.monotonic() < until)
-      await new Promise<void>((resolve) => void clock.after(LOOK_MS, resolve));
+  /** A group that has just been woken has no leader yet, and a new one has old rules: its caller would be refused. */
+  async #ready({ group: hosted, following }: Hosted): Promise<Group | undefined> {
+    const wasAwake = hosted.kind === 'awake';
+    const group = hosted.group ?? (await hosted.wake('urgent'));
+    if (group !== undefined)
+      await this.#waitFor(() => following.followRules(group) && (wasAwake || isLed(group)));
     return group;
   }
 
+  async #waitFor(isReady: () => boolean): Promise<void> {
+    const { clock } = this.#options;
+    const until = clock.monotonic() + this.#times.led;
+    while (!this.#stopped && !isReady() && clock.monotonic() < until)
+      await new Promise<void>((resolve) => void clock.after(LOOK_MS, resolve));
+  }
+
   #note({ changes }: AppliedEntry): void {
+    if (changes.some(({ table }) => table.definition.name === SEALED_LOGS.name))
+      this.#seen = undefined;
     const changed = changes.filter(({ table }) => table.definition.name === GROUPS.name);
     if (changed.length === 0) return;
     for (const { key } of changed) this.#changed.add(key);
@@ -241,11 +263,11 @@ export class Groups {
     this.#clocks.look([this.#options.main, ...this.awake()]);
     this.wakeDue(this.#options.main.now());
     const all = [...this.#hosted.values()];
-    this.#returning = all.filter((hosted) => this.#isReturning(hosted));
-    const returning = new Set(this.#returning);
+    const returning = new Set(all.filter(this.#returns.isReturning));
     for (const hosted of all) if (!returning.has(hosted)) this.#visit(hosted);
-    await this.#telling.seals(this.awake());
-    await this.#askToReturn();
+    this.#sealed.look();
+    await this.#telling.report(this.awake());
+    await this.#returns.ask([...returning]);
   }
 
   /** Until it has applied what was agreed before this node began. */
@@ -261,36 +283,13 @@ export class Groups {
 
   /** What is wrong with one group keeps no other from its turn. */
   #visit(hosted: Hosted): void {
+    const { group } = hosted.group;
     try {
-      this.#letRest(hosted);
+      hosted.following.followNodes();
+      if (group && this.#telling.isReported(group)) hosted.group.restAfter(this.#times.rest);
     } catch (error) {
       this.#options.onError(hosted.group.id.id, error);
     }
-  }
-
-  #letRest(hosted: Hosted): void {
-    const { group } = hosted.group;
-    if (group === undefined) return;
-    // Until its seal is recorded in `main`, somebody has to remember it.
-    if (sealOf(group.machine.tables) === undefined) hosted.group.restAfter(this.#times.rest);
-  }
-
-  async #askToReturn(): Promise<void> {
-    const all = this.#returning;
-    const some = [...all.slice(this.#returnsFrom), ...all].slice(
-      0,
-      Math.min(all.length, RETURNS_MAX),
-    );
-    // Where one of them has nobody to lead it, the others do not wait behind it for ever.
-    this.#returnsFrom = (this.#returnsFrom + some.length) % Math.max(all.length, 1);
-    await Promise.all(some.map(({ group, others }) => this.#options.askToReturn(group.id, others)));
-  }
-
-  /** In memory, and this node belongs to it with a store that has no vote in it. */
-  #isReturning({ group: { group }, others }: Hosted): boolean {
-    if (group === undefined || others.length === 0) return false;
-    const { nodeId: id, log } = this.#options;
-    return !isIn(group.members().voters, { id, store: log.identity.storeId });
   }
 
   /** What went wrong is tried again in the next round. */
@@ -307,8 +306,15 @@ export class Groups {
   async #follow(): Promise<void> {
     this.#seen = this.#tables;
     for (const row of this.rows()) this.#host(row);
-    const gone = this.#known().filter((id) => this.#isGone(id));
+    this.#sealed.changed();
+    const kept = [...this.#hosted.values()].filter(({ group }) => this.#isKept(group.id));
+    for (const { group } of kept) await this.#release(group.id);
+    const gone = this.#known().filter((id) => !this.#isKept(id) && this.#isGone(id));
     for (const id of gone) await this.#end(id);
+  }
+
+  #isKept(id: GroupId): boolean {
+    return sealedLog(this.#tables, id) !== undefined;
   }
 
   #isOurs({ voters }: GroupRow): boolean {
@@ -316,7 +322,8 @@ export class Groups {
   }
 
   #host(row: GroupRow): void {
-    const { clock, exchange, open, onError } = this.#options;
+    const { main, clock, exchange, open } = this.#options;
+    const onError = (error: unknown): void => this.#options.onError(row.id, error);
     const id = idOf(row);
     if (this.#stopped || this.#hosted.has(keyOf(id)) || !this.#isAlive(id)) return;
     const group = new HostedGroup({
@@ -325,18 +332,23 @@ export class Groups {
       exchange,
       openings: this.#openings,
       open: () => open(id, row),
-      onError: (error) => onError(row.id, error),
+      onError,
     });
     const others = row.voters.filter((voter) => voter !== this.#options.nodeId);
-    this.#hosted.set(keyOf(id), { group, others, sealSeenAt: undefined });
+    const following = new FollowingMain(main, group, onError);
+    this.#hosted.set(keyOf(id), { group, following, others, sealSeenAt: undefined });
     void group.wake('patient');
+  }
+
+  #isAlive(id: GroupId): boolean {
+    return this.#mayHave(id) && !isClosed(this.#options.log, id);
   }
 
   /**
    * A group without a log here was never begun, or its log was removed, with the votes this store had given
    * in it. Which of them, only a `main` of now can tell: beginning again would be another log under one name.
    */
-  #isAlive(id: GroupId): boolean {
+  #mayHave(id: GroupId): boolean {
     return this.#main === 'current' || this.#options.log.hardState(id) !== undefined;
   }
 
@@ -349,10 +361,9 @@ export class Groups {
 
   /** What `main` has not come to yet is not over. */
   #isGone(id: GroupId): boolean {
-    const { tables, position } = this.#options.main.machine;
-    const row = tables.of(GROUPS).get(id.id);
+    const row = this.#tables.of(GROUPS).get(id.id);
     if (row?.incarnation === id.incarnation) return isOver(row) && this.#isDone(row);
-    return position.index >= id.incarnation;
+    return this.#options.main.machine.momentAt(0).token >= id.incarnation;
   }
 
   /** Whether what the group itself had to say has come here, or will not come any more. */
@@ -366,10 +377,18 @@ export class Groups {
     return now - hosted.sealSeenAt >= this.#times.sealPatience;
   }
 
+  /** Its engine stops; its log stays. */
+  async #release(id: GroupId): Promise<void> {
+    const hosted = this.#hosted.get(keyOf(id));
+    if (hosted === undefined) return;
+    await (hosted.ended ??= hosted.group.end());
+    this.#hosted.delete(keyOf(id));
+  }
+
   /** Nothing is left of it: no timer, no memory, no key. */
   async #end(id: GroupId): Promise<void> {
     const hosted = this.#hosted.get(keyOf(id));
-    await hosted?.group.end();
+    await Promise.all([hosted?.group.end(), this.#sealed.close(id)]);
     await this.#options.log.remove(id);
     this.#hosted.delete(keyOf(id));
   }
@@ -383,7 +402,6 @@ function keyOf({ id, incarnation }: GroupId): string {
   return `${id}@${incarnation}`;
 }
 
-/** There is nobody to wait for in a group that could not be woken. */
-function isLed(group: Group | undefined): boolean {
-  return group === undefined || group.leader !== undefined;
+function isLed(group: Group): boolean {
+  return group.leader !== undefined;
 }

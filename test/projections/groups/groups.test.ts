@@ -5,6 +5,8 @@ import {
   type GroupRow,
   MAX_GROUPS,
 } from '../../../src/projections/groups/group-table.ts';
+import { SEALED_LOGS, sealedLogNamed } from '../../../src/projections/groups/sealed-logs.ts';
+import { GROUP_SUMMARIES } from '../../../src/projections/groups/summaries.ts';
 import { World } from '../world.ts';
 
 const ROOT = 'a'.repeat(64);
@@ -117,4 +119,37 @@ test('trap 28: ten thousand groups live at once, and the next is refused until o
   expect(world.refused('create_group', JOB).code).toBe('group-limit');
   world.do('destroy_job_raft', { job_id: 'j17' });
   world.do('create_job_raft', { job_id: 'one-more' });
+});
+
+describe('the log of a sealed group', () => {
+  const retention_ms = 30 * ENDED_KEPT_MS;
+  const seal = { group: JOB.id, index: 9, root: ROOT, kept: { term: 1, retention_ms } };
+
+  test('is not kept while a node of the first release may share main', () => {
+    const { facts } = founded().do('job_sealed', { ...seal, incarnation: 1 });
+    expect(facts.map(({ type }) => type)).toEqual(['group_sealed']);
+  });
+
+  test('outlasts a new group of its name, with its newest summary, until its retention ends', () => {
+    const world = founded();
+    world.do('raise_rules_version', { version: 2 });
+    const summary = (index: number, status: string) => ({
+      group: JOB.id,
+      incarnation: 1,
+      index,
+      jobs: [{ status, count: 1 }],
+      dc_jobs: [],
+    });
+    world.do('summarize_groups', { summaries: [summary(8, 'completed'), summary(5, 'running')] });
+    world.do('job_sealed', { ...seal, incarnation: 1 });
+    founded(world).do('destroy_group', JOB);
+    expect(world.pass(retention_ms - 1).duties()).toEqual([]);
+    expect(sealedLogNamed(world.tables, 'job/42@1')).toMatchObject({ sealed_root: ROOT });
+    expect(sealedLogNamed(world.tables, 'job/43@1')).toBeUndefined();
+    expect([...world.tables.of(GROUP_SUMMARIES).rows()]).toEqual([summary(8, 'completed')]);
+    expect(world.pass(1).duties()).toEqual(['delete_sealed_log']);
+    expect([world.tables.of(SEALED_LOGS).size, world.tables.of(GROUP_SUMMARIES).size]).toEqual([
+      0, 0,
+    ]);
+  });
 });

@@ -166,7 +166,7 @@ async function held({ groups }: Hosting, name: string): Promise<readonly string[
 }
 
 describe('the end of a group', () => {
-  test('trap 24: after its seal is recorded in main nothing is left of it, on no node', async () => {
+  test('trap 24: by rules version 1, after its seal is recorded in main nothing is left of it, on no node', async () => {
     const groups = await LocalGroups.founded(3);
     await groups.create(JOB);
     const [first] = groups.nodes;

@@ -42,6 +42,9 @@ export function hosting(member: Member, times: Partial<HostingTimes> = {}): Host
     clock,
     times: { ...TIMES, ...times },
     exchange: member.exchange,
+    questions: member.exchange,
+    sealedRetention: 3_600_000,
+    yieldTurn,
     open: (id, row) => opened(member, clock, id, row, errors),
     askToReturn: (id, others) =>
       askToReturn({ exchange: member.exchange, self: selfOf(member), group: id, others }),

@@ -1,6 +1,7 @@
-/** Groups besides main that are created, used and ended while things go wrong; at the end nothing is left of them. */
+/** Groups besides main that are created, used and ended while things go wrong; at the end only sealed logs are left. */
 import type { Command } from '../../../src/log/command.ts';
 import { type GroupRow, GROUPS } from '../../../src/projections/groups/group-table.ts';
+import { SEALED_LOGS, type SealedLogRow } from '../../../src/projections/groups/sealed-logs.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { Running, SimulatedNode } from './node.ts';
 import type { World } from './world.ts';
@@ -31,13 +32,20 @@ export class Jobs {
   /** What is still wrong with the groups, once all should be well. */
   missing(): readonly string[] {
     const living = this.#living();
-    const wanted = new Set(living.map(({ id, incarnation }) => `${id}@${incarnation}`));
+    const wanted = new Set(
+      [...living, ...this.#sealed()].map(({ id, incarnation }) => `${id}@${incarnation}`),
+    );
     const left = this.#world.nodes.flatMap(({ id: node, running }) =>
       (running?.log.groups() ?? [])
         .filter(({ id, incarnation }) => id !== 'main' && !wanted.has(`${id}@${incarnation}`))
         .map(({ id }) => `${node} still has ${id}`),
     );
     return [...left, ...this.#unserved(living)];
+  }
+
+  #sealed(): readonly SealedLogRow[] {
+    const main = this.#world.leader?.running?.main;
+    return main === undefined ? [] : [...main.machine.tables.of(SEALED_LOGS).rows()];
   }
 
   #living(): readonly GroupRow[] {

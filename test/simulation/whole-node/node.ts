@@ -32,6 +32,8 @@ import { SIMULATED_PROJECTIONS } from './stumbling.ts';
 
 export const MAIN: GroupId = { id: 'main', incarnation: 0 };
 const NO_SCAN = { torn: [], flaws: [], unread: 0 };
+/** Some sealed logs are deleted within a run, and some outlast it. */
+export const SEALED_RETENTION_MS = 20_000;
 const TIMES: HostingTimes = { round: 200, rest: 2_000, sealPatience: 3_000, led: 2_000 };
 
 /** What a test may put in the place of parts: how laws are shown to notice. */
@@ -232,6 +234,9 @@ export class SimulatedNode {
       log,
       clock: life.clock,
       times: TIMES,
+      questions: exchange,
+      sealedRetention: SEALED_RETENTION_MS,
+      yieldTurn: life.yieldTurn,
       exchange,
       open: (group, row) =>
         this.#group(log, life, group, GROUP_PROJECTIONS[row.kind], (start) =>

@@ -1,0 +1,70 @@
+/** What `main` knows of other groups: the summaries of their jobs, and the sealed logs that are kept. */
+import { z } from 'zod';
+import { SEALED_LOGS } from '../../projections/groups/sealed-logs.ts';
+import { GROUP_SUMMARIES, SUMMARY } from '../../projections/groups/summaries.ts';
+import { pageOfRows } from '../../projections/machine/page.ts';
+import { INDEX, pageOf, TIME } from '../responses/parts.ts';
+import type { Endpoint } from './endpoint.ts';
+import { list, LIST } from './list.ts';
+import { query } from './query.ts';
+
+const GroupSummary = SUMMARY.meta({
+  id: 'GroupSummary',
+  description: 'The jobs of a group besides `main`, as its leader last reported them.',
+});
+
+const SealedGroup = z
+  .object({
+    id: z.string().describe('The name of the group.'),
+    incarnation: INDEX.describe(
+      'Tells groups of one name apart: read this one as `<id>@<incarnation>`.',
+    ),
+    sealed_index: INDEX.describe('The entry that sealed its log.'),
+    sealed_term: INDEX.describe('The term of that entry.'),
+    sealed_root: z.string().describe('The digest of all outcomes up to that entry.'),
+    sealed_at: TIME.describe('When `main` recorded the seal, in milliseconds since 1970.'),
+    kept_until: TIME.describe('When the log is deleted, in milliseconds since 1970.'),
+  })
+  .meta({ id: 'SealedGroup', description: 'A sealed group whose log is kept.' });
+
+const NAMED = {
+  ...LIST,
+  name: z.string().max(255).optional().describe('Only groups of this name.'),
+};
+
+function byName(name: string | undefined) {
+  return { index: 'by_name', prefix: name === undefined ? [] : [name] };
+}
+
+export const OTHER_GROUPS: readonly Endpoint[] = [
+  query({
+    path: '/v1/groups/summaries',
+    operation: 'listGroupSummaries',
+    summary: 'List the groups that have jobs, with the number of jobs in each status.',
+    response: pageOf(GroupSummary).meta({
+      id: 'GroupSummaryPage',
+      description: 'A page of summaries of groups.',
+    }),
+    query: NAMED,
+    consistency: 'local',
+    reply: ({ group, query: asked }) =>
+      list(asked, (page) =>
+        pageOfRows(group.machine.tables.of(GROUP_SUMMARIES), byName(asked.name), page),
+      ),
+  }),
+  query({
+    path: '/v1/groups/sealed',
+    operation: 'listSealedGroups',
+    summary: 'List the sealed groups whose logs can still be read.',
+    response: pageOf(SealedGroup).meta({
+      id: 'SealedGroupPage',
+      description: 'A page of sealed groups.',
+    }),
+    query: NAMED,
+    consistency: 'local',
+    reply: ({ group, query: asked }) =>
+      list(asked, (page) =>
+        pageOfRows(group.machine.tables.of(SEALED_LOGS), byName(asked.name), page),
+      ),
+  }),
+];

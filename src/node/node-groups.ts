@@ -1,0 +1,88 @@
+/** Opens the groups of a real node: `main`, and the host of all others. */
+import type { Logger } from 'pino';
+import type { Config } from '../config/config.ts';
+import type { Log } from '../log/log.ts';
+import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../projections/registry.ts';
+import { Group, type GroupOptions } from '../protocols/coordinator/group.ts';
+import { Groups, HOSTING_TIMES } from '../protocols/coordinator/groups.ts';
+import { NO_DIRECTORY } from '../protocols/coordinator/hosted-group.ts';
+import type { ClusterSide } from './cluster-side.ts';
+import type { Feed } from './feed.ts';
+import type { NewHistories } from './new-histories.ts';
+import { realClock, yieldTurn } from './real-clock.ts';
+import { startAlone } from './start-alone.ts';
+import { stateShare } from './state-share.ts';
+
+const MAIN = { id: 'main', incarnation: 0 } as const;
+
+export interface MainParts {
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly log: Log;
+  readonly faults: Feed<Error>;
+  readonly histories: NewHistories;
+}
+
+interface OpenMain extends MainParts {
+  readonly cluster: ClusterSide | undefined;
+}
+
+export async function openMain(parts: OpenMain): Promise<Group> {
+  const { histories } = parts;
+  const main = await openGroup(parts, {
+    id: MAIN,
+    projections: MAIN_PROJECTIONS,
+    undo: parts.config.undo,
+    stateBytes: stateShare(),
+    startEngine: parts.cluster?.startEngine ?? startAlone(parts),
+    newHistory: histories.ofMain,
+  });
+  await histories.follow(main);
+  return main;
+}
+
+/** The groups besides `main`, with the node's own ways of opening them. */
+export function hostGroups(parts: OpenMain, main: Group): Groups {
+  const { config, logger, log, cluster } = parts;
+  return new Groups({
+    nodeId: config.nodeId,
+    main,
+    log,
+    clock: realClock,
+    times: { ...HOSTING_TIMES, rest: config.groupRestMs },
+    exchange: cluster?.groupDirectory ?? NO_DIRECTORY,
+    questions: cluster?.groupDirectory,
+    sealedRetention: config.sealedGroupRetentionMs,
+    yieldTurn,
+    open: (id, { kind, members }) =>
+      openGroup(parts, {
+        id,
+        projections: GROUP_PROJECTIONS[kind],
+        stateBytes: stateShare(),
+        startEngine: cluster?.startGroupEngine(members) ?? startAlone(parts),
+        newHistory: parts.histories.ofGroup(id),
+      }),
+    askToReturn: async (id, others) => cluster?.askToReturn(id, others),
+    onError: (group, err) => logger.error({ group, err }, 'group_failed'),
+  });
+}
+
+type OwnOfGroup = Pick<
+  GroupOptions,
+  'id' | 'projections' | 'startEngine' | 'undo' | 'stateBytes' | 'newHistory'
+>;
+
+function openGroup({ config, logger, log, faults }: MainParts, own: OwnOfGroup): Promise<Group> {
+  const { snapshotIntervalMs: snapshotInterval, retention, historyBytes } = config;
+  return Group.open({
+    ...own,
+    log,
+    clock: realClock,
+    snapshotInterval,
+    retention,
+    historyBytes,
+    yieldTurn,
+    onFault: (fault) => faults.tell(fault),
+    onLoopError: (loop, error) => logger.error({ loop, err: error }, 'loop_failed'),
+  });
+}

@@ -1,0 +1,113 @@
+/**
+ * The logs of sealed groups that every node keeps for audits. A row outlives that of its group, whose name may be used
+ * again. The end of the retention is part of the row, so nodes with different settings delete a log at the same entry.
+ *
+ * ```
+ *  job_sealed ─▶ kept ── kept_until has come, an operator asks, or there are too many ─▶ deleted on every node
+ * ```
+ */
+import { z } from 'zod';
+import type { GroupId } from '../../log/group.ts';
+import { refuse } from '../machine/outcome.ts';
+import {
+  command,
+  type Decision,
+  type Due,
+  type Duty,
+  DUTIES_MAX,
+  type FoldsOf,
+  type Moment,
+  type ReadonlyTables,
+  type Ruling,
+} from '../machine/projection.ts';
+import type { TableDefinition } from '../machine/table.ts';
+import { GROUP_ID, INCARNATION, meantBy } from './group-table.ts';
+import { GROUP_SUMMARIES } from './summaries.ts';
+
+/** Beyond, the log whose retention ends first is deleted. */
+export const SEALED_LOGS_MAX = 10_000;
+
+export interface SealedLogRow extends GroupId {
+  readonly sealed_index: number;
+  /** A log that has an entry of this term at `sealed_index` is the agreed one up to there (Raft's log matching). */
+  readonly sealed_term: number;
+  /** What all outcomes up to the seal hash to. */
+  readonly sealed_root: string;
+  readonly sealed_at: number;
+  readonly kept_until: number;
+}
+
+export const SEALED_LOGS: TableDefinition<SealedLogRow> = {
+  name: 'sealed_logs',
+  key: (row) => String(row.incarnation),
+  columns: [
+    'id',
+    'incarnation',
+    'sealed_index',
+    'sealed_term',
+    'sealed_root',
+    'sealed_at',
+    'kept_until',
+  ],
+  since: 2,
+  indexes: { by_name: ['id', 'incarnation'], by_end: ['kept_until'] },
+};
+
+export function sealedLog(
+  main: ReadonlyTables,
+  { id, incarnation }: GroupId,
+): SealedLogRow | undefined {
+  const row = main.of(SEALED_LOGS).get(String(incarnation));
+  return row?.id === id ? row : undefined;
+}
+
+/** @param name `job/7@41`, or `job/7` for the newest of that name */
+export function sealedLogNamed(main: ReadonlyTables, name: string): SealedLogRow | undefined {
+  const { id, incarnation } = meantBy(name);
+  if (incarnation !== undefined) return sealedLog(main, { id, incarnation });
+  return [...main.of(SEALED_LOGS).select('by_name', [id])].at(-1);
+}
+
+export type SealedLogFacts =
+  | ({ readonly type: 'sealed_log_kept' } & SealedLogRow)
+  | ({ readonly type: 'sealed_log_deleted' } & GroupId);
+
+export function keepLog(ruling: Ruling, row: SealedLogRow): void {
+  const logs = ruling.tables.of(SEALED_LOGS);
+  const [first] = logs.select('by_end', []);
+  if (first !== undefined && logs.size >= SEALED_LOGS_MAX) deleteLog(ruling, first);
+  ruling.emit<SealedLogFacts>({ type: 'sealed_log_kept', ...row });
+}
+
+function deleteLog(ruling: Ruling, { id, incarnation }: GroupId): Decision {
+  if (sealedLog(ruling.tables, { id, incarnation }) === undefined)
+    return refuse('not-found', `there is no sealed log ${id}@${incarnation}`);
+  ruling.emit<SealedLogFacts>({ type: 'sealed_log_deleted', id, incarnation });
+  return undefined;
+}
+
+export const deleteSealedLog = command({
+  summary: 'Delete the log of a sealed group. The leader proposes it when the retention ends.',
+  role: 'operator',
+  traffic: 'control',
+  since: 2,
+  schema: z.object({ id: GROUP_ID, incarnation: INCARNATION }),
+  decide: deleteLog,
+});
+
+export function expiredLogs(tables: ReadonlyTables, { at }: Moment): Due {
+  const duties: Duty[] = [];
+  for (const { id, incarnation, kept_until } of tables.of(SEALED_LOGS).select('by_end', [])) {
+    if (kept_until > at || duties.length === DUTIES_MAX) return { duties, next_at: kept_until };
+    duties.push({ type: 'delete_sealed_log', data: { id, incarnation } });
+  }
+  return { duties, next_at: undefined };
+}
+
+export const SEALED_LOG_FOLDS: FoldsOf<SealedLogFacts> = {
+  sealed_log_kept: (tables, { type: _type, ...row }) => tables.of(SEALED_LOGS).put(row),
+  sealed_log_deleted: (tables, { incarnation }) => {
+    tables.of(SEALED_LOGS).remove(String(incarnation));
+    tables.of(GROUP_SUMMARIES).remove(String(incarnation));
+  },
+};

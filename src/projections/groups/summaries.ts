@@ -1,0 +1,94 @@
+/**
+ * What `main` knows of the jobs in other groups, so that a list of them wakes no group. The leader of each group reports
+ * when the status of a job changes. A summary goes when the log of its group goes.
+ */
+import { z } from 'zod';
+import { DC_JOBS } from '../dc-jobs/dc-job-table.ts';
+import { JOB_STATUSES, type JobStatus } from '../jobs/job-states.ts';
+import { JOBS } from '../jobs/job-table.ts';
+import { command, type FoldsOf, type ReadonlyTables, type Ruling } from '../machine/projection.ts';
+import type { ReadonlyTable, TableDefinition } from '../machine/table.ts';
+import { GROUP_ID, INCARNATION, liveGroup } from './group-table.ts';
+
+/** Summaries that share one entry. */
+export const SUMMARIES_MAX = 1000;
+
+const COUNTS = z
+  .array(
+    z.object({
+      status: z.enum(JOB_STATUSES),
+      count: z.int().min(1).describe('The number of jobs in this status.'),
+    }),
+  )
+  .max(JOB_STATUSES.length);
+
+export const SUMMARY = z.object({
+  group: GROUP_ID,
+  incarnation: INCARNATION,
+  index: z.int().min(1).describe('The entry of the group after which its jobs were counted.'),
+  jobs: COUNTS.describe('Its jobs across datacenters, by status.'),
+  dc_jobs: COUNTS.describe('Its jobs inside datacenters, by status.'),
+});
+export type SummaryRow = Readonly<z.output<typeof SUMMARY>>;
+
+export const GROUP_SUMMARIES: TableDefinition<SummaryRow> = {
+  name: 'group_summaries',
+  key: (row) => String(row.incarnation),
+  columns: ['group', 'incarnation', 'index', 'jobs', 'dc_jobs'],
+  since: 2,
+  indexes: { by_name: ['group', 'incarnation'] },
+};
+
+/** @param tables those of the group itself */
+export function jobCounts(tables: ReadonlyTables): Pick<SummaryRow, 'jobs' | 'dc_jobs'> {
+  return { jobs: byStatus(tables.of(JOBS)), dc_jobs: byStatus(tables.of(DC_JOBS)) };
+}
+
+function byStatus<Row>(table: ReadonlyTable<Row>): { status: JobStatus; count: number }[] {
+  if (table.size === 0) return [];
+  const counts = JOB_STATUSES.map((status) => ({ status, count: table.count('status', status) }));
+  return counts.filter(({ count }) => count > 0);
+}
+
+const NO_JOBS = { index: 0, jobs: [], dc_jobs: [] };
+
+/** Whether `main` lacks what a summary says. That of a deposed leader may come after a newer one. */
+export function isNews(main: ReadonlyTables, summary: SummaryRow): boolean {
+  const { incarnation, index } = summary;
+  const known = main.of(GROUP_SUMMARIES).get(String(incarnation)) ?? NO_JOBS;
+  return index > known.index && textOf(summary) !== textOf(known) && isLiving(main, summary);
+}
+
+function isLiving(main: ReadonlyTables, { group, incarnation }: SummaryRow): boolean {
+  return liveGroup(main, group)?.incarnation === incarnation;
+}
+
+function textOf({ jobs, dc_jobs }: Pick<SummaryRow, 'jobs' | 'dc_jobs'>): string {
+  return [jobs, dc_jobs].map((counts) => counts.map((it) => it.status + it.count).join()).join('/');
+}
+
+export interface GroupSummarized extends SummaryRow {
+  readonly type: 'group_summarized';
+}
+
+function summarize(ruling: Ruling, summaries: readonly SummaryRow[]): undefined {
+  for (const summary of summaries)
+    if (isNews(ruling.tables, summary))
+      ruling.emit<GroupSummarized>({ type: 'group_summarized', ...summary });
+}
+
+export const summarizeGroups = command({
+  summary: 'Record how many jobs other groups have in each status.',
+  origin: 'engine',
+  role: 'admin',
+  traffic: 'control',
+  since: 2,
+  schema: z.object({
+    summaries: z.array(SUMMARY).min(1).max(SUMMARIES_MAX).describe('One for each group.'),
+  }),
+  decide: (ruling, { summaries }) => summarize(ruling, summaries),
+});
+
+export const SUMMARY_FOLDS: FoldsOf<GroupSummarized> = {
+  group_summarized: (tables, { type: _type, ...row }) => tables.of(GROUP_SUMMARIES).put(row),
+};

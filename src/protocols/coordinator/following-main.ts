@@ -1,0 +1,106 @@
+/**
+ * What another group takes over from `main`. Rules read only the tables of their own group, so it has to become an entry there.
+ *
+ * ```
+ *  main has a newer rules version ── somebody asks for the group ─▶ raise_rules_version
+ *  a holder of claims is dead or has left ── the group is woken ──▶ release_node_claims, by its leader
+ * ```
+ */
+import { holdersIn } from '../../projections/jobs/gone-holders.ts';
+import { sealOf } from '../../projections/groups/seal.ts';
+import { RULES, rulesInForce } from '../../projections/machine/rules.ts';
+import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
+import type { Group } from './group.ts';
+import type { HostedGroup } from './hosted-group.ts';
+
+const NOBODY: ReadonlyMap<string, number> = new Map();
+
+/** Of one group. It outlasts the rests of that group. */
+export class FollowingMain {
+  readonly #main: Group;
+  readonly #hosted: HostedGroup;
+  readonly #onError: (error: unknown) => void;
+  /** Who holds claims, and since when, as of the entry `#index`. */
+  #holders = NOBODY;
+  #index = 0;
+  #isProposing = false;
+
+  constructor(main: Group, hosted: HostedGroup, onError: (error: unknown) => void) {
+    this.#main = main;
+    this.#hosted = hosted;
+    this.#onError = onError;
+  }
+
+  /** Proposes the next rules version where the group lacks it. @returns whether it has that of `main` */
+  followRules(group: Group): boolean {
+    if (!this.#hasOlderRules(group)) return true;
+    if (group.leader !== undefined) this.#propose(() => this.#raise(group));
+    return false;
+  }
+
+  /** Once in each round, before the group may go to rest. */
+  followNodes(): void {
+    const { group } = this.#hosted;
+    if (group !== undefined) this.#noteHolders(group);
+    const gone = this.#goneHolders();
+    if (gone.length === 0) return;
+    void this.#hosted.wake('patient');
+    if (group !== undefined) this.#propose(() => release(group, gone));
+  }
+
+  #hasOlderRules({ machine }: Group): boolean {
+    return rulesInForce(machine.tables) < rulesInForce(this.#main.machine.tables);
+  }
+
+  async #raise(group: Group): Promise<void> {
+    // A group that was just woken may not have applied its whole log yet.
+    const { kind } = await group.read();
+    if (kind !== 'at' || !this.#hasOlderRules(group)) return;
+    const data = { version: rulesInForce(group.machine.tables) + 1, ...buildOf(this.#main) };
+    await group.propose({ type: 'raise_rules_version', data, actor: 'upgrade' }, 'control');
+  }
+
+  #noteHolders({ machine: { tables, position } }: Group): void {
+    if (position.index === this.#index) return;
+    this.#index = position.index;
+    const holders = sealOf(tables) === undefined ? holdersIn(tables) : NOBODY;
+    this.#holders = holders.size === 0 ? NOBODY : holders;
+  }
+
+  #goneHolders(): readonly NodeRow[] {
+    const nodes = this.#main.machine.tables.of(NODES);
+    return [...this.#holders].flatMap(([holder, since]) => {
+      const node = nodes.get(holder);
+      return node !== undefined && isGoneAfter(node, since) ? [node] : [];
+    });
+  }
+
+  /** One at a time. Nobody waits for it: what is lost is proposed again at the next look. */
+  #propose(proposal: () => Promise<void>): void {
+    if (this.#isProposing) return;
+    this.#isProposing = true;
+    void proposal()
+      .catch(this.#onError)
+      .finally(() => (this.#isProposing = false));
+  }
+}
+
+function isGoneAfter({ state, state_since }: NodeRow, at: number): boolean {
+  return (state === 'dead' || state === 'left') && at <= state_since;
+}
+
+async function release(group: Group, gone: readonly NodeRow[]): Promise<void> {
+  if (!group.isLeader) return;
+  const releases = gone.map(({ node_id, state_since: gone_at }) =>
+    group.propose(
+      { type: 'release_node_claims', data: { node_id, gone_at }, actor: 'duty' },
+      'control',
+    ),
+  );
+  await Promise.all(releases);
+}
+
+function buildOf({ machine }: Group): { readonly build?: string } {
+  const build = machine.tables.of(RULES).get('rules')?.build;
+  return typeof build === 'string' ? { build } : {};
+}

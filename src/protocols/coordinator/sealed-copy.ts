@@ -1,0 +1,176 @@
+/**
+ * Copies the log of a sealed group to a node that lacks its end: it was away, lost its disk, or had no vote in the group.
+ * The group has no leader any more, and needs none: `main` names the index and term of the seal, so one node that has
+ * this entry is enough.
+ *
+ * ```
+ *  ["sealed-log", group, incarnation, index, term, from]     ─▶ ["frames", [frame, …]] | ["trimmed", snapshot, term] | ["missing"]
+ *  ["sealed-snapshot", group, incarnation, snapshot, offset] ─▶ [bytes in all, sha-256, part]
+ * ```
+ */
+import { indexOf, readFrame, termOf } from '../../log/frame.ts';
+import type { GroupId } from '../../log/group.ts';
+import type { Log } from '../../log/log.ts';
+import { CHUNK_BYTES } from '../../log/reader.ts';
+import type { SnapshotWriter } from '../../log/snapshot-file.ts';
+import { splitFrames } from '../../log/split-frames.ts';
+import type { SealedLogRow } from '../../projections/groups/sealed-logs.ts';
+import type { Fields } from '../transport/fields.ts';
+import type { NodeQuestions } from '../transport/router.ts';
+
+const LOG_TOPIC = 'sealed-log';
+const SNAPSHOT_TOPIC = 'sealed-snapshot';
+
+type Seal = Pick<SealedLogRow, 'sealed_index' | 'sealed_term'>;
+
+/** The node that was asked does not answer, or does not have the log. It is no fault: it is asked again later. */
+export class NoCopy extends Error {}
+
+/** Whether the log here is the agreed one up to the seal. */
+export async function holdsSeal(log: Log, id: GroupId, seal: Seal): Promise<boolean> {
+  if (log.floor(id).index >= seal.sealed_index) return true;
+  return (await termAt(log, id, seal.sealed_index)) === seal.sealed_term;
+}
+
+/** @returns undefined where the log has no such entry */
+export async function termAt(log: Log, id: GroupId, index: number): Promise<number | undefined> {
+  const floor = log.floor(id);
+  if (index === floor.index) return floor.term;
+  const frame = await log.frame(id, index);
+  return frame && termOf(frame);
+}
+
+/** Lets other nodes copy from this one. */
+export function serveCopies(questions: NodeQuestions, log: Log): void {
+  questions.answer(LOG_TOPIC, (_from, question) => logPart(log, question));
+  questions.answer(SNAPSHOT_TOPIC, (_from, question) => snapshotPart(log, question));
+}
+
+async function logPart(log: Log, question: Fields): Promise<readonly unknown[]> {
+  const id = { id: question.text(), incarnation: question.whole() };
+  const seal = { sealed_index: question.whole(), sealed_term: question.whole() };
+  const from = question.whole();
+  if (!(await holdsSeal(log, id, seal))) return ['missing'];
+  if (from <= log.floor(id).index) return oldestSnapshot(log, id);
+  for await (const { frames } of log.read(id, from, { to: seal.sealed_index, uncommitted: true }))
+    return ['frames', splitFrames(frames)];
+  return ['missing'];
+}
+
+async function oldestSnapshot(log: Log, id: GroupId): Promise<readonly unknown[]> {
+  const snapshots = await log.snapshots(id).list();
+  const oldest = snapshots.findLast(({ index }) => index >= log.floor(id).index);
+  if (oldest === undefined) return ['missing'];
+  return ['trimmed', oldest.index, await termAt(log, id, oldest.index)];
+}
+
+async function snapshotPart(log: Log, question: Fields): Promise<readonly unknown[]> {
+  const id = { id: question.text(), incarnation: question.whole() };
+  const reader = await log.snapshots(id).open(question.whole());
+  try {
+    return [reader.bytes, reader.digest, await reader.readAt(question.whole(), CHUNK_BYTES)];
+  } finally {
+    await reader.close();
+  }
+}
+
+export interface CopyOptions {
+  readonly log: Log;
+  readonly id: GroupId;
+  readonly seal: Seal;
+  readonly questions: NodeQuestions;
+  readonly peer: string;
+  /** Whether a snapshot may stand for entries that the peer has trimmed. */
+  readonly takesSnapshot: boolean;
+  readonly isWanted: () => boolean;
+}
+
+/** One attempt, at one peer. */
+export class SealedCopy {
+  readonly #options: CopyOptions;
+
+  constructor(options: CopyOptions) {
+    this.#options = options;
+  }
+
+  /** @throws NoCopy; what was copied so far stays */
+  async run(): Promise<void> {
+    const { sealed_index, sealed_term } = this.#options.seal;
+    for (let from = this.#agreed() + 1; from <= sealed_index;)
+      from = await this.#take(await this.#ask(LOG_TOPIC, [sealed_index, sealed_term, from]), from);
+  }
+
+  /** Entries above it may be those of a deposed leader. */
+  #agreed(): number {
+    const { log, id } = this.#options;
+    const { first, last } = log.bounds(id);
+    return Math.max(first - 1, Math.min(last, log.hardState(id)?.commit ?? 0));
+  }
+
+  async #ask(topic: string, values: readonly unknown[]): Promise<Fields> {
+    const { questions, peer: nodeId, id, isWanted } = this.#options;
+    if (!isWanted()) throw new NoCopy('the copy is not needed any more');
+    return questions
+      .askNode({ nodeId }, topic, [id.id, id.incarnation, ...values])
+      .catch((cause: unknown) => {
+        throw new NoCopy(`${nodeId} does not answer`, { cause });
+      });
+  }
+
+  /** @returns the next index to ask for */
+  #take(answer: Fields, from: number): Promise<number> {
+    const { takesSnapshot, peer } = this.#options;
+    const kind = answer.text();
+    if (kind === 'frames') return this.#append(framesIn(answer, from), from);
+    if (kind === 'trimmed' && takesSnapshot) return this.#install(answer.whole(), answer.whole());
+    throw new NoCopy(`${peer} does not have entry ${from}`);
+  }
+
+  /** As a follower does: what is here stays, up to the first entry of another term. */
+  async #append(frames: readonly Buffer[], from: number): Promise<number> {
+    const { log, id } = this.#options;
+    for (const [place, frame] of frames.entries()) {
+      if ((await termAt(log, id, from + place)) === termOf(frame)) continue;
+      await log.truncate(id, from + place);
+      await log.appendAll(id, frames.slice(place), 'control');
+      break;
+    }
+    return from + frames.length;
+  }
+
+  async #install(index: number, term: number): Promise<number> {
+    const { log, id } = this.#options;
+    if ((await termAt(log, id, index)) === term) return index + 1;
+    const snapshots = log.snapshots(id);
+    const writer = await snapshots.write(index);
+    const digest = await this.#fetch(index, writer).catch(async (error: unknown) => {
+      await writer.abandon();
+      throw error;
+    });
+    if (!(await writer.hold(digest))) throw new NoCopy('the snapshot is damaged');
+    await log.startAfter(id, { index, term });
+    await snapshots.publish(index);
+    return index + 1;
+  }
+
+  /** @returns the sha-256 that the content should have */
+  async #fetch(index: number, writer: SnapshotWriter): Promise<Buffer> {
+    for (let offset = 0; ; offset += CHUNK_BYTES) {
+      const answer = await this.#ask(SNAPSHOT_TOPIC, [index, offset]);
+      const [bytes, digest] = [answer.whole(), Buffer.from(answer.bytes())] as const;
+      await writer.write(answer.bytes());
+      if (offset + CHUNK_BYTES >= bytes) return digest;
+    }
+  }
+}
+
+function framesIn(answer: Fields, from: number): readonly Buffer[] {
+  // What is kept must not hold on to the buffer of the socket.
+  const frames = answer.manyBytes().map((frame) => Buffer.from(frame));
+  const isWhole = frames.every((frame, place) => {
+    const read = readFrame(frame, 0);
+    return read.kind === 'frame' && read.next === frame.length && indexOf(frame) === from + place;
+  });
+  if (frames.length === 0 || !isWhole) throw new NoCopy('the entries are damaged');
+  return frames;
+}

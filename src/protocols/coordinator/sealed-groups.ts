@@ -1,0 +1,160 @@
+/**
+ * The sealed groups of a node. Every node keeps every log that the table `sealed_logs` of `main` names, whether it had a
+ * vote in the group or not: so the logs outlive the machines that wrote them, and any node can answer an audit.
+ *
+ * A sealed group is in memory only while it is read. Logs that are not complete here are completed in the background,
+ * one after another.
+ */
+import type { GroupId } from '../../log/group.ts';
+import type { Log } from '../../log/log.ts';
+import type { Clock, Milliseconds } from '../../log/time.ts';
+import {
+  SEALED_LOGS,
+  sealedLog,
+  sealedLogNamed,
+  type SealedLogRow,
+} from '../../projections/groups/sealed-logs.ts';
+import type { NodeQuestions } from '../transport/router.ts';
+import { ConcurrencyLimit, type Urgency } from './concurrency-limit.ts';
+import type { Group } from './group.ts';
+import { HostedGroup, NO_DIRECTORY } from './hosted-group.ts';
+import { NoCopy, serveCopies } from './sealed-copy.ts';
+import { isComplete, openSealed } from './sealed-log.ts';
+
+/** One for the background, and some for readers. */
+const OPENINGS_MAX = 3;
+/** Groups that stay in memory for their next reader, besides those that a stream follows. */
+const IDLE_MAX = 16;
+
+export interface SealedGroupsOptions {
+  readonly nodeId: string;
+  readonly main: Group;
+  readonly log: Log;
+  readonly clock: Clock;
+  readonly questions: NodeQuestions | undefined;
+  readonly yieldTurn: () => Promise<void>;
+  /** How long a group stays in memory after its last reader. */
+  readonly rest: Milliseconds;
+  /** When a log that could not be completed is tried again. */
+  readonly retry: Milliseconds;
+  /** False where the log may have been deleted already, by an entry that `main` has yet to apply again. */
+  readonly mayHave: (id: GroupId) => boolean;
+  /** Stops the engine of the group, if it still runs. */
+  readonly release: (id: GroupId) => Promise<void>;
+  readonly onError: (group: string, error: unknown) => void;
+}
+
+export class SealedGroups {
+  readonly #options: SealedGroupsOptions;
+  readonly #openings = new ConcurrencyLimit(OPENINGS_MAX);
+  /** By incarnation, the one that was asked for last at the end. */
+  readonly #open = new Map<number, HostedGroup>();
+  #completing: Promise<void> | undefined;
+  /** On the monotonic clock. */
+  #completeAt = Number.POSITIVE_INFINITY;
+  #stopped = false;
+
+  constructor(options: SealedGroupsOptions) {
+    this.#options = options;
+    if (options.questions !== undefined) serveCopies(options.questions, options.log);
+  }
+
+  inMemory(name: string): Group | undefined {
+    const row = sealedLogNamed(this.#options.main.machine.tables, name);
+    return row && this.#open.get(row.incarnation)?.group;
+  }
+
+  /** @returns undefined where there is no such log, or where no node that answers has it */
+  async group(name: string): Promise<Group | undefined> {
+    const row = sealedLogNamed(this.#options.main.machine.tables, name);
+    return row && this.#wake(row, 'urgent');
+  }
+
+  /** The table of sealed logs may have changed. */
+  changed(): void {
+    this.#completeAt = 0;
+  }
+
+  /** Its part of the round of the host. */
+  look(): void {
+    const { clock, rest } = this.#options;
+    for (const hosted of this.#open.values()) this.#letGo(hosted, rest);
+    if (this.#completing !== undefined || clock.monotonic() < this.#completeAt) return;
+    this.#completeAt = Number.POSITIVE_INFINITY;
+    this.#completing = this.#completeAll().finally(() => (this.#completing = undefined));
+  }
+
+  /** Nothing writes to its log any more when this resolves. */
+  async close({ incarnation }: GroupId): Promise<void> {
+    await this.#open.get(incarnation)?.end();
+    this.#open.delete(incarnation);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    await Promise.all([...this.#open.values()].map(({ id }) => this.close(id)));
+    await this.#completing;
+  }
+
+  async #completeAll(): Promise<void> {
+    const { main, log, clock, retry } = this.#options;
+    const isMissing = (row: SealedLogRow): boolean => !isComplete(log, row);
+    const rows = [...main.machine.tables.of(SEALED_LOGS).rows()].filter(isMissing);
+    for (const row of rows) await this.#wake(row, 'patient');
+    if (rows.some(isMissing))
+      this.#completeAt = Math.min(this.#completeAt, clock.monotonic() + retry);
+  }
+
+  async #wake(row: SealedLogRow, urgency: Urgency): Promise<Group | undefined> {
+    if (!this.#isWanted(row)) return undefined;
+    const hosted = this.#open.get(row.incarnation) ?? this.#hosted(row);
+    this.#open.delete(row.incarnation);
+    this.#makeRoom();
+    this.#open.set(row.incarnation, hosted);
+    return hosted.wake(urgency);
+  }
+
+  #isWanted(row: SealedLogRow): boolean {
+    const { main, mayHave } = this.#options;
+    return !this.#stopped && sealedLog(main.machine.tables, row) !== undefined && mayHave(row);
+  }
+
+  /** A read-only group has nothing to stop, and a request that has it in hand can finish. */
+  #makeRoom(): void {
+    const idle = [...this.#open.values()].filter(({ group }) => group?.isQuiet === true);
+    for (const { id } of idle.slice(0, 1 - IDLE_MAX)) this.#open.delete(id.incarnation);
+  }
+
+  #letGo(hosted: HostedGroup, idle: Milliseconds): void {
+    hosted.restAfter(idle);
+    if (hosted.kind === 'asleep') this.#open.delete(hosted.id.incarnation);
+  }
+
+  #hosted(row: SealedLogRow): HostedGroup {
+    const { clock, release } = this.#options;
+    const id = { id: row.id, incarnation: row.incarnation };
+    const onError = (error: unknown): void => {
+      if (!(error instanceof NoCopy)) this.#options.onError(row.id, error);
+    };
+    const isWanted = (): boolean => this.#isWanted(row);
+    const open = async (): Promise<Group> => {
+      await release(id);
+      if (!isWanted()) throw new NoCopy('the log was deleted meanwhile');
+      return openSealed({ ...this.#options, id, row, peers: this.#peers(), isWanted, onError });
+    };
+    return new HostedGroup({
+      id,
+      clock,
+      exchange: NO_DIRECTORY,
+      openings: this.#openings,
+      open,
+      onError,
+    });
+  }
+
+  #peers(): readonly string[] {
+    const { main, nodeId } = this.#options;
+    const { voters, learners } = main.members();
+    return [...voters, ...learners].map(({ id }) => id).filter((id) => id !== nodeId);
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * Opens the log of a sealed group for reading. The first time on a node, that completes the log:
+ *
+ * ```
+ *  (closed) ─▶ copied, if the seal is not here ─▶ decided again ─▶ the digest that main has ─▶ (sealed)
+ * ```
+ *
+ * The two marks stand in the hard state, as a vote for a name that no node can have. So a node whose `main` is still old
+ * after a start does not take the log for that of a living group, and a start checks no log twice.
+ */
+import type { GroupId } from '../../log/group.ts';
+import type { HardState } from '../../log/hard-state.ts';
+import type { Log } from '../../log/log.ts';
+import { decodeOutcomePage, firstOfPage } from '../../log/outcome-page.ts';
+import type { Clock } from '../../log/time.ts';
+import type { SealedLogRow } from '../../projections/groups/sealed-logs.ts';
+import { projectionsOf } from '../../projections/registry.ts';
+import type { NodeQuestions } from '../transport/router.ts';
+import { Group } from './group.ts';
+import { holdsSeal, NoCopy, SealedCopy } from './sealed-copy.ts';
+import { startSealed } from './sealed-engine.ts';
+
+export const CLOSED = '(closed)';
+const SEALED = '(sealed)';
+const NO_STATE: HardState = { term: 0, vote: '', commit: 0, members: [] };
+
+/** Whether no engine may write to this log again. */
+export function isClosed(log: Log, id: GroupId): boolean {
+  const vote = log.hardState(id)?.vote;
+  return vote === CLOSED || vote === SEALED;
+}
+
+export function isComplete(log: Log, row: SealedLogRow): boolean {
+  return log.hardState(row)?.vote === SEALED && log.bounds(row).last >= row.sealed_index;
+}
+
+export interface SealedLogOptions {
+  readonly log: Log;
+  readonly clock: Clock;
+  readonly id: GroupId;
+  readonly row: SealedLogRow;
+  /** Undefined: this node is alone. */
+  readonly questions: NodeQuestions | undefined;
+  readonly peers: readonly string[];
+  readonly isWanted: () => boolean;
+  readonly yieldTurn: () => Promise<void>;
+  readonly onError: (error: unknown) => void;
+}
+
+/** @throws NoCopy where neither this node nor any that answers has the log */
+export async function openSealed(options: SealedLogOptions): Promise<Group> {
+  const { log, id, row } = options;
+  if (isComplete(log, row)) return verified(await replayed(options), row);
+  if (!isClosed(log, id)) await mark(options, CLOSED);
+  await copyIfMissing(options);
+  const group = verified(await replayed(options), row);
+  await recordLastPage(log, group);
+  await mark(options, SEALED);
+  return group;
+}
+
+async function mark({ log, id, row }: SealedLogOptions, vote: string): Promise<void> {
+  await log.flush();
+  const state = log.hardState(id) ?? NO_STATE;
+  // A new term, since a store votes once in each.
+  const term = Math.max(state.term, row.sealed_term, log.bounds(id).lastTerm) + 1;
+  await log.saveHardState(id, { ...state, term, vote });
+}
+
+async function copyIfMissing(options: SealedLogOptions): Promise<void> {
+  const { log, id, row } = options;
+  const copies = copiesOf(options);
+  while (!(await holdsSeal(log, id, row))) {
+    const copy = copies.shift();
+    if (copy === undefined) throw new NoCopy(`no node that answers has the log of ${id.id}`);
+    await copy.run().catch(options.onError);
+  }
+}
+
+/** A whole log from any peer is better than a snapshot from the first. */
+function copiesOf({ questions, peers, row: seal, ...options }: SealedLogOptions): SealedCopy[] {
+  if (questions === undefined) return [];
+  return [false, true].flatMap((takesSnapshot) =>
+    peers.map((peer) => new SealedCopy({ ...options, questions, seal, peer, takesSnapshot })),
+  );
+}
+
+function replayed({ log, clock, id, row, yieldTurn, onError }: SealedLogOptions): Promise<Group> {
+  return Group.open({
+    id,
+    log,
+    clock,
+    yieldTurn,
+    isReadOnly: true,
+    projections: projectionsOf(id.id),
+    startEngine: startSealed(log, row),
+    snapshotInterval: Number.POSITIVE_INFINITY,
+    retention: { kind: 'all' },
+    historyBytes: Number.POSITIVE_INFINITY,
+    onFault: onError,
+    onLoopError: (_loop, error) => onError(error),
+  });
+}
+
+/** A snapshot from after the seal has a later digest; its own checksum covers it. */
+function verified(group: Group, { id, sealed_index, sealed_root }: SealedLogRow): Group {
+  const { machine } = group;
+  if (machine.position.index > sealed_index || machine.digest() === sealed_root) return group;
+  throw new Error(
+    `the log of ${id} does not lead to the digest that was recorded at its seal; read it at another node`,
+  );
+}
+
+/** For audits of the directory. A page that is there may go on beyond the seal, with what was refused. */
+async function recordLastPage(log: Log, { id, machine }: Group): Promise<void> {
+  const last = machine.unfinishedPage();
+  if (last === undefined) return;
+  const recorded = outcomesIn(await log.outcomePage(id, last.page));
+  if (firstOfPage(last.page) + recorded <= machine.position.index)
+    log.putOutcomePage(id, last.page, last.encoded);
+}
+
+function outcomesIn(page: Buffer | undefined): number {
+  if (page === undefined) return 0;
+  const read = decodeOutcomePage(page);
+  return read.kind === 'page' ? read.outcomes.length : 0;
+}
