@@ -1,7 +1,7 @@
 /** The settings by which a node keeps and calls webhooks. */
 import type { Milliseconds } from '../log/time.ts';
 import { type AllowList, isAllowListEntry } from '../protocols/webhooks/allow-list.ts';
-import { parseList } from './quantities.ts';
+import { parseList } from '../api/wire/quantities.ts';
 import { setting } from './setting.ts';
 import { duration, reader, secret } from './values.ts';
 

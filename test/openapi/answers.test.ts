@@ -1,7 +1,10 @@
+import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Endpoint } from '../../src/api/rest/endpoint.ts';
 import { ENDPOINTS } from '../../src/api/rest/server.ts';
 import { SOURCE_ENDPOINTS } from '../../src/api/source/source-endpoints.ts';
+import { sealFor } from '../../src/api/sealing.ts';
+import { Keyring } from '../../src/protocols/webhooks/keyring.ts';
 import { type RunningNode, startNode } from '../api/running-node.ts';
 import type { Method } from '../api/ask.ts';
 import { CheckedAsking, isCheckable } from './described.ts';
@@ -10,6 +13,8 @@ let node: RunningNode;
 let ask: CheckedAsking;
 beforeAll(async () => {
   node = await startNode();
+  const keyring = new Keyring({ key: 'any', formerKey: undefined, randomBytes });
+  sealFor(node.group, { keyring, allow: ['127.0.0.1'] });
   ask = new CheckedAsking(node.server);
 });
 afterAll(() => node.stop());
@@ -164,6 +169,19 @@ const NODE: readonly Step[] = [
   ['PUT', '/v1/jobs/j/fence-token', {}],
   ['DELETE', '/v1/jobs/j', {}],
   ['POST', '/v1/nodes/gpu-1/heartbeat', { load: { cpu_percent: 50 } }],
+  ['PUT', '/v1/training/hex8', { requires: { min_gpus: 1 } }],
+  ['POST', '/v1/training/hex8/report', { games: 5, elo: 1500 }],
+  ['POST', '/v1/training/hex8/resume', {}],
+  ['GET', '/v1/training'],
+  ['GET', '/v1/training/hex8'],
+  ['DELETE', '/v1/training/hex8'],
+  // This node has no sender.
+  ['PUT', '/v1/webhooks/h', { url: 'http://127.0.0.1/', format: 'slack' }],
+  ['POST', '/v1/webhooks/h/test', {}],
+  ['POST', '/v1/webhooks/h/skip', { through: 1 }],
+  ['GET', '/v1/webhooks'],
+  ['GET', '/v1/webhooks/h'],
+  ['DELETE', '/v1/webhooks/h'],
   ['GET', '/health'],
   ['GET', '/livez'],
   ['GET', '/readyz'],
