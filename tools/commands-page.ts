@@ -6,6 +6,7 @@ import {
   valuesOf,
   withDescription,
 } from '../src/api/rest/json-schemas.ts';
+import { EVERY_GROUP } from '../src/projections/groups/group-projections.ts';
 import type { CommandRule, Projection } from '../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../src/projections/registry.ts';
 
@@ -28,7 +29,8 @@ This page is made of the schemas: \`npx tsx tools/make-commands-page.ts\` writes
 const schemas = new JsonSchemas();
 
 export function commandsPage(): string {
-  return [INTRODUCTION, ...MAIN_PROJECTIONS.map(sectionOf)].join('\n');
+  const projections = [...new Set([...MAIN_PROJECTIONS, ...EVERY_GROUP])];
+  return [INTRODUCTION, ...projections.map(sectionOf)].join('\n');
 }
 
 function sectionOf({ name, summary, commands }: Projection): string {

@@ -335,7 +335,15 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   ),
 
   assign_job: recipe({ ...placed, node_id: node }),
-  place_job: recipe({ ...placed, candidates: fc.array(candidate, { maxLength: 4 }) }),
+  place_job: recipe({
+    ...placed,
+    // The few shared ids are soon taken.
+    job_id: fc.oneof(
+      job,
+      fc.nat(99).map((number) => `p${number}`),
+    ),
+    candidates: fc.array(candidate, { maxLength: 4 }),
+  }),
   start_job: recipe({ which, job_id: job, token }, at(JOBS)),
   complete_job_assignment: recipe({ which, job_id: job, token, result: json }, at(JOBS)),
   fail_job_assignment: recipe({ which, job_id: job, token, error: text }, at(JOBS)),
