@@ -34,7 +34,7 @@ import { Group } from '../../src/protocols/coordinator/group.ts';
 import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
 import { yieldTurn } from '../../src/node/real-clock.ts';
 import { anyStep, type Step } from '../projections/any-history.ts';
-import { proposed } from '../projections/command-table.ts';
+import { proposed, RECIPES } from '../projections/command-table.ts';
 
 export const GOLDEN_GROUP = { id: 'main', incarnation: 0 } as const;
 export const GOLDEN_NODE = 'golden-node';
@@ -170,7 +170,17 @@ async function complete(writing: Writing): Promise<void> {
     if (from >= steps.length)
       throw new Error(`never applied: ${missing(writing.effective).join(', ')}`);
     await writeTogether(writing, steps.slice(from, from + TOGETHER));
+    await writeTogether(
+      writing,
+      missing(writing.effective).map((type) => stepOf(type, from)),
+    );
   }
+}
+
+/** Some types need a state that is rare and short, so chance alone seldom draws them in time. */
+function stepOf(type: string, seed: number): Step {
+  const [data] = fc.sample(RECIPES[type]!.data, { seed, numRuns: 1 });
+  return { pause: 0, before: 'nothing', extras: {}, intent: { type, data: data! } };
 }
 
 /** To the newest version, once: the first life does it. */
