@@ -24,12 +24,18 @@ const PAGES = [
 ].map((name) => `docs/${name}.md`);
 
 /** Each is followed in a clone of its own. */
-const IN_A_CLONE = ['README.md', 'docs/campaign.md'];
+const IN_A_CLONE = ['README.md', 'docs/campaign.md', 'docs/webhooks.md'];
 
 /** For people who write programs: followed one after another beside the node that `npm start` runs. */
-const OF_PROGRAMS = ['api', 'client', 'jobs', 'source-endpoints', 'membership', 'worker'].map(
-  (name) => `docs/${name}.md`,
-);
+const OF_PROGRAMS = [
+  'api',
+  'client',
+  'jobs',
+  'source-endpoints',
+  'membership',
+  'training',
+  'worker',
+].map((name) => `docs/${name}.md`);
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-pages-'));
 afterAll(() => rmSync(folder, { recursive: true }));

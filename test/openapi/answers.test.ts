@@ -182,6 +182,8 @@ const NODE: readonly Step[] = [
   ['GET', '/v1/webhooks'],
   ['GET', '/v1/webhooks/h'],
   ['DELETE', '/v1/webhooks/h'],
+  ['GET', '/v1/groups/summaries'],
+  ['GET', '/v1/groups/sealed'],
   ['GET', '/health'],
   ['GET', '/livez'],
   ['GET', '/readyz'],

@@ -46,7 +46,7 @@ const BODIES: Readonly<Record<string, unknown>> = {
   reportTraining: { games: 250 },
   configureTraining: { requires: { min_gpus: 1 }, parameters: { epochs: 5 } },
   putWebhook: {
-    url: 'https://alerts.example/quorate',
+    url: 'http://127.0.0.1:9000/events',
     events: ['node_offline', 'work_dead'],
     secret: 'whsec_ and 32 random bytes in base64',
   },

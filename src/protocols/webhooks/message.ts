@@ -70,7 +70,7 @@ const BODIES: Readonly<Record<Format, (row: OutboxRow) => object>> = {
   slack: ({ event }) => ({ text: escaped(sentenceOf(event)), mrkdwn: false }),
 };
 
-/** The error of a worker must not become a mention or a link. */
+/** The error of a worker must not become a mention or a disguised link. */
 function escaped(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 }
