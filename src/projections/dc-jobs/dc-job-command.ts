@@ -56,7 +56,7 @@ export function dcJobCommand<Schema extends z.ZodType<DcJobPlace>>(
   return command({
     ...spec,
     since: 2,
-    grows: spec.traffic === 'dispatch',
+    grows: spec.traffic !== 'control',
     changed: dcJobChanged,
     decide: (ruling, data) =>
       obstacleTo(ruling.tables, data, name) ?? deposed(ruling, data) ?? decide(ruling, data),

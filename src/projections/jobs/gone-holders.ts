@@ -1,6 +1,6 @@
 /**
  * What follows for jobs when a node dies or leaves: its claims are released, so that others take them without a takeover.
- * Claims of jobs that are over stay, as the record of who ran them.
+ * Claims of jobs that are over, and of datacenters that have reported, stay as the record of who ran them.
  *
  * In `main` this is part of the entry that records the death. Another group has no table of nodes, so its leader
  * proposes `release_node_claims`.
@@ -12,6 +12,7 @@ import { command, projection, type ReadonlyTables, type Ruling } from '../machin
 import { claimKey, type ClaimRow, JOB_CLAIMS } from './claim-table.ts';
 import { emitRelease } from './claims.ts';
 import { JOBS } from './job-table.ts';
+import { DC_RESULTS, resultKey } from './result-table.ts';
 
 /** @param gone_at later claims stay: the node made them when it was back */
 export function releaseJobClaimsOf(
@@ -32,7 +33,15 @@ export function holdersIn(tables: ReadonlyTables): ReadonlyMap<string, number> {
   return holders;
 }
 
-function isOpen(tables: ReadonlyTables, { kind, job_id, dc_id }: ClaimRow): boolean {
+function isOpen(tables: ReadonlyTables, row: ClaimRow): boolean {
+  const { job_id, dc_id } = row;
+  const hasReported =
+    row.kind === 'dc_manager' &&
+    tables.of(DC_RESULTS).has(resultKey({ job_id, dc_id: String(dc_id) }));
+  return !hasReported && isJobOpen(tables, row);
+}
+
+function isJobOpen(tables: ReadonlyTables, { kind, job_id, dc_id }: ClaimRow): boolean {
   const job =
     kind === 'job_leader'
       ? tables.of(DC_JOBS).get(dcJobKey({ job_id, dc_id: String(dc_id) }))

@@ -53,7 +53,7 @@ export function jobCommand<Schema extends z.ZodType<Named>>(
   return command({
     ...spec,
     since: 2,
-    grows: spec.traffic === 'dispatch',
+    grows: spec.traffic !== 'control',
     changed: (tables, { job_id }) => tables.of(JOBS).get(job_id)?.changed_index ?? 0,
     decide: (ruling, data) => obstacleTo(ruling.tables, data.job_id, name) ?? decide(ruling, data),
   });

@@ -32,6 +32,9 @@ function claimed(group: string): World {
     world.do('set_job', { job_id });
     world.do('update_dc_manager', { job_id, dc_id: 'east', manager_id: 'm1' });
   }
+  world.do('update_dc_manager', { job_id: 'open', dc_id: 'done', manager_id: 'm1' });
+  world.do('set_target_dcs', { job_id: 'open', target_dcs: ['done', 'east'] });
+  world.do('set_dc_result', { job_id: 'open', dc_id: 'done', status: 'completed' });
   world.do('track_remote_job', { job_id: 'open', leader_id: 'm1' });
   world.do('update_dc_manager', { job_id: 'open', dc_id: 'west', manager_id: 'm2' });
   world.do('set_job', { job_id: 'over', status: 'completed' });
