@@ -7,7 +7,7 @@
  * | suspected | no change | no change |
  * | dead | dead after the restart grace | the same, once a heartbeat is overdue too |
  * | nothing; or dead, but it has reported since | dead after `PEER_TIMEOUT` | heartbeats decide |
- * | gossip has not started on this node | heartbeats decide | heartbeats decide |
+ * | dead by one observer only; or gossip has not started | heartbeats decide | heartbeats decide |
  *
  * Suspicions stay out of the log, because most are refuted within a second. Load, the end of single processes and a node's
  * own word that it leaves come from its reports in every mode.
@@ -87,10 +87,8 @@ export class GossipDetector implements Detector {
   #byGossip(row: NodeRow, now: number): Opinion | undefined {
     const member = this.#nodes.get(row.node_id);
     if (member === undefined) return this.#ofAbsent(row, Number.POSITIVE_INFINITY, now);
-    if (isLiving(member)) return this.#ofLiving(row, member, now);
-    return this.#isProvenDead(member)
-      ? this.#ofDead(row, member, now)
-      : this.#ofAbsent(row, member.age_ms, now);
+    if (member.state === 'left') return this.#ofAbsent(row, member.age_ms, now);
+    return isLiving(member) ? this.#ofLiving(row, member, now) : this.#ofDead(row, member, now);
   }
 
   #ofLiving(row: NodeRow, member: MemberView, now: number): Opinion | undefined {
@@ -102,13 +100,17 @@ export class GossipDetector implements Detector {
       : undefined;
   }
 
-  /** A death needs a second observer, if there is a second node. */
-  #isProvenDead({ node_id, state, observers, age_ms }: MemberView): boolean {
-    const hasReportedSince = this.#options.heartbeats.silenceOf(node_id) < age_ms;
-    return state === 'dead' && observers.length >= Math.min(2, this.#living) && !hasReportedSince;
+  #ofDead(row: NodeRow, member: MemberView, now: number): Opinion | undefined {
+    const { heartbeats } = this.#options;
+    // A death needs a second observer, if there is a second node.
+    if (member.observers.length < Math.min(2, this.#living)) return heartbeats.opinionOf(row, now);
+    const hasReportedSince = heartbeats.silenceOf(row.node_id) < member.age_ms;
+    return hasReportedSince
+      ? this.#ofAbsent(row, member.age_ms, now)
+      : this.#afterGrace(row, member, now);
   }
 
-  #ofDead(row: NodeRow, member: MemberView, now: number): Opinion | undefined {
+  #afterGrace(row: NodeRow, member: MemberView, now: number): Opinion | undefined {
     const grace = isFlapping(row, now)
       ? this.#options.heartbeats.timeoutFor(row, now)
       : RESTART_GRACE_MS;
@@ -118,18 +120,23 @@ export class GossipDetector implements Detector {
   }
 
   #mayDeclare({ node_id }: NodeRow): boolean {
-    const { gossip, heartbeats, interval, peerTimeout } = this.#options;
+    const { heartbeats, interval, peerTimeout } = this.#options;
     if (this.#watched < peerTimeout) return false;
-    return gossip.mode === 'swim' || heartbeats.silenceOf(node_id) >= OVERDUE * interval;
+    return !this.#countsHeartbeats || heartbeats.silenceOf(node_id) >= OVERDUE * interval;
   }
 
   #ofAbsent(row: NodeRow, absence: Milliseconds, now: number): Opinion | undefined {
-    const { gossip, heartbeats, nodeId } = this.#options;
-    if (gossip.mode === 'hybrid') return heartbeats.opinionOf(row, now);
+    const { heartbeats, nodeId } = this.#options;
+    if (this.#countsHeartbeats) return heartbeats.opinionOf(row, now);
     const waited = Math.min(absence, this.#watched, now - row.state_since);
     return waited >= heartbeats.timeoutFor(row, now)
       ? opinion('dead', row, { incarnation: 0, observers: [nodeId] })
       : undefined;
+  }
+
+  /** A leader that is alone in gossip may be the one that is cut off. It must not bury the fleet. */
+  get #countsHeartbeats(): boolean {
+    return this.#options.gossip.mode === 'hybrid' || this.#living < 2;
   }
 
   get #watched(): Milliseconds {
