@@ -19,6 +19,7 @@ import { type Benchmark, DEFAULT_DIRECTORY, type Settings } from './benchmark.ts
 import { core } from './core.ts';
 import { elections } from './elections.ts';
 import { FAILOVER } from './failover.ts';
+import { GOSSIP } from './gossip.ts';
 import { idle } from './idle.ts';
 import { memory } from './memory.ts';
 import { Busy } from './quiet.ts';
@@ -41,6 +42,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   ...AGAINST_ETCD,
   ...AGAINST_BULLMQ,
   ...FAILOVER,
+  ...GOSSIP,
   waking,
   elections,
   core,
