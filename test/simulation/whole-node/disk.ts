@@ -13,6 +13,7 @@
  * A batch is there as a whole or not at all; a file that was not synced may be cut off anywhere; a name
  * whose directory was not synced may be the old one. All waiting goes through the life of the process.
  */
+import { faultOf } from '../../../src/log/fault.ts';
 import type { Files, Note, OpenFile } from '../../../src/log/files.ts';
 import type { Pair, Range, Store, StoreBatch } from '../../../src/log/store.ts';
 import type { Chance } from '../raft-core/chance.ts';
@@ -218,7 +219,10 @@ export class SimulatedDisk {
           life,
           this.#visible.within(text(from), text(to)).map((key) => [key, undefined] as const),
           false,
-        ),
+        ).catch((error: unknown) => {
+          // As the real store names it. A failed write during recovery is no damage.
+          throw faultOf(error);
+        }),
       reclaim: () => soon(() => undefined),
       approximateSize: (range) =>
         soon(() => pairs(range).reduce((sum, [key, value]) => sum + key.length + value.length, 0)),
