@@ -146,7 +146,8 @@ async function hostTowards({ host }: Place): Promise<readonly string[]> {
 }
 
 function dial(url: string): RelayLink {
-  const target = url.replace(/^http/, 'ws').replace(/\/$/, '') + RELAY_ROUTE;
+  const { origin, pathname } = new URL(url);
+  const target = origin.replace(/^http/, 'ws') + pathname.replace(/\/$/, '') + RELAY_ROUTE;
   return relayLink(
     new WebSocket(target, { perMessageDeflate: false, maxPayload: STREAM_BYTES_MAX }),
   );
