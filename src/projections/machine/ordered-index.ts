@@ -6,6 +6,7 @@
  * first. `AFTER_TEXT` and `AFTER_NUMBER` stand above everything and let a scan jump behind a prefix.
  */
 import { assert } from './assert.ts';
+import type { Tuples } from './partitioned-tuples.ts';
 import { SortedTuples } from './sorted-tuples.ts';
 
 export type IndexPart = string | number;
@@ -70,7 +71,11 @@ export interface ReadonlyOrderedIndex {
 }
 
 export class OrderedIndex implements ReadonlyOrderedIndex {
-  readonly #tuples = new SortedTuples();
+  readonly #tuples: Tuples;
+
+  constructor(tuples: Tuples = new SortedTuples()) {
+    this.#tuples = tuples;
+  }
 
   get size(): number {
     return this.#tuples.size;

@@ -25,7 +25,7 @@ export function bytesOf(value: unknown): number {
 function bytesIn(members: object): number {
   let bytes = 0;
   if (Array.isArray(members)) for (const item of members) bytes += bytesOf(item);
-  else for (const [name, value] of Object.entries(members)) bytes += name.length + bytesOf(value);
+  else for (const name in members) bytes += name.length + bytesOf(valueIn(members, name));
   return bytes;
 }
 
@@ -78,7 +78,8 @@ export class RowBytes<Row> {
   plan(before: Row | undefined, after: Row | undefined): void {
     const { columns } = this.#heavy;
     this.#planned = addedBy(columns, before, after);
-    const [from, to] = [this.#overIn(before), this.#overIn(after)];
+    const from = this.#overIn(before);
+    const to = this.#overIn(after);
     this.#plannedOver = { rows: to.rows - from.rows, said: to.said - from.said };
   }
 
@@ -100,7 +101,8 @@ export class RowBytes<Row> {
 export function addedBy(columns: readonly string[], before: unknown, after: unknown): number {
   let bytes = 0;
   for (const name of columns) {
-    const [old, now] = [valueIn(before, name), valueIn(after, name)];
+    const old = valueIn(before, name);
+    const now = valueIn(after, name);
     if (old !== now) bytes += bytesOf(now) - bytesOf(old);
   }
   return bytes;

@@ -12,6 +12,7 @@ import {
   OrderedIndex,
   type ReadonlyOrderedIndex,
 } from './ordered-index.ts';
+import { PartitionedTuples } from './partitioned-tuples.ts';
 import { RisingIndex } from './rising-index.ts';
 
 /** A column that holds text or numbers, or what makes them of a row. */
@@ -19,11 +20,19 @@ export type PartOf<Row> = (keyof Row & string) | ((row: Row) => IndexPart);
 
 /**
  * An index: the parts of the one tuple that every row has, or what maps a row to the tuples it appears
- * under (none, one or several), or a number of the row that mostly rises when it is replaced
+ * under (none, one or several), or to one at most, or a number of the row that mostly rises when it is replaced
  * (`rising-index.ts`). The row's key is appended, so the order is total.
  */
 export type IndexOf<Row> =
-  readonly PartOf<Row>[] | ((row: Row) => readonly IndexKey[]) | Rising<Row>;
+  readonly PartOf<Row>[] | ((row: Row) => readonly IndexKey[]) | Single<Row> | Rising<Row>;
+
+/** Cheaper than a list of tuples: for tables that every command changes. */
+interface Single<Row> {
+  /** Undefined: the row is not in the index. */
+  readonly tuple: (row: Row) => IndexKey | undefined;
+  /** Whether the first part is one of a few words (`partitioned-tuples.ts`). */
+  readonly isPartitioned?: boolean;
+}
 
 interface Rising<Row> {
   readonly rising: (row: Row) => number;
@@ -42,12 +51,14 @@ export interface RowIndex<Row> extends OwnIndex<Row> {
 
 export function rowIndex<Row>(index: IndexOf<Row>): RowIndex<Row> {
   if (typeof index === 'function') return new MappedIndex(index);
+  if ('tuple' in index) return new SingleIndex(index);
   return 'rising' in index ? new RisingIndex(index.rising) : new PartsIndex(index);
 }
 
 /** The tuples of a row under an index, without its key. */
 export function tuplesUnder<Row>(index: IndexOf<Row>, row: Row): readonly IndexKey[] {
   if (typeof index === 'function') return index(row);
+  if ('tuple' in index) return [index.tuple(row)].filter((tuple) => tuple !== undefined);
   return ['rising' in index ? [index.rising(row)] : index.map((part) => partOf(part, row))];
 }
 
@@ -97,6 +108,44 @@ class PartsIndex<Row> implements RowIndex<Row> {
 function areEqual(one: IndexKey, other: IndexKey): boolean {
   for (let part = 0; part < one.length; part++) if (one[part] !== other[part]) return false;
   return true;
+}
+
+/** A row has one tuple, or none. */
+class SingleIndex<Row> implements RowIndex<Row> {
+  readonly ordered: OrderedIndex;
+  readonly #tuple: Single<Row>['tuple'];
+  #from: IndexKey | undefined;
+  #to: IndexKey | undefined;
+  #isMoved = false;
+
+  constructor({ tuple, isPartitioned = false }: Single<Row>) {
+    this.#tuple = tuple;
+    this.ordered = new OrderedIndex(isPartitioned ? new PartitionedTuples() : undefined);
+  }
+
+  plan(before: Row | undefined, after: Row | undefined): void {
+    const from = this.#tupleOf(before);
+    const to = this.#tupleOf(after);
+    this.#isMoved = differ(from, to);
+    if (!this.#isMoved) return;
+    if (to !== undefined) this.ordered.assertPlaced(to);
+    this.#from = from;
+    this.#to = to;
+  }
+
+  move(key: string): void {
+    if (!this.#isMoved) return;
+    if (this.#from !== undefined) this.ordered.take(this.#from, key);
+    if (this.#to !== undefined) this.ordered.put(this.#to, key);
+  }
+
+  #tupleOf(row: Row | undefined): IndexKey | undefined {
+    return row === undefined ? undefined : this.#tuple(row);
+  }
+}
+
+function differ(one: IndexKey | undefined, other: IndexKey | undefined): boolean {
+  return one === undefined || other === undefined ? one !== other : !isSame(one, other);
 }
 
 const NO_TUPLES: readonly IndexKey[] = [];

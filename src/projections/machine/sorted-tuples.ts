@@ -112,8 +112,15 @@ export class SortedTuples {
   #blockFor(tuple: Tuple, key: Key): number {
     const last = this.#blocks.length - 1;
     if (this.#endsBelow(this.#blocks[last] as Block, tuple, key)) return last;
-    let low = 0;
-    let high = last;
+    // Queues are served from the front.
+    return last > 0 && this.#endsBelow(this.#blocks[0] as Block, tuple, key)
+      ? this.#laterBlockFor(tuple, key)
+      : 0;
+  }
+
+  #laterBlockFor(tuple: Tuple, key: Key): number {
+    let low = 1;
+    let high = this.#blocks.length - 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#endsBelow(this.#blocks[middle] as Block, tuple, key)) low = middle + 1;
@@ -173,9 +180,9 @@ export class SortedTuples {
   /** What becomes of a block that has shrunk: gone, or one with the next. */
   #join(number: number): void {
     const block = this.#blocks[number] as Block;
-    const next = this.#blocks[number + 1] ?? [];
+    const next = this.#blocks[number + 1];
     if (block.length === 0) return this.#drop(number);
-    if (block.length + next.length > JOINED_TUPLES * this.#width) return;
+    if (next === undefined || block.length + next.length > JOINED_TUPLES * this.#width) return;
     block.push(...next);
     this.#blocks.splice(number + 1, 1);
   }

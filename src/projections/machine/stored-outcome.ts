@@ -37,8 +37,10 @@ function repeats({ type }: Fact): boolean {
 }
 
 function stripped(fact: Fact): Fact {
-  const { [REPEATED[fact.type] as keyof Fact]: _repeated, ...stored } = fact;
-  return stored as Fact;
+  const repeated = REPEATED[fact.type];
+  const stored: Record<string, unknown> = {};
+  for (const name in fact) if (name !== repeated) stored[name] = fact[name as keyof Fact];
+  return stored as unknown as Fact;
 }
 
 /** @param data of the command that led to it */

@@ -97,6 +97,7 @@ function ripenedIn(tables: ReadonlyTables, moment: Moment, queue: string): reado
 }
 
 function offerRipened(ruling: Ruling, queue: string): void {
+  if (ruling.tables.of(WORK).count('status', 'scheduled') === 0) return;
   const ripened = ripenedIn(ruling.tables, ruling, queue);
   activateRipe(
     ruling,
@@ -113,8 +114,15 @@ function grant(
   const { work_id, timeout_seconds } = row;
   const lease_ms = lease_seconds * 1000;
   const deadline_at = deadlineOf({ claimed_at: ruling.at, timeout_seconds }, lease_ms, ruling);
-  const granted = { work_id, node_id, token, lease_ms, deadline_at, place };
-  tell(ruling, row.queue, { type: 'work_claimed', ...granted });
+  tell(ruling, row.queue, {
+    type: 'work_claimed',
+    work_id,
+    node_id,
+    token,
+    lease_ms,
+    deadline_at,
+    place,
+  });
   return { work_id, token, attempt: row.attempts + 1, deadline_at };
 }
 

@@ -8,7 +8,7 @@
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { ReadonlyTables, Ruling } from '../machine/projection.ts';
-import { isCompleted, UNMEETABLE } from './dependency-failures.ts';
+import { isAwaited, isCompleted, UNMEETABLE } from './dependency-failures.ts';
 import { type Facts, tell } from './facts.ts';
 import type { WorkItem } from './work-item.ts';
 import { isRipe, waitingStatus, WORK, type WorkRow, workRow } from './work-table.ts';
@@ -57,6 +57,7 @@ export function circular(detail: string, work_ids: readonly string[]): Refusal {
 
 /** The items waiting for one that is about to be completed. */
 export function waitersFor(tables: ReadonlyTables, work_id: string): readonly string[] {
+  if (!isAwaited(tables, work_id)) return [];
   return [...tables.of(WORK).select('by_dependency', [work_id])].map((row) => row.work_id);
 }
 

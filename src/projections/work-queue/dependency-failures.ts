@@ -74,7 +74,8 @@ export function noteUnmeetable(
   tables.of(UNMEETABLE).put({ work_id, noted_index: index });
 }
 
-function isAwaited(tables: ReadonlyTables, work_id: string): boolean {
+/** Whether any item waits for this one. */
+export function isAwaited(tables: ReadonlyTables, work_id: string): boolean {
   return tables.of(WORK).index('by_dependency').first([work_id]) !== undefined;
 }
 

@@ -2,7 +2,13 @@
 import type { FoldsOf, Moment, Ruling, WritableTables } from '../machine/projection.ts';
 import { joinOrder, leaveOrder, serve } from './claim-order.ts';
 import { forgetProcess, noteProcess } from './claim-processes.ts';
-import { noteGone, noteUnmeetable, noteWaiting, UNMEETABLE } from './dependency-failures.ts';
+import {
+  isAwaited,
+  noteGone,
+  noteUnmeetable,
+  noteWaiting,
+  UNMEETABLE,
+} from './dependency-failures.ts';
 import { endedToGo, trimmedAtOnce } from './ended-bounds.ts';
 import {
   changedAt,
@@ -134,13 +140,21 @@ function remove(tables: WritableTables, row: WorkRow, moment: Moment): void {
   noteGone(tables, row, moment);
 }
 
+type Draft = { -readonly [Column in keyof WorkRow]: WorkRow[Column] };
+
+/** The next row of an item. Frequent facts set its columns one by one: `Object.assign` looks each one up by its name. */
+function draftOf(tables: WritableTables, work_id: string, moment: Moment): Draft {
+  const row: Draft = copyOf(workRow(tables, work_id));
+  row.changed_index = moment.token;
+  return row;
+}
+
 function change(
   tables: WritableTables,
   { work_id, moment }: { readonly work_id: string; readonly moment: Moment },
   columns: Partial<WorkRow>,
 ): WorkRow {
-  const copy = copyOf(workRow(tables, work_id));
-  const row = Object.assign(copy, columns, { changed_index: moment.token });
+  const row = Object.assign(draftOf(tables, work_id, moment), columns);
   put(tables, row, moment);
   return row;
 }
@@ -157,13 +171,15 @@ function settle(
   const { status } = columns;
   forgetProcess(tables, at.work_id);
   if (!isEnd(status)) return change(tables, at, Object.assign({}, UNHELD, columns));
-  const row = change(tables, at, {
-    directive: 'none',
-    ended_at: at.moment.at,
-    // Nobody asks any more who may have it; a retry works it out again.
-    shape: '',
-    ...columns,
-  });
+  const row = Object.assign<Draft, Partial<WorkRow>>(
+    draftOf(tables, at.work_id, at.moment),
+    columns,
+  );
+  row.directive = 'none';
+  row.ended_at = at.moment.at;
+  // Nobody asks any more who may have it; a retry works it out again.
+  row.shape = '';
+  put(tables, row, at.moment);
   count(tables, row.queue, status);
   if (status !== 'completed') noteUnmeetable(tables, row.work_id, at.moment);
   trim(tables, at.moment);
@@ -180,6 +196,7 @@ function trim(tables: WritableTables, moment: Moment): void {
 
 /** What waited for a completed item waits for one less. */
 function meetDependency(tables: WritableTables, work_id: string): void {
+  if (!isAwaited(tables, work_id)) return;
   const work = tables.of(WORK);
   // All of them first: an index must not change while it is walked.
   const waiters = [...work.select('by_dependency', [work_id])];
@@ -204,18 +221,16 @@ export const folds: FoldsOf<Facts> = {
   work_activated: (tables, { work_id }, moment) =>
     void change(tables, { work_id, moment }, { status: 'pending' }),
   work_claimed: (tables, { work_id, node_id, token, lease_ms, deadline_at, place }, moment) => {
-    const { attempts, claim_count } = workRow(tables, work_id);
-    const columns = {
-      status: 'claimed',
-      claimed_by: node_id,
-      token,
-      claim_count: claim_count + 1,
-      claimed_at: moment.at,
-      deadline_at,
-      lease_ms,
-      attempts: attempts + 1,
-    } as const;
-    const row = change(tables, { work_id, moment }, columns);
+    const row = draftOf(tables, work_id, moment);
+    row.status = 'claimed';
+    row.claimed_by = node_id;
+    row.token = token;
+    row.claim_count += 1;
+    row.claimed_at = moment.at;
+    row.deadline_at = deadline_at;
+    row.lease_ms = lease_ms;
+    row.attempts += 1;
+    put(tables, row, moment);
     noteProcess(tables, { work_id, node_id, token }, moment);
     serve(tables, row, { index: moment.index, place, rules: moment.rules });
     count(tables, row.queue, 'claimed');

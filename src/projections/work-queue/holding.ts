@@ -117,15 +117,12 @@ function timeoutIn(row: HeldRow, { at }: Moment): number | null {
   return end === undefined ? null : secondsUntil(end, at);
 }
 
-export function completeWork(
-  ruling: Ruling,
-  { result, ...grip }: Grip & { readonly result: Json },
-): Decision {
+export function completeWork(ruling: Ruling, grip: Grip & { readonly result: Json }): Decision {
   const held = heldBy(ruling, grip);
   if (held.kind === 'refused') return held;
   const { work_id, token, queue } = held.row;
   const waiters = waitersFor(ruling.tables, work_id);
-  tell(ruling, queue, { type: 'work_completed', work_id, token, result });
+  tell(ruling, queue, { type: 'work_completed', work_id, token, result: grip.result });
   activateRipe(ruling, waiters);
   return undefined;
 }

@@ -4,13 +4,14 @@
  */
 import type { OwnIndex } from '../machine/row-index.ts';
 import { FirstFit } from './first-fit.ts';
+import { joined } from './joined-names.ts';
 import type { WorkRow } from './work-table.ts';
 
 type GroupOf = Pick<WorkRow, 'queue' | 'priority' | 'group_key'>;
 
 /** The name of a group; items without a key are together a group of their queue and priority. */
 export function groupOf({ queue, priority, group_key }: GroupOf): string {
-  return `${queue} ${priority} ${group_key ?? ''}`;
+  return joined(joined(queue, priority), group_key ?? '');
 }
 
 /** Where items wait that any node may have. */

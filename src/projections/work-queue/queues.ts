@@ -57,7 +57,7 @@ export const QUEUES: TableDefinition<QueueRow> = {
   name: 'work_queues',
   key: (row) => row.queue,
   columns: ['queue', 'paused', 'soft', 'hard', 'recovery', 'level', ...TOTALS, 'changed_index'],
-  indexes: { by_name: () => [[]] },
+  indexes: { by_name: [] },
 };
 
 /** A queue as it is, or as it would begin. */

@@ -160,11 +160,23 @@ export function claimerOf(tables: ReadonlyTables, node_id: string, filter: Claim
     node_id,
     queues: canonical(filter.queues),
     work_types: work_types && new Set(work_types),
-    capabilities: new Set(filter.capabilities),
+    capabilities: setOf(filter.capabilities),
     gpu_names: gpuNames(tables, gpu_model),
     gpu_power_milli: gpuPower(tables, gpu_model),
-    free: Object.assign(freeGpus(gpu), filter.resources ?? NOTHING_SAID),
+    free: freeIn(filter),
   };
+}
+
+const NO_NAMES: ReadonlySet<string> = new Set();
+
+function setOf(names: readonly string[]): ReadonlySet<string> {
+  return names.length === 0 ? NO_NAMES : new Set(names);
+}
+
+function freeIn({ gpu, resources }: ClaimFilter): Amounts {
+  const { gpus, gpu_share_milli } = freeGpus(gpu);
+  const { cpu_milli, memory_mib } = resources ?? NOTHING_SAID;
+  return { gpus, gpu_share_milli, cpu_milli, memory_mib };
 }
 
 type HostAmounts = Pick<Amounts, 'cpu_milli' | 'memory_mib'>;

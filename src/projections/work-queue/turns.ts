@@ -41,9 +41,11 @@ export const TURNS: TableDefinition<Turn> = {
   later: { waits_since: { since: 2, before: null } },
   indexes: {
     /** Groups at rest. */
-    by_turn: ({ served, waits_since }) => (waits_since === null ? [[served]] : []),
-    waiting: ({ queue, priority, served, waits_since }) =>
-      waits_since === null ? [] : [[queue, -priority, served, waits_since]],
+    by_turn: { tuple: ({ served, waits_since }) => (waits_since === null ? [served] : undefined) },
+    waiting: {
+      tuple: ({ queue, priority, served, waits_since }) =>
+        waits_since === null ? undefined : [queue, -priority, served, waits_since],
+    },
   },
 };
 
@@ -88,7 +90,8 @@ export function endWaiting(tables: WritableTables, row: Grouped): void {
 /** Notes that a group had its turn. */
 export function serveGroup(tables: WritableTables, row: Grouped, served: number): void {
   const group = groupOf(row);
-  if (isWaiting(tables, group)) put(tables, row, { ...stateOf(tables, group), served });
+  if (isWaiting(tables, group))
+    put(tables, row, { served, waits_since: stateOf(tables, group).waits_since });
   else restAfter(tables, row, served);
 }
 

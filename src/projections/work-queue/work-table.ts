@@ -10,6 +10,7 @@ import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import { realTime, type RealTimeQuestion } from '../machine/real-time.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import { packEnded, unpackEnded } from './ended-row.ts';
+import { joined } from './joined-names.ts';
 import { PENDING } from './pending-items.ts';
 import { type Json, NO_TIMEOUT, type OnDependencyFailure, type Requirements } from './work-item.ts';
 
@@ -97,20 +98,20 @@ export const UNHELD = {
   directive: 'none',
 } as const satisfies Partial<WorkRow>;
 
-const WAITING_STATUSES: ReadonlySet<string> = new Set(WAITING);
-const HELD_STATUSES: ReadonlySet<string> = new Set(HELD);
-const ENDED_STATUSES: ReadonlySet<string> = new Set(ENDED);
+function isWaiting(status: Status): boolean {
+  return status === 'pending' || status === 'scheduled';
+}
 
-function isWaiting(row: WorkRow): boolean {
-  return WAITING_STATUSES.has(row.status);
+function isHeld(status: Status): boolean {
+  return status === 'claimed' || status === 'running';
 }
 
 export function isGranted(row: WorkRow): row is HeldRow {
-  return HELD_STATUSES.has(row.status);
+  return isHeld(row.status);
 }
 
 export function isEnd(status: Status): status is Ended {
-  return ENDED_STATUSES.has(status);
+  return !isWaiting(status) && !isHeld(status);
 }
 
 export function isEnded(row: WorkRow): boolean {
@@ -158,13 +159,9 @@ export function waitingStatus(
   return row.waiting_on.length === 0 && ripeAt(row) <= realTime(asked) ? 'pending' : 'scheduled';
 }
 
-function when<Value>(holds: boolean, value: Value): readonly Value[] {
-  return holds ? [value] : [];
-}
-
 /** Counter labels of a queue's rows in one status. */
 export function inQueue(queue: string, status: Status): string {
-  return `${queue} ${status}`;
+  return joined(queue, status);
 }
 
 export const WORK: TableDefinition<WorkRow> = {
@@ -210,31 +207,45 @@ export const WORK: TableDefinition<WorkRow> = {
   later: { on_dependency_failure: { since: 2, before: 'wait' } },
   indexes: {
     /** Pending items lane by lane (`lanes.ts`), each lane in order of arrival. Without a shape there is no lane. */
-    pending: (row) =>
-      when(row.status === 'pending' && row.shape !== '', [
-        row.queue,
-        row.shape,
-        -row.priority,
-        row.group_key ?? '',
-        row.added_index,
-        row.position,
-      ]),
-    ripening: (row) => when(isUnblocked(row), [ripeAt(row)]),
-    ripening_in_queue: (row) => when(isUnblocked(row), [row.queue, ripeAt(row)]),
+    pending: {
+      tuple: (row) =>
+        row.status === 'pending' && row.shape !== ''
+          ? [
+              row.queue,
+              row.shape,
+              -row.priority,
+              row.group_key ?? '',
+              row.added_index,
+              row.position,
+            ]
+          : undefined,
+    },
+    ripening: { tuple: (row) => (isUnblocked(row) ? [ripeAt(row)] : undefined) },
+    ripening_in_queue: {
+      tuple: (row) => (isUnblocked(row) ? [row.queue, ripeAt(row)] : undefined),
+    },
     by_dependency: (row) => row.waiting_on.map((work_id) => [work_id]),
-    by_deadline: (row) => (isGranted(row) ? [[row.deadline_at]] : []),
-    by_holder: (row) => (isGranted(row) ? [[row.claimed_by, row.added_index, row.position]] : []),
-    by_end: (row) => when(isEnded(row), [row.ended_at ?? 0, row.changed_index]),
-    by_unique_key: (row) => (row.unique_key === null || isEnded(row) ? [] : [[row.unique_key]]),
+    by_deadline: { tuple: (row) => (isGranted(row) ? [row.deadline_at] : undefined) },
+    by_holder: {
+      tuple: (row) =>
+        isGranted(row) ? [row.claimed_by, row.added_index, row.position] : undefined,
+    },
+    by_end: { tuple: (row) => (isEnded(row) ? [row.ended_at ?? 0, row.changed_index] : undefined) },
+    by_unique_key: {
+      tuple: (row) => (row.unique_key === null || isEnded(row) ? undefined : [row.unique_key]),
+    },
     /** Lists of a queue merge its statuses: an index of its own would weigh more than all that asks for it. */
-    by_status: ['status', 'queue', 'added_index', 'position'],
+    by_status: {
+      tuple: (row) => [row.status, row.queue, row.added_index, row.position],
+      isPartitioned: true,
+    },
   },
   own: [PENDING],
   counters: {
     status: (row) => row.status,
     work_type: (row) => row.work_type,
     queue_status: (row) => inQueue(row.queue, row.status),
-    waiting: (row) => (isWaiting(row) ? row.queue : undefined),
+    waiting: (row) => (isWaiting(row.status) ? row.queue : undefined),
   },
   packing: { isAtRest: isEnded, pack: packEnded, unpack: unpackEnded },
   heavy: {

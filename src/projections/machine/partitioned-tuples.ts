@@ -1,0 +1,54 @@
+/**
+ * Sorted tuples whose first part is one of a few words, such as a status. Each word has sorted tuples of its own.
+ *
+ * Rows mostly enter a status last and leave it first. In one order these are places in the middle, each found by twenty
+ * comparisons of text. Here they are the ends, where `SortedTuples` looks first.
+ */
+import { SortedTuples, type Tuple } from './sorted-tuples.ts';
+
+export type Tuples = Pick<SortedTuples, keyof SortedTuples>;
+
+export class PartitionedTuples implements Tuples {
+  /** In the order of their words. One that becomes empty stays. */
+  #partitions = new Map<unknown, SortedTuples>();
+  #first: SortedTuples | undefined;
+
+  get size(): number {
+    return [...this.#partitions.values()].reduce((sum, { size }) => sum + size, 0);
+  }
+
+  fits(tuple: Tuple): boolean {
+    return this.#first?.fits(tuple) ?? true;
+  }
+
+  add(tuple: Tuple, key: string): boolean {
+    return (this.#partitions.get(tuple[0]) ?? this.#begin(tuple[0])).add(tuple, key);
+  }
+
+  delete(tuple: Tuple, key: string): boolean {
+    return this.#partitions.get(tuple[0])?.delete(tuple, key) ?? false;
+  }
+
+  above(bound: Tuple): Tuple | undefined {
+    const [first] = this.behind(bound);
+    return first;
+  }
+
+  *from(bound: Tuple): Generator<Tuple> {
+    for (const partition of this.#partitions.values()) yield* partition.from(bound);
+  }
+
+  *behind(bound: Tuple): Generator<Tuple> {
+    for (const partition of this.#partitions.values()) yield* partition.behind(bound);
+  }
+
+  #begin(word: unknown): SortedTuples {
+    const partition = new SortedTuples();
+    const all = [...this.#partitions, [word, partition] as const];
+    this.#partitions = new Map(
+      all.sort(([one], [other]) => (String(one) < String(other) ? -1 : 1)),
+    );
+    this.#first ??= partition;
+    return partition;
+  }
+}
