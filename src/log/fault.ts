@@ -149,10 +149,21 @@ function symptomOf(error: unknown): Symptom | undefined {
   return symptomOf(error.cause) ?? BY_CODE.get(codeOf(error));
 }
 
-function codeOf(error: Error): string {
+/** Node 20 has no names for these errors of Linux. */
+const UNNAMED: Readonly<Record<string, string>> = {
+  'Unknown system error -74': 'EBADMSG',
+  'Unknown system error -117': 'EUCLEAN',
+  'Unknown system error -122': 'EDQUOT',
+};
+
+/** The code of an error, such as `EIO`; '' where it has none. */
+export function codeOf(error: Error): string {
   const code = 'code' in error ? String(error.code) : '';
-  if (code !== 'LEVEL_IO_ERROR') return code;
-  return SYSTEM_ERRORS[error.message.slice(error.message.lastIndexOf(': ') + 2)] ?? code;
+  const named =
+    code === 'LEVEL_IO_ERROR'
+      ? SYSTEM_ERRORS[error.message.slice(error.message.lastIndexOf(': ') + 2)]
+      : UNNAMED[code];
+  return named ?? code;
 }
 
 /** The messages of an error and of what caused it, which is where LevelDB puts its own. */

@@ -25,7 +25,7 @@ import assert from 'node:assert/strict';
 import { createHash, type Hash } from 'node:crypto';
 import { join } from 'node:path';
 import { isAbsence, unlessAbsent } from './directory.ts';
-import { faultOf, LogFault } from './fault.ts';
+import { codeOf, faultOf, LogFault } from './fault.ts';
 import { type Files, fileSystem, type OpenFile } from './files.ts';
 import { type GroupId, groupBytes } from './group.ts';
 import { readUint64, writeUint64 } from './integer.ts';
@@ -418,7 +418,7 @@ const UNREADABLE: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN', '
 /** What cannot be read is damaged; whatever else went wrong says nothing of the file. */
 function unreadable(path: string): (error: unknown) => never {
   return (error) => {
-    const isUnreadable = error instanceof Error && 'code' in error && UNREADABLE.has(error.code);
+    const isUnreadable = error instanceof Error && UNREADABLE.has(codeOf(error));
     throw isUnreadable ? damagedFile(path, { cause: error }) : error;
   };
 }

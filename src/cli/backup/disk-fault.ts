@@ -1,4 +1,5 @@
 /** What a person is told where a file or directory cannot be written. */
+import { codeOf } from '../../log/fault.ts';
 import { CommandFault, EXIT } from '../exit.ts';
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -12,8 +13,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 /** The error in words, where it is one of the disk; any other stays what it is. */
 export function diskFault(path: string, error: unknown): unknown {
-  const { code = '' } = Object(error) as { readonly code?: string };
-  const reason = REASONS[code];
+  const reason = error instanceof Error ? REASONS[codeOf(error)] : undefined;
   return reason === undefined
     ? error
     : new CommandFault(EXIT.disk, `${path} cannot be written: ${reason}`);

@@ -1,5 +1,6 @@
 /** Files of which the disk no longer gives back every page. */
 import { type FileHandle, open, readFile } from 'node:fs/promises';
+import { codeOf } from '../fault.ts';
 
 /** A bad sector, and the checksums of ext4, XFS and btrfs when they do not match. */
 const CODES: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN']);
@@ -7,7 +8,7 @@ const PAGE_BYTES = 4_096;
 
 /** Whether the disk was asked for bytes that it has lost. */
 export function isUnreadable(error: unknown): error is NodeJS.ErrnoException {
-  return error instanceof Error && 'code' in error && CODES.has(error.code);
+  return error instanceof Error && CODES.has(codeOf(error));
 }
 
 /** The bytes of a file, with zeros for pages that cannot be read. */

@@ -16,6 +16,8 @@ test('of a file with a bad sector, every other page is read', async () => {
     }) as unknown as Pages;
   const left = Buffer.from(bytes);
   left.fill(0, 4_096, 8_192);
-  expect((await pagesOf(losing('EIO'))).equals(left)).toBe(true);
+  // The last two are EBADMSG and EUCLEAN as Node 20 reports them.
+  for (const code of ['EIO', 'Unknown system error -74', 'Unknown system error -117'])
+    expect((await pagesOf(losing(code))).equals(left)).toBe(true);
   await expect(pagesOf(losing('EACCES'))).rejects.toThrow('read');
 });
