@@ -27,6 +27,10 @@ test.each([
     'titles and empty rows',
     `Our nodes\n\n${HEADER}\na1,96000,4096,8,A100\n,,,,\na2,8000,1024,0,\n\n`,
   ],
+  [
+    'quotes and semicolons',
+    `"${HEADER.replaceAll(',', '";"')}"\n"a1";96000;4096;8;"A100 "\n"a2";8000;1024;0;""\n`,
+  ],
   ['mixed line ends', `${HEADER}\r\na1,96000,4096,8,A100\na2,8000,1024,0,\r\n`],
   ['zeros behind a point', `${HEADER}\na1,96000.0,4096,8,A100\na2,8000.00,1024,0,\n`],
   ['exact exponents', `${HEADER}\na1,9.6000E+04,4096,8,A100\na2,8.000E+03,1024,0,\n`],
@@ -44,6 +48,8 @@ test.each([
   ['a row twice', `${HEADER}\na1,1,1,8,A100\n\na1,1,1,8,A100\n`, ':4: "a1" stands at '],
   ['a nameless row', `${HEADER}\n,96000,4096,8,A100\n`, ':2: sn is empty'],
   ['a missing column', `sn,cpu_milli,memory_mib,model\na1,1,1,A100\n`, 'the column gpu'],
+  ['a column twice', `${HEADER},GPU\na1,1,1,8,A100,4\n`, ':1: two columns are called gpu'],
+  ['Latin-1', Buffer.from(`${HEADER}\nzürich,1,1,8,A100\n`, 'latin1'), ':2: the text is not UTF-8'],
   ['no rows', `${HEADER}\n`, 'no rows below the header'],
 ])('%s are refused by file and line', async (_, text, message) => {
   const file = await fileOf(text);

@@ -1,14 +1,15 @@
 /**
- * Rows of a CSV file as people and spreadsheets save it: separated by commas, semicolons or tabs, with or without quotes,
+ * Rows of a CSV file as people and spreadsheets save it: separated by commas, semicolons, tabs or bars, with or without quotes,
  * a byte order mark, titles above the header and empty rows. An ambiguous cell is refused with its line.
  */
+import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
-import { CsvError, parse } from 'csv-parse/sync';
+import { CsvError, type Options, parse } from 'csv-parse/sync';
 
 /** The trace cannot be used as it is; the message says where and why. */
 export class TraceFault extends Error {}
 
-const SEPARATORS = [',', ';', '\t'] as const;
+const SEPARATORS = [',', ';', '\t', '|'] as const;
 /** A header further down is none. */
 const TITLES_MAX = 20;
 
@@ -19,11 +20,16 @@ interface Line {
 
 /** @throws TraceFault where the file lacks one of the columns */
 export async function rowsOf(file: string, columns: readonly string[]): Promise<readonly Row[]> {
-  const text = decoded(await readFile(file).catch(unreadable));
-  const [lines, header] = headed(file, text, columns);
-  if (lines.length === header + 1) throw new TraceFault(`${file}: no rows below the header`);
-  const names = lines[header]!.cells.map(nameOf);
-  return lines.slice(header + 1).map(({ cells, number }) => {
+  const text = decoded(file, await readFile(file).catch(unreadable));
+  const [header, ...lines] = headed(file, text, columns);
+  if (lines.length === 0) throw new TraceFault(`${file}: no rows below the header`);
+  const names = header!.cells.map(nameOf);
+  const twice = columns.find((column) => names.indexOf(column) !== names.lastIndexOf(column));
+  if (twice !== undefined)
+    throw new TraceFault(
+      `${file}:${header!.number}: two columns are called ${twice}; remove one of them`,
+    );
+  return lines.map(({ cells, number }) => {
     const place = `${file}:${number}`;
     if (cells.length !== names.length && cells.slice(names.length).some((cell) => cell !== ''))
       throw new TraceFault(`${place}: ${cells.length} cells, but the header has ${names.length}`);
@@ -47,39 +53,47 @@ export function distinct(column: string, rows: readonly Row[]): readonly Row[] {
 }
 
 /** Excel saves "Unicode text" as UTF-16. */
-function decoded(bytes: Buffer): string {
-  const isWide = bytes[0] === 0xff && bytes[1] === 0xfe;
-  return new TextDecoder(isWide ? 'utf-16le' : 'utf-8').decode(bytes);
+const WIDE: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
+
+function decoded(file: string, bytes: Buffer): string {
+  const wide = WIDE[bytes.toString('hex', 0, 2)];
+  const text = new TextDecoder(wide).decode(bytes);
+  if (wide !== undefined || isUtf8(bytes)) return text;
+  const line = text.slice(0, text.indexOf('\ufffd')).split(/\r\n?|\n/).length;
+  throw new TraceFault(`${file}:${line}: the text is not UTF-8; save it as "CSV UTF-8"`);
 }
 
 function unreadable(fault: Error): never {
   throw new TraceFault(`the trace cannot be read: ${fault.message}`);
 }
 
-/** The lines of a file, and which of them is the header: the separator is the one that gives all columns. */
-function headed(
-  file: string,
-  text: string,
-  columns: readonly string[],
-): readonly [lines: readonly Line[], header: number] {
+/** The lines of a file from its header on: the separator is the one that gives all columns. */
+function headed(file: string, text: string, columns: readonly string[]): readonly Line[] {
   let nearest: readonly string[] = columns;
-  for (const separator of SEPARATORS) {
-    const lines = linesOf(file, text, separator);
-    for (const [place, { cells }] of lines.slice(0, TITLES_MAX).entries()) {
+  for (const delimiter of SEPARATORS) {
+    // With the wrong separator, quotes stand in the middle of cells.
+    const first = linesOf(file, text, {
+      delimiter,
+      to: TITLES_MAX,
+      relax_quotes: true,
+      skip_records_with_error: true,
+    });
+    for (const { cells, number } of first) {
       const names = new Set(cells.map(nameOf));
       const missing = columns.filter((column) => !names.has(column));
-      if (missing.length === 0) return [lines, place];
+      if (missing.length === 0)
+        return linesOf(file, text, { delimiter }).filter((line) => line.number >= number);
       if (missing.length < nearest.length) nearest = missing;
     }
   }
   const what = nearest.length === 1 ? 'column' : 'columns';
-  throw new TraceFault(`${file}: no header with the ${what} ${nearest.join(', ')}`);
+  throw new TraceFault(`${file}:1: no header with the ${what} ${nearest.join(', ')}`);
 }
 
-function linesOf(file: string, text: string, delimiter: string): readonly Line[] {
+function linesOf(file: string, text: string, options: Options): readonly Line[] {
   try {
     const records = parse(text, {
-      delimiter,
+      ...options,
       bom: true,
       // Files that were put together have several.
       record_delimiter: ['\r\n', '\n', '\r'],
@@ -89,7 +103,10 @@ function linesOf(file: string, text: string, delimiter: string): readonly Line[]
       skip_empty_lines: true,
       skip_records_with_empty_values: true,
     }) as unknown as readonly { readonly record: string[]; readonly info: { lines: number } }[];
-    return records.map(({ record, info }) => ({ cells: record, number: info.lines }));
+    return records.map(({ record, info }) => ({
+      cells: record.map((cell) => cell.trim()),
+      number: info.lines,
+    }));
   } catch (error) {
     if (error instanceof CsvError) throw new TraceFault(`${file}: ${error.message}`);
     throw error;
@@ -152,7 +169,7 @@ export class Row {
 
   oneOf<Choice extends string>(column: string, choices: readonly Choice[]): Choice {
     const value = this.text(column);
-    const choice = choices.find((candidate) => candidate === value);
+    const choice = choices.find((candidate) => candidate.toLowerCase() === value.toLowerCase());
     if (choice === undefined)
       throw new TraceFault(`${this.place}: ${column} is "${value}", not ${choices.join(', ')}`);
     return choice;

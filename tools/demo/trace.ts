@@ -73,7 +73,10 @@ function taskOf(row: Row): Task {
     memoryMib: row.integer('memory_mib'),
     gpus: row.integer('num_gpu'),
     gpuMilli: row.integer('gpu_milli'),
-    gpuModels: row.text('gpu_spec').split('|').filter(Boolean),
+    gpuModels: row
+      .text('gpu_spec')
+      .split(/\s*\|\s*/)
+      .filter(Boolean),
     qos: row.oneOf('qos', QOS),
     phase: row.oneOf('pod_phase', PHASES),
     createdAt,
