@@ -10,7 +10,7 @@ import {
   type IndexPart,
   type ReadonlyOrderedIndex,
 } from './ordered-index.ts';
-import { addedBy } from './row-bytes.ts';
+import { addedBy, bytesOf } from './row-bytes.ts';
 import type { ReadonlyTable } from './table.ts';
 
 /** The most rows a page holds; a larger `limit` is cut to it. */
@@ -75,7 +75,7 @@ class Filling<Row> {
   }
 
   #keep(row: Row): boolean {
-    this.#bytes += addedBy(this.#heavy, undefined, row);
+    this.#bytes += addedBy(this.#heavy, undefined, row, bytesOf);
     if (this.rows.length > 0 && this.#bytes > PAGE_BYTES_MAX) return false;
     this.rows.push(row);
     return true;

@@ -143,7 +143,11 @@ export class Table<Row> implements WritableTable<Row> {
     this.#indexes = mapValues(definition.indexes, (index) => rowIndex(index));
     this.#counters = mapValues(definition.counters, (label) => new RowCounter(label));
     this.#own = new Map((definition.own ?? []).map((make) => [make, make()]));
-    this.#bytes = new RowBytes(definition.columns.length, definition.heavy);
+    this.#bytes = new RowBytes(
+      definition.columns.length,
+      definition.packing !== undefined,
+      definition.heavy,
+    );
     this.#derived = [
       ...this.#indexes.values(),
       ...this.#own.values(),

@@ -17,7 +17,7 @@ import { isDrained } from '../nodes/node-table.ts';
 import { ClaimSearch } from './claim-search.ts';
 import { arrivalOf, type FirstFit } from './first-fit.ts';
 import { itemsByLane, joinLane, leaveLane, serveLanes } from './lanes.ts';
-import { PENDING, type PendingItems } from './pending-items.ts';
+import { ANY_NODE, PENDING, type PendingItems } from './pending-items.ts';
 import { openQueues } from './queues.ts';
 import type { Claimer } from './shape.ts';
 import { beginWaiting, endWaiting, type Place, servedAt, serveGroup, TURNS } from './turns.ts';
@@ -125,7 +125,7 @@ class QueueWalk {
   #found(): Offer | undefined {
     const groups = this.#tables.of(TURNS).index('waiting');
     for (const group of groups.scan([this.#queue], this.#behind)) {
-      const row = this.#firstOf(group.at(-1) as string);
+      const row = this.#firstOf(group[group.length - 1] as string);
       if (row !== undefined) return { row, rank: [...group.slice(1, -1), arrivalOf(row)] };
       this.#behind = group;
     }
@@ -133,13 +133,14 @@ class QueueWalk {
   }
 
   #firstOf(group: string): WorkRow | undefined {
-    const forAny = this.#firstIn(this.#pending.of(group));
-    const forIt = this.#firstIn(this.#pending.of(group, this.#search.claimer.node_id));
+    const targets = this.#pending.of(group);
+    const forAny = this.#firstIn(targets?.get(ANY_NODE));
+    const forIt = this.#firstIn(targets?.get(this.#search.claimer.node_id));
     return sooner(forAny, forIt);
   }
 
   #firstIn(items: FirstFit | undefined): WorkRow | undefined {
-    if (items === undefined) return undefined;
+    if (items === undefined || !this.#search.mayFind(items.least)) return undefined;
     const row = items.first(this.#search, this.#from.get(items));
     this.#from.set(items, row === undefined ? Number.MAX_SAFE_INTEGER : arrivalOf(row));
     return row;

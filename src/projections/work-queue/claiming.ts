@@ -7,6 +7,7 @@
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, Moment, ReadonlyTables, Ruling } from '../machine/projection.ts';
 import { realTime } from '../machine/real-time.ts';
+import { bytesOf } from '../machine/row-bytes.ts';
 import { isDrained } from '../nodes/node-table.ts';
 import { inClaimOrder } from './claim-order.ts';
 import { activateRipe } from './dependencies.ts';
@@ -30,6 +31,9 @@ import {
 
 /** Ripened items offered per queue and claim; the duty offers the rest. */
 const RIPENED_MAX = 100;
+
+/** The answer repeats the configs of the items, so a claim ends with the item that reaches this. */
+const CLAIM_BYTES_MAX = 4 * 1024 * 1024;
 
 const ANYTHING = CLAIM_FILTER.parse({});
 
@@ -78,12 +82,35 @@ export function claimable(
 function claimNext(ruling: Ruling, request: ClaimRequest, filter: ClaimFilter): Decision {
   const claimer = claimerOf(ruling.tables, request.node_id, filter);
   for (const queue of openQueues(ruling.tables, claimer.queues)) offerRipened(ruling, queue);
-  const results: Claim[] = [];
-  for (const row of inClaimOrder(ruling.tables, claimer, ruling)) {
-    results.push(grant(ruling, request, { row, place: results.length }));
-    if (results.length === filter.max) break;
+  return {
+    results: grantInOrder(
+      ruling,
+      request,
+      inClaimOrder(ruling.tables, claimer, ruling),
+      filter.max,
+    ),
+  };
+}
+
+function grantInOrder(
+  ruling: Ruling,
+  request: ClaimRequest,
+  rows: Iterable<WorkRow>,
+  max: number,
+): readonly Claim[] {
+  const claims: Claim[] = [];
+  let room = roomOfClaim(ruling);
+  for (const row of rows) {
+    claims.push(grant(ruling, request, { row, place: claims.length }));
+    if (claims.length === max) break;
+    room -= bytesOf(row.config);
+    if (room <= 0) break;
   }
-  return { results };
+  return claims;
+}
+
+function roomOfClaim({ rules }: Moment): number {
+  return rules < 2 ? Number.POSITIVE_INFINITY : CLAIM_BYTES_MAX;
 }
 
 function ripenedIn(tables: ReadonlyTables, moment: Moment, queue: string): readonly WorkRow[] {

@@ -192,6 +192,10 @@ export class FirstFit {
     return this.#root.size === 0;
   }
 
+  get least(): LeastDemand {
+    return this.#root.least;
+  }
+
   put(row: WorkRow): void {
     const rest = this.#root.put(row, demandOfItem(row));
     if (rest !== undefined) this.#root = new Branch([this.#root, rest]);

@@ -15,7 +15,7 @@ export function groupOf({ queue, priority, group_key }: GroupOf): string {
 }
 
 /** Where items wait that any node may have. */
-const ANY_NODE = '';
+export const ANY_NODE = '';
 
 function ifPending(row: WorkRow | undefined): WorkRow | undefined {
   return row?.status === 'pending' ? row : undefined;
@@ -46,9 +46,9 @@ export class PendingItems implements OwnIndex<WorkRow> {
     return this.#groups.has(group);
   }
 
-  /** The items of a group for one node; left out: those for any. */
-  of(group: string, node_id = ANY_NODE): FirstFit | undefined {
-    return this.#groups.get(group)?.get(node_id);
+  /** The items of a group that waits, by the node that they are for. */
+  of(group: string): ReadonlyMap<string, FirstFit> | undefined {
+    return this.#groups.get(group);
   }
 
   #put(row: WorkRow): void {

@@ -8,6 +8,7 @@ import { assert } from '../machine/assert.ts';
 import { isVoid, secondsUntil, voidAt } from '../machine/grants.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import { realTime, type RealTimeQuestion } from '../machine/real-time.ts';
+import { memoryOf } from '../machine/row-bytes.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import { packEnded, unpackEnded } from './ended-row.ts';
 import { joined } from './joined-names.ts';
@@ -250,6 +251,8 @@ export const WORK: TableDefinition<WorkRow> = {
   packing: { isAtRest: isEnded, pack: packEnded, unpack: unpackEnded },
   heavy: {
     columns: ['config', 'result', 'error', 'depends_on', 'excluded_nodes', 'shape'],
+    besides: ({ requires, waiting_on }) =>
+      memoryOf(requires.capabilities) + memoryOf(requires.gpu_models) + memoryOf(waiting_on),
     isOver: isEnded,
   },
 };

@@ -1,0 +1,33 @@
+/** Items count by what they take in memory, whatever their form. */
+import { expect, test } from 'vitest';
+import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { StateLimit } from '../../../src/protocols/coordinator/state-limit.ts';
+import { QueueWorld } from './queue-world.ts';
+
+const OBJECTS = { list: Array.from({ length: 1000 }, () => ({})) };
+const NAMES = Array.from({ length: 100 }, (_, at) => String(at).padEnd(128, 'x'));
+
+test.each([
+  ['empty objects', { config: OBJECTS }, 56_000],
+  ['one wide character', { config: { text: '€'.padEnd(10_000) } }, 20_000],
+  ['long requirements', { requires: { capabilities: NAMES } }, 12_800],
+])('an item with %s counts against the limit of memory', (_, item, bytes) => {
+  const world = new QueueWorld();
+  const limit = new StateLimit(world.machine, bytes);
+  expect(limit.refusal('add_work')).toBeUndefined();
+  world.do('add_work', { work_id: 'w', ...item });
+  expect(limit.refusal('add_work')).toMatchObject({ code: 'backpressure' });
+  world.do('cancel_work', { work_id: 'w' });
+  expect(limit.refusal('add_work')).toBeUndefined();
+  expect(world.tables.of(WORK).saidOver).toBeGreaterThan(8000);
+});
+
+test('since rules version 2, a claim ends when its configs reach 4 MiB', () => {
+  const world = new QueueWorld();
+  const config = { text: 'x'.repeat(900_000) };
+  for (let at = 0; at < 13; at++) world.do('add_work', { work_id: `w${at}`, config });
+  expect(world.claimIds('n1', { max: 6 })).toHaveLength(6);
+  world.do('raise_rules_version', { version: 2 });
+  expect(world.claimIds('n1', { max: 6 })).toHaveLength(5);
+  expect(world.claimIds('n1', { max: 6 })).toEqual(['w11', 'w12']);
+});
