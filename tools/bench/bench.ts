@@ -16,6 +16,7 @@ import { AGAINST_BULLMQ } from './against-bullmq.ts';
 import { append } from './append.ts';
 import { WORKLOAD_NAMES } from './workload.ts';
 import { type Benchmark, DEFAULT_DIRECTORY, type Settings } from './benchmark.ts';
+import { claims } from './claims.ts';
 import { core } from './core.ts';
 import { elections } from './elections.ts';
 import { FAILOVER } from './failover.ts';
@@ -26,6 +27,7 @@ import { Busy } from './quiet.ts';
 import { replay } from './replay.ts';
 import { restart } from './restart.ts';
 import { snapshot } from './snapshot.ts';
+import { stats } from './stats.ts';
 import { http, stream } from './throughput.ts';
 import { waking } from './waking.ts';
 import { machineLine, markdownReport, plainReport, type Report } from './report.ts';
@@ -41,6 +43,8 @@ const BENCHMARKS: readonly Benchmark[] = [
   snapshot,
   ...AGAINST_ETCD,
   ...AGAINST_BULLMQ,
+  claims,
+  stats,
   ...FAILOVER,
   ...GOSSIP,
   waking,
