@@ -70,7 +70,15 @@ function compiled<Schema extends z.ZodType>(schema: Schema): Schema {
 /** What is left of `room` when the value and each of its members have taken one place. */
 function roomAfter(value: unknown, room: number): number {
   if (!isParent(value)) return room - 1;
-  return roomAfterAll(Array.isArray(value) ? value : Object.values(value), room - 1);
+  return Array.isArray(value)
+    ? roomAfterAll(value, room - 1)
+    : roomAfterFields(value as Fields, room - 1);
+}
+
+function roomAfterFields(fields: Fields, room: number): number {
+  let left = room;
+  for (const name in fields) if (left > 0) left = roomAfter(fields[name], left);
+  return left;
 }
 
 function roomAfterAll(members: readonly unknown[], room: number): number {

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../projections/registry.ts';
 import { type Matches, readGlobs } from './glob.ts';
+import { parseList } from './wire/quantities.ts';
 
 /** Every command that an entry can hold, as far as this build knows. */
 const KNOWN_TYPES = [
@@ -15,21 +16,33 @@ const KNOWN_TYPES = [
   ]),
 ].sort();
 
-/** Why a filter would never find anything; undefined where it can. */
-function futile(list: string): string | undefined {
-  const matches = readGlobs(list);
+/** Names of commands begin with a verb, but the manual of the first release wrote these. */
+const SUBJECTS: ReadonlyMap<string, string> = new Map([
+  ['work_*', '*_work,*_work_*'],
+  ['lock_*', '*_lock*'],
+]);
+
+function patternsIn(list: string): readonly string[] {
+  return parseList(list.toLowerCase()).map((pattern) => SUBJECTS.get(pattern) ?? pattern);
+}
+
+/** The filter, or why it would miss what its author means. */
+function readFilter(list: string): Matches | string {
+  const patterns = patternsIn(list);
+  const matches = readGlobs(patterns.join(','));
   if (matches === undefined) return 'a comma-separated list such as *_work,*_lock';
-  return KNOWN_TYPES.some(matches)
-    ? undefined
-    : `no command matches ${list}; names begin with a verb, as in *_work. There are: ${KNOWN_TYPES.join(', ')}`;
+  const futile = patterns.find((pattern) => !KNOWN_TYPES.some(readGlobs(pattern) as Matches));
+  return futile === undefined
+    ? matches
+    : `no command matches ${futile}; names begin with a verb, as in *_work. There are: ${KNOWN_TYPES.join(', ')}`;
 }
 
 export const TYPE_FILTER = z
   .string()
   .max(4096)
   .transform((text, context): { readonly text: string; readonly matches: Matches } => {
-    const message = futile(text);
-    if (message === undefined) return { text, matches: readGlobs(text) ?? z.NEVER };
-    context.addIssue({ code: 'custom', message });
+    const read = readFilter(text);
+    if (typeof read !== 'string') return { text, matches: read };
+    context.addIssue({ code: 'custom', message: read });
     return z.NEVER;
   });

@@ -76,6 +76,9 @@ function gripOf({ work_id, token }: HeldWork): HeldWork {
   return { work_id, token };
 }
 
+/** Ids that mean something else in a path. */
+const PATH_WORDS: ReadonlySet<string> = new Set(['stats', '.', '..']);
+
 /** Its methods are members of its own, so that `client.work` can be a function that has them. */
 export class WorkCalls {
   readonly #calls: Calls;
@@ -173,8 +176,14 @@ export class WorkCalls {
   };
 
   /** @returns undefined where there is no such item */
-  readonly get = (work_id: string, options?: ReadOptions): Promise<WorkItem | undefined> => {
-    return this.#calls.find(path`/v1/work/${work_id}`, options);
+  readonly get = async (work_id: string, options?: ReadOptions): Promise<WorkItem | undefined> => {
+    if (!PATH_WORDS.has(work_id)) return this.#calls.find(path`/v1/work/${work_id}`, options);
+    const { items } = await this.#calls.page<WorkItem>(
+      '/v1/work',
+      { work_id },
+      { consistency: 'linearizable', ...options },
+    );
+    return items[0];
   };
 
   readonly list = (which: WorkListing = {}, options?: ListOptions): Promise<Page<WorkItem>> => {

@@ -171,7 +171,7 @@ test.each([
   ['/v1/log?after=9007199254740993', '/query/after', ''],
   ['/v1/log?limt=5', '/query/limt', 'no such field'],
   ['/v1/log?type=work_*,ad_lock', '/query/type', 'begin with a verb, as in *_work'],
-  ['/v1/stream?type=work_*', '/query/type', 'add_work, add_work_batch'],
+  ['/v1/stream?type=add_work,work_added', '/query/type', 'add_work, add_work_batch'],
   ['/v1/stream?after=', '/query/after', 'whole number'],
   ['/v1/log/2.5', '/path/index', 'whole number'],
   ['/v1/work?queue=', '/query/queue', 'empty'],
@@ -182,13 +182,16 @@ test.each([
   expect(body.errors).toMatchObject([{ pointer, detail: expect.stringContaining(cause) }]);
 });
 
-test('the filter of the documentation finds what it says', async () => {
-  await ask.put('/v1/locks/gate', { owner: 'ann' });
-  const { body } = await ask.get('/v1/log?type=*_work,*_lock&limit=1000');
-  const types = new Set(body.items.map(({ type }) => type));
-  expect([...types]).toEqual(expect.arrayContaining(['add_work', 'claim_work', 'acquire_lock']));
-  expect(types.has('no_op')).toBe(false);
-});
+test.each(['*_work,*_lock', 'work_*,lock_*'])(
+  'the filter %s finds what it says',
+  async (filter) => {
+    await ask.put('/v1/locks/gate', { owner: 'ann' });
+    const { body } = await ask.get(`/v1/log?type=${filter}&limit=1000`);
+    const types = new Set(body.items.map(({ type }) => type));
+    expect([...types]).toEqual(expect.arrayContaining(['add_work', 'claim_work', 'acquire_lock']));
+    expect(types.has('no_op')).toBe(false);
+  },
+);
 
 test('an item whose id is a word of a path can be read back', async () => {
   for (const work_id of ['stats', 'claim', 'batch']) {

@@ -109,8 +109,8 @@ describe('a log that is as it was written', () => {
     const words = ['log', 'dump', '--data-dir', written.directory, '-o', 'json'];
     expect(JSON.parse((await quorate([...words, '--limit', '3'])).out)).toHaveLength(3);
     expect(JSON.parse((await quorate([...words, '--type', 'purge_work'])).out)).toEqual([]);
-    const { err } = await quorate([...words, '--type', 'work_*']);
-    expect(err).toMatch(/no command matches work_\*.*add_work/);
+    const { err } = await quorate([...words, '--type', 'work_added']);
+    expect(err).toMatch(/no command matches work_added.*add_work/);
   });
 
   test('log dump --raw gives the stored frames', async () => {

@@ -43,7 +43,7 @@ interface Connection {
 /** In this order, behind `REQUESTS`: what they write has known places, too. */
 const CONNECTIONS: Readonly<Record<string, Connection>> = {
   'every entry from the beginning': { query: 'after=0', sent: [], frames: 3 },
-  'entries of some types': { query: 'after=0&type=lock_*,acquire_*', sent: [], frames: 3 },
+  'entries of some types': { query: 'after=0&type=acquire_*', sent: [], frames: 3 },
   'proposals and reads, without entries': {
     query: 'after=none',
     sent: [
