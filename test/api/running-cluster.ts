@@ -10,6 +10,7 @@ import { onTestFinished } from 'vitest';
 import { loadConfig } from '../../src/config/config.ts';
 import { Node } from '../../src/node/node.ts';
 import { until } from '../end-to-end/condition.ts';
+import { QUIET_NODE } from '../quiet-node.ts';
 
 /** A reply as any client sees it. */
 export interface Told {
@@ -60,7 +61,7 @@ export async function started(
 ): Promise<Member> {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-cluster-'));
   const loaded = loadConfig({
-    env: {},
+    env: QUIET_NODE,
     flags: {
       NODE_ID: id,
       DATA_DIR: directory,

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { until } from '../end-to-end/condition.ts';
+import { QUIET_NODE } from '../quiet-node.ts';
 
 /** As built by `npm run build`: it starts in a third of the time that the source takes. */
 export const PROGRAM = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js');
@@ -21,7 +22,7 @@ export function run(...words: readonly string[]): Started {
 
 export function runWith(env: NodeJS.ProcessEnv, ...words: readonly string[]): Started {
   const child = spawn(process.execPath, [PROGRAM, ...words], {
-    env: { PATH: process.env['PATH'], ...env },
+    env: { PATH: process.env['PATH'], ...QUIET_NODE, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const printed = { out: '', err: '' };

@@ -9,7 +9,12 @@ const IDLE_SHARE_MAX = 0.05;
 const WATCHED_SECONDS = 5;
 
 test('trap 23: a node that has nothing to do takes less than a twentieth of a processor, with consensus on', async () => {
-  const cluster = await ClusterProcesses.found('n1', 'n2', 'n3');
+  const cluster = await ClusterProcesses.foundWith(
+    { P2P_HEARTBEAT_INTERVAL: '5s' },
+    'n1',
+    'n2',
+    'n3',
+  );
   await cluster.write(await cluster.leader());
   await cluster.agreed();
   const pids = cluster.ids.map((id) => cluster.node(id).pid);

@@ -6,6 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { untilFrozen } from '../faults/processes.ts';
+import { QUIET_NODE } from '../quiet-node.ts';
 import { until, within } from './condition.ts';
 
 const PROJECT = join(import.meta.dirname, '..', '..');
@@ -57,7 +58,7 @@ export class NodeProcess {
     const [program, ...words] = [...under, process.execPath, ...flags, main, 'start'] as const;
     const said = { DATA_DIR: directory, P2P_PORT: '0', NODE_ID: nodeId, ...settings };
     const quorate = Object.entries(said).map(([name, value]) => [`QUORATE_${name}`, value]);
-    const env = { PATH: process.env['PATH'], ...Object.fromEntries(quorate) };
+    const env = { PATH: process.env['PATH'], ...QUIET_NODE, ...Object.fromEntries(quorate) };
     const child = spawn(program ?? process.execPath, words, {
       env,
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -10,6 +10,7 @@ import { quorate } from '../cli/command.ts';
 import { connect } from '../../src/client/client.ts';
 import { until } from '../end-to-end/condition.ts';
 import { temporaryFolder } from '../end-to-end/folder.ts';
+import { QUIET_NODE } from '../quiet-node.ts';
 import { apiShape, brokenApi, metricNames, type OperationShape } from './api-shape.ts';
 import { commandAnswers, damagedCopy, settingsOf } from './commands.ts';
 import { answersOf, framesOf } from './conversation.ts';
@@ -27,7 +28,7 @@ async function started(
   flags: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   const own = { NODE_ID: 'node-1', CLUSTER_ID: 'fleet-a', DATA_DIR: directory, P2P_PORT: '0' };
-  const loaded = loadConfig({ env: {}, flags: { ...own, ...flags } });
+  const loaded = loadConfig({ env: QUIET_NODE, flags: { ...own, ...flags } });
   if (loaded.kind === 'faults') throw new Error(JSON.stringify(loaded.faults));
   const node = await Node.start(loaded.config, pino({ level: 'silent' }));
   onTestFinished(async () => {

@@ -21,7 +21,8 @@ async function check(url: string): Promise<string> {
 }
 
 test('it prints the leader and how many voters are alive, at every node, and misses one that is gone', async () => {
-  const cluster = await ClusterProcesses.found('n1', 'n2', 'n3');
+  // The leader has to stay the same, also on a busy machine.
+  const cluster = await ClusterProcesses.foundWith({ RAFT_ELECTION: '3s' }, 'n1', 'n2', 'n3');
   const urlOf = (id: string): string => cluster.node(id).url;
   const leader_id = String((await connect(urlOf('n1')).cluster.raft()).leader_id);
   for (const id of cluster.ids) {
