@@ -4,9 +4,10 @@
  * send what a worker has done together with its wish for the next job.
  */
 import { Queue } from 'bullmq';
+import { until } from '../../test/end-to-end/condition.ts';
 import type { Benchmark } from './benchmark.ts';
 import { BULLMQ_QUEUE } from './bullmq-queue.ts';
-import { answered, type Member } from './cluster.ts';
+import { answered, asked, type Member } from './cluster.ts';
 import type { Side } from './cluster-load.ts';
 import { against } from './contest.ts';
 import { quorate, quorateAlone } from './quorate.ts';
@@ -15,15 +16,17 @@ import { BENCH_QUEUE, OPENING } from './workload.ts';
 
 const WORKERS = 64;
 const WARM_UP_MS = 8_000;
-/** More than either completes in a round, at 30 000 a second. */
-const JOBS = 400_000;
 const AT_ONCE = 1_000;
 /** How long so many may take on a busy disk. */
 const ADDED_MS_MAX = 30_000;
+const SNAPSHOT_MS_MAX = 300_000;
 
 /** Calls `add` with the numbers of all jobs, so many at once. */
-async function addJobs(add: (numbers: readonly number[]) => Promise<unknown>): Promise<void> {
-  for (let first = 0; first < JOBS; first += AT_ONCE)
+async function addJobs(
+  count: number,
+  add: (numbers: readonly number[]) => Promise<unknown>,
+): Promise<void> {
+  for (let first = 0; first < count; first += AT_ONCE)
     await add(Array.from({ length: AT_ONCE }, (_, at) => first + at));
 }
 
@@ -32,18 +35,28 @@ async function post(url: string, body: object): Promise<void> {
   if (answer?.status !== 200) throw new Error(`jobs could not be added: ${answer?.text}`);
 }
 
-async function addToQuorate({ url }: Member): Promise<void> {
+async function addToQuorate({ url }: Member, count: number): Promise<void> {
   await post(`${url}/v1/commands`, OPENING);
-  await addJobs((numbers) =>
+  await addJobs(count, (numbers) =>
     post(`${url}/v1/work/batch?timeout=30s`, {
       items: numbers.map((number) => ({ work_id: `job-${number}`, queue: BENCH_QUEUE })),
     }),
   );
+  // They are a cost of adding. Snapshots that the workers cause are part of the round.
+  await until('the snapshots of the added jobs are written', () => isRested(url), SNAPSHOT_MS_MAX);
 }
 
-async function addToBullmq({ url }: Member): Promise<void> {
+async function isRested(url: string): Promise<boolean> {
+  const text = await asked(`${url}/status`);
+  return (
+    text !== undefined &&
+    !(JSON.parse(text) as { snapshots: { in_progress: boolean } }).snapshots.in_progress
+  );
+}
+
+async function addToBullmq({ url }: Member, count: number): Promise<void> {
   const queue = new Queue(BULLMQ_QUEUE, { connection: { url } });
-  await addJobs((numbers) =>
+  await addJobs(count, (numbers) =>
     queue.addBulk(numbers.map((number) => ({ name: 'job', data: { number } }))),
   );
   await queue.close();

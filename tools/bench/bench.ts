@@ -58,6 +58,7 @@ interface Options {
   readonly inFlight?: number;
   readonly command?: string;
   readonly entries: number;
+  readonly jobs: number;
   readonly millions: number;
   readonly times: number;
   readonly minutes: number;
@@ -87,6 +88,12 @@ const program = new Command('bench')
   .option('--in-flight <n>', 'operations in flight, where that can be chosen', positive)
   .option('--command <load>', `what is proposed: ${WORKLOAD_NAMES.join(', ')}`)
   .option('--entries <n>', 'entries of prepared logs', positive, 1_000_000)
+  .option(
+    '--jobs <n>',
+    'jobs that wait for the workers: more than a round completes',
+    positive,
+    400_000,
+  )
   .option(
     '--millions <n>',
     'millions of add–claim–complete for the memory figures, three million commands each',
@@ -121,6 +128,7 @@ function settingsOf(options: Options): Settings {
     inFlight: options.inFlight,
     command: options.command,
     entries: options.entries,
+    jobs: options.jobs,
     millions: options.millions,
     times: options.times,
     minutes: options.minutes,

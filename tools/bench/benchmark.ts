@@ -14,6 +14,8 @@ export interface Settings {
   readonly command: string | undefined;
   /** Entries of prepared logs. */
   readonly entries: number;
+  /** Jobs that wait before workers begin: more than they complete in a round. */
+  readonly jobs: number;
   /** Millions of cycles of the memory benchmark. */
   readonly millions: number;
   /** How often a leader is lost or handed over, where that is measured. */

@@ -29,6 +29,6 @@ worker.on('completed', ({ id }) => {
 });
 worker.on('error', () => undefined);
 worker.on('drained', () => {
-  throw new Error('no jobs are left: measure for a shorter time');
+  throw new Error('no jobs are left: raise --jobs, or lower --seconds');
 });
 counter.runClock();

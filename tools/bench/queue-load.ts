@@ -47,7 +47,7 @@ function take({ kind, ref, index, results, problem }: Reply): readonly object[] 
 
 function claimed(worker: string, results: Reply['results']): readonly object[] {
   const [job] = results ?? [];
-  if (job === undefined) throw new Error('no jobs are left: measure for a shorter time');
+  if (job === undefined) throw new Error('no jobs are left: raise --jobs, or lower --seconds');
   return done(worker, job);
 }
 
