@@ -25,6 +25,8 @@ export const BLOCK_TUPLES = 64;
 const SMALL_TUPLES = BLOCK_TUPLES / 4;
 const JOINED_TUPLES = BLOCK_TUPLES / 2;
 
+const SHIFTED_PARTS_MAX = 48;
+
 type Block = Part[];
 
 /** Where a tuple is, or would be. */
@@ -218,8 +220,9 @@ function insert(block: Block, start: number, tuple: Tuple, key: string): void {
   if (start + width < block.length) write(block, start, tuple, key);
 }
 
-/** By hand, as above. */
+/** By hand where few parts follow. `splice` moves many at once. */
 function cut(block: Block, start: number, width: number): void {
+  if (block.length - start > SHIFTED_PARTS_MAX) return void block.splice(start, width);
   for (let at = start + width; at < block.length; at++) block[at - width] = block[at] as Part;
   for (let part = 0; part < width; part++) block.pop();
 }
