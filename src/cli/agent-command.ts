@@ -1,6 +1,7 @@
 /** Declares `quorate agent` and `quorate check`. */
 import { type Command, InvalidArgumentError } from 'commander';
 import { MEMBERSHIP_SETTINGS, SWIM_PORT } from '../config/membership.ts';
+import type { Setting } from '../config/setting.ts';
 import { cpus, gpus, memory, names, wholeNumber } from './arguments.ts';
 import { checkFleet, type CheckOptions } from './check.ts';
 import {
@@ -16,9 +17,9 @@ import type { Invocation } from './invocation.ts';
 import { type AgentOptions, startAgent } from './worker/agent.ts';
 
 const HELP = `
-The agent reports to one of the nodes, at the interval that the cluster sets. If its reports stop, the machine counts as
-dead, and its work is given to others. After SIGTERM it reports that the machine left. A machine that runs
-\`quorate worker\` needs no agent.`;
+The agent reports to one of the nodes, at the interval that the cluster sets. If the cluster gossips, it joins in.
+If the machine is found dead, its work is given to others. After SIGTERM it reports that the machine left.
+A machine that runs \`quorate worker\` needs no agent.`;
 
 export function addAgentCommand(program: Command, invocation: Invocation, ends: Ends): void {
   const agent = program
@@ -59,20 +60,25 @@ export function addGossipOptions(command: Command): void {
     .option(
       '--swim-port <port>',
       `UDP and TCP port for gossip (default: ${SWIM_PORT}, or a free one)`,
-      port,
+      like(MEMBERSHIP_SETTINGS.SWIM_PORT),
     )
     .option(
       '--relay-peers <addresses>',
       'nodes that relay gossip to a machine that can only dial out',
-      readAddresses,
+      like(MEMBERSHIP_SETTINGS.RELAY_PEERS),
     )
     .option('--show-members', 'print each change of a member that gossip reports');
 }
 
-function port(text: string): number | undefined {
-  const { success, data } = MEMBERSHIP_SETTINGS.SWIM_PORT.schema.safeParse(text);
-  if (success) return data;
-  throw new InvalidArgumentError('a port is a whole number from 0 to 65535');
+/** Reads an option as a node reads its setting of the same name. */
+function like<Value>({ schema }: Setting<Value>): (text: string) => Value {
+  return (text) => {
+    const read = schema.safeParse(text);
+    if (read.success) return read.data;
+    throw new InvalidArgumentError(
+      `It ${read.error.issues.map(({ message }) => message).join(', ')}.`,
+    );
+  };
 }
 
 /** As many nodes as the fleets of the source systems have at least. */

@@ -82,7 +82,7 @@ test.skipIf(lacks('network namespaces'))(
         network.under(name),
       );
     agent('gpu', '--address', addressesOf('gpu'));
-    agent('told', '--relay-peers', doors);
+    agent('told', '--relay-peers', doors.replaceAll('http://', ''));
     agent('untold');
     const members = await until('all gossip', async () => {
       const alive = await aliveMembers(quorate);

@@ -4,7 +4,6 @@ import { hostsTowards, startGossip } from '../../node/real-gossip.ts';
 import { MEMBERS_MAX } from '../../protocols/membership/swim/core/members.ts';
 import type { Gossip, GossipListener } from '../../protocols/membership/swim/gossip.ts';
 import type { Invitation } from '../../protocols/membership/swim/invitation.ts';
-import { readAddress } from '../node-address.ts';
 
 /** A node that has just started invites nobody for a moment. Gossip ends after so many answers without an invitation. */
 const UNINVITED_MAX = 2;
@@ -61,7 +60,7 @@ export class Gossiping {
     const { node_id, swimPort: port, relayPeers, urls } = this.#options;
     const advertised = await this.#advertised(seed.addresses);
     const relays = {
-      urls: (relayPeers ?? urls).map(readAddress),
+      urls: relayPeers ?? urls,
       always: relayPeers !== undefined,
     };
     const { gossip } = await startGossip({
