@@ -29,7 +29,9 @@ This page is made of the schemas: \`npx tsx tools/make-commands-page.ts\` writes
 const schemas = new JsonSchemas();
 
 export function commandsPage(): string {
-  const projections = [...new Set([...MAIN_PROJECTIONS, ...EVERY_GROUP])];
+  // Where both have a projection, that of the other groups has all its commands.
+  const byName = new Map([...MAIN_PROJECTIONS, ...EVERY_GROUP].map((it) => [it.name, it]));
+  const projections = [...byName.values()];
   return [INTRODUCTION, ...projections.map(sectionOf)].join('\n');
 }
 

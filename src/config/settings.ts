@@ -200,7 +200,7 @@ export const SETTINGS = {
   }),
   RESTORED: setting({
     comment:
-      'Whether the data directory was put back from an older copy. Then cursors and tokens of the entries that are lost are refused. Say it for one start',
+      'Whether the data directory was put back from an older copy. Then cursors and tokens of the entries that are lost are refused. Set it for one start only',
     example: 'yes',
     fallback: 'no',
     schema: flag,

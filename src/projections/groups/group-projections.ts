@@ -1,6 +1,6 @@
 /** Which projections fold a group besides `main`. */
 import { dcJobs } from '../dc-jobs/dc-jobs.ts';
-import { goneHolders } from '../jobs/gone-holders.ts';
+import { releaseNodeClaims } from '../jobs/gone-holders.ts';
 import { jobs } from '../jobs/jobs.ts';
 import { locks } from '../locks/locks.ts';
 import { histories } from '../machine/histories.ts';
@@ -17,8 +17,7 @@ export const EVERY_GROUP: readonly Projection[] = [
   locks,
   seal,
   histories,
-  jobs,
+  { ...jobs, commands: { ...jobs.commands, release_node_claims: releaseNodeClaims } },
   dcJobs,
   stats,
-  goneHolders,
 ];

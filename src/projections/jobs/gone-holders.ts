@@ -8,7 +8,7 @@
 import { z } from 'zod';
 import { DC_JOBS, dcJobKey } from '../dc-jobs/dc-job-table.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
-import { command, projection, type ReadonlyTables, type Ruling } from '../machine/projection.ts';
+import { command, type ReadonlyTables, type Ruling } from '../machine/projection.ts';
 import { claimKey, type ClaimRow, JOB_CLAIMS } from './claim-table.ts';
 import { emitRelease } from './claims.ts';
 import { JOBS } from './job-table.ts';
@@ -49,22 +49,15 @@ function isJobOpen(tables: ReadonlyTables, { kind, job_id, dc_id }: ClaimRow): b
   return job?.ended_at === null;
 }
 
-export const goneHolders = projection<never>({
-  name: 'gone_holders',
-  summary: 'What follows in a group besides `main` when a node dies or leaves.',
-  tables: [],
-  commands: {
-    release_node_claims: command({
-      summary: 'Release the claims of unfinished jobs that a node held when it died or left.',
-      origin: 'duty',
-      traffic: 'control',
-      since: 2,
-      schema: z.object({
-        node_id: IDENTIFIER,
-        gone_at: z.int().min(0).describe('When `main` recorded it, in milliseconds since 1970.'),
-      }),
-      decide: (ruling, { node_id, gone_at }) => releaseJobClaimsOf(ruling, node_id, gone_at),
-    }),
-  },
-  folds: {},
+export const releaseNodeClaims = command({
+  summary:
+    'In a group besides `main`: release the claims of unfinished jobs that a node held when it died or left.',
+  origin: 'duty',
+  traffic: 'control',
+  since: 2,
+  schema: z.object({
+    node_id: IDENTIFIER,
+    gone_at: z.int().min(0).describe('When `main` recorded it, in milliseconds since 1970.'),
+  }),
+  decide: (ruling, { node_id, gone_at }) => releaseJobClaimsOf(ruling, node_id, gone_at),
 });

@@ -1,6 +1,8 @@
 /** The commands of gates and managers are the same in every kind of group, and so is what follows from a death. */
 import { expect, test } from 'vitest';
 import { holdersIn } from '../../../src/projections/jobs/gone-holders.ts';
+import { cutSnapshot, encodeSnapshot } from '../../../src/projections/machine/snapshot.ts';
+import { NO_MEMBERS } from '../../../src/log/members.ts';
 import { projectionsOf } from '../../../src/projections/registry.ts';
 import { World } from '../world.ts';
 
@@ -61,4 +63,16 @@ test('in a group, what the node claimed after it was back stays', () => {
   world.pass(1).do('update_dc_manager', { job_id: 'open', dc_id: 'north', manager_id: 'm1' });
   expect(world.do('release_node_claims', { node_id: 'm1', gone_at }).facts).toMatchObject(RELEASED);
   expect(Object.fromEntries(holdersIn(world.tables))).toEqual({ m1: gone_at + 1, m2: gone_at });
+});
+
+test('by rules version 1, a group has the roots that the first release computes', () => {
+  const { machine } = new World({ projections: projectionsOf('job/7') });
+  const slices = encodeSnapshot(cutSnapshot(machine), {
+    group: 'job/7',
+    incarnation: 1,
+    configuration: NO_MEMBERS,
+  });
+  let step = slices.next();
+  while (step.done !== true) step = slices.next();
+  expect(Object.keys(step.value.roots)).toEqual(['rules', 'sessions', 'locks', 'seal']);
 });
