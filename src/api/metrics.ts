@@ -69,7 +69,7 @@ const READINGS: readonly Reading[] = [
   },
   {
     name: 'quorate_state_bytes_limit',
-    help: 'From there on main takes no further work.',
+    help: 'Memory of items at which main refuses new work.',
     read: ({ main }) => main.stateLimit.bytes,
   },
   {
