@@ -90,7 +90,11 @@ test('an empty node offers a sample, and its work moves while one looks on', asy
 });
 
 test('every row can be reached, text of users stays text, and items can be cancelled and retried', async () => {
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
+  const settings = { WEBHOOK_KEY: 'ab'.repeat(32), WEBHOOK_ALLOW: '127.0.0.1' };
+  const { url } = await NodeProcess.start({ directory: await temporaryFolder(), settings });
+  await connect(url).training.configure('hex8_2p', {});
+  const secret = `whsec_${Buffer.alloc(32, 7).toString('base64')}`;
+  await connect(url).webhooks.put('alerts', { url: `${url}/no-receiver`, secret });
   const ids = Array.from({ length: 120 }, (_nothing, number) => `item-${number}`);
   const items = ids.map((work_id) => ({ work_id, max_attempts: 1, config: { note: MARKUP } }));
   await write(url, '/v1/work/batch', { items });
@@ -215,7 +219,7 @@ test('with 100 000 items each view still answers, and one item is found by its i
     }));
     await write(url, '/v1/work/batch', { items });
   }
-  await expectAllWell('large', url);
+  await expectAllWell('large', url, VIEWS, [LOOKS[0], LOOKS[3]]);
   const { page } = await visit(await browser(), url);
   await show(page, 'work');
   await page.getByLabel('Find an item').fill('item-99999');

@@ -13,6 +13,8 @@ import { MeasurementsView } from './views/measurements.tsx';
 import { NodesView } from './views/nodes.tsx';
 import { Overview } from './views/overview.tsx';
 import { QueuesView } from './views/queues.tsx';
+import { TrainingView } from './views/training.tsx';
+import { WebhooksView } from './views/webhooks.tsx';
 import { WorkView } from './views/work.tsx';
 
 interface View {
@@ -33,6 +35,8 @@ const VIEWS: readonly View[] = [
   { name: 'measurements', title: 'Measurements', show: MeasurementsView },
   { name: 'locks', title: 'Locks', show: LocksView },
   { name: 'assignments', title: 'Assignments', show: AssignmentsView },
+  { name: 'training', title: 'Training', show: TrainingView },
+  { name: 'webhooks', title: 'Webhooks', show: WebhooksView },
   { name: 'log', title: 'Log', show: LogView },
 ];
 
