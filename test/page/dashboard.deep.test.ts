@@ -22,6 +22,8 @@ const VIEWS = [
   'measurements',
   'locks',
   'assignments',
+  'training',
+  'webhooks',
   'log',
 ];
 const MARKUP = '<img src=x onerror="document.title=1">';
