@@ -8,7 +8,7 @@ export function readAddress(text: string): string {
   if (!URL.canParse(text) || !/^https?:/.test(text))
     throw new CommandFault(
       EXIT.usage,
-      `"${text}" is no address; write it like http://127.0.0.1:8770`,
+      `"${text}" is not an address; write it like http://127.0.0.1:8770`,
     );
   return text.replace(/\/+$/, '');
 }

@@ -63,7 +63,7 @@ const GROUP = z.object({
     .transform((peers) => peers ?? []),
   ticks: z.object({ wakes: z.number(), late: z.number(), max_late_ms: z.number() }).nullable(),
 });
-type GroupStanding = z.output<typeof GROUP>;
+type GroupStatus = z.output<typeof GROUP>;
 
 /** Of a group that was asked for by its name. */
 const NAMED_GROUP = GROUP.extend({ group: z.string(), incarnation: z.number() });
@@ -134,7 +134,7 @@ function factLines(screen: Screen, facts: readonly Fact[]): readonly string[] {
   return columns(facts.map(([label, text]) => [screen.paint('dim', label), text]));
 }
 
-function commonFacts(standing: GroupStanding): readonly Fact[] {
+function commonFacts(standing: GroupStatus): readonly Fact[] {
   const { commit_index: commit, applied_index: applied, last_index: last } = standing;
   return [
     ['log', `committed ${grouped(commit)}, applied ${grouped(applied)}, last ${grouped(last)}`],
@@ -167,17 +167,17 @@ export function historyWords({ state, missing }: z.output<typeof HISTORY>): stri
   return words === undefined ? state : `entries 1 to ${grouped(missing)} ${words}`;
 }
 
-function leaderWords(screen: Screen, { leader_id: leader }: GroupStanding): string {
+function leaderWords(screen: Screen, { leader_id: leader }: GroupStatus): string {
   return leader === null ? screen.paint('red', 'none') : screen.paint('green', leader);
 }
 
-function electionWords(election: GroupStanding['last_election']): string {
+function electionWords(election: GroupStatus['last_election']): string {
   if (election === null) return 'none since the start';
   const { node_id: id = 'it', term, at, why } = election;
   return `${id} asked for term ${term} at ${moment(at)}: ${why}`;
 }
 
-function timerWords(ticks: GroupStanding['ticks']): string {
+function timerWords(ticks: GroupStatus['ticks']): string {
   if (ticks === null) return 'none';
   const { wakes, late, max_late_ms: most } = ticks;
   return `${grouped(wakes)} wake-ups, ${grouped(late)} of them late, ${most} ms at most`;
@@ -194,7 +194,7 @@ function clockWords(screen: Screen, clock: Raft['clock']): string {
 }
 
 /** Links are the node's: where only a group was asked for, they are not said. */
-type Shown = GroupStanding & Partial<Pick<Raft, 'links'>>;
+type Shown = GroupStatus & Partial<Pick<Raft, 'links'>>;
 
 /** Everybody who takes part; how far they are is known where the leader is asked. */
 function membersOf(screen: Screen, standing: Shown): readonly string[] {
@@ -225,7 +225,7 @@ function linkWords({ links, node_id }: Shown, id: string): readonly string[] {
   return [links.filter((link) => link.node_id === id).map(({ state }) => state)[0] ?? 'none'];
 }
 
-function progressWords(standing: GroupStanding, id: string): readonly string[] {
+function progressWords(standing: GroupStatus, id: string): readonly string[] {
   const { peers, last_index, role, node_id } = standing;
   if (role === 'leader' && id === node_id) return [grouped(last_index), '0', '-'];
   const known = peers.filter((peer) => peer.id === id).map(wordsOfPeer);

@@ -29,7 +29,7 @@ type Upgrade = z.output<typeof UPGRADE>;
 export function addUpgradeCommands(program: Command, invocation: Invocation, ends: Ends): void {
   const upgrade = program.command('upgrade').description('upgrade a cluster node by node');
   asksNode(upgrade.command('status'), invocation)
-    .description('show the rules version in force, and what each node can decide by')
+    .description('show the rules version in force, and the newest one that each node supports')
     .addHelpText('after', examples('quorate upgrade status', 'quorate upgrade status -o json'))
     .action((options: Asking & Reporting) =>
       ends(shown(invocation, options, upgradeStatus(invocation, options))),

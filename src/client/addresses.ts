@@ -43,7 +43,7 @@ export class Addresses {
 
 function readAddress(text: string): string {
   if (!URL.canParse(text) || !/^https?:$/.test(new URL(text).protocol))
-    throw invalidAddress(`"${text}" is no address; write it like http://127.0.0.1:8770`);
+    throw invalidAddress(`"${text}" is not an address; write it like http://127.0.0.1:8770`);
   return text.replace(/\/+$/, '');
 }
 

@@ -54,7 +54,7 @@ export class ClusterCalls {
     return this.#change('POST', '/v1/raft/transfer', { to }, options);
   }
 
-  /** The rules version in force, and what each node can decide by. */
+  /** The rules version in force, and the newest one that each node supports. */
   upgrade(options?: CallOptions): Promise<Upgrade> {
     return this.#requests.json({ method: 'GET', path: '/v1/upgrade' }, options);
   }

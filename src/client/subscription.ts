@@ -173,10 +173,10 @@ function divergenceIn(found: Diverged): string {
     return `this log ends at ${head}, before ${requested}: it is not the one you followed`;
   const here = `this log is history ${history}, and you followed history ${former}`;
   if (parted === undefined)
-    return `${here}, which is not known here; begin anew behind entry 0, or follow only what is new`;
+    return `${here}, which is not known here; subscribe after entry 0, or follow only new entries`;
   return (
     `${here}, which parted from it after entry ${parted}: the log was restored from a copy, and the entries ` +
-    `${parted + 1} to ${requested} that you have are lost; undo what you made of them, and go on after entry ${parted}`
+    `${parted + 1} to ${requested} that you have are lost; undo their effects, and go on after entry ${parted}`
   );
 }
 

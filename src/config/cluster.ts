@@ -85,9 +85,9 @@ function tlsIn(values: Values): TlsFiles | undefined {
   return { key, cert, ca };
 }
 
-type Whereabouts = Pick<ClusterConfig, 'host' | 'port' | 'advertiseHost' | 'advertised'>;
+type OwnAddress = Pick<ClusterConfig, 'host' | 'port' | 'advertiseHost' | 'advertised'>;
 
-function whereabouts(values: Values): Whereabouts {
+function whereabouts(values: Values): OwnAddress {
   const {
     RAFT_HOST: host,
     RAFT_PORT: port = RAFT_PORT,

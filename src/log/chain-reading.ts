@@ -30,24 +30,24 @@ export interface Chain {
   /** The last batch that is proved. */
   readonly end: ChainEnd;
   readonly links: number;
-  /** By `standingName`; only what links up to `end` say. */
-  readonly standings: ReadonlyMap<string, LastTouch>;
+  /** By `touchKey`; only what links up to `end` say. */
+  readonly lastTouches: ReadonlyMap<string, LastTouch>;
   /** Where the chain breaks. Undefined: it is whole. */
   readonly broken: ChainBreak | undefined;
 }
 
 /** A group as a key of a map. */
-export function standingName(group: { readonly id: string; readonly incarnation: number }): string {
+export function touchKey(group: { readonly id: string; readonly incarnation: number }): string {
   return `${group.incarnation}/${group.id}`;
 }
 
 export async function readChain(store: Store): Promise<Chain> {
-  const { knots, unreadable, standings: newest } = await gathered(store);
+  const { knots, unreadable, lastTouches: newest } = await gathered(store);
   const proved = followed(knots);
   const broken = breakAfter(knots, proved, unreadable);
   const end: ChainEnd = knots[proved - 1] ?? CHAIN_START;
-  const standings = proved === knots.length ? newest : await standingsUpTo(store, end.number);
-  return { end, links: knots.length, standings, broken };
+  const lastTouches = proved === knots.length ? newest : await lastTouchesUpTo(store, end.number);
+  return { end, links: knots.length, lastTouches, broken };
 }
 
 interface Gathered {
@@ -55,20 +55,20 @@ interface Gathered {
   readonly knots: readonly Knot[];
   readonly unreadable: number;
   /** What all links together say. */
-  readonly standings: ReadonlyMap<string, LastTouch>;
+  readonly lastTouches: ReadonlyMap<string, LastTouch>;
 }
 
 /** Of each link only its knot is kept: its batch may have touched hundreds of groups. */
 async function gathered(store: Store): Promise<Gathered> {
   const knots: Knot[] = [];
-  const standings = new Map<string, LastTouch>();
+  const lastTouches = new Map<string, LastTouch>();
   let unreadable = 0;
   for await (const link of linksIn(store)) {
     if (link === undefined) unreadable += 1;
-    else knots.push(tell(standings, link));
+    else knots.push(tell(lastTouches, link));
   }
   knots.sort((one, other) => one.number - other.number);
-  return { knots, unreadable, standings };
+  return { knots, unreadable, lastTouches };
 }
 
 /** Undefined: a value that is no link. */
@@ -77,23 +77,23 @@ async function* linksIn(store: Store): AsyncGenerator<Link | undefined> {
 }
 
 /** Links come in the order of the ring, which is not that of their batches. */
-function tell(standings: Map<string, LastTouch>, link: Link): Knot {
+function tell(lastTouches: Map<string, LastTouch>, link: Link): Knot {
   const { number, previous, sum, touched } = link;
   for (const group of touched) {
-    const name = standingName(group.group);
-    const known = standings.get(name);
+    const name = touchKey(group.group);
+    const known = lastTouches.get(name);
     if (known === undefined || known.batch < number)
-      standings.set(name, { batch: number, ...group });
+      lastTouches.set(name, { batch: number, ...group });
   }
   return { number, previous, sum };
 }
 
 /** What a chain that breaks says as far as it is proved. */
-async function standingsUpTo(store: Store, end: number): Promise<ReadonlyMap<string, LastTouch>> {
-  const standings = new Map<string, LastTouch>();
+async function lastTouchesUpTo(store: Store, end: number): Promise<ReadonlyMap<string, LastTouch>> {
+  const lastTouches = new Map<string, LastTouch>();
   for await (const link of linksIn(store))
-    if (link !== undefined && link.number <= end) tell(standings, link);
-  return standings;
+    if (link !== undefined && link.number <= end) tell(lastTouches, link);
+  return lastTouches;
 }
 
 /** How many links, from the oldest on, hang together. */

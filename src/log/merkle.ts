@@ -22,16 +22,6 @@ const HASH_OF_NOTHING: HashText = hashOf(NOTHING);
 let leaf = Buffer.alloc(1_024);
 const pair = Buffer.alloc(1 + 2 * HASH_BYTES, NODE);
 
-export function leafHash(data: Uint8Array): Buffer {
-  return bytesOf(hashOfLeaf(data, NOTHING));
-}
-
-export function nodeHash(left: Uint8Array, right: Uint8Array): Buffer {
-  pair.set(left, 1);
-  pair.set(right, 1 + HASH_BYTES);
-  return bytesOf(hashOf(pair));
-}
-
 function hashOfLeaf(head: Uint8Array, rest: Uint8Array): HashText {
   const length = 1 + head.length + rest.length;
   if (length > leaf.length) leaf = Buffer.alloc(2 * length);

@@ -119,7 +119,7 @@ async function believed({ directory, store, scan, files }: Found, claim: Claim):
 /** What cannot even be read as keys and values of ours is not what was written. */
 export function asDamage(error: unknown): never {
   if (error instanceof LogFault) throw error;
-  throw damaged(`the store holds what was never written (${String(error)})`, { cause: error });
+  throw damaged(`the store holds invalid data (${String(error)})`, { cause: error });
 }
 
 function seen({

@@ -6,7 +6,7 @@
  * named with group and index; the log is not opened, and nothing is truncated.
  */
 import { type BlockCheck, checkBlock, type Chunk, decodeBlock } from './block.ts';
-import { type Chain, readChain, type LastTouch, standingName } from './chain-reading.ts';
+import { type Chain, readChain, type LastTouch, touchKey } from './chain-reading.ts';
 import { everythingOf } from './edit.ts';
 import { damaged } from './fault.ts';
 import { decodeFloor, type Position } from './floor.ts';
@@ -31,7 +31,7 @@ export async function recoverGroups(store: Store, logs: GroupLogs): Promise<Chai
   const chain = await readChain(store);
   assertWhole(chain);
   for await (const id of groupsIn(store)) logs.of(id);
-  for (const { group } of chain.standings.values()) logs.of(group);
+  for (const { group } of chain.lastTouches.values()) logs.of(group);
   for (const log of logs.all()) await recoverGroup(store, logs, log, chain);
   return chain;
 }
@@ -82,14 +82,14 @@ async function recoverGroup(
   log: GroupLog,
   chain: Chain,
 ): Promise<void> {
-  const standing = chain.standings.get(standingName(log.id));
+  const standing = chain.lastTouches.get(touchKey(log.id));
   if (standing !== undefined && isRemoved(standing)) {
     logs.remove(log.id);
     await clearLeftovers(store, log);
     return;
   }
   await loadGroup(store, log);
-  if (standing !== undefined) assertStanding(log, standing);
+  if (standing !== undefined) assertLastTouch(log, standing);
 }
 
 /** The last batch that touched the group removed it; a crash may have left some of its keys. */
@@ -111,13 +111,13 @@ async function loadGroup(store: Store, log: GroupLog): Promise<void> {
 
 function floorIn(log: GroupLog, value: Buffer): Position {
   const floor = decodeFloor(log.keys.floor, value);
-  if (floor === undefined) throw damage(log, 0, 'its floor is not what was written');
+  if (floor === undefined) throw damage(log, 0, 'its floor is damaged');
   return floor;
 }
 
 function loadHardState(log: GroupLog, value: Buffer): void {
   const state = decodeHardState(log.keys.hardState, value);
-  if (state === undefined) throw damage(log, 0, 'its hard state is not what was written');
+  if (state === undefined) throw damage(log, 0, 'its hard state is damaged');
   log.hardState = state;
   log.hardStateSum = sealOf(value);
   log.committed = state.commit;
@@ -145,7 +145,7 @@ function wholeBlock(log: GroupLog, check: BlockCheck): Position {
   throw damage(log, check.index, `${check.reason}, at byte ${check.offset} of its block`);
 }
 
-function assertStanding(log: GroupLog, standing: LastTouch): void {
+function assertLastTouch(log: GroupLog, standing: LastTouch): void {
   const { index, term } = log.durable;
   if (index !== standing.last || term !== standing.term)
     throw damage(

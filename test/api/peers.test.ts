@@ -37,7 +37,7 @@ test('a node of a cluster takes an upgrade at /v1/peers, and says so to who asks
   expect(await response.json()).toMatchObject({ code: 'validation-failed' });
 });
 
-test('nodes speak to each other in binary messages: who sends text is cut off', async () => {
+test('messages between nodes must be binary: who sends text is cut off', async () => {
   const { node } = await started('a', {});
   const socket = socketTo(node.url);
   await once(socket, 'open');

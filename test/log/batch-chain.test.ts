@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { CHAIN_START, type ChainEnd, decodeLink, nextLink } from '../../src/log/batch-chain.ts';
-import { readChain, standingName } from '../../src/log/chain-reading.ts';
+import { readChain, touchKey } from '../../src/log/chain-reading.ts';
 import { groupBytes } from '../../src/log/group.ts';
 import { CHAIN_LINKS, linkKey } from '../../src/log/keys.ts';
 import { JOB, MAIN } from './fixtures.ts';
@@ -43,14 +43,14 @@ describe('a link', () => {
       hardState: fc.integer({ min: 0, max: 2 ** 32 - 1 }),
     });
     fc.assert(
-      fc.property(fc.nat(), fc.array(standing, { maxLength: 5 }), (number, standings) => {
+      fc.property(fc.nat(), fc.array(standing, { maxLength: 5 }), (number, lastTouches) => {
         const end = { number, sum: number };
-        const asBytes = standings.map((given) => ({ ...given, group: groupBytes(given.group) }));
+        const asBytes = lastTouches.map((given) => ({ ...given, group: groupBytes(given.group) }));
         const link = nextLink(end, asBytes);
         expect(decodeLink(link.key, link.value)).toEqual({
           number: number + 1,
           previous: number,
-          touched: standings,
+          touched: lastTouches,
           sum: link.end.sum,
         });
       }),
@@ -82,10 +82,10 @@ describe('the chain', () => {
     const batch = store.batch();
     batch.put(link.key, link.value);
     await batch.write({ sync: true });
-    const { standings, broken } = await readChain(store);
+    const { lastTouches, broken } = await readChain(store);
     expect(broken).toBeUndefined();
-    expect(standings.get(standingName(MAIN))).toMatchObject({ last: 3, batch: 3 });
-    expect(standings.get(standingName(JOB))).toMatchObject({
+    expect(lastTouches.get(touchKey(MAIN))).toMatchObject({ last: 3, batch: 3 });
+    expect(lastTouches.get(touchKey(JOB))).toMatchObject({
       last: 8,
       term: 2,
       hardState: 5,
@@ -99,7 +99,7 @@ describe('the chain', () => {
     const chain = await readChain(store);
     expect(chain.broken).toMatchObject({ batch: 6 });
     expect(chain.end.number).toBe(5);
-    expect(chain.standings.get(standingName(MAIN))).toMatchObject({ last: 5 });
+    expect(chain.lastTouches.get(touchKey(MAIN))).toMatchObject({ last: 5 });
   });
 
   test('breaks where a link is not tied to the one before', async () => {

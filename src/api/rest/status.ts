@@ -103,7 +103,10 @@ export function unreadiness(node: ServedNode): string | undefined {
 /** The first that holds is given: who was removed may still know a leader, or none. */
 const REASONS: readonly ((node: ServedNode) => string | undefined)[] = [
   ({ isStopping }) => (isStopping ? 'it is stopping' : undefined),
-  ({ main }) => (main.fault === undefined ? undefined : 'its rules do not fit the log'),
+  ({ main }) =>
+    main.fault === undefined
+      ? undefined
+      : 'it no longer applies entries; GET /status has the cause',
   (node) => {
     const removal = removalOf(node);
     return removal === null ? undefined : wordsOfRemoval(removal);

@@ -46,7 +46,7 @@ export const UPGRADE: readonly Endpoint[] = [
     method: 'GET',
     path: '/v1/upgrade',
     operation: 'getUpgrade',
-    summary: 'Get the rules version in force and what each node can decide by.',
+    summary: 'Get the rules version in force and the newest one that each node supports.',
     role: 'reader',
     response: Upgrade,
     reply: async ({ node }) => ok(await upgradeOf(node).status()),

@@ -7,7 +7,7 @@ import type { Sighting } from '../../log/sighting.ts';
 import { projectionsOf } from '../../projections/registry.ts';
 import type { Service } from '../service/connection.ts';
 import { sightAnswer } from './recorded-bytes.ts';
-import type { LiveStanding, LogSource } from './source.ts';
+import type { LivePosition, LogSource } from './source.ts';
 
 /** Entries asked for at once: the most a node gives. */
 const PART_ENTRIES = 1_000;
@@ -17,7 +17,7 @@ export async function openNode(
   service: Service,
   group: string,
   consistency: ReadOptions['consistency'] = 'local',
-): Promise<LogSource & { readonly live: LiveStanding }> {
+): Promise<LogSource & { readonly live: LivePosition }> {
   const { client, call } = service;
   const stats = await client.log.stats({ group }, { ...call, consistency });
   const { oldest: first, applied: last, digest, snapshots } = stats;

@@ -74,7 +74,7 @@ function damage(spot: Spot & { readonly reason: string }): SeenDamage {
 
 function sighted({ frame, outcome }: RawRecord, spot: Spot): Sighting {
   const read = readFrame(frame, 0);
-  if (read.kind !== 'frame') return damage({ ...spot, reason: 'the frame is not what was sealed' });
+  if (read.kind !== 'frame') return damage({ ...spot, reason: 'the frame is damaged' });
   const recorded = outcome.length === 0 ? undefined : outcome;
   return { ...spot, kind: 'entry', index: placeOf(frame).index, frame, outcome: recorded };
 }

@@ -13,13 +13,13 @@ export interface LogSource {
   /** What is wrong apart from entries; of a running node, nothing is known of that. */
   readonly storeFaults: readonly StoreFault[];
   /** What the node says of itself, if it runs. */
-  readonly live: LiveStanding | undefined;
+  readonly live: LivePosition | undefined;
   /** Snapshots that are worth comparing with, newest last: their indices. */
   readonly snapshotIndices: readonly number[];
   close(): Promise<void>;
 }
 
-export interface LiveStanding {
+export interface LivePosition {
   readonly index: number;
   readonly digest: string;
 }

@@ -4,7 +4,7 @@
  * (`clone.ts`), for there it mends what LevelDB would stumble over.
  */
 import { decodeBlock } from '../block.ts';
-import { type Chain, type ChainBreak, readChain, standingName } from '../chain-reading.ts';
+import { type Chain, type ChainBreak, readChain, touchKey } from '../chain-reading.ts';
 import { wasCleanExit } from '../clean-exit.ts';
 import { faultOf, LogFault } from '../fault.ts';
 import { fileSystem } from '../files.ts';
@@ -81,7 +81,7 @@ export class Archive {
   }
 
   bounds(id: GroupId): ArchiveBounds {
-    return this.#groups.get(standingName(id)) ?? NOTHING;
+    return this.#groups.get(touchKey(id)) ?? NOTHING;
   }
 
   /** Everything there is of a group from `from` on, in pages of one block. */
@@ -157,17 +157,17 @@ async function lookAround(
   for (const [name, group] of await groupsNamed(store, chain)) {
     faults.push(...(await hardStateFaults(store, group)));
     const floor = await floorIn(store, group, faults);
-    const { last } = chain.standings.get(name) ?? (await newestIn(store, group, floor));
+    const { last } = chain.lastTouches.get(name) ?? (await newestIn(store, group, floor));
     groups.set(name, { group, first: floor + 1, last });
   }
   return { identity, faults, groups };
 }
 
 /** Groups that have something in the store, or should have. Of one that was removed a crash may have left some keys. */
-async function groupsNamed(store: Store, { standings }: Chain): Promise<Map<string, GroupId>> {
+async function groupsNamed(store: Store, { lastTouches }: Chain): Promise<Map<string, GroupId>> {
   const named = new Map<string, GroupId>();
-  for await (const group of groupsIn(store)) named.set(standingName(group), group);
-  for (const [name, standing] of standings) {
+  for await (const group of groupsIn(store)) named.set(touchKey(group), group);
+  for (const [name, standing] of lastTouches) {
     if (isRemoved(standing)) named.delete(name);
     else named.set(name, standing.group);
   }

@@ -12,7 +12,7 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Chain, readChain, standingName } from '../chain-reading.ts';
+import { type Chain, readChain, touchKey } from '../chain-reading.ts';
 import { cloneStopped, type IsRunning, type Leaving } from './clone.ts';
 import { namesIn, syncDirectory, syncFiles } from '../directory.ts';
 import { findingOf, LogFault } from '../fault.ts';
@@ -142,7 +142,10 @@ async function rebuilt(
 async function knownIdentity(source: Store): Promise<Identity> {
   const identity = await readIdentity(source);
   if (identity !== undefined) return identity;
-  throw new LogFault('damaged', 'the store has no identity left: nothing in it can be attributed');
+  throw new LogFault(
+    'damaged',
+    'the store has no identity left, so its node and cluster are unknown',
+  );
 }
 
 type Salvaged = Pick<RepairRecord, 'chain' | 'groups' | 'keys_left_out'> & {
@@ -156,7 +159,7 @@ async function salvagedGroups(source: Store, store: Store, files: StoreScan): Pr
   const groups: Salvage[] = [];
   const { logs, unread } = await groupsLeft(source, chain);
   for (const log of logs) {
-    const standing = chain.standings.get(standingName(log.id));
+    const standing = chain.lastTouches.get(touchKey(log.id));
     groups.push(await salvage({ store: source, log, standing, complete }, rewriter));
   }
   await rewriter.finish();
@@ -169,12 +172,12 @@ interface GroupsLeft {
 }
 
 /** Every group that is there, or that the chain tells of, and was not removed. */
-async function groupsLeft(source: Store, { standings }: Chain): Promise<GroupsLeft> {
+async function groupsLeft(source: Store, { lastTouches }: Chain): Promise<GroupsLeft> {
   const logs = new GroupLogs();
   const unread: string[] = [];
   for (const kind of TELLING_KINDS)
     await findGroups(source, kind, logs).catch((error: unknown) => unread.push(findingOf(error)));
-  for (const standing of standings.values()) {
+  for (const standing of lastTouches.values()) {
     if (isRemoved(standing)) logs.remove(standing.group);
     else logs.of(standing.group);
   }

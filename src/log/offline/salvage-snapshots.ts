@@ -36,7 +36,7 @@ async function copySnapshotsOf(
   return left;
 }
 
-const BEYOND = 'it stands on entries that were left out';
+const BEYOND = 'it depends on entries that were left out';
 
 /** @returns why it was not copied, if it was not */
 async function copied(

@@ -166,7 +166,7 @@ class Proved {
 }
 
 function reasonAgainst(check: BlockCheck): string {
-  if (check.kind === 'whole') return 'no batch that is proved wrote it';
+  if (check.kind === 'whole') return 'no verified batch wrote it';
   return `${check.reason} at byte ${check.offset} of its block`;
 }
 

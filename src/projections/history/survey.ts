@@ -99,7 +99,8 @@ function fallen(before: Entry | undefined, { term, at }: Entry): readonly string
   if (before === undefined) return [];
   const problems: string[] = [];
   if (term < before.term) problems.push(`its term is ${term}, after ${before.term}`);
-  if (at < before.at) problems.push(`its stamp is ${before.at - at} ms before the one before it`);
+  if (at < before.at)
+    problems.push(`its stamp is ${before.at - at} ms earlier than that of the previous entry`);
   return problems;
 }
 

@@ -96,7 +96,7 @@ export async function rootsBorneOut(
   if (manifest.position.index !== snapshot.index)
     throw new Error(`it holds the state at ${manifest.position.index}, not at ${snapshot.index}`);
   const [different] = differences(sealed, stateRoots(machine));
-  if (different !== undefined) throw new Error(`its rows do not bear out its ${different}`);
+  if (different !== undefined) throw new Error(`its rows do not match its ${different}`);
   return sealed;
 }
 

@@ -5,7 +5,7 @@
 import { secondsUntil } from '../machine/grants.ts';
 import { type Page, pageOfRows, type PageRequest } from '../machine/page.ts';
 import type { Reading, ReadonlyTables } from '../machine/projection.ts';
-import { LOCKS, type Standing, standingOf } from './lock-table.ts';
+import { LOCKS, type LockState, lockStateOf } from './lock-table.ts';
 
 export type LockView =
   | {
@@ -34,7 +34,7 @@ export function lockView(
   moment: Reading,
   name: string,
 ): LockView | undefined {
-  return viewOf(standingOf(tables.of(LOCKS).get(name), moment), moment);
+  return viewOf(lockStateOf(tables.of(LOCKS).get(name), moment), moment);
 }
 
 /** Locks that are held or delayed, by name, or those of one owner; a page may hold fewer than `limit`. */
@@ -46,15 +46,15 @@ export function listLocks(
   const selection =
     owner === undefined ? { index: 'by_name', prefix: [] } : { index: 'by_owner', prefix: [owner] };
   const { rows, next } = pageOfRows(tables.of(LOCKS), selection, page);
-  return { rows: rows.flatMap((row) => viewOf(standingOf(row, moment), moment) ?? []), next };
+  return { rows: rows.flatMap((row) => viewOf(lockStateOf(row, moment), moment) ?? []), next };
 }
 
-function viewOf(standing: Standing, { now }: Reading): LockView | undefined {
-  if (standing.kind === 'free') return undefined;
-  const { row, until } = standing;
+function viewOf(state: LockState, { now }: Reading): LockView | undefined {
+  if (state.kind === 'free') return undefined;
+  const { row, until } = state;
   const { name, owner, token, acquired_at, changed_index } = row;
   const seconds = secondsUntil(until, now);
-  if (standing.kind === 'delayed')
+  if (state.kind === 'delayed')
     return {
       state: 'delayed',
       name,

@@ -2,7 +2,7 @@
  * The rows of locks, and how one stands at a moment.
  *
  * A row outlives its grant until `expire_lock` announces the end, so nobody reads `state` alone: the
- * standing is always asked for a moment, and is the same before and after the announcement.
+ * state is always asked for a moment, and is the same before and after the announcement.
  */
 import { type Grant, isVoid, voidAt } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
@@ -69,12 +69,12 @@ export function endInIndex(row: LockRow): number {
 }
 
 /** What a lock is at a moment: nobody's, someone's, or kept from everyone until its delay is over. */
-export type Standing =
+export type LockState =
   | { readonly kind: 'free' }
   | { readonly kind: 'held'; readonly row: LockRow; readonly until: number }
   | { readonly kind: 'delayed'; readonly row: LockRow; readonly until: number };
 
-export function standingOf(row: LockRow | undefined, moment: Moment): Standing {
+export function lockStateOf(row: LockRow | undefined, moment: Moment): LockState {
   if (row === undefined) return { kind: 'free' };
   if (isHeld(row, moment)) return { kind: 'held', row, until: voidAt(row, moment) };
   const until = delayedUntil(row, moment);

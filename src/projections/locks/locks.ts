@@ -33,7 +33,7 @@ import {
   type Ruling,
   type WritableTables,
 } from '../machine/projection.ts';
-import { copyOf, LOCKS, type LockRow, type Standing, standingOf } from './lock-table.ts';
+import { copyOf, LOCKS, type LockRow, type LockState, lockStateOf } from './lock-table.ts';
 
 /** Rows at once; beyond, acquiring another lock is refused with `backpressure`. */
 export const LOCKS_MAX = 100_000;
@@ -72,7 +72,7 @@ const acquireSchema = z.object({
 function acquire(ruling: Ruling, wanted: z.output<typeof acquireSchema>): Decision {
   const { name, owner } = wanted;
   const locks = ruling.tables.of(LOCKS);
-  const obstacle = obstacleTo(owner, standingOf(locks.get(name), ruling), ruling);
+  const obstacle = obstacleTo(owner, lockStateOf(locks.get(name), ruling), ruling);
   if (obstacle !== undefined) return obstacle;
   if (locks.size >= LOCKS_MAX && !locks.has(name))
     return refuse('backpressure', 'too many locks', {
@@ -93,14 +93,14 @@ function acquire(ruling: Ruling, wanted: z.output<typeof acquireSchema>): Decisi
   return undefined;
 }
 
-function obstacleTo(owner: string, standing: Standing, moment: Moment): Refusal | undefined {
-  if (standing.kind === 'free') return undefined;
-  const seconds = secondsUntil(standing.until, moment.at);
-  if (standing.kind === 'delayed')
+function obstacleTo(owner: string, state: LockState, moment: Moment): Refusal | undefined {
+  if (state.kind === 'free') return undefined;
+  const seconds = secondsUntil(state.until, moment.at);
+  if (state.kind === 'delayed')
     return refuse('conflict', 'the lock was lost and its delay still runs', {
       retry_after_seconds: seconds,
     });
-  const { owner: holder, token } = standing.row;
+  const { owner: holder, token } = state.row;
   if (holder === owner) return undefined;
   return refuse('already-claimed', `${holder} holds the lock`, {
     holder,
@@ -121,10 +121,10 @@ interface Claim {
 }
 
 /** The lock as the claimant holds it, or why it does not. */
-function gripOf(ruling: Ruling, claim: Claim): Extract<Standing, { kind: 'held' }> | Refusal {
-  const standing = standingOf(ruling.tables.of(LOCKS).get(claim.name), ruling);
-  if (standing.kind !== 'held') return unheld(claim);
-  return matches(standing.row, claim) ? standing : stale(standing.row);
+function gripOf(ruling: Ruling, claim: Claim): Extract<LockState, { kind: 'held' }> | Refusal {
+  const state = lockStateOf(ruling.tables.of(LOCKS).get(claim.name), ruling);
+  if (state.kind !== 'held') return unheld(claim);
+  return matches(state.row, claim) ? state : stale(state.row);
 }
 
 /** Without a token the owner's word counts, as long as there was only one it can be speaking of. */
@@ -169,10 +169,10 @@ function release(ruling: Ruling, claim: Claim): Decision {
 /** What is to be announced of a row now, if anything: its end, or the beginning of its delay. */
 function endOf(row: LockRow, moment: Moment): Facts | undefined {
   const { name, owner, token } = row;
-  const standing = standingOf(row, moment);
-  if (standing.kind === 'free') return { type: 'lock_expired', name, owner, token };
-  if (standing.kind === row.state) return undefined;
-  return { type: 'lock_delayed', name, owner, token, blocked_until: standing.until };
+  const state = lockStateOf(row, moment);
+  if (state.kind === 'free') return { type: 'lock_expired', name, owner, token };
+  if (state.kind === row.state) return undefined;
+  return { type: 'lock_delayed', name, owner, token, blocked_until: state.until };
 }
 
 const expireSchema = z.object({

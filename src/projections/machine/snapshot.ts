@@ -367,5 +367,7 @@ function usableManifest(message: unknown): SnapshotManifest {
 
 function unusable(failure: Error): Error {
   if (failure instanceof SnapshotUnusable || failure instanceof UpgradeRequired) return failure;
-  return new SnapshotUnusable('the snapshot is not what its name says', { cause: failure });
+  return new SnapshotUnusable('the content of the snapshot does not match its name', {
+    cause: failure,
+  });
 }

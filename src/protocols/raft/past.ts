@@ -61,7 +61,7 @@ export function newestPageBelow(floor: number): number {
  * The pages that the entries fill, with their numbers.
  *
  * @param newest the number of the newest of them; @param digest what the page above it goes on from
- * @throws BadMessage where one is missing, or is not the one the page above it goes on from
+ * @throws BadMessage where one is missing, or does not match the digest in the next page
  */
 export function pagesOf(past: Past, newest: number, digest: Buffer): readonly KnownPage[] {
   const oldest = pageOf(past.floor.index + 1);
@@ -72,7 +72,7 @@ export function pagesOf(past: Past, newest: number, digest: Buffer): readonly Kn
     const page = newest - place;
     const read = decodeOutcomePage(encoded);
     if (read.kind !== 'page' || !isPage(read, page, expected))
-      throw new BadMessage(`outcome page ${page} is not the one the page above it goes on from`);
+      throw new BadMessage(`outcome page ${page} does not match the digest in the next page`);
     expected = read.previousDigest;
     return { page, encoded };
   });
@@ -108,7 +108,7 @@ function lastOf(frames: Buffer, first: number): Position {
   for (let offset = 0, next = first; offset < frames.length; next += 1) {
     const read = readFrame(frames, offset);
     if (read.kind !== 'frame' || placeOf(read.frame).index !== next)
-      throw new BadMessage('history that is not what was sealed');
+      throw new BadMessage('history that has a damaged or misplaced entry');
     last = placeOf(read.frame);
     offset = read.next;
   }

@@ -213,7 +213,7 @@ function entriesIn(frames: Buffer, previous: Place): Entry[] {
   let last = previous;
   for (let offset = 0; offset < frames.length;) {
     const read = readFrame(frames, offset);
-    if (read.kind !== 'frame') throw new BadMessage('a frame that is not what was sealed');
+    if (read.kind !== 'frame') throw new BadMessage('a damaged frame');
     last = following(last, entryOf(read.frame));
     entries.push(last as Entry);
     offset = read.next;

@@ -1,6 +1,5 @@
 /**
- * Two nodes shakeHandsOn on a connection: the handshake carried over its bytes. Whoever begins a meeting bounds
- * its time, by destroying the stream.
+ * The handshake of two nodes, carried over a connection. The caller limits its time by destroying the stream.
  */
 import type { Duplex } from 'node:stream';
 import { type Origin, stranger } from './admission.ts';
@@ -58,7 +57,7 @@ export function shakeHandsOn(
   options: ConnectionHandshakeOptions,
 ): Promise<Introduced> {
   return new Promise((resolve, reject) => {
-    new Meeting(stream, options, { resolve, reject }).begin();
+    new ConnectionHandshake(stream, options, { resolve, reject }).begin();
   });
 }
 
@@ -67,7 +66,7 @@ interface Outcome {
   readonly reject: (error: Error) => void;
 }
 
-class Meeting {
+class ConnectionHandshake {
   readonly #stream: Duplex;
   readonly #options: ConnectionHandshakeOptions;
   readonly #outcome: Outcome;

@@ -75,7 +75,7 @@ export class Link {
   #lastError: string | undefined;
   /** The process that `up` was told of, and not yet `down`. */
   #announced: Buffer | undefined;
-  #cancelPatience: () => void = () => undefined;
+  #cancelTimeout: () => void = () => undefined;
 
   constructor(options: LinkOptions) {
     this.#options = options;
@@ -100,7 +100,7 @@ export class Link {
    */
   want(addresses: readonly string[] | undefined): void {
     this.#addresses = addresses;
-    if (addresses === undefined) this.#release('it is no longer wanted here');
+    if (addresses === undefined) this.#release('this node no longer needs the link');
     else this.#dialAgain();
   }
 
@@ -232,7 +232,7 @@ export class Link {
 
   #adopt(met: Introduced): void {
     this.#rest();
-    this.#cancelPatience();
+    this.#cancelTimeout();
     const { instance, identity } = met.peer;
     if (this.#announced?.equals(instance) === false)
       this.#announceDown(`node ${identity.nodeId} began anew`);
@@ -282,7 +282,7 @@ export class Link {
   }
 
   #announceDown(reason: string): void {
-    this.#cancelPatience();
+    this.#cancelTimeout();
     if (this.#announced === undefined) return;
     this.#announced = undefined;
     this.#options.down(reason);
@@ -301,8 +301,8 @@ export class Link {
 
   /** The connection that goes on may be known to the peer a little earlier than here. */
   #awaitOther(): void {
-    const reason = 'the connection in its place never came';
-    this.#cancelPatience = this.#options.clock.after(HANDSHAKE_MS_MAX, () => {
+    const reason = 'the replacement connection did not arrive';
+    this.#cancelTimeout = this.#options.clock.after(HANDSHAKE_MS_MAX, () => {
       this.#announceDown(reason);
       this.#dialAgain();
     });

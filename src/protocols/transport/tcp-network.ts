@@ -122,7 +122,7 @@ export class TcpNetwork implements Network {
   /** @throws when the port cannot be had, or what `tls` throws */
   static async start(options: TcpNetworkOptions): Promise<TcpNetwork> {
     const { listen, clock, secret, formerSecret, tls: source, onError: tell } = options;
-    assert(![secret, formerSecret].includes(''), 'a secret that everybody knows is none');
+    assert(![secret, formerSecret].includes(''), 'the cluster secret must not be empty');
     const certificates = source && (await Certificates.read({ source, clock, tell }));
     const network = new TcpNetwork(options, certificates);
     network.#listener = await Listener.start({

@@ -61,7 +61,7 @@ export class WebsocketStream extends Duplex {
   }
 
   #heard(data: Buffer, isBinary: boolean): void {
-    if (!isBinary) this.destroy(new Error('nodes speak to each other in binary messages'));
+    if (!isBinary) this.destroy(new Error('messages between nodes must be binary'));
     else if (!this.push(data)) this.#socket.pause();
   }
 }

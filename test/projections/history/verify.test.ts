@@ -67,7 +67,9 @@ describe('verify', () => {
     const term = log.evidence(replaced(10, (entry) => [placed(entry, { term: 9 })]));
     expect(await problems(term)).toContain('11: its term is 1, after 9');
     const stamp = log.evidence(replaced(10, (entry) => [placed(entry, { at: 99_000 })]));
-    expect(await problems(stamp)).toContain('11: its stamp is 88000 ms before the one before it');
+    expect(await problems(stamp)).toContain(
+      '11: its stamp is 88000 ms earlier than that of the previous entry',
+    );
   });
 
   test('a command no build of this version can read is named, and stops the replay', async () => {

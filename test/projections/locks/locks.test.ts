@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { GRACE_MS } from '../../../src/projections/machine/term-start.ts';
 import { listLocks, lockView } from '../../../src/projections/locks/lock-queries.ts';
-import { LOCKS, type LockRow, standingOf } from '../../../src/projections/locks/lock-table.ts';
+import { LOCKS, type LockRow, lockStateOf } from '../../../src/projections/locks/lock-table.ts';
 import { locks, LOCKS_MAX } from '../../../src/projections/locks/locks.ts';
 import { DUTIES_MAX } from '../../../src/projections/machine/projection.ts';
 import { rules } from '../../../src/projections/machine/rules.ts';
@@ -441,15 +441,15 @@ interface Asked {
 /** The law, for one command: what stood before it, what was asked, what stands after it. */
 function expectFenced(time: Timeline, asked: Asked): void {
   const before = row(time);
-  const standing = standingOf(before, time.machine.momentAt(time.at));
+  const state = lockStateOf(before, time.machine.momentAt(time.at));
   const token = asked.token === 'current' ? (before?.token ?? 1) : asked.token;
   const { kind } = time.apply(asked.type, { ...asked, name: 'door', token });
   if (kind === 'refused') expect(row(time)).toBe(before);
   else if (asked.type === 'acquire_lock') {
-    if (standing.kind === 'held') expect(asked.owner).toBe(standing.row.owner);
-    expect(standing.kind).not.toBe('delayed');
+    if (state.kind === 'held') expect(asked.owner).toBe(state.row.owner);
+    expect(state.kind).not.toBe('delayed');
     expect(row(time)).toMatchObject({ owner: asked.owner, token: time.machine.position.index });
-  } else expect(standing).toMatchObject({ kind: 'held', row: { owner: asked.owner, token } });
+  } else expect(state).toMatchObject({ kind: 'held', row: { owner: asked.owner, token } });
 }
 
 /** The law over all of the log: a grant of which a question was once told that it is over never comes back. */

@@ -1,9 +1,9 @@
+import { createHash } from 'node:crypto';
 import { NO_MEMBERS } from '../../../src/log/members.ts';
 import { open } from 'node:fs/promises';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { packr } from '../../../src/log/command.ts';
-import { leafHash, nodeHash } from '../../../src/log/merkle.ts';
 import { SnapshotStore } from '../../../src/log/snapshot-file.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
@@ -293,3 +293,12 @@ test('I8: rows are written in messages of bounded size, however long they are', 
   const restored = await restoredFrom(bytes, OPTIONS);
   expect(knowledgeOf(restored)).toEqual(knowledgeOf(chronicle.machine));
 });
+
+/** RFC 6962 §2.1. */
+function leafHash(data: Uint8Array): Buffer {
+  return createHash('sha256').update(Buffer.of(0)).update(data).digest();
+}
+
+function nodeHash(left: Buffer, right: Buffer): Buffer {
+  return createHash('sha256').update(Buffer.of(1)).update(left).update(right).digest();
+}

@@ -232,7 +232,7 @@ test('a connection that is replaced is no loss, if the one in its place comes so
     expect([round, a.ups.length, a.downs]).toEqual([round, 1, []]);
   }
   await clock.advance(1);
-  expect(a.downs).toEqual(['raw: the connection in its place never came']);
+  expect(a.downs).toEqual(['raw: the replacement connection did not arrive']);
   const last = await RawPeer.connect(a.network.port, { instance });
   await until('it is up', () => a.ups.length === 2);
   last.write(...REPLACED);
@@ -311,7 +311,7 @@ test('links to others live as long as one of the two wants them', async () => {
   expect(await b.ask('a', 'still?')).toBe('b asked still?');
   a.network.connect([]);
   await until('it is down there', () => b.downs.length === 1);
-  expect(b.downs).toEqual(['a: the peer says: it is no longer wanted here']);
+  expect(b.downs).toEqual(['a: the peer says: this node no longer needs the link']);
   expect(a.network.links()).toEqual([]);
 });
 

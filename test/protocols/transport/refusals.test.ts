@@ -87,7 +87,7 @@ test('a stranger that gives another reason each time fills no log', async () => 
 
 test.each(['', undefined])('an empty secret is not taken for one', async (secret) => {
   const starting = TalkingNode.start('a', { secret, formerSecret: '' });
-  await expect(starting).rejects.toThrow(/everybody knows/);
+  await expect(starting).rejects.toThrow(/must not be empty/);
 });
 
 test('while the secret is changed node by node, each node talks to each', async () => {
