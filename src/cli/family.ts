@@ -1,6 +1,7 @@
 /** What the commands have in common when they are declared: the form of their output, their examples. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseList } from '../api/wire/quantities.ts';
+import { unquoted } from '../config/values.ts';
 import type { Exit } from './exit.ts';
 import type { Invocation } from './invocation.ts';
 import { type Format, FORMATS, type Report, show } from './report.ts';
@@ -38,7 +39,7 @@ function urlOption({ env }: Invocation): Option {
 export function addressesIn({
   QUORATE_URL = '',
 }: NodeJS.ProcessEnv): readonly string[] | undefined {
-  const named = parseList(QUORATE_URL);
+  const named = parseList(unquoted(QUORATE_URL.trim()));
   return named.length === 0 ? undefined : named;
 }
 
@@ -54,7 +55,18 @@ export function tokenOption({ env }: Invocation): Option {
     '--token <token>',
     'access token; prefer QUORATE_TOKEN, which other users of this machine cannot see',
   );
-  return QUORATE_TOKEN === '' ? option : option.default(QUORATE_TOKEN, 'QUORATE_TOKEN');
+  return QUORATE_TOKEN === ''
+    ? option
+    : option.default(unquoted(QUORATE_TOKEN.trim()), 'QUORATE_TOKEN');
+}
+
+/** `--status Pending` means `pending`, in this command and all below it. Choices are written in lower case. */
+export function takeChoicesInAnyCase({ options, commands }: Command): void {
+  for (const option of options.filter(({ argChoices }) => argChoices !== undefined)) {
+    const check = option.parseArg?.bind(option);
+    option.argParser((text, previous) => check?.(text.toLowerCase(), previous));
+  }
+  for (const command of commands) takeChoicesInAnyCase(command);
 }
 
 export interface Reporting {

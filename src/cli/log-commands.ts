@@ -92,7 +92,7 @@ function addFollow(log: Command, invocation: Invocation, ends: Ends): void {
       'start after this entry; 0 is the beginning (default: only new entries)',
       index,
     )
-    .option('--history <id>', 'the history that --after is of: `history` of the same entry')
+    .option('--history <id>', 'history id of the entry in --after')
     .option(
       '--bookmark <file>',
       'store the position in this file, and continue from there next time',

@@ -27,7 +27,7 @@ export function reader<Value>(
 const QUOTED = /^(["'])(?<inner>.*)\1$/;
 
 /** Docker and Kubernetes pass quotes of an env file on, which a shell would take off. */
-function unquoted(text: string): string {
+export function unquoted(text: string): string {
   return QUOTED.exec(text)?.groups?.['inner'] ?? text;
 }
 

@@ -1,0 +1,19 @@
+import { Command } from 'commander';
+import { expect, test } from 'vitest';
+import { addressesIn, outputOption, takeChoicesInAnyCase } from '../../src/cli/family.ts';
+
+test('quotes of an env file are no part of the addresses', () => {
+  expect(addressesIn({ QUORATE_URL: '"http://a:1, http://b:2,"\r' })).toEqual([
+    'http://a:1',
+    'http://b:2',
+  ]);
+});
+
+test('a choice counts in any letter case, and other words are still refused', () => {
+  const program = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
+  const list = program.command('list').addOption(outputOption());
+  takeChoicesInAnyCase(program);
+  program.parse(['list', '-o', 'JSON'], { from: 'user' });
+  expect(list.opts()).toEqual({ output: 'json' });
+  expect(() => program.parse(['list', '-o', 'XML'], { from: 'user' })).toThrow('Allowed choices');
+});
