@@ -6,6 +6,7 @@
  *  a page    all 256 of them: whole ones, then what can be said in short of those that do not fit
  * ```
  */
+import { setImmediate as turn } from 'node:timers/promises';
 import { decodeEntry } from '../../log/command.ts';
 import { PAGE_ENTRIES } from '../../log/outcome-page.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
@@ -20,6 +21,8 @@ const WHOLE_BYTES_MAX = ANSWER_BYTES_MAX / 2;
 const SHORT_BYTES_MAX = WHOLE_BYTES_MAX / PAGE_ENTRIES;
 /** Entries looked at for a filter before the answer says how far it came. */
 const SCANNED_MAX = 10_000;
+/** Recent entries come from memory without a pause. A leader has to send its heartbeats between so many bytes of them. */
+const SLICE_BYTES = 64 * 1024;
 
 /** An entry as an answer holds it. */
 type Form = (entry: RecordedEntry) => string | Buffer;
@@ -52,8 +55,11 @@ export interface Found {
 
 export async function scan(group: Group, { after, limit, type }: Scan, form: Form): Promise<Found> {
   const basket = new Basket({ limit, type, form });
-  for await (const chunk of group.history.read(after + 1, { to: after + SCANNED_MAX }))
+  const range = { to: after + SCANNED_MAX, bytes: SLICE_BYTES };
+  for await (const chunk of group.history.read(after + 1, range)) {
     if (!chunk.every((entry) => basket.take(entry))) break;
+    await turn();
+  }
   return { entries: basket.entries, covered: Math.max(after, basket.covered) };
 }
 

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { scan } from '../../src/api/rest/entry-lists.ts';
+import type { Group } from '../../src/protocols/coordinator/group.ts';
+
+test('a scan of entries in memory lets the event loop turn after each chunk', async () => {
+  const order: string[] = [];
+  async function* read() {
+    for (const index of [1, 2]) {
+      order.push(`chunk ${index}`);
+      setImmediate(() => order.push('heartbeat'));
+      yield [{ index }];
+    }
+  }
+  await scan({ history: { read } } as unknown as Group, { after: 0, limit: 9 }, () => '{}');
+  expect(order).toEqual(['chunk 1', 'heartbeat', 'chunk 2', 'heartbeat']);
+});
