@@ -171,6 +171,15 @@ test('the percentiles of a job are plotted, merged over its nodes', async () => 
   await photograph(page, 'percentiles');
   await page.getByLabel('Last').selectOption('1 h');
   await page.getByText('in steps of 1 min').waitFor();
+
+  const quorate = connect(url, { timeoutMs: 120_000 });
+  await quorate.groups.create({ id: 'job/own', kind: 'job' });
+  const measured = quorate.measure('m1', { group: 'job/own' });
+  measured.add('load', 7);
+  await measured.stop();
+  await page.getByRole('textbox', { name: 'Group' }).fill('job/own');
+  await page.keyboard.press('Enter');
+  await page.getByRole('img', { name: 'Percentiles: p50 7, p95 7, p99 7' }).waitFor();
   expect(faults).toEqual([]);
 });
 

@@ -40,7 +40,8 @@ const JOBS: readonly Column<Job>[] = [
 ];
 
 /** Programs may measure under any id, also one that no gate has set as a job. */
-export function MeasurementsView({ route: { id } }: { readonly route: Route }): JSX.Element {
+export function MeasurementsView({ route: { id, query } }: { readonly route: Route }): JSX.Element {
+  const group = query.get('group') ?? '';
   return (
     <>
       <h1>Measurements</h1>
@@ -50,7 +51,15 @@ export function MeasurementsView({ route: { id } }: { readonly route: Route }): 
           value={id}
           example="load-test-7"
           onChange={(job) => {
-            location.hash = linkTo('measurements', job);
+            location.hash = linkTo('measurements', job, { group });
+          }}
+        />
+        <TextFilter
+          label="Group"
+          value={group}
+          example="main"
+          onChange={(chosen) => {
+            location.hash = linkTo('measurements', id, { group: chosen });
           }}
         />
       </div>
@@ -63,7 +72,7 @@ export function MeasurementsView({ route: { id } }: { readonly route: Route }): 
           empty="Enter the id of a job to see its percentiles."
         />
       ) : (
-        <Measurements job={id} endedAt={null} />
+        <Measurements job={id} group={group} endedAt={null} />
       )}
     </>
   );
@@ -71,15 +80,17 @@ export function MeasurementsView({ route: { id } }: { readonly route: Route }): 
 
 interface MeasurementsProps {
   readonly job: string;
+  /** Empty or left out: `main`. */
+  readonly group?: string;
   /** The end of the range; null: the range follows the clock. */
   readonly endedAt: number | null;
 }
 
-export function Measurements({ job, endedAt }: MeasurementsProps): JSX.Element {
+export function Measurements({ job, group, endedAt }: MeasurementsProps): JSX.Element {
   const [range, setRange] = useState<Range>('5 min');
   const step = STEP_SECONDS[range];
   const answer = useAnswer<{ readonly items: readonly StatsStep[] }>(
-    withQuery('/v1/stats/windows', { job, step }),
+    withQuery('/v1/stats/windows', { job, group, step }),
     REFRESH_MS,
     (path) => `${path}&${boundsOf(endedAt ?? Date.now(), step * 1000)}`,
   );
