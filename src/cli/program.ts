@@ -16,6 +16,7 @@ import {
   outputOption,
   type Reporting,
   shown,
+  takeChoicesInAnyCase,
 } from './family.ts';
 import { endingOf, EXIT, type Exit } from './exit.ts';
 import { addCompletion } from './completion.ts';
@@ -102,6 +103,7 @@ function programOf(invocation: Invocation, ends: Ends): Command {
   addBackupCommands(program, invocation, ends);
   addConfig(program, invocation, ends);
   addCompletion(program, invocation, ends);
+  takeChoicesInAnyCase(program);
   return program;
 }
 
