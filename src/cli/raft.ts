@@ -100,16 +100,16 @@ async function statusOfNode({ client, call, screen }: Service): Promise<Report> 
 
 async function statusOfGroup({ client, call, screen }: Service, name: string): Promise<Report> {
   const data = await client.cluster.raftOf(name, call);
-  const standing = understood(NAMED_GROUP, data);
-  const exit = standing.leader_id === null ? EXIT.finding : EXIT.fine;
-  const { node_id: id, role, role_since, term } = standing;
+  const state = understood(NAMED_GROUP, data);
+  const exit = state.leader_id === null ? EXIT.finding : EXIT.fine;
+  const { node_id: id, role, role_since, term } = state;
   const facts = factLines(screen, [
-    ['group', `${screen.paint('bold', standing.group)}${originWords(standing)}`],
+    ['group', `${screen.paint('bold', state.group)}${originWords(state)}`],
     ['node', `${id}, ${role} since ${moment(role_since)}`],
-    ['leader', `${leaderWords(screen, standing)}, term ${term}`],
-    ...commonFacts(standing),
+    ['leader', `${leaderWords(screen, state)}, term ${term}`],
+    ...commonFacts(state),
   ]);
-  return { exit, data, lines: [...facts, '', ...membersOf(screen, standing)] };
+  return { exit, data, lines: [...facts, '', ...membersOf(screen, state)] };
 }
 
 /** `main` is there from the beginning. */
@@ -134,13 +134,13 @@ function factLines(screen: Screen, facts: readonly Fact[]): readonly string[] {
   return columns(facts.map(([label, text]) => [screen.paint('dim', label), text]));
 }
 
-function commonFacts(standing: GroupStatus): readonly Fact[] {
-  const { commit_index: commit, applied_index: applied, last_index: last } = standing;
+function commonFacts(state: GroupStatus): readonly Fact[] {
+  const { commit_index: commit, applied_index: applied, last_index: last } = state;
   return [
     ['log', `committed ${grouped(commit)}, applied ${grouped(applied)}, last ${grouped(last)}`],
-    ['history', historyWords(standing.history)],
-    ['last election', electionWords(standing.last_election)],
-    ['timer', timerWords(standing.ticks)],
+    ['history', historyWords(state.history)],
+    ['last election', electionWords(state.last_election)],
+    ['timer', timerWords(state.ticks)],
   ];
 }
 
@@ -197,21 +197,21 @@ function clockWords(screen: Screen, clock: Raft['clock']): string {
 type Shown = GroupStatus & Partial<Pick<Raft, 'links'>>;
 
 /** Everybody who takes part; how far they are is known where the leader is asked. */
-function membersOf(screen: Screen, standing: Shown): readonly string[] {
-  const link = standing.links === undefined ? [] : ['LINK'];
+function membersOf(screen: Screen, state: Shown): readonly string[] {
+  const link = state.links === undefined ? [] : ['LINK'];
   const titles = ['MEMBER', 'PART', 'ADDRESS', ...link, 'MATCH', 'LAG', 'HEARD'];
   const head = titles.map((title) => screen.paint('dim', title));
   const parts = [
-    ...standing.voters.map((member) => ({ ...member, part: 'voter' })),
-    ...standing.outgoing.map((member) => ({ ...member, part: 'leaving' })),
-    ...standing.learners.map((member) => ({ ...member, part: 'learner' })),
+    ...state.voters.map((member) => ({ ...member, part: 'voter' })),
+    ...state.outgoing.map((member) => ({ ...member, part: 'leaving' })),
+    ...state.learners.map((member) => ({ ...member, part: 'learner' })),
   ];
   const rows = parts.map(({ id, part, addresses }) => [
     id,
     part,
     addresses.join(' '),
-    ...linkWords(standing, id),
-    ...progressWords(standing, id),
+    ...linkWords(state, id),
+    ...progressWords(state, id),
   ]);
   const ways = titles.map((title) => (NUMBERS.has(title) ? 'right' : 'left'));
   return columns([head, ...rows], ways);
@@ -225,8 +225,8 @@ function linkWords({ links, node_id }: Shown, id: string): readonly string[] {
   return [links.filter((link) => link.node_id === id).map(({ state }) => state)[0] ?? 'none'];
 }
 
-function progressWords(standing: GroupStatus, id: string): readonly string[] {
-  const { peers, last_index, role, node_id } = standing;
+function progressWords(state: GroupStatus, id: string): readonly string[] {
+  const { peers, last_index, role, node_id } = state;
   if (role === 'leader' && id === node_id) return [grouped(last_index), '0', '-'];
   const known = peers.filter((peer) => peer.id === id).map(wordsOfPeer);
   return known[0] ?? ['-', '-', '-'];
@@ -241,7 +241,7 @@ export function wordsOfPeer({ match, lag, last_contact_ms: silence }: Peer): rea
 }
 
 /** What a change led to. */
-const STANDING = z.object({
+const LEADERSHIP = z.object({
   leader_id: z.string().optional(),
   voters: z.array(z.string()),
   learners: z.array(z.string()),
@@ -258,7 +258,7 @@ export function raftTransfer(
 ): Promise<Report> {
   return askNode(invocation, asking, async ({ client, call }) => {
     const data = await client.cluster.transfer(to, call);
-    const { leader_id: leader } = understood(STANDING, data);
+    const { leader_id: leader } = understood(LEADERSHIP, data);
     const next = leader === undefined ? 'the new leader is not known yet' : `${leader} leads`;
     return { exit: EXIT.fine, data, lines: [`leadership was handed over; ${next}`] };
   });
@@ -294,10 +294,10 @@ export function votersSet(
   const members = { voters, ...(learners && { learners }) };
   return askNode(invocation, asking, async ({ client, call }) => {
     const data = await client.cluster.setVoters(members, call);
-    const standing = understood(STANDING, data);
+    const state = understood(LEADERSHIP, data);
     const lines = columns([
-      ['voters', standing.voters.join(', ')],
-      ['learners', standing.learners.join(', ') || 'none'],
+      ['voters', state.voters.join(', ')],
+      ['learners', state.learners.join(', ') || 'none'],
     ]);
     return { exit: EXIT.fine, data, lines };
   });

@@ -46,32 +46,32 @@ export async function* subscription(
   { signal = new AbortController().signal, ...options }: SubscribeOptions,
 ): AsyncGenerator<FollowedEntry, never> {
   const position = new Position(options);
-  const patience = new Patience(parts, options);
+  const reconnects = new Reconnects(parts, options);
   for (;;) {
     const url = parts.addresses.current;
     const headers = { ...parts.headers, ...position.headers };
     const address = { url, path: position.path, headers, signal };
     try {
-      yield* entriesFrom(parts.messages(address), { position, patience });
-      patience.failed(url, ended(url));
+      yield* entriesFrom(parts.messages(address), { position, reconnects });
+      reconnects.failed(url, ended(url));
     } catch (error) {
-      patience.failed(url, error);
+      reconnects.failed(url, error);
     }
-    await pause(parts.environment.clock, patience.pauseMs, signal);
+    await pause(parts.environment.clock, reconnects.pauseMs, signal);
   }
 }
 
 interface Course {
   readonly position: Position;
-  readonly patience: Patience;
+  readonly reconnects: Reconnects;
 }
 
 async function* entriesFrom(
   messages: AsyncIterable<Message>,
-  { position, patience }: Course,
+  { position, reconnects }: Course,
 ): AsyncGenerator<FollowedEntry> {
   for await (const message of messages) {
-    patience.served();
+    reconnects.served();
     yield* position.take(message);
   }
 }
@@ -185,7 +185,7 @@ function failureIn(message: Message): QuorateError | undefined {
 }
 
 /** Whether and when a broken subscription is taken up again. */
-class Patience {
+class Reconnects {
   readonly #parts: SubscriptionParts;
   readonly #timeoutMs: Milliseconds;
   readonly #backoff: Backoff;

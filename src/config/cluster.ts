@@ -112,7 +112,7 @@ function everybodyIn(values: Values): readonly string[] {
 }
 
 /** By which a member of the cluster may be found, as far as the settings say. */
-export function doorsOf({
+export function contactsOf({
   peers,
   join,
 }: ClusterConfig): readonly ({ readonly nodeId: string } | { readonly address: string })[] {
@@ -255,12 +255,12 @@ function coarseTick({ RAFT_TICK: tick, RAFT_HEARTBEAT: heartbeat }: Values): rea
 }
 
 /** One heartbeat that is lost, and one that is late, shall cost no election. */
-const HEARTBEATS_OF_PATIENCE = 3;
+const HEARTBEATS_MIN = 3;
 
 function impatientElection(values: Values): readonly Fault[] {
   const { RAFT_ELECTION: election, RAFT_HEARTBEAT: heartbeat } = values;
-  const least = heartbeat * HEARTBEATS_OF_PATIENCE;
+  const least = heartbeat * HEARTBEATS_MIN;
   if (election >= least) return [];
-  const problem = `is ${election}ms, which is less than ${HEARTBEATS_OF_PATIENCE} times RAFT_HEARTBEAT, ${heartbeat}ms; one late heartbeat would cause an election`;
+  const problem = `is ${election}ms, which is less than ${HEARTBEATS_MIN} times RAFT_HEARTBEAT, ${heartbeat}ms; one late heartbeat would cause an election`;
   return [{ name: 'RAFT_ELECTION', problem, example: `QUORATE_RAFT_ELECTION=${least}ms` }];
 }

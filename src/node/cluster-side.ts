@@ -11,7 +11,7 @@
 import type { Logger } from 'pino';
 import { KnownPeers } from './known-peers.ts';
 import { startNetwork } from './cluster-network.ts';
-import { type ClusterConfig, doorsOf } from '../config/cluster.ts';
+import { type ClusterConfig, contactsOf } from '../config/cluster.ts';
 import type { Config } from '../config/config.ts';
 import type { GroupId } from '../log/group.ts';
 import type { Log } from '../log/log.ts';
@@ -301,7 +301,7 @@ export class ClusterSide {
   #removalCheckWith(exchange: Exchange): RemovalCheck {
     const { config, cluster, log, logger } = this.#options;
     return new RemovalCheck({
-      doors: doorsOf(cluster),
+      contacts: contactsOf(cluster),
       self: { id: config.nodeId, store: log.identity.storeId },
       exchange,
       members: () => hardStateIn(log, MAIN).members,

@@ -48,9 +48,9 @@ export interface Place {
 /** Where others may be reached: as the settings say, and as an earlier life knew. */
 export async function addressesOfOthers({ dataDir, cluster }: Place): Promise<readonly string[]> {
   if (cluster === undefined) return [];
-  const { peers, join: doors } = cluster;
+  const { peers, join: joinAddresses } = cluster;
   const { addresses } = await remembered(dataDir);
-  return [...new Set([...peers.flatMap((peer) => peer.addresses), ...doors, ...addresses])];
+  return [...new Set([...peers.flatMap((peer) => peer.addresses), ...joinAddresses, ...addresses])];
 }
 
 /** Whether a damaged store may be taken anew from others: there are some, and nobody forbids it. */

@@ -7,7 +7,7 @@ import type { Entry } from '../../src/log/command.ts';
 import { Machine, type MachineOptions } from '../../src/projections/machine/machine.ts';
 import { compareKeys, type IndexKey } from '../../src/projections/machine/ordered-index.ts';
 import type { Fact, Outcome } from '../../src/projections/machine/outcome.ts';
-import { tuplesUnder } from '../../src/projections/machine/row-index.ts';
+import type { IndexOf } from '../../src/projections/machine/row-index.ts';
 import type { Table } from '../../src/projections/machine/table.ts';
 
 /** Any Tuesday; only differences matter. */
@@ -131,4 +131,17 @@ function countsOf(
   for (const label of rows.map((row) => labelOf(row)))
     if (label !== undefined) counts.set(label, (counts.get(label) ?? 0) + 1);
   return counts;
+}
+
+/** The tuples of a row under an index, without its key. */
+export function tuplesUnder<Row>(index: IndexOf<Row>, row: Row): readonly IndexKey[] {
+  if (typeof index === 'function') return index(row);
+  if ('tuple' in index) return [index.tuple(row)].filter((tuple) => tuple !== undefined);
+  return [
+    'rising' in index
+      ? [index.rising(row)]
+      : index.map((part) =>
+          typeof part === 'function' ? part(row) : (row[part] as IndexKey[number]),
+        ),
+  ];
 }

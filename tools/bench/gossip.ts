@@ -102,7 +102,7 @@ function detection(size: number, losses: number): readonly Figure[] {
       const { machine } = fleet.all[1]!;
       fleet[how](machine);
       const took = fleet.untilAllSay(machine, 'dead');
-      fleet.start(`${machine}+`);
+      fleet.start(`${machine}x`);
       fleet.untilWhole();
       return took / 1000;
     });

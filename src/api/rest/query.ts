@@ -65,8 +65,8 @@ export function query<
 >(spec: QuerySpec<Params, Fields, Reply>): Query {
   const reader = readerOf(spec);
   const fresh: Fresh = (serving, incoming) =>
-    freshly(reader, { serving, incoming }, (asked, standing) =>
-      from(standing(), reader.reply(asked)),
+    freshly(reader, { serving, incoming }, (asked, position) =>
+      from(position(), reader.reply(asked)),
     );
   return {
     ...endpointOf(spec, reader),
@@ -96,10 +96,10 @@ export function longQuery<
   return {
     ...endpointOf(spec, reader),
     reply: async (serving, incoming) => {
-      const answer = await freshly(reader, { serving, incoming }, async (asked, standing) => {
+      const answer = await freshly(reader, { serving, incoming }, async (asked, position) => {
         const obstacle = await arrived(asked);
         // Of before it is read: what is applied meanwhile may be missing from the answer.
-        const before = standing();
+        const before = position();
         return from(before, obstacle === undefined ? await reader.reply(asked) : refusal(obstacle));
       });
       return answer();
@@ -163,7 +163,7 @@ interface Question {
 async function freshly<Answer>(
   reader: Reader<unknown>,
   { serving, incoming }: Question,
-  answer: (asked: Asked<Shape, Shape>, standing: () => Headers) => Answer,
+  answer: (asked: Asked<Shape, Shape>, position: () => Headers) => Answer,
 ): Promise<() => Answer | Reply> {
   const request = together({
     params: readPart('params', reader.params, incoming),
@@ -178,7 +178,7 @@ async function freshly<Answer>(
   if (stale !== undefined) return refusing(stale);
   return () =>
     answer({ serving, group, params, query: options, incoming }, () =>
-      STANDING[freshness.consistency](group),
+      POSITION_HEADERS[freshness.consistency](group),
     );
 }
 
@@ -202,14 +202,14 @@ function refusing(found: Problem): () => Reply {
 
 type Headers = Reply['headers'];
 
-function from(standing: Headers, reply: Reply): Reply {
-  return { ...reply, headers: Object.assign({}, reply.headers, standing) };
+function from(position: Headers, reply: Reply): Reply {
+  return { ...reply, headers: Object.assign({}, reply.headers, position) };
 }
 
 type Consistency = 'linearizable' | 'local';
 
 /** Headers that tell where an answer is from. More may be applied before it leaves. */
-const STANDING: Readonly<Record<Consistency, (group: Group) => Headers>> = {
+const POSITION_HEADERS: Readonly<Record<Consistency, (group: Group) => Headers>> = {
   linearizable: (group) => ({ 'quorate-index': indexOf(group), ...historyHeader(group) }),
   local: (group) => ({
     'quorate-index': indexOf(group),

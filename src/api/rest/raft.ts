@@ -124,14 +124,14 @@ async function changeMembers(act: Act<z.output<typeof VOTERS>>): Promise<Reply> 
   if (obstacle !== undefined) return refusal(obstacle);
   const answer = await inTime(act, group.change(wanted(group, body)));
   if (answer.kind === 'refused') return refusal(refusedChange(answer, group));
-  return ok({ index: answer.index, ...standing(group) });
+  return ok({ index: answer.index, ...leadershipOf(group) });
 }
 
 /** Hands over; answers when a leader of a later term speaks. Who was told to lead may have lost. */
 async function transfer(act: Act<z.output<typeof TRANSFER>>): Promise<Reply> {
   const { group, body } = act;
   const before = group.status();
-  if (body.to !== undefined && body.to === before.leader_id) return ok(standing(group));
+  if (body.to !== undefined && body.to === before.leader_id) return ok(leadershipOf(group));
   const answer = await inTime(act, group.transfer(body.to));
   if (answer.kind === 'refused') return refusal(refusedChange(answer, group));
   return handedTo(body.to, await leaderAfter(act, before.term), group);
@@ -140,11 +140,15 @@ async function transfer(act: Act<z.output<typeof TRANSFER>>): Promise<Reply> {
 function handedTo(to: string | undefined, leader: string | undefined, group: Group): Reply {
   if (leader === undefined)
     return refusal(
-      problem('no-leader', 'the transfer began, but no leader is known yet', standing(group)),
+      problem('no-leader', 'the transfer began, but no leader is known yet', leadershipOf(group)),
     );
-  if (to === undefined || to === leader) return ok(standing(group));
+  if (to === undefined || to === leader) return ok(leadershipOf(group));
   return refusal(
-    problem('conflict', `${to} was asked to take over, but another node leads`, standing(group)),
+    problem(
+      'conflict',
+      `${to} was asked to take over, but another node leads`,
+      leadershipOf(group),
+    ),
   );
 }
 
@@ -183,17 +187,17 @@ type Refused = Extract<ConfigurationChange, { readonly kind: 'refused' }>;
 
 function refusedChange({ code, reason }: Refused, group: Group): Problem {
   if (code === 'invalid') return invalid([{ pointer: '', code, detail: reason }]);
-  return problem(CODES[code], reason, standing(group));
+  return problem(CODES[code], reason, leadershipOf(group));
 }
 
-function standing(group: Group): Readonly<Record<string, unknown>> {
+function leadershipOf(group: Group): Readonly<Record<string, unknown>> {
   const { leader_id, voters, learners } = group.status();
   return { leader_id, voters, learners };
 }
 
 function obstacleTo(act: Act<z.output<typeof VOTERS>>): Promise<Problem | undefined> | Problem {
   const { serving, incoming, group, body, within } = act;
-  if (group !== serving.node.main) return problem('conflict', FIXED, standing(group));
+  if (group !== serving.node.main) return problem('conflict', FIXED, leadershipOf(group));
   if (body.learners !== undefined) return Promise.resolve(undefined);
   // Learners that are left out stay. A node that has not heard of the newest one would remove it.
   const freshness = { consistency: 'linearizable', timeout: within } as const;

@@ -22,7 +22,7 @@ export function send(node: ServedNode, reply: Reply, to: FastifyReply): FastifyR
 export function answerAt(path: string, reply: Reply, { main, nodeId }: ServedNode): Content {
   const { term, leader_id = '' } = main.status();
   const { status, headers, body } = rendered(reply, path);
-  const standing = {
+  const common = {
     'quorate-index': String(main.machine.position.index),
     'quorate-term': String(term),
     'quorate-leader': leader_id,
@@ -30,7 +30,7 @@ export function answerAt(path: string, reply: Reply, { main, nodeId }: ServedNod
     ...historyHeader(main),
   };
   // A read knows better which state it was answered from.
-  return { kind: 'content', status, headers: Object.assign(standing, headers), body };
+  return { kind: 'content', status, headers: Object.assign(common, headers), body };
 }
 
 /** A problem becomes content that names the request it answers. */

@@ -223,7 +223,7 @@ export async function settled(
 ): Promise<Answered> {
   if (!options.forward && !group.isLeader) return elsewhere(group);
   const started = node.clock.monotonic();
-  const proposed = group.propose(signed(asked, caller), rule.traffic, patienceOf(options));
+  const proposed = group.propose(signed(asked, caller), rule.traffic, leaderWaitOf(options));
   const answer = await answeredWithin(proposed, {
     clock: node.clock,
     within: options.timeout,
@@ -238,7 +238,7 @@ export async function settled(
  * How long a change of leaders is waited out: for half of the time a caller has, so that who finds no leader
  * is told so, and whoever finds one late still hears what became of it. Who asks leaders only, asks himself.
  */
-function patienceOf({ forward, timeout }: WriteOptions): Milliseconds {
+function leaderWaitOf({ forward, timeout }: WriteOptions): Milliseconds {
   return forward ? timeout / 2 : 0;
 }
 

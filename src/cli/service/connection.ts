@@ -19,7 +19,7 @@ import type { Report } from '../report.ts';
 import type { Screen } from '../screen.ts';
 
 /** Long enough for an election. */
-const PATIENCE_MS: Milliseconds = 15_000;
+const TIMEOUT_MS: Milliseconds = 15_000;
 /** How long one node may take to answer. A long log is asked for in parts. */
 const ANSWER_MS_MAX: Milliseconds = 30_000;
 
@@ -94,7 +94,7 @@ class Connection implements Pick<Service, 'client' | 'call'> {
   constructor({ url, token }: Asking) {
     const environment = { fetch: this.#fetch.bind(this) };
     const urls = url.map(readAddress);
-    this.client = connect(urls, { token, timeoutMs: PATIENCE_MS, environment });
+    this.client = connect(urls, { token, timeoutMs: TIMEOUT_MS, environment });
     this.call = { signal: this.#gone.signal };
     this.#count = new Set(urls.map((address) => new URL(address).origin)).size;
   }

@@ -64,11 +64,14 @@ function obstacleTo(tables: ReadonlyTables, job_id: string, name: JobCommand): R
   return illegalFor(row ?? { job_id, status: 'absent' }, name);
 }
 
-interface Standing {
+interface JobAndStatus {
   readonly job_id: string;
   readonly status: State<JobStatus>;
 }
 
-export function illegalFor({ job_id, status }: Standing, name: JobCommand): Refusal | undefined {
+export function illegalFor(
+  { job_id, status }: JobAndStatus,
+  name: JobCommand,
+): Refusal | undefined {
   return illegal(JOB_CELLS, status, { command: name, what: `job ${job_id}` });
 }

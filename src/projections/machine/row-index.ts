@@ -55,13 +55,6 @@ export function rowIndex<Row>(index: IndexOf<Row>): RowIndex<Row> {
   return 'rising' in index ? new RisingIndex(index.rising) : new PartsIndex(index);
 }
 
-/** The tuples of a row under an index, without its key. */
-export function tuplesUnder<Row>(index: IndexOf<Row>, row: Row): readonly IndexKey[] {
-  if (typeof index === 'function') return index(row);
-  if ('tuple' in index) return [index.tuple(row)].filter((tuple) => tuple !== undefined);
-  return ['rising' in index ? [index.rising(row)] : index.map((part) => partOf(part, row))];
-}
-
 function partOf<Row>(part: PartOf<Row>, row: Row): IndexPart {
   return typeof part === 'function' ? part(row) : (row[part] as IndexPart);
 }

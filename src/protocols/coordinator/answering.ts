@@ -220,12 +220,12 @@ export class Answering {
    * Thousands were applied before the leader's word of this one came, and overwrote its outcome: that lies with the log, too.
    * Unless apply stopped before it, at a fault: it is committed, and what it leads to is for another build to say.
    */
-  async #lookedUp(standing: Place): Promise<Answer> {
+  async #lookedUp(place: Place): Promise<Answer> {
     const { machine, history } = this.#options;
-    if (machine.position.index < standing.index) return { kind: 'unknown' };
+    if (machine.position.index < place.index) return { kind: 'unknown' };
     try {
-      const outcome = await history.wholeOutcome(standing.index);
-      return await this.#answerFrom(standing, outcome);
+      const outcome = await history.wholeOutcome(place.index);
+      return await this.#answerFrom(place, outcome);
     } catch {
       // A snapshot took its place: what it led to is known elsewhere.
       return { kind: 'unknown' };

@@ -52,7 +52,7 @@ export interface HostingTimes {
    * others end the group meanwhile, so that nobody may be left to ask. A log that is kept is copied instead,
    * and a copy that failed is tried again after this time.
    */
-  readonly sealPatience: Milliseconds;
+  readonly sealTimeout: Milliseconds;
   /** How long a request that wakes a group waits for its leader. */
   readonly led: Milliseconds;
 }
@@ -60,7 +60,7 @@ export interface HostingTimes {
 export const HOSTING_TIMES: HostingTimes = {
   round: 1_000,
   rest: 30_000,
-  sealPatience: 30_000,
+  sealTimeout: 30_000,
   led: 3_000,
 };
 
@@ -132,7 +132,7 @@ export class Groups {
     this.#sealed = new SealedGroups({
       ...options,
       rest: times.rest,
-      retry: times.sealPatience,
+      retry: times.sealTimeout,
       mayHave: (id) => this.#mayHave(id),
       release: (id) => this.#release(id),
     });
@@ -374,7 +374,7 @@ export class Groups {
     hosted.sealSeenAt ??= now;
     // It is looked at again in the next round.
     this.#seen = undefined;
-    return now - hosted.sealSeenAt >= this.#times.sealPatience;
+    return now - hosted.sealSeenAt >= this.#times.sealTimeout;
   }
 
   /** Its engine stops; its log stays. */

@@ -26,7 +26,7 @@ export interface RemovalCheckOptions {
   /** The members from each index on, as the own log says, ascending. */
   readonly members: () => readonly MembersAt[];
   /** The nodes to ask where the own log names none: this node was removed before any entry arrived. */
-  readonly doors: readonly NodeOrAddress[];
+  readonly contacts: readonly NodeOrAddress[];
   readonly commit: () => number;
   /** Time since a leader was heard. */
   readonly silence: () => Milliseconds;
@@ -75,9 +75,9 @@ export class RemovalCheck {
   }
 
   #others(): readonly NodeOrAddress[] {
-    const { members, self, doors } = this.#options;
+    const { members, self, contacts } = this.#options;
     const newest = members().at(-1);
-    if (newest === undefined) return doors;
+    if (newest === undefined) return contacts;
     const ids = new Set(allOf(newest.configuration).map(({ id }) => id));
     ids.delete(self.id);
     return [...ids].map((nodeId) => ({ nodeId }));

@@ -7,7 +7,7 @@ import { TOKEN_EPOCH } from '../../../src/projections/machine/token.ts';
 import { rulesInForce } from '../../../src/projections/machine/rules.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import type { Facts } from '../../../src/projections/work-queue/facts.ts';
-import { tuplesUnder } from '../../../src/projections/machine/row-index.ts';
+import { tuplesUnder } from '../timeline.ts';
 import { LANES } from '../../../src/projections/work-queue/lanes.ts';
 import { groupOf } from '../../../src/projections/work-queue/pending-items.ts';
 import { QUEUES } from '../../../src/projections/work-queue/queues.ts';

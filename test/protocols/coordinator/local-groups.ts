@@ -20,7 +20,7 @@ const MIB = 1024 * 1024;
 /** Longer than any change of leaders on a machine that is busy with other things. */
 const TIMEOUT = 120_000;
 
-export const TIMES: HostingTimes = { round: 50, rest: 300, sealPatience: 500, led: 5_000 };
+export const TIMES: HostingTimes = { round: 50, rest: 300, sealTimeout: 500, led: 5_000 };
 
 export interface Hosting {
   readonly id: string;

@@ -14,7 +14,7 @@ interface Knowing {
   readonly commit: number;
   readonly silence?: number;
   readonly isJoining?: boolean;
-  readonly doors?: readonly string[];
+  readonly contacts?: readonly string[];
 }
 
 function member(name: string): Member {
@@ -44,7 +44,7 @@ class Nodes {
     const standing = new RemovalCheck({
       self: { id: nodeId, store },
       exchange,
-      doors: (knowing.doors ?? []).map((door) => ({ nodeId: door })),
+      contacts: (knowing.contacts ?? []).map((door) => ({ nodeId: door })),
       members: () => members,
       commit: () => commit,
       silence: () => knowing.silence ?? 60_000,
@@ -82,7 +82,7 @@ describe('who was removed is told by which entry', () => {
     ],
     [
       'it was gone before anything had come to its log, and asks those it was told of',
-      { members: [], commit: 0, doors: ['b', 'c'] },
+      { members: [], commit: 0, contacts: ['b', 'c'] },
     ],
   ])('where %s', async (_what, a) => {
     const others = { members: [FOUNDED, JOINT, WITHOUT, LATER], commit: 30 };

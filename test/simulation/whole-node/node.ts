@@ -34,7 +34,7 @@ export const MAIN: GroupId = { id: 'main', incarnation: 0 };
 const NO_SCAN = { torn: [], flaws: [], unread: 0 };
 /** Some sealed logs are deleted within a run, and some outlast it. */
 export const SEALED_RETENTION_MS = 20_000;
-const TIMES: HostingTimes = { round: 200, rest: 2_000, sealPatience: 3_000, led: 2_000 };
+const TIMES: HostingTimes = { round: 200, rest: 2_000, sealTimeout: 3_000, led: 2_000 };
 
 /** What a test may put in the place of parts: how laws are shown to notice. */
 export interface Seams {
@@ -283,7 +283,7 @@ export class SimulatedNode {
 
   #standing(log: Log, engine: RaftEngine, exchange: Exchange): RemovalCheck {
     return new RemovalCheck({
-      doors: this.voters.filter((id) => id !== this.id).map((nodeId) => ({ nodeId })),
+      contacts: this.voters.filter((id) => id !== this.id).map((nodeId) => ({ nodeId })),
       self: { id: this.id, store: log.identity.storeId },
       exchange,
       members: () => hardStateIn(log, MAIN).members,

@@ -22,7 +22,7 @@ import { ProcessSigns } from './process-signs.ts';
 import { type Load, loadScore, type Report } from './report.ts';
 
 const FLAPPING_MS: Milliseconds = 10 * 60_000;
-const FLAPPING_PATIENCE = 4;
+const FLAPPING_FACTOR = 4;
 /** Processes of one name that are told apart; of more, the first ones are enough to keep the node alive. */
 const PROCESSES_MAX = 8;
 
@@ -126,7 +126,7 @@ export class Heartbeats implements Detector {
 
   /** The silence after which the node is dead. @param now log time */
   timeoutFor(row: NodeRow, now: number): Milliseconds {
-    return this.#options.peerTimeout * (isFlapping(row, now) ? FLAPPING_PATIENCE : 1);
+    return this.#options.peerTimeout * (isFlapping(row, now) ? FLAPPING_FACTOR : 1);
   }
 
   get #now(): Milliseconds {
@@ -156,12 +156,12 @@ export class Heartbeats implements Detector {
   }
 
   #sign({ signs }: Known, process: number): void {
-    signs.note(process, this.#now, this.#now - FLAPPING_PATIENCE * this.#options.peerTimeout);
+    signs.note(process, this.#now, this.#now - FLAPPING_FACTOR * this.#options.peerTimeout);
   }
 
   /** Names of before that nobody uses any more. */
   #forgetSilent(): void {
-    const oldest = this.#now - FLAPPING_PATIENCE * this.#options.peerTimeout;
+    const oldest = this.#now - FLAPPING_FACTOR * this.#options.peerTimeout;
     for (const [node_id, { at }] of this.#known) if (at < oldest) this.#known.delete(node_id);
   }
 

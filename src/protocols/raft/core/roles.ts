@@ -34,14 +34,14 @@ export function drawDeadline(raft: Raft, beats = 1): number {
 }
 
 /** An election may take so many times the usual timeout, at most. */
-const PATIENCE_MAX = 8;
+const BACKOFF_MAX = 8;
 
 /**
  * @returns when to give up an election. Each one that nobody won gives the next twice the time, so that slow disks or links
  * have time for their votes in the end.
  */
 export function drawElectionEnd(raft: Raft): number {
-  return drawDeadline(raft, Math.min(2 ** Math.max(raft.elections - 1, 0), PATIENCE_MAX));
+  return drawDeadline(raft, Math.min(2 ** Math.max(raft.elections - 1, 0), BACKOFF_MAX));
 }
 
 /** Who learn of a death together ask at different moments within this many milliseconds. */
