@@ -20,12 +20,10 @@ const JSON_ID = '__schema0';
  * Described as `z.json()` is, but not checked: it comes from `JSON.parse`. zod cannot compile a schema that contains a
  * recursive one.
  */
-const ANY_JSON = z
-  .unknown()
-  .meta({
-    id: JSON_ID,
-    ...z.toJSONSchema(z.array(z.json())).$defs?.[JSON_ID],
-  }) as z.ZodType<z.core.util.JSONType>;
+const ANY_JSON = z.unknown().meta({
+  id: JSON_ID,
+  ...z.toJSONSchema(z.array(z.json())).$defs?.[JSON_ID],
+}) as z.ZodType<z.core.util.JSONType>;
 
 /** A JSON object; the bound on a command's bytes is its bound. */
 export const JSON_OBJECT = z.record(z.string(), ANY_JSON);
