@@ -100,6 +100,14 @@ export function change(
   tables.of(ASSIGNMENTS).put({ ...row, ...columns });
 }
 
+/** After an assignment has ended, its candidates count among the bytes of ended ones. */
+export function retire(tables: WritableTables, job_id: string, moment: Moment): void {
+  const placed = tables.of(PLACEMENTS).get(job_id);
+  if (placed !== undefined && moment.rules >= 2)
+    tables.of(PLACEMENTS).put({ ...placed, is_ended: true });
+  trim(tables, moment);
+}
+
 /** Forgets ended assignments that are too many or too old. */
 export function trim(tables: WritableTables, moment: Moment): void {
   for (const job_id of forgettable(tables, moment)) forget(tables, job_id);
@@ -120,7 +128,9 @@ function forget(tables: WritableTables, job_id: string): void {
 
 /** Under rules version 1 only their number was bounded. */
 function isTooMuch(tables: ReadonlyTables, { rules }: Moment): boolean {
-  return rules >= 2 && tables.of(ASSIGNMENTS).saidOver > ENDED_SAID_MAX;
+  return (
+    rules >= 2 && tables.of(ASSIGNMENTS).saidOver + tables.of(PLACEMENTS).saidOver > ENDED_SAID_MAX
+  );
 }
 
 function forgettable(tables: ReadonlyTables, moment: Moment): readonly string[] {

@@ -30,6 +30,7 @@ import {
   ASSIGNMENTS,
   change,
   type JobFields,
+  retire,
   trim,
 } from './assignment-table.ts';
 import {
@@ -302,7 +303,9 @@ export const assignments = projection<Facts>({
       trim(tables, moment);
     },
     job_placed: (tables, { type: _type, ...placed }, moment) =>
-      tables.of(PLACEMENTS).put({ placed_index: moment.index, ruled_out: [], ...placed }),
+      tables
+        .of(PLACEMENTS)
+        .put({ placed_index: moment.index, ruled_out: [], is_ended: false, ...placed }),
     job_started: (tables, { job_id }, { at, token }) =>
       change(tables, job_id, { status: 'running', started_at: at, changed_index: token }),
     job_assignment_completed: (tables, { job_id, result }, moment) => {
@@ -313,12 +316,12 @@ export const assignments = projection<Facts>({
         result,
         changed_index: token,
       });
-      trim(tables, moment);
+      retire(tables, job_id, moment);
     },
     job_assignment_failed: (tables, { job_id, error }, moment) => {
       const { at, token } = moment;
       change(tables, job_id, { status: 'failed', completed_at: at, error, changed_index: token });
-      trim(tables, moment);
+      retire(tables, job_id, moment);
     },
     job_reassigned: (tables, { job_id, node_id, token, reassigned_count }, moment) =>
       change(tables, job_id, {

@@ -8,6 +8,7 @@
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
+import { memoryOf } from '../machine/row-bytes.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import { NODES, type Obstacle, obstacleOf } from '../nodes/node-table.ts';
 
@@ -39,13 +40,27 @@ export interface PlacementRow {
   readonly placed_index: number;
   /** Candidates that the table `nodes` ruled out, with the reason at that time. */
   readonly ruled_out: readonly RuledOut[];
+  /** Its assignment is over, so it is only kept to be explained. */
+  readonly is_ended: boolean;
+}
+
+/** A candidate in memory, without its two texts. */
+const CANDIDATE_BYTES = 128;
+
+function weightOf({ candidates, ruled_out }: PlacementRow): number {
+  const texts = candidates.reduce(
+    (sum, { node_id, gpu_model }) => sum + memoryOf(node_id) + memoryOf(gpu_model),
+    0,
+  );
+  return texts + CANDIDATE_BYTES * (candidates.length + ruled_out.length);
 }
 
 export const PLACEMENTS: TableDefinition<PlacementRow> = {
   name: 'placements',
   key: (row) => row.job_id,
-  columns: ['job_id', 'chosen', 'candidates', 'placed_index', 'ruled_out'],
-  later: { ruled_out: { since: 2, before: [] } },
+  columns: ['job_id', 'chosen', 'candidates', 'placed_index', 'ruled_out', 'is_ended'],
+  later: { ruled_out: { since: 2, before: [] }, is_ended: { since: 2, before: false } },
+  heavy: { columns: [], besides: weightOf, isOver: (row) => row.is_ended },
 };
 
 type Unfitness = 'draining' | 'overloaded';

@@ -1,7 +1,7 @@
 /** Where work and jobs go when a node fails them, or is gone. */
 import { describe, expect, test } from 'vitest';
 import { ASSIGNMENTS } from '../../../src/projections/assignments/assignment-table.ts';
-import { explainPlacement } from '../../../src/projections/assignments/placement.ts';
+import { explainPlacement, PLACEMENTS } from '../../../src/projections/assignments/placement.ts';
 import { PASSED_BY, PASSED_BY_MS } from '../../../src/projections/work-queue/passing-by.ts';
 import { QueueWorld } from '../work-queue/queue-world.ts';
 
@@ -88,6 +88,30 @@ describe('a job', () => {
     expect(none.about['ruled_out']).toEqual([
       { node_id: 'a', reason: 'dead' },
       { node_id: 'b', reason: 'drained' },
+    ]);
+  });
+
+  test('is forgotten once the candidates of ended jobs take too much memory, unless it still runs', () => {
+    const fleet = new Fleet({});
+    const candidates = Array.from({ length: 100 }, (_, place) => ({
+      ...CANDIDATE,
+      node_id: String(place).padStart(128, 'n'),
+      gpu_model: 'g'.repeat(128),
+    }));
+    fleet.do('place_job', { job_id: 'runs', candidates });
+    for (let job = 0; job < 850; job++) {
+      const job_id = `j${job}`;
+      fleet.do('place_job', { job_id, candidates });
+      fleet.do('fail_job_assignment', {
+        job_id,
+        token: fleet.tables.of(ASSIGNMENTS).get(job_id)!.token,
+        error: 'no luck',
+      });
+    }
+    expect(['runs', 'j0', 'j849'].map((id) => fleet.tables.of(PLACEMENTS).has(id))).toEqual([
+      true,
+      false,
+      true,
     ]);
   });
 
