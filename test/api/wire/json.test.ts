@@ -31,7 +31,10 @@ test.each([
 });
 
 test.each(['1e400', '{"a":[1,-1e999]}'])('a number that does not fit is refused: %s', (text) => {
-  expect(readJson(text)).toEqual({ kind: 'malformed', detail: 'a number beyond ±1.8e308' });
+  expect(readJson(text)).toEqual({
+    kind: 'malformed',
+    detail: 'a number beyond ±1.8e308; send it as a string',
+  });
 });
 
 test.each(['{"__proto__":{"a":1}}', '{"a":[{"__proto__":1}]}', '{"\\u005f_proto__":1}'])(
