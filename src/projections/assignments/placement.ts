@@ -149,7 +149,7 @@ export function explainPlacement(
 ): PlacementExplanation | undefined {
   const row = tables.of(PLACEMENTS).get(job_id);
   if (row === undefined) return undefined;
-  const { ruled_out: _ruledOut, ...placement } = row;
+  const { ruled_out: _ruledOut, is_ended: _isEnded, ...placement } = row;
   const candidates = row.candidates.map((candidate) => ({
     ...candidate,
     score: score(candidate),
