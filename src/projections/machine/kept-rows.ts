@@ -58,6 +58,9 @@ export class KeptRows<Row> {
   readonly #packing: Packing<Row> | undefined;
   /** What was read last of the rows kept as text: whoever takes one away has just looked at it. */
   #newest: Read<Row> = { key: '', text: '', row: undefined };
+  /** The last lookup. A command asks for its row several times, and a large map misses the processor's cache. */
+  #lastKey = '';
+  #last: Kept<Row> | undefined;
 
   constructor(packing: Packing<Row> | undefined) {
     this.#packing = packing;
@@ -68,11 +71,11 @@ export class KeptRows<Row> {
   }
 
   has(key: string): boolean {
-    return this.#kept.has(key);
+    return this.kept(key) !== undefined;
   }
 
   get(key: string): Row | undefined {
-    const kept = this.#kept.get(key);
+    const kept = this.kept(key);
     return kept === undefined ? undefined : this.read(key, kept);
   }
 
@@ -87,15 +90,19 @@ export class KeptRows<Row> {
 
   /** The row as it is kept: a reference, however large it is. */
   kept(key: string): Kept<Row> | undefined {
-    return this.#kept.get(key);
+    if (key !== this.#lastKey) this.#remember(key, this.#kept.get(key));
+    return this.#last;
   }
 
   set(key: string, row: Row): void {
-    this.#kept.set(key, packed(this.#packing, row));
+    const kept = packed(this.#packing, row);
+    this.#kept.set(key, kept);
+    this.#remember(key, kept);
   }
 
   delete(key: string): void {
     this.#kept.delete(key);
+    this.#remember(key, undefined);
   }
 
   /** All keys, and in the same order the rows as they are kept: references, taken at once. */
@@ -105,5 +112,10 @@ export class KeptRows<Row> {
 
   *rows(): IterableIterator<Row> {
     for (const [key, kept] of this.#kept) yield unpacked(this.#packing, key, kept);
+  }
+
+  #remember(key: string, kept: Kept<Row> | undefined): void {
+    this.#lastKey = key;
+    this.#last = kept;
   }
 }

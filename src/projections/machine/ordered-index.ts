@@ -85,7 +85,8 @@ export class OrderedIndex implements ReadonlyOrderedIndex {
   assertPlaced(tuple: IndexKey): void {
     assert(this.#tuples.fits(tuple), 'the tuples of an index are of one width', tuple.length);
     // NaN, infinity and absent parts have no place.
-    for (const part of tuple) assert(isPlaced(part), 'a tuple is of strings and numbers');
+    for (let part = 0; part < tuple.length; part++)
+      assert(isPlaced(tuple[part] as IndexPart), 'a tuple is of strings and numbers');
   }
 
   /**

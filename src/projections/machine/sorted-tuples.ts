@@ -15,9 +15,9 @@
  * take 80 MB less.
  */
 import { assert } from './assert.ts';
+import { type Key, type Tuple, TupleBlock } from './tuple-block.ts';
 
-type Part = string | number;
-export type Tuple = readonly Part[];
+export type { Tuple };
 
 /** Tuples in a block, at most: then it is split. */
 export const BLOCK_TUPLES = 64;
@@ -25,25 +25,12 @@ export const BLOCK_TUPLES = 64;
 const SMALL_TUPLES = BLOCK_TUPLES / 4;
 const JOINED_TUPLES = BLOCK_TUPLES / 2;
 
-const SHIFTED_PARTS_MAX = 48;
-
-type Block = Part[];
-
-/** Where a tuple is, or would be. */
-interface Spot {
-  readonly number: number;
-  readonly start: number;
-}
-
-/** Of a bound, which may be shorter than the tuples are, no part is a key. */
-type Key = string | undefined;
-
 export class SortedTuples {
   /** Parts of a tuple, with its key; none while nothing was ever added. */
   #width = 0;
   #size = 0;
-  /** Never empty; only the very first block may hold nothing. */
-  readonly #blocks: Block[] = [[]];
+  /** None while nothing was ever added. A block may be empty only if it is the only one. */
+  readonly #blocks: TupleBlock[] = [];
 
   get size(): number {
     return this.#size;
@@ -58,44 +45,38 @@ export class SortedTuples {
   add(tuple: Tuple, key: string): boolean {
     assert(this.fits(tuple), 'sorted tuples are of one width', tuple.length);
     this.#width = tuple.length + 1;
+    if (this.#blocks.length === 0) this.#blocks.push(new TupleBlock(this.#width));
+    const last = this.#blocks.length - 1;
+    // Deadlines and indices mostly grow, so the end is tried before any search.
+    if (this.#block(last).endsBelow(tuple, key))
+      return this.#addAt(last, this.#block(last).end, tuple, key);
     const number = this.#blockFor(tuple, key);
-    const block = this.#blocks[number] as Block;
-    const start = this.#startIn(block, tuple, key);
-    if (start < block.length && this.#compare(block, start, tuple, key) === 0) return false;
-    insert(block, start, tuple, key);
-    if (block.length > BLOCK_TUPLES * this.#width) this.#split(number, start);
-    this.#size += 1;
-    return true;
+    return this.#addAt(number, this.#block(number).placeOf(tuple, key), tuple, key);
   }
 
   /** @returns whether it was there */
   delete(tuple: Tuple, key: string): boolean {
+    if (this.#size === 0) return false;
+    // Queues are served from the front.
+    if (this.#deleteAt(0, this.#block(0).start, tuple, key)) return true;
     const number = this.#blockFor(tuple, key);
-    const block = this.#blocks[number] as Block;
-    const start = this.#startIn(block, tuple, key);
-    if (start === block.length || this.#compare(block, start, tuple, key) !== 0) return false;
-    cut(block, start, this.#width);
-    this.#size -= 1;
-    if (block.length <= SMALL_TUPLES * this.#width) this.#join(number);
-    return true;
+    return this.#deleteAt(number, this.#block(number).placeOf(tuple, key), tuple, key);
   }
 
   /** The first tuple above `bound`, with its key. */
   above(bound: Tuple): Tuple | undefined {
-    const { number, start } = this.#spotOf(bound);
-    const block = this.#blocks[number] as Block;
-    const isBound = start < block.length && this.#compare(block, start, bound, undefined) === 0;
-    return this.#tupleAt(number, isBound ? start + this.#width : start);
+    if (this.#size === 0) return undefined;
+    if (bound.length === 0) return this.#firstIn(0);
+    return this.#aboveIn(this.#blockFor(bound, undefined), bound);
   }
 
   /** All tuples from `bound` on, with their keys. They must not change while they are walked. */
   *from(bound: Tuple): Generator<Tuple> {
-    let { number, start } = this.#spotOf(bound);
-    for (; number < this.#blocks.length; number++) {
-      const block = this.#blocks[number] as Block;
-      for (; start < block.length; start += this.#width)
-        yield block.slice(start, start + this.#width);
-      start = 0;
+    const first = this.#blockFor(bound, undefined);
+    for (let number = first; number < this.#blocks.length; number++) {
+      const block = this.#block(number);
+      const start = number === first ? block.placeOf(bound, undefined) : block.start;
+      for (let place = start; place < block.end; place += this.#width) yield block.at(place);
     }
   }
 
@@ -105,129 +86,75 @@ export class SortedTuples {
     if (first !== undefined) yield* this.from(first);
   }
 
-  #spotOf(bound: Tuple): Spot {
-    const number = this.#blockFor(bound, undefined);
-    return { number, start: this.#startIn(this.#blocks[number] as Block, bound, undefined) };
+  #block(number: number): TupleBlock {
+    return this.#blocks[number] as TupleBlock;
   }
 
   /** The first block that ends at the tuple or behind it; the last block if none does. */
   #blockFor(tuple: Tuple, key: Key): number {
     const last = this.#blocks.length - 1;
-    if (this.#endsBelow(this.#blocks[last] as Block, tuple, key)) return last;
-    // Queues are served from the front.
-    return last > 0 && this.#endsBelow(this.#blocks[0] as Block, tuple, key)
-      ? this.#laterBlockFor(tuple, key)
-      : 0;
+    // Items end in about the order in which they came, so most searches end near the front or the back.
+    if (last <= 0 || !this.#block(0).endsBelow(tuple, key)) return 0;
+    return this.#block(last - 1).endsBelow(tuple, key) ? last : this.#innerBlockFor(tuple, key);
   }
 
-  #laterBlockFor(tuple: Tuple, key: Key): number {
+  #innerBlockFor(tuple: Tuple, key: Key): number {
     let low = 1;
-    let high = this.#blocks.length - 1;
+    let high = this.#blocks.length - 2;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#endsBelow(this.#blocks[middle] as Block, tuple, key)) low = middle + 1;
+      if (this.#block(middle).endsBelow(tuple, key)) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 
-  /** Where the first tuple begins that is not below this one; the end of the block if all are. */
-  #startIn(block: Block, tuple: Tuple, key: Key): number {
-    // Deadlines and indices mostly grow: what comes last is not looked for.
-    if (this.#endsBelow(block, tuple, key)) return block.length;
-    const width = this.#width;
-    let low = 0;
-    let high = block.length / width;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#compare(block, middle * width, tuple, key) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low * width;
+  #addAt(number: number, place: number, tuple: Tuple, key: string): boolean {
+    const block = this.#block(number);
+    if (block.holdsAt(place, tuple, key)) return false;
+    // A tuple that came last of all begins a block of its own, and leaves a full one behind.
+    const kept = place === block.end ? BLOCK_TUPLES : BLOCK_TUPLES / 2;
+    block.insert(place, tuple, key);
+    if (block.size > BLOCK_TUPLES) this.#blocks.splice(number + 1, 0, block.split(kept));
+    this.#size += 1;
+    return true;
   }
 
-  #endsBelow(block: Block, tuple: Tuple, key: Key): boolean {
-    return block.length === 0 || this.#compare(block, block.length - this.#width, tuple, key) < 0;
+  #deleteAt(number: number, place: number, tuple: Tuple, key: string): boolean {
+    const block = this.#block(number);
+    if (!block.holdsAt(place, tuple, key)) return false;
+    block.remove(place);
+    this.#size -= 1;
+    if (block.size <= SMALL_TUPLES) this.#join(number);
+    return true;
   }
 
-  /** How the tuple that begins at `start` stands to another, or to a bound: a prefix comes first. */
-  #compare(block: Block, start: number, tuple: Tuple, key: Key): number {
-    const shared = Math.min(this.#width, tuple.length);
-    for (let part = 0; part < shared; part++) {
-      const order = compareParts(block[start + part] as Part, tuple[part] as Part);
-      if (order !== 0) return order;
-    }
-    return key === undefined
-      ? this.#width - tuple.length
-      : compareParts(block[start + shared] as Part, key);
+  #aboveIn(number: number, bound: Tuple): Tuple | undefined {
+    const block = this.#block(number);
+    const found = block.placeOf(bound, undefined);
+    const place = block.holdsAt(found, bound, undefined) ? found + this.#width : found;
+    return place < block.end ? block.at(place) : this.#firstIn(number + 1);
   }
 
-  /** The tuple at a spot; the end of a block is the beginning of the next. */
-  #tupleAt(number: number, start: number): Tuple | undefined {
+  #firstIn(number: number): Tuple | undefined {
     const block = this.#blocks[number];
-    if (block === undefined) return undefined;
-    return start < block.length
-      ? block.slice(start, start + this.#width)
-      : this.#tupleAt(number + 1, 0);
+    return block?.at(block.start);
   }
 
-  /** Halves a block; what came last of all begins a block of its own, and leaves a full one behind. */
-  #split(number: number, start: number): void {
-    const block = this.#blocks[number] as Block;
-    const isLast = start === BLOCK_TUPLES * this.#width;
-    const kept = isLast ? BLOCK_TUPLES : BLOCK_TUPLES / 2;
-    this.#blocks.splice(number + 1, 0, block.splice(kept * this.#width));
-  }
-
-  /** What becomes of a block that has shrunk: gone, or one with the next. */
+  /** Drops a block that is empty, and joins a small one with the next. */
   #join(number: number): void {
-    const block = this.#blocks[number] as Block;
+    const block = this.#block(number);
+    if (block.size === 0) return this.#drop(number);
     const next = this.#blocks[number + 1];
-    if (block.length === 0) return this.#drop(number);
-    if (next === undefined || block.length + next.length > JOINED_TUPLES * this.#width) return;
-    block.push(...next);
-    this.#blocks.splice(number + 1, 1);
+    if (next === undefined || block.size + next.size > JOINED_TUPLES) return;
+    block.join(next);
+    this.#drop(number + 1);
   }
 
   #drop(number: number): void {
-    if (this.#blocks.length > 1) this.#blocks.splice(number, 1);
+    if (this.#blocks.length === 1) return;
+    // `shift` moves the beginning of the array, `splice` each of its blocks.
+    if (number === 0) this.#blocks.shift();
+    else this.#blocks.splice(number, 1);
   }
-}
-
-/** Numbers by themselves: an operator that has met both kinds is twice as slow for each. */
-function compareParts(one: Part, other: Part): number {
-  return typeof one === 'number'
-    ? compareNumbers(one, other as number)
-    : compareTexts(one, other as string);
-}
-
-function compareNumbers(one: number, other: number): number {
-  if (one === other) return 0;
-  return one < other ? -1 : 1;
-}
-
-function compareTexts(one: string, other: string): number {
-  if (one === other) return 0;
-  return one < other ? -1 : 1;
-}
-
-/** Shifted by hand: twice as fast as `splice`, which makes an array of what it has removed. */
-function insert(block: Block, start: number, tuple: Tuple, key: string): void {
-  for (const part of tuple) block.push(part);
-  block.push(key);
-  const width = tuple.length + 1;
-  for (let at = block.length - 1; at >= start + width; at--) block[at] = block[at - width] as Part;
-  if (start + width < block.length) write(block, start, tuple, key);
-}
-
-/** By hand where few parts follow. `splice` moves many at once. */
-function cut(block: Block, start: number, width: number): void {
-  if (block.length - start > SHIFTED_PARTS_MAX) return void block.splice(start, width);
-  for (let at = start + width; at < block.length; at++) block[at - width] = block[at] as Part;
-  for (let part = 0; part < width; part++) block.pop();
-}
-
-function write(block: Block, start: number, tuple: Tuple, key: string): void {
-  for (let part = 0; part < tuple.length; part++) block[start + part] = tuple[part] as Part;
-  block[start + tuple.length] = key;
 }

@@ -59,15 +59,15 @@ describe('sorted tuples', () => {
     );
   });
 
-  test('go in and out at both ends, as deadlines do that are renewed in turn', () => {
-    const sorted = filled(tuplesOf(1_000));
+  test.each([10, 1_000])('%i go in and out at both ends, like renewed deadlines', (count) => {
+    const sorted = filled(tuplesOf(count));
     for (let number = 0; number < 5_000; number++) {
       expect(sorted.delete([number], `k${number}`)).toBe(true);
-      expect(sorted.add([number + 1_000], `k${number + 1_000}`)).toBe(true);
+      expect(sorted.add([number + count], `k${number + count}`)).toBe(true);
       expect(sorted.above([])).toEqual([number + 1, `k${number + 1}`]);
     }
     expect([...sorted.from([])].map(([number]) => number)).toEqual(
-      Array.from({ length: 1_000 }, (_, number) => number + 5_000),
+      Array.from({ length: count }, (_, number) => number + 5_000),
     );
   });
 
