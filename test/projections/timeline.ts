@@ -103,7 +103,7 @@ function byKeyOf({
 export function expectDerivedFromRows(machine: Machine): void {
   for (const table of machine.allTables()) {
     const rows = [...table.rows()];
-    for (const name of Object.keys(table.definition.indexes ?? {}))
+    for (const name of Object.keys(indexesOf(table)))
       expect([...table.index(name).scan([])], `${table.definition.name}.${name}`).toEqual(
         indexOf(table, name, rows),
       );
@@ -114,10 +114,15 @@ export function expectDerivedFromRows(machine: Machine): void {
   }
 }
 
+function indexesOf({ definition }: Table<unknown>) {
+  return { ...definition.indexes, ...definition.sparse?.indexes };
+}
+
 function indexOf(table: Table<unknown>, name: string, rows: readonly unknown[]): IndexKey[] {
-  const { key, indexes } = table.definition;
+  const { key } = table.definition;
+  const index = indexesOf(table)[name]!;
   return rows
-    .flatMap((row) => tuplesUnder(indexes![name]!, row).map((tuple) => [...tuple, key(row)]))
+    .flatMap((row) => tuplesUnder(index, row).map((tuple) => [...tuple, key(row)]))
     .sort(compareKeys);
 }
 

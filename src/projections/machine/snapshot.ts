@@ -324,10 +324,15 @@ class Restoring {
   #takeRows(manifest: SnapshotManifest, [place, rows]: RowsMessage): void {
     const { name, columns } = manifest.tables[place] as ManifestTable;
     const table = this.#tableNamed(name);
-    const before = valuesOfBefore(table.definition, columns);
+    const blank: Record<string, unknown> = {
+      ...Object.fromEntries(columns.map((column) => [column, null])),
+      ...valuesOfBefore(table.definition, columns),
+    };
+    const { key, compact = (row: unknown) => row } = table.definition;
     for (const values of rows) {
-      const row = Object.fromEntries(columns.map((column, at) => [column, values[at]]));
-      table.restore(table.definition.key(row), Object.assign(row, before));
+      const row = { ...blank };
+      columns.forEach((column, at) => (row[column] = values[at]));
+      table.restore(key(row), compact(row));
     }
     // The table of the rules comes first: nothing that a newer build wrote is taken for damage.
     if (table.definition === RULES) this.#machine.assertKnowsRules();

@@ -9,6 +9,7 @@ import { assert } from './assert.ts';
 import { type Kept, KeptRows, type Packing } from './kept-rows.ts';
 import type { IndexKey, ReadonlyOrderedIndex } from './ordered-index.ts';
 import { RisingIndex } from './rising-index.ts';
+import { type Sparse, SparseIndexes } from './sparse-indexes.ts';
 import { type Heavy, RowBytes } from './row-bytes.ts';
 import { type IndexOf, type OwnIndex, rowIndex, type RowIndex } from './row-index.ts';
 
@@ -33,6 +34,8 @@ export interface TableDefinition<Row> {
   /** By name. Left out: all columns are there since the table is. */
   readonly later?: Readonly<Record<string, LaterColumn>>;
   readonly indexes?: Readonly<Record<string, IndexOf<Row>>>;
+  /** More indexes, which hold only rows for which `applies` is true. Changes of other rows skip all of them at once. */
+  readonly sparse?: Sparse<Row>;
   /** Indexes of the projection's own making; each table makes its own instances. */
   readonly own?: readonly (() => OwnIndex<Row>)[];
   /** Each counter counts the rows per label; a row without a label is not counted. */
@@ -41,6 +44,8 @@ export interface TableDefinition<Row> {
   readonly packing?: Packing<Row>;
   /** Left out: its rows are small. */
   readonly heavy?: Heavy<Row>;
+  /** Makes a row from a snapshot as small as the rows that the rules make. Returns an equal Row. */
+  readonly compact?: (row: Row) => unknown;
 }
 
 /** What rules and queries may do with a table. */
@@ -140,7 +145,9 @@ export class Table<Row> implements WritableTable<Row> {
     this.definition = definition;
     this.#record = record;
     this.#rows = new KeptRows(definition.packing);
-    this.#indexes = mapValues(definition.indexes, (index) => rowIndex(index));
+    const dense = mapValues(definition.indexes, (index) => rowIndex(index));
+    const sparse = SparseIndexes.of(definition.sparse);
+    this.#indexes = new Map([...dense, ...sparse.flatMap(({ named }) => named)]);
     this.#counters = mapValues(definition.counters, (label) => new RowCounter(label));
     this.#own = new Map((definition.own ?? []).map((make) => [make, make()]));
     this.#bytes = new RowBytes(
@@ -149,7 +156,8 @@ export class Table<Row> implements WritableTable<Row> {
       definition.heavy,
     );
     this.#derived = [
-      ...this.#indexes.values(),
+      ...dense.values(),
+      ...sparse,
       ...this.#own.values(),
       ...this.#counters.values(),
       ...(definition.heavy === undefined ? [] : [this.#bytes]),

@@ -19,11 +19,12 @@ import {
   type QueueLevel,
   queueRow,
 } from './queues.ts';
-import { isEmpty, newRow, NOTHING } from './new-row.ts';
+import { newRow } from './new-row.ts';
 import { isPassing, pass, PASSED_BY, type PassingBy } from './passing-by.ts';
+import { copyOf, type Draft, sharedJson } from './row-layout.ts';
 import { shapeIn } from './shape.ts';
 import type { Json } from './work-item.ts';
-import { copyOf, isEnd, UNHELD, WORK, type WorkRow, workRow } from './work-table.ts';
+import { isEnd, UNHELD, WORK, type WorkRow, workRow } from './work-table.ts';
 
 /** What a lost or failed attempt leads to. */
 type Waiting = 'pending' | 'scheduled';
@@ -140,11 +141,9 @@ function remove(tables: WritableTables, row: WorkRow, moment: Moment): void {
   noteGone(tables, row, moment);
 }
 
-type Draft = { -readonly [Column in keyof WorkRow]: WorkRow[Column] };
-
 /** The next row of an item. Frequent facts set its columns one by one: `Object.assign` looks each one up by its name. */
 function draftOf(tables: WritableTables, work_id: string, moment: Moment): Draft {
-  const row: Draft = copyOf(workRow(tables, work_id));
+  const row = copyOf(workRow(tables, work_id));
   row.changed_index = moment.token;
   return row;
 }
@@ -177,7 +176,7 @@ function settle(
   );
   row.directive = 'none';
   row.ended_at = at.moment.at;
-  // Nobody asks any more who may have it; a retry works it out again.
+  // An ended item needs no shape; a retry works it out again.
   row.shape = '';
   put(tables, row, at.moment);
   count(tables, row.queue, status);
@@ -240,7 +239,7 @@ export const folds: FoldsOf<Facts> = {
   work_extended: (tables, { work_id, lease_ms, deadline_at }, moment) =>
     void change(tables, { work_id, moment }, { lease_ms, deadline_at }),
   work_completed: (tables, { work_id, result }, moment) => {
-    const kept = isEmpty(result) ? NOTHING : result;
+    const kept = sharedJson(result);
     settle(tables, { work_id, moment }, { status: 'completed', result: kept, error: null });
     meetDependency(tables, work_id);
   },

@@ -1,22 +1,10 @@
 /** The row of an item that was just added. */
 import { assert } from '../machine/assert.ts';
 import type { Moment } from '../machine/projection.ts';
+import { sharedJson, sharedNames } from './row-layout.ts';
 import { shapeIn } from './shape.ts';
-import { type Json, sharedRequirements, type WorkItem } from './work-item.ts';
-import { UNHELD, type WorkRow } from './work-table.ts';
-
-/** What most items leave out is one object for all of them: a hundred thousand empty ones are not free. */
-export const NOTHING: Json = {};
-const NO_NAMES: readonly string[] = [];
-
-export function isEmpty(object: Json): boolean {
-  for (const _name in object) return false;
-  return true;
-}
-
-function shared(names: readonly string[]): readonly string[] {
-  return names.length === 0 ? NO_NAMES : names;
-}
+import { sharedRequirements, type WorkItem } from './work-item.ts';
+import type { WorkRow } from './work-table.ts';
 
 /** An item as it is logged: one that was checked under rules version 1 says nothing of failures. */
 type AddedItem = Omit<WorkItem, 'on_dependency_failure'> & Partial<WorkItem>;
@@ -38,7 +26,7 @@ interface Added {
   readonly status: 'pending' | 'scheduled';
 }
 
-/** Column by column: spread from an item that was just parsed, this was a third of the cost of adding. */
+/** Column by column, in the order of `copyOf` and without a spread: then all rows share one layout in V8. */
 export function newRow({ position, waiting_on, status }: Added, moment: Moment): WorkRow {
   const item = itemAt(moment.data as AddedData, position);
   return {
@@ -47,14 +35,14 @@ export function newRow({ position, waiting_on, status }: Added, moment: Moment):
     queue: item.queue,
     status,
     priority: item.priority,
-    config: isEmpty(item.config) ? NOTHING : item.config,
+    config: sharedJson(item.config),
     requires: sharedRequirements(item.requires),
-    excluded_nodes: shared(item.excluded_nodes),
+    excluded_nodes: sharedNames(item.excluded_nodes),
     target_node: item.target_node,
     unique_key: item.unique_key,
     group_key: item.group_key,
-    depends_on: shared(item.depends_on),
-    waiting_on: shared(waiting_on),
+    depends_on: sharedNames(item.depends_on),
+    waiting_on: sharedNames(waiting_on),
     dependents: 0,
     max_attempts: item.max_attempts,
     attempts: 0,
@@ -64,8 +52,14 @@ export function newRow({ position, waiting_on, status }: Added, moment: Moment):
     added_at: moment.at,
     position,
     shape: shapeIn(moment, item),
+    claimed_by: null,
+    token: null,
     claim_count: 0,
-    ...UNHELD,
+    claimed_at: null,
+    started_at: null,
+    deadline_at: null,
+    lease_ms: null,
+    directive: 'none',
     ended_at: null,
     result: null,
     error: null,

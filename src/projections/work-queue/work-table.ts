@@ -13,6 +13,7 @@ import type { TableDefinition } from '../machine/table.ts';
 import { packEnded, unpackEnded } from './ended-row.ts';
 import { joined } from './joined-names.ts';
 import { PENDING } from './pending-items.ts';
+import { compacted } from './row-layout.ts';
 import { type Json, NO_TIMEOUT, type OnDependencyFailure, type Requirements } from './work-item.ts';
 
 /** Nobody works on it yet. `scheduled`: its time has not come, or something it depends on is not done. */
@@ -206,35 +207,44 @@ export const WORK: TableDefinition<WorkRow> = {
     'on_dependency_failure',
   ],
   later: { on_dependency_failure: { since: 2, before: 'wait' } },
+  sparse: {
+    applies: (row) =>
+      row.status === 'scheduled' ||
+      row.shape !== '' ||
+      row.unique_key !== null ||
+      row.waiting_on.length > 0,
+    indexes: {
+      /** Pending items lane by lane (`lanes.ts`), each lane in order of arrival. Without a shape there is no lane. */
+      pending: {
+        tuple: (row) =>
+          row.status === 'pending' && row.shape !== ''
+            ? [
+                row.queue,
+                row.shape,
+                -row.priority,
+                row.group_key ?? '',
+                row.added_index,
+                row.position,
+              ]
+            : undefined,
+      },
+      ripening: { tuple: (row) => (isUnblocked(row) ? [ripeAt(row)] : undefined) },
+      ripening_in_queue: {
+        tuple: (row) => (isUnblocked(row) ? [row.queue, ripeAt(row)] : undefined),
+      },
+      by_dependency: (row) => row.waiting_on.map((work_id) => [work_id]),
+      by_unique_key: {
+        tuple: (row) => (row.unique_key === null || isEnded(row) ? undefined : [row.unique_key]),
+      },
+    },
+  },
   indexes: {
-    /** Pending items lane by lane (`lanes.ts`), each lane in order of arrival. Without a shape there is no lane. */
-    pending: {
-      tuple: (row) =>
-        row.status === 'pending' && row.shape !== ''
-          ? [
-              row.queue,
-              row.shape,
-              -row.priority,
-              row.group_key ?? '',
-              row.added_index,
-              row.position,
-            ]
-          : undefined,
-    },
-    ripening: { tuple: (row) => (isUnblocked(row) ? [ripeAt(row)] : undefined) },
-    ripening_in_queue: {
-      tuple: (row) => (isUnblocked(row) ? [row.queue, ripeAt(row)] : undefined),
-    },
-    by_dependency: (row) => row.waiting_on.map((work_id) => [work_id]),
     by_deadline: { tuple: (row) => (isGranted(row) ? [row.deadline_at] : undefined) },
     by_holder: {
       tuple: (row) =>
         isGranted(row) ? [row.claimed_by, row.added_index, row.position] : undefined,
     },
     by_end: { tuple: (row) => (isEnded(row) ? [row.ended_at ?? 0, row.changed_index] : undefined) },
-    by_unique_key: {
-      tuple: (row) => (row.unique_key === null || isEnded(row) ? undefined : [row.unique_key]),
-    },
     /** Lists of a queue merge its statuses: an index of its own would weigh more than all that asks for it. */
     by_status: {
       tuple: (row) => [row.status, row.queue, row.added_index, row.position],
@@ -249,6 +259,7 @@ export const WORK: TableDefinition<WorkRow> = {
     waiting: (row) => (isWaiting(row.status) ? row.queue : undefined),
   },
   packing: { isAtRest: isEnded, pack: packEnded, unpack: unpackEnded },
+  compact: compacted,
   heavy: {
     columns: ['config', 'result', 'error', 'depends_on', 'excluded_nodes', 'shape'],
     besides: ({ requires, waiting_on }) =>
@@ -256,50 +267,6 @@ export const WORK: TableDefinition<WorkRow> = {
     isOver: isEnded,
   },
 };
-
-/**
- * A row of its own with the same columns, to be changed before it is put. Column by column, because so
- * its columns lie in the object itself: a spread row takes twice the memory and four times as long.
- */
-export function copyOf(row: WorkRow): WorkRow {
-  return {
-    work_id: row.work_id,
-    work_type: row.work_type,
-    queue: row.queue,
-    status: row.status,
-    priority: row.priority,
-    config: row.config,
-    requires: row.requires,
-    excluded_nodes: row.excluded_nodes,
-    target_node: row.target_node,
-    unique_key: row.unique_key,
-    group_key: row.group_key,
-    depends_on: row.depends_on,
-    waiting_on: row.waiting_on,
-    dependents: row.dependents,
-    max_attempts: row.max_attempts,
-    attempts: row.attempts,
-    timeout_seconds: row.timeout_seconds,
-    not_before: row.not_before,
-    added_index: row.added_index,
-    added_at: row.added_at,
-    position: row.position,
-    shape: row.shape,
-    claimed_by: row.claimed_by,
-    token: row.token,
-    claim_count: row.claim_count,
-    claimed_at: row.claimed_at,
-    started_at: row.started_at,
-    deadline_at: row.deadline_at,
-    lease_ms: row.lease_ms,
-    directive: row.directive,
-    ended_at: row.ended_at,
-    result: row.result,
-    error: row.error,
-    changed_index: row.changed_index,
-    on_dependency_failure: row.on_dependency_failure,
-  };
-}
 
 /** The row a fact or an index speaks of. */
 export function workRow(tables: ReadonlyTables, work_id: string): WorkRow {

@@ -1,5 +1,13 @@
 /** Items count by what they take in memory, whatever their form. */
+import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
+import { NO_MEMBERS } from '../../../src/log/members.ts';
+import { Machine } from '../../../src/projections/machine/machine.ts';
+import {
+  cutSnapshot,
+  encodeSnapshot,
+  restoreSnapshot,
+} from '../../../src/projections/machine/snapshot.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
 import { StateLimit } from '../../../src/protocols/coordinator/state-limit.ts';
 import { QueueWorld } from './queue-world.ts';
@@ -20,6 +28,34 @@ test.each([
   world.do('cancel_work', { work_id: 'w' });
   expect(limit.refusal('add_work')).toBeUndefined();
   expect(world.tables.of(WORK).saidOver).toBeGreaterThan(8000);
+});
+
+test('items from a snapshot share their empty values, as they did before the restart', async () => {
+  const world = new QueueWorld();
+  world.do('add_work', { work_id: 'bare' });
+  world.do('add_work', {
+    work_id: 'full',
+    config: { a: 1 },
+    requires: { cpu_milli: 5 },
+    excluded_nodes: ['n'],
+    depends_on: ['bare'],
+  });
+  const identity = { group: 'main', incarnation: 0, configuration: NO_MEMBERS };
+  const restored = new Machine({ projections: world.machine.projections });
+  await restoreSnapshot(
+    restored,
+    Readable.from(encodeSnapshot(cutSnapshot(world.machine), identity)),
+  );
+  const [before, after] = [world.tables.of(WORK), restored.tables.of(WORK)];
+  expect(after.get('full')).toEqual(before.get('full'));
+  for (const column of [
+    'config',
+    'requires',
+    'excluded_nodes',
+    'depends_on',
+    'waiting_on',
+  ] as const)
+    expect(after.get('bare')![column], column).toBe(before.get('bare')![column]);
 });
 
 test('since rules version 2, a claim ends when its configs reach 4 MiB', () => {
