@@ -3,11 +3,13 @@
  * has one process with all workers in it: ours over one websocket, BullMQ's as its `Worker` with so much concurrency. Both
  * send what a worker has done together with its wish for the next job.
  */
+import { setTimeout as pause } from 'node:timers/promises';
 import { Queue } from 'bullmq';
+import type { SnapshotsStatus } from '../../src/protocols/coordinator/snapshots.ts';
 import { until } from '../../test/end-to-end/condition.ts';
 import type { Benchmark } from './benchmark.ts';
 import { BULLMQ_QUEUE } from './bullmq-queue.ts';
-import { answered, asked, type Member } from './cluster.ts';
+import { answered, type Cluster, cpuOf, type Member } from './cluster.ts';
 import type { Side } from './cluster-load.ts';
 import { against } from './contest.ts';
 import { quorate, quorateAlone } from './quorate.ts';
@@ -20,6 +22,10 @@ const AT_ONCE = 1_000;
 /** How long so many may take on a busy disk. */
 const ADDED_MS_MAX = 30_000;
 const SNAPSHOT_MS_MAX = 300_000;
+/** Less log than one batch of jobs. */
+const LEFT_BYTES_MAX = 100_000;
+/** Of one core, for all nodes together. */
+const IDLE_SHARE = 0.15;
 
 /** Calls `add` with the numbers of all jobs, so many at once. */
 async function addJobs(
@@ -35,23 +41,34 @@ async function post(url: string, body: object): Promise<void> {
   if (answer?.status !== 200) throw new Error(`jobs could not be added: ${answer?.text}`);
 }
 
-async function addToQuorate({ url }: Member, count: number): Promise<void> {
+async function addToQuorate({ url }: Member, count: number, cluster: Cluster): Promise<void> {
   await post(`${url}/v1/commands`, OPENING);
   await addJobs(count, (numbers) =>
     post(`${url}/v1/work/batch?timeout=30s`, {
       items: numbers.map((number) => ({ work_id: `job-${number}`, queue: BENCH_QUEUE })),
     }),
   );
-  // They are a cost of adding. Snapshots that the workers cause are part of the round.
-  await until('the snapshots of the added jobs are written', () => isRested(url), SNAPSHOT_MS_MAX);
+  // The snapshot of the added jobs is a cost of adding. Snapshots that the workers cause are part of the round.
+  await Promise.all(
+    cluster.members.map((member) =>
+      until('the added jobs are in a snapshot', () => tookSnapshot(member), SNAPSHOT_MS_MAX),
+    ),
+  );
+  await until('the followers have checked its roots', () => isIdle(cluster), SNAPSHOT_MS_MAX);
 }
 
-async function isRested(url: string): Promise<boolean> {
-  const text = await asked(`${url}/status`);
-  return (
-    text !== undefined &&
-    !(JSON.parse(text) as { snapshots: { in_progress: boolean } }).snapshots.in_progress
-  );
+/** A request joins a snapshot that is under way, and that may lack the last jobs. */
+async function tookSnapshot({ url }: Member): Promise<boolean> {
+  const answer = await answered(`${url}/v1/raft/snapshot?timeout=30s`, {}, ADDED_MS_MAX);
+  if (answer?.status !== 200) return false;
+  const { snapshots } = JSON.parse(answer.text) as { snapshots: SnapshotsStatus };
+  return snapshots.log_bytes_since < LEFT_BYTES_MAX;
+}
+
+async function isIdle(cluster: Cluster): Promise<boolean> {
+  const before = await cpuOf(cluster);
+  await pause(1000);
+  return (await cpuOf(cluster)) - before < IDLE_SHARE;
 }
 
 async function addToBullmq({ url }: Member, count: number): Promise<void> {

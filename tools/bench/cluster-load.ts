@@ -45,7 +45,7 @@ export interface Side {
   /** What is read has to be there: how each lock or key is written before. */
   readonly before?: { readonly path: string; readonly body: (number: number) => object };
   /** Jobs that wait before the load begins: writes them to the leader. */
-  readonly jobs?: (leader: Member, count: number) => Promise<void>;
+  readonly jobs?: (leader: Member, count: number, cluster: Cluster) => Promise<void>;
   /** Whether what it acknowledged can be looked up in its log. */
   readonly isOurs: boolean;
 }
@@ -85,7 +85,7 @@ export function clusterRound(
       await hear(load, 'ready');
       const leader = await settled(cluster);
       await prepared(side, leader);
-      await side.jobs?.(leader, settings.jobs);
+      await side.jobs?.(leader, settings.jobs, cluster);
       await quiet(settings.force);
       return await measured({ side, pressure, cluster, directory, settings, load });
     } finally {
