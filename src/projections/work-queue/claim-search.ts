@@ -1,6 +1,12 @@
 /** Who looks for an item, and what it has left. */
 import type { Search } from './first-fit.ts';
-import { bitsOfClaimer, type ClaimerBits, isFor, type LeastDemand } from './least-demand.ts';
+import {
+  bitsOfClaimer,
+  type ClaimerBits,
+  excludes,
+  isFor,
+  type LeastDemand,
+} from './least-demand.ts';
 import { type Claimer, demandOfRow, mayHave, without } from './shape.ts';
 import type { WorkRow } from './work-table.ts';
 
@@ -18,7 +24,9 @@ export class ClaimSearch implements Search {
   }
 
   mayFind(least: LeastDemand): boolean {
-    return this.#hasRoom(least) && isFor(least, this.#bits);
+    return (
+      this.#hasRoom(least) && isFor(least, this.#bits) && !excludes(least, this.#claimer.node_id)
+    );
   }
 
   isFound(row: WorkRow): boolean {

@@ -126,6 +126,8 @@ class Leaf implements Part {
   #cut(place: number): Part {
     const rows = this.#rows.splice(place);
     this.#isLoose = true;
+    // At once, or the first claim that finds nothing would do it for every leaf.
+    this.#tighten();
     return new Leaf(arrivalOf(rows[0] as WorkRow), rows);
   }
 }

@@ -32,6 +32,8 @@ export interface LeastDemand {
   gpu_models: number;
   /** Capabilities that each of them needs. */
   capabilities: number;
+  /** Nodes that each of them excludes; null: all nodes. By name, since a shared bit would hide items from another node. */
+  excluded_nodes: readonly string[] | null;
 }
 
 /** Of no items at all: nobody can have any of them. */
@@ -45,10 +47,11 @@ export function noDemand(): LeastDemand {
     other_type_bits: 0,
     gpu_models: 0,
     capabilities: ALL_BITS,
+    excluded_nodes: null,
   };
 }
 
-export function demandOfItem({ requires, work_type }: WorkRow): LeastDemand {
+export function demandOfItem({ requires, work_type, excluded_nodes }: WorkRow): LeastDemand {
   return {
     cpu_milli: requires.cpu_milli,
     memory_mib: requires.memory_mib,
@@ -58,6 +61,7 @@ export function demandOfItem({ requires, work_type }: WorkRow): LeastDemand {
     other_type_bits: otherBitOf(work_type),
     gpu_models: requires.gpu_models.length === 0 ? ANY_MODEL : bitsOf(requires.gpu_models),
     capabilities: bitsOf(requires.capabilities),
+    excluded_nodes,
   };
 }
 
@@ -71,6 +75,21 @@ export function include(least: LeastDemand, other: LeastDemand): void {
   least.other_type_bits |= other.other_type_bits;
   least.gpu_models |= other.gpu_models;
   least.capabilities &= other.capabilities;
+  if (least.excluded_nodes !== other.excluded_nodes)
+    least.excluded_nodes = inBoth(least.excluded_nodes, other.excluded_nodes);
+}
+
+type Excluded = LeastDemand['excluded_nodes'];
+
+function inBoth(these: Excluded, those: Excluded): Excluded {
+  if (these === null) return those;
+  if (those === null || these.length === 0) return these;
+  const named = new Set(those);
+  return these.filter((node) => named.has(node));
+}
+
+export function excludes({ excluded_nodes }: LeastDemand, node_id: string): boolean {
+  return excluded_nodes === null || excluded_nodes.includes(node_id);
 }
 
 /** The names of a claimer as bits. */

@@ -88,9 +88,18 @@ test('work for other nodes is not looked at', () => {
   expect(looks().items).toBeLessThan(5);
 });
 
+test('work that excludes the claimer is not looked at, and hides no other work', () => {
+  const world = worldOf((place) => ({ excluded_nodes: ['n1', `node-${place}`] }));
+  expect(world.claimIds('n1')).toEqual([]);
+  expect(looks().items).toBe(0);
+  world.do('add_work', { work_id: 'open', excluded_nodes: ['n2'] });
+  expect(world.claimIds('n1')).toEqual(['open']);
+  expect(world.claimIds('node-0', { max: 1 })).toEqual(['w1']);
+  expect(looks().items).toBeLessThan(100);
+});
+
 test.each([
   ['types', (place: number) => ({ work_type: `type-${place}` }), { work_types: ['none'] }],
-  ['exclusions', (place: number) => ({ excluded_nodes: ['n1', `node-${place}`] }), {}],
   [
     'things that one lacks here and the other there',
     (place: number) => ({ requires: place % 2 ? { cpu_milli: 900 } : { memory_mib: place } }),
