@@ -11,7 +11,7 @@
  * index. Bounded by entries and by what their replaced rows weigh in memory; at the bound the oldest
  * entry's records go, and views below it need a snapshot.
  */
-import { addedBy } from './row-bytes.ts';
+import { memoryOf } from './row-bytes.ts';
 import type { Table } from './table.ts';
 
 export interface Change {
@@ -61,8 +61,20 @@ function rowBytes(change: Change): number {
 function columnBytes({ table: { definition }, before, after }: Change): number {
   const { columns, heavy } = definition;
   const shared = isInUse(definition, after) ? after : undefined;
-  const alone = heavy === undefined ? 0 : addedBy(heavy.columns, shared, before);
-  return COLUMN_BYTES * columns.length + Math.max(0, alone);
+  const alone =
+    heavy === undefined
+      ? 0
+      : unsharedBytes(heavy.columns, before as Row, shared as Row | undefined);
+  return COLUMN_BYTES * columns.length + alone;
+}
+
+type Row = Readonly<Record<string, unknown>>;
+
+/** A replaced value counts in full, however large its successor is: only the ring keeps it. */
+function unsharedBytes(columns: readonly string[], before: Row, after: Row | undefined): number {
+  let bytes = 0;
+  for (const name of columns) if (before[name] !== after?.[name]) bytes += memoryOf(before[name]);
+  return bytes;
 }
 
 /** A row at rest is kept as text of its own. */
