@@ -141,11 +141,13 @@ const MOVED_MAX = 1000;
 /** The node is gone: its jobs go to the next best nodes. Those that no node can take stay until it is back. */
 export function moveJobsOf(ruling: Ruling, from_node_id: string): void {
   const { tables, token } = ruling;
-  const takers = takersIn(tables);
   const jobs = ['assigned', 'running'].flatMap((status) => [
     ...tables.of(ASSIGNMENTS).select('by_node', [from_node_id, status]),
   ]);
-  for (const { job_id, reassigned_count: count } of jobs.slice(0, MOVED_MAX)) {
+  if (jobs.length === 0) return;
+  const moving = jobs.slice(0, MOVED_MAX);
+  const takers = takersIn(tables, moving.length);
+  for (const { job_id, reassigned_count: count } of moving) {
     const node_id = nextFor(tables, job_id, takers);
     if (node_id === undefined) continue;
     const moved = { job_id, node_id, token, from_node_id, reassigned_count: count + 1 };

@@ -16,10 +16,24 @@ interface Taker {
 /** Nodes that only hold the log run no jobs. */
 const ROLES_OF_LOG: ReadonlySet<string> = new Set(['voter', 'learner']);
 
-/** The nodes that may take a job, by name. */
-export function takersIn(tables: ReadonlyTables): readonly Taker[] {
+interface Takers {
+  /** The nodes that may take a job. */
+  readonly able: ReadonlySet<string>;
+  /** The least busy of them, by name. There is one for each job, so no other node can become the least busy. */
+  readonly best: readonly Taker[];
+}
+
+/** @param jobs how many are to be moved */
+export function takersIn(tables: ReadonlyTables, jobs: number): Takers {
   const rows = [...tables.of(NODES).select('by_name', [])];
-  return rows.filter(mayTake).map((row) => ({ node_id: row.node_id, power: powerOf(tables, row) }));
+  const all = rows
+    .filter(mayTake)
+    .map((row) => ({ node_id: row.node_id, power: powerOf(tables, row) }));
+  const best = new Set(ranked(tables, all).slice(0, jobs));
+  return {
+    able: new Set(all.map(({ node_id }) => node_id)),
+    best: all.filter(({ node_id }) => best.has(node_id)),
+  };
 }
 
 function mayTake(row: NodeRow): boolean {
@@ -35,21 +49,20 @@ function powerOf(tables: ReadonlyTables, { gpu_model, gpu_count }: NodeRow): num
 export function nextFor(
   tables: ReadonlyTables,
   job_id: string,
-  takers: readonly Taker[],
+  { able, best }: Takers,
 ): string | undefined {
   const { candidates = [] } = tables.of(PLACEMENTS).get(job_id) ?? {};
-  const able = new Set(takers.map(({ node_id }) => node_id));
   const next = firstFit(candidates.filter(({ node_id }) => able.has(node_id)));
-  return next === undefined ? leastBusy(tables, takers) : next.node_id;
+  return next === undefined ? ranked(tables, best)[0] : next.node_id;
 }
 
-/** Of equals, the first by name. */
-function leastBusy(tables: ReadonlyTables, takers: readonly Taker[]): string | undefined {
+/** The least busy first; of equals, the first by name. */
+function ranked(tables: ReadonlyTables, takers: readonly Taker[]): readonly string[] {
   const jobsOf = (node_id: string): number =>
     tables.of(ASSIGNMENTS).count('active_on_node', node_id);
   const shares = takers.map(({ node_id, power }) => ({
     node_id,
     share: Math.floor((1000 * power) / (1 + jobsOf(node_id))),
   }));
-  return shares.sort((one, other) => other.share - one.share)[0]?.node_id;
+  return shares.sort((one, other) => other.share - one.share).map(({ node_id }) => node_id);
 }
