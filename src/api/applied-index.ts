@@ -8,6 +8,8 @@ import type { Group } from '../protocols/coordinator/group.ts';
 
 /** Callers that may wait at once per group; beyond it a caller is told so at once. */
 export const WAITERS_MAX = 10_000;
+/** The memory of a request that waits, with its connection. */
+export const WAITER_BYTES = 12 * 1024;
 
 /** `crowded`: too many wait already. `stopped`: the node is going away. */
 export type Waited = 'reached' | 'late' | 'crowded' | 'stopped';
@@ -53,7 +55,11 @@ export class AppliedIndex {
   #hopeless(wait: Wait): Waited | undefined {
     if (this.#stopped) return 'stopped';
     if (isOver(wait)) return 'late';
-    return this.#waiters.size >= WAITERS_MAX ? 'crowded' : undefined;
+    return this.#isCrowded() ? 'crowded' : undefined;
+  }
+
+  #isCrowded(): boolean {
+    return this.#waiters.size >= WAITERS_MAX || this.#group.memory.reads.isFull;
   }
 
   #wait({ index, within, signal }: Wait): Promise<Waited> {
@@ -82,11 +88,12 @@ export class AppliedIndex {
         (index) => this.#applied(index),
       );
     this.#waiters.add(waiter);
+    this.#group.memory.reads.take(WAITER_BYTES);
     this.#soonest = Math.min(this.#soonest, waiter.index);
   }
 
   #leave(waiter: Waiter): void {
-    this.#waiters.delete(waiter);
+    if (this.#waiters.delete(waiter)) this.#group.memory.reads.release(WAITER_BYTES);
     if (this.#waiters.size === 0) this.#unlisten();
   }
 

@@ -64,13 +64,13 @@ const READINGS: readonly Reading[] = [
   },
   {
     name: 'quorate_state_bytes',
-    help: 'What the items of main take in memory, roughly.',
-    read: ({ main }) => main.stateLimit.used,
+    help: 'The estimated memory of the rows of all groups.',
+    read: ({ main }) => main.memory.used,
   },
   {
     name: 'quorate_state_bytes_limit',
-    help: 'Memory of items at which main refuses new work.',
-    read: ({ main }) => main.stateLimit.bytes,
+    help: 'Memory of rows at which the node refuses new work.',
+    read: ({ main }) => main.memory.limit,
   },
   {
     name: 'quorate_term',

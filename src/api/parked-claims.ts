@@ -20,20 +20,26 @@ import { FirstFit } from '../projections/work-queue/first-fit.ts';
 import type { Claimer } from '../projections/work-queue/shape.ts';
 import { WORK, type WorkRow } from '../projections/work-queue/work-table.ts';
 import type { Group } from '../protocols/coordinator/group.ts';
+import { WAITER_BYTES } from './applied-index.ts';
 
 /** Claims that may be parked at once; beyond it a claim is answered at once, with `backpressure`. */
 export const PARKED_MAX = 10_000;
+/** A body is kept as it came, parsed, and as the sets of a search. */
+const BODY_COPIES = 8;
 
 export type Parked = 'offered' | 'late' | 'crowded' | 'stopped';
 
 interface Parking {
   readonly claimer: Claimer;
+  /** The length of its body. */
+  readonly sent: number;
   readonly within: Milliseconds;
   readonly signal: AbortSignal;
 }
 
 interface Waiter {
   readonly claimer: Claimer;
+  readonly bytes: number;
   readonly search: ClaimSearch;
   readonly settle: (parked: Parked) => void;
 }
@@ -75,16 +81,21 @@ export class ParkedClaims {
 
   #hopeless({ within }: Parking): Parked | undefined {
     if (this.#stopped) return 'stopped';
-    if (this.#waiters.size >= PARKED_MAX) return 'crowded';
-    return within <= 0 ? 'late' : undefined;
+    if (within <= 0) return 'late';
+    return this.#isCrowded() ? 'crowded' : undefined;
   }
 
-  #wait({ claimer, within, signal }: Parking): Promise<Parked> {
+  #isCrowded(): boolean {
+    return this.#waiters.size >= PARKED_MAX || this.#group.memory.clients.isFull;
+  }
+
+  #wait({ claimer, sent, within, signal }: Parking): Promise<Parked> {
     return new Promise((resolve) => {
       const late = (): void => waiter.settle('late');
       const cancel = this.#clock.after(within, late);
       const waiter: Waiter = {
         claimer,
+        bytes: WAITER_BYTES + BODY_COPIES * sent,
         search: new ClaimSearch(claimer),
         settle: (parked) => {
           cancel();
@@ -107,10 +118,11 @@ export class ParkedClaims {
         () => this.#wakeAll(),
       );
     this.#waiters.add(waiter);
+    this.#group.memory.clients.take(waiter.bytes);
   }
 
   #leave(waiter: Waiter): void {
-    this.#waiters.delete(waiter);
+    if (this.#waiters.delete(waiter)) this.#group.memory.clients.release(waiter.bytes);
     if (this.#waiters.size === 0) this.#unlisten();
   }
 

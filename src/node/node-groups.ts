@@ -6,8 +6,10 @@ import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../projections/registry.ts'
 import { Group, type GroupOptions } from '../protocols/coordinator/group.ts';
 import { Groups, HOSTING_TIMES } from '../protocols/coordinator/groups.ts';
 import { NO_DIRECTORY } from '../protocols/coordinator/hosted-group.ts';
+import { NodeMemory } from '../protocols/coordinator/node-memory.ts';
 import type { ClusterSide } from './cluster-side.ts';
 import type { Feed } from './feed.ts';
+import { HeapGauge, realHeap } from './heap-gauge.ts';
 import type { NewHistories } from './new-histories.ts';
 import { realClock, yieldTurn } from './real-clock.ts';
 import { startAlone } from './start-alone.ts';
@@ -33,7 +35,7 @@ export async function openMain(parts: OpenMain): Promise<Group> {
     id: MAIN,
     projections: MAIN_PROJECTIONS,
     undo: parts.config.undo,
-    stateBytes: stateShare(),
+    memory: new NodeMemory(stateShare(), new HeapGauge(realHeap(), realClock).level),
     startEngine: parts.cluster?.startEngine ?? startAlone(parts),
     newHistory: histories.ofMain,
   });
@@ -58,7 +60,7 @@ export function hostGroups(parts: OpenMain, main: Group): Groups {
       openGroup(parts, {
         id,
         projections: GROUP_PROJECTIONS[kind],
-        stateBytes: stateShare(),
+        memory: main.memory,
         startEngine: cluster?.startGroupEngine(members) ?? startAlone(parts),
         newHistory: parts.histories.ofGroup(id),
       }),
@@ -69,7 +71,7 @@ export function hostGroups(parts: OpenMain, main: Group): Groups {
 
 type OwnOfGroup = Pick<
   GroupOptions,
-  'id' | 'projections' | 'startEngine' | 'undo' | 'stateBytes' | 'newHistory'
+  'id' | 'projections' | 'startEngine' | 'undo' | 'memory' | 'newHistory'
 >;
 
 function openGroup({ config, logger, log, faults }: MainParts, own: OwnOfGroup): Promise<Group> {

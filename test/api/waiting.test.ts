@@ -57,7 +57,7 @@ test('I8: so many claims may be parked, and no more', async () => {
   const { tables } = node.group.machine;
   const claimer = claimerOf(tables, 'n', CLAIM_FILTER.parse({}));
   const park = (): Promise<Parked> =>
-    claims.park({ claimer, within: 60_000, signal: new AbortController().signal });
+    claims.park({ claimer, sent: 0, within: 60_000, signal: new AbortController().signal });
   const parked = Array.from({ length: PARKED_MAX }, park);
   expect(await park()).toBe('crowded');
   expect(claims.size).toBe(PARKED_MAX);

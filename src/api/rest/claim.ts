@@ -16,8 +16,9 @@ import { claimable } from '../../projections/work-queue/claiming.ts';
 import { workView } from '../../projections/work-queue/queries.ts';
 import { claimerOf } from '../../projections/work-queue/shape.ts';
 import { CLAIM_FILTER } from '../../projections/work-queue/work-item.ts';
+import { inMib } from '../../protocols/coordinator/byte-budget.ts';
 import { Claimed } from '../responses/work.ts';
-import type { Parked } from '../parked-claims.ts';
+import { type Parked, PARKED_MAX } from '../parked-claims.ts';
 import type { Answered } from '../proposal.ts';
 import { problem } from '../wire/problem.ts';
 import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
@@ -76,11 +77,12 @@ const UNPARKED: { readonly [Kind in Exclude<Parked, 'offered'>]: (serving: Servi
           ),
         )
       : ok(NOTHING),
-  crowded: () =>
+  crowded: ({ node: { main }, claims }) =>
     refusal(
       problem(
         'backpressure',
-        'too many claims wait on this node; nothing was claimed; ask again later or ask another node',
+        `${claims.size} claims wait on this node; the limit is ${PARKED_MAX}, or ${inMib(main.memory.clients.limit)} of memory together with websockets; ask again later or ask another node`,
+        { limit: PARKED_MAX, limit_bytes: main.memory.clients.limit },
       ),
     ),
   stopped: () =>
@@ -109,6 +111,10 @@ class Claiming {
     this.#request = request;
   }
 
+  get #sent(): number {
+    return this.#write.incoming.body?.bytes.length ?? 0;
+  }
+
   /** Tries until there is an answer or the wait is over. */
   async within(wait: number): Promise<Reply> {
     const { clock } = this.#serving.node;
@@ -118,7 +124,12 @@ class Claiming {
       const answer = await this.#tried();
       if (answer !== undefined) return answer;
       const within = until - clock.monotonic();
-      const parked = await this.#serving.claims.park({ claimer: this.#claimer(), within, signal });
+      const parked = await this.#serving.claims.park({
+        claimer: this.#claimer(),
+        sent: this.#sent,
+        within,
+        signal,
+      });
       if (parked !== 'offered') return UNPARKED[parked](this.#serving);
     }
   }

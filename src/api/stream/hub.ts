@@ -11,13 +11,15 @@
  * subscribes.
  */
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
+import { memoryOf } from '../../projections/machine/row-bytes.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import { entryText } from '../wire/entry-text.ts';
 import { type Batch, type Filter, Gathering, type Item } from './batch.ts';
 
 const RING_ENTRIES = 8192;
-/** Of stored bytes; as JSON they are about twice as many. */
+/** The estimated memory of the entries of `main`, and of another group: a node has thousands of those. */
 const RING_BYTES_MAX = 16 * 1024 * 1024;
+export const GROUP_RING_BYTES_MAX = 256 * 1024;
 /** Batches that subscribers who go abreast share; they are forgotten at the next wake-up. */
 const SHARED_MAX = 256;
 
@@ -36,7 +38,7 @@ class RecentEntry implements Item {
   readonly type: string;
   readonly bytes: number;
   readonly #group: string;
-  #applied: AppliedEntry | undefined;
+  #applied: Pick<AppliedEntry, 'entry' | 'outcome'> | undefined;
   #json = '';
 
   constructor(group: string, applied: AppliedEntry, bytes: number) {
@@ -45,7 +47,8 @@ class RecentEntry implements Item {
     this.at = applied.entry.at;
     this.type = applied.entry.type;
     this.bytes = bytes;
-    this.#applied = applied;
+    // Without its changes, which would keep deleted rows in memory.
+    this.#applied = { entry: applied.entry, outcome: applied.outcome };
   }
 
   json(): string {
@@ -60,6 +63,7 @@ class RecentEntry implements Item {
 export class Hub {
   readonly #group: Group;
   readonly #soon: Soon;
+  readonly #bytesMax: number;
   readonly #wakes = new Set<() => void>();
   readonly #shared = new Map<string, Batch>();
   #ring: (RecentEntry | undefined)[] = [];
@@ -73,6 +77,7 @@ export class Hub {
   constructor(group: Group, soon: Soon = nextTurn) {
     this.#group = group;
     this.#soon = soon;
+    this.#bytesMax = group.id.incarnation > 0 ? GROUP_RING_BYTES_MAX : RING_BYTES_MAX;
   }
 
   get subscribers(): number {
@@ -135,13 +140,14 @@ export class Hub {
   }
 
   #push(applied: AppliedEntry, frame: Buffer): void {
-    const bytes = frame.length + applied.outcomeBytes.length;
+    const bytes =
+      Math.max(frame.length, memoryOf(applied.entry.data)) + applied.outcomeBytes.length;
     const entry = new RecentEntry(this.#group.id.id, applied, bytes);
     this.#makeRoomFor(entry.index);
     this.#ring[entry.index % RING_ENTRIES] = entry;
     this.#last = entry.index;
     this.#bytes += entry.bytes;
-    while (this.#bytes > RING_BYTES_MAX) this.#drop();
+    while (this.#bytes > this.#bytesMax) this.#drop();
     this.#wakeSoon();
   }
 

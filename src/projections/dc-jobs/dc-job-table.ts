@@ -3,7 +3,7 @@ import { assert } from '../machine/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
-import { jobData } from '../jobs/job-table.ts';
+import { counted } from '../machine/counted.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import type { WorkflowStatus } from './dc-job-states.ts';
 
@@ -73,7 +73,7 @@ export const DC_JOBS: TableDefinition<DcJobRow> = {
     by_id: ['job_id', 'dc_id'],
     by_end: (row) => (row.ended_at === null ? [] : [[row.ended_at]]),
   },
-  heavy: jobData('submission', 'context'),
+  heavy: counted('job_id', 'dc_id', 'callback_addr', 'confirmed_by', 'submission', 'context'),
   counters: { status: (row) => row.status },
 };
 
@@ -111,7 +111,7 @@ export const WORKFLOWS: TableDefinition<WorkflowRow> = {
   ],
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id'] },
-  heavy: jobData('workflow', 'error'),
+  heavy: counted('job_id', 'dc_id', 'workflow_id', 'name', 'workflow', 'error'),
 };
 
 export interface PartPlace extends WorkflowPlace {
@@ -148,7 +148,7 @@ export const SUB_WORKFLOWS: TableDefinition<PartRow> = {
   ],
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id', 'worker_id'] },
-  heavy: jobData('progress', 'result'),
+  heavy: counted('job_id', 'dc_id', 'workflow_id', 'worker_id', 'progress', 'result'),
   counters: {
     workflow: workflowKey,
     unfinished: (row) => (row.result === null ? workflowKey(row) : undefined),

@@ -209,6 +209,7 @@ export const groups = projection<Facts>({
   commands: {
     create_group: command({
       ...OPERATORS,
+      grows: true,
       summary: 'Create a group. By default, its voters are those of `main`.',
       schema: z
         .object({
@@ -218,7 +219,7 @@ export const groups = projection<Facts>({
         })
         .refine(({ id, kind }) => id.startsWith(`${kind}/`), {
           path: ['id'],
-          message: 'begins with the kind of the group',
+          message: 'it does not match kind; begin it with the kind and a slash, like job/7',
         }),
       changed: groupChanged,
       decide: create,
@@ -232,6 +233,7 @@ export const groups = projection<Facts>({
     }),
     create_job_raft: command({
       ...OPERATORS,
+      grows: true,
       summary: 'Create the group `job/<job_id>`, under the name that the source system uses.',
       schema: z.object({ job_id: IDENTIFIER }),
       changed: jobChanged,

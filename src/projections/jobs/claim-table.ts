@@ -4,6 +4,7 @@ import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import { GATES, isLive } from './gate-table.ts';
 import { JOBS } from './job-table.ts';
+import { counted } from '../machine/counted.ts';
 
 /** All claims of all jobs; beyond, the next one is refused. */
 export const CLAIMS_MAX = 100_000;
@@ -66,6 +67,7 @@ export const JOB_CLAIMS: TableDefinition<ClaimRow> = {
     by_kind: ['kind', 'job_id', (row) => row.dc_id ?? ''],
   },
   counters: { of_job: claimsLabel },
+  heavy: counted('job_id', 'dc_id', 'holder', 'address'),
 };
 
 /** The claim as it counts at a moment: neither fenced off nor past its lease. */

@@ -2,6 +2,7 @@
 import { type Grant, isVoid } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
 import type { TableDefinition } from '../machine/table.ts';
+import { counted } from '../machine/counted.ts';
 
 /** Gates that are remembered; beyond, the one that has been gone for longest makes room. */
 export const GATES_MAX = 1000;
@@ -24,6 +25,7 @@ export const GATES: TableDefinition<GateRow> = {
   columns: ['gate_id', 'address', 'state', 'session', 'lease_ms', 'deadline_at', 'changed_index'],
   since: 2,
   indexes: { by_id: [], by_state: ['state', 'changed_index'] },
+  heavy: counted('gate_id', 'address'),
 };
 
 /** Whether the gate still renews its lease. */

@@ -30,7 +30,7 @@ export function isBounded(value: object): boolean {
 
 export const BOUNDED_JSON = JSON_OBJECT.refine(
   isBounded,
-  `at most ${JSON_LENGTH_MAX} characters of JSON`,
+  `it is too large; send at most ${JSON_LENGTH_MAX} characters of JSON`,
 );
 
 interface Named {

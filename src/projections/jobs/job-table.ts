@@ -1,7 +1,7 @@
 /** The rows of jobs, as gates coordinate them across datacenters. */
 import { assert } from '../machine/assert.ts';
 import type { Moment, WritableTables } from '../machine/projection.ts';
-import type { Heavy } from '../machine/row-bytes.ts';
+import { counted } from '../machine/counted.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import { isEnd, type JobStatus } from './job-states.ts';
@@ -33,11 +33,6 @@ export interface JobRow {
   readonly changed_index: number;
 }
 
-/** Columns that count towards the memory limit of a node until their job is deleted. */
-export function jobData<Row>(...columns: readonly (keyof Row & string)[]): Heavy<Row> {
-  return { columns, isOver: () => false };
-}
-
 export const JOBS: TableDefinition<JobRow> = {
   name: 'jobs',
   key: (row) => row.job_id,
@@ -57,7 +52,7 @@ export const JOBS: TableDefinition<JobRow> = {
     'changed_index',
   ],
   since: 2,
-  heavy: jobData('submission', 'errors'),
+  heavy: counted('job_id', 'target_dcs', 'callback_addr', 'submission', 'errors'),
   indexes: {
     by_id: [],
     by_status: ['status'],

@@ -1,7 +1,7 @@
 /** What came of a job in each datacenter, and the aggregate of it. */
 import type { TableDefinition } from '../machine/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
-import { jobData } from './job-table.ts';
+import { counted } from '../machine/counted.ts';
 
 /** All results of workflows; beyond, the next one is refused. */
 export const WORKFLOW_RESULTS_MAX = 100_000;
@@ -46,7 +46,7 @@ export const DC_RESULTS: TableDefinition<DcResultRow> = {
     'changed_index',
   ],
   since: 2,
-  heavy: jobData('errors'),
+  heavy: counted('job_id', 'dc_id', 'errors'),
   indexes: { by_job: ['job_id', 'dc_id'] },
   counters: { job: (row) => row.job_id },
 };
@@ -71,7 +71,7 @@ export const WORKFLOW_DC_RESULTS: TableDefinition<WorkflowResultRow> = {
   columns: ['job_id', 'dc_id', 'workflow_id', 'result', 'changed_index'],
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id'] },
-  heavy: jobData('result'),
+  heavy: counted('job_id', 'dc_id', 'workflow_id', 'result'),
   counters: { place: resultKey },
 };
 

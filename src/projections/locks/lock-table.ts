@@ -7,6 +7,7 @@
 import { type Grant, isVoid, voidAt } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
 import type { TableDefinition } from '../machine/table.ts';
+import { counted } from '../machine/counted.ts';
 
 export interface LockRow extends Grant {
   readonly name: string;
@@ -44,6 +45,7 @@ export const LOCKS: TableDefinition<LockRow> = {
     by_owner: ['owner'],
     by_end: { rising: endInIndex },
   },
+  heavy: counted('name', 'owner'),
 };
 
 /** A row of its own with the same columns: a literal, which keeps them in the object itself. */

@@ -2,6 +2,7 @@
 import type { ReadonlyTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import type { ClaimFilter } from '../work-queue/work-item.ts';
+import { counted } from '../machine/counted.ts';
 
 /** Nodes that are remembered; beyond, the one that has been gone for longest makes room. */
 export const NODES_MAX = 10_000;
@@ -79,6 +80,7 @@ export const NODES: TableDefinition<NodeRow> = {
     state: (row) => row.state,
     level: (row) => (row.state === 'alive' ? row.level : undefined),
   },
+  heavy: counted('node_id', 'roles', 'gpu_model', 'datacenter', 'addresses', 'version', 'worker'),
 };
 
 /** Whether an operator empties the node. One that never registered cannot be emptied. */

@@ -57,7 +57,7 @@ const FLUSH = z.object({
     .max(JOBS_MAX)
     .refine(
       (all) => new Set(all.map(({ job_id }) => job_id)).size === all.length,
-      'each job at most once',
+      'a job_id occurs twice; send each job at most once',
     )
     .describe('The measurements of each job.'),
 });
@@ -151,6 +151,7 @@ export const stats = projection<Flushed>({
       summary: 'Add the measurements of jobs that a node gathered since its last flush.',
       traffic: 'telemetry',
       since: 2,
+      grows: true,
       schema: FLUSH,
       decide: flush,
     }),

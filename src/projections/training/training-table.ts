@@ -4,6 +4,7 @@ import { assert } from '../machine/assert.ts';
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import type { Json, Requirements } from '../work-queue/work-item.ts';
+import { counted } from '../machine/counted.ts';
 
 /** The leader looks at each of them whenever it asks what is due. */
 export const CONFIGS_MAX = 256;
@@ -66,6 +67,7 @@ export const TRAINING: TableDefinition<TrainingRow> = {
   ],
   since: 2,
   indexes: { by_name: [] },
+  heavy: counted('requires', 'parameters'),
 };
 
 export function trainingRow(tables: ReadonlyTables, config: string): TrainingRow {

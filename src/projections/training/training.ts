@@ -62,7 +62,10 @@ export const REPORT = NAMED.extend({
 export const SETUP = NAMED.extend({
   queue: WORK_ITEM.shape.queue.describe('The queue that runs are added to.'),
   requires: WORK_ITEM.shape.requires.describe('What a worker needs to claim a run.'),
-  parameters: JSON_OBJECT.refine((value) => bytesOf(value) <= PARAMETER_BYTES_MAX, 'at most 16 KiB')
+  parameters: JSON_OBJECT.refine(
+    (value) => bytesOf(value) <= PARAMETER_BYTES_MAX,
+    'it is too large; send at most 16 KiB',
+  )
     .default({})
     .describe('Passed on in the `config` of each run.'),
 });
@@ -182,6 +185,7 @@ const commands = {
   configure_training: command({
     ...OPERATING,
     summary: 'Set the queue, the requirements and the parameters of future training runs.',
+    grows: true,
     schema: SETUP,
     decide: (ruling, { config }) => ofAny(ruling, { type: 'training_configured', config }),
   }),

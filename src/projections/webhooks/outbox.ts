@@ -14,6 +14,7 @@ import type { Moment, ReadonlyTables, WritableTables } from '../machine/projecti
 import { realTime } from '../machine/real-time.ts';
 import type { TableDefinition } from '../machine/table.ts';
 import type { EventType, Format, WebhookEvent } from './events.ts';
+import { counted } from '../machine/counted.ts';
 
 export const WEBHOOKS_MAX = 32;
 /** Of all webhooks together. A receiver that is gone must not stop the cluster, so beyond it events are dropped and counted. */
@@ -82,6 +83,7 @@ export const OUTBOX: TableDefinition<OutboxRow> = {
   key: (row) => keyOf(row.id, row.sequence),
   columns: ['id', 'sequence', 'event', 'index', 'at'],
   since: 2,
+  heavy: counted('id', 'event'),
 };
 
 function keyOf(id: string, sequence: number): string {

@@ -22,7 +22,7 @@ import type { Answer } from './answer.ts';
 import type { History } from './history.ts';
 import { InFlight } from './in-flight.ts';
 import { LeaderWait } from './leader-wait.ts';
-import type { StateLimit } from './state-limit.ts';
+import { commandBytes, type NodeMemory } from './node-memory.ts';
 
 /** Outcomes kept for the callers that are about to be answered: more than one batch of the log can hold. Others are looked up. */
 const RECENT = 2048;
@@ -36,8 +36,7 @@ export interface AnsweringOptions {
   readonly clock: Clock;
   /** Log time. */
   readonly now: () => Milliseconds;
-  /** Left out: there is none. */
-  readonly stateLimit?: StateLimit;
+  readonly memory: NodeMemory;
 }
 
 interface Decided {
@@ -48,6 +47,8 @@ interface Decided {
 interface Asked {
   readonly command: Command;
   readonly traffic: Traffic;
+  /** In memory. */
+  readonly bytes: number;
   /** On the monotonic clock. */
   readonly until: Milliseconds;
 }
@@ -93,7 +94,7 @@ export class Answering {
   /** @param timeout how long the next leader is waited for */
   propose(command: Command, traffic: Traffic, timeout: Milliseconds): Promise<Answer> {
     const until = this.#options.clock.monotonic() + timeout;
-    const asked = { command, traffic, until };
+    const asked = { command, traffic, until, bytes: commandBytes(command) };
     return command.once === undefined ? this.#proposeOnce(asked) : this.#proposeMarked(asked);
   }
 
@@ -176,25 +177,32 @@ export class Answering {
   }
 
   #proposeOnce(asked: Asked): Promise<Answer> {
-    const refusal = this.#options.stateLimit?.refusal(asked.command.type);
+    const { memory, machine } = this.#options;
+    const refusal = memory.refusal(asked.command, machine, asked.bytes);
     return refusal === undefined ? this.#proposeTaken(asked) : Promise.resolve(refusal);
   }
 
   /** One promise after the engine's: this is what every command costs. */
   #proposeTaken(asked: Asked): Promise<Answer> {
     this.#underWay += 1;
+    this.#options.memory.commands.take(asked.bytes);
     return this.#attempt(asked).then(
       (proposed) => this.#attempted(asked, proposed),
       (fault: unknown) => {
-        this.#underWay -= 1;
+        this.#end(asked);
         throw fault;
       },
     );
   }
 
+  #end({ bytes }: Asked): void {
+    this.#underWay -= 1;
+    this.#options.memory.commands.release(bytes);
+  }
+
   #attempted(asked: Asked, proposed: Proposed): Answer | Promise<Answer> {
     if (mayRepeat(asked.command, proposed)) return this.#attemptAgain(asked, proposed);
-    this.#underWay -= 1;
+    this.#end(asked);
     return this.#answerTo(proposed);
   }
 
@@ -205,7 +213,7 @@ export class Answering {
       while (mayRepeat(asked.command, proposed) && (await this.#leader.again(asked.until)))
         proposed = following(proposed, await this.#attempt(asked));
     } finally {
-      this.#underWay -= 1;
+      this.#end(asked);
     }
     return this.#answerTo(proposed);
   }

@@ -10,15 +10,12 @@
  */
 import { type Command, decodeEntry } from '../../log/command.ts';
 import type { GroupId } from '../../log/group.ts';
-import type { Log } from '../../log/log.ts';
 import type { Members } from '../../log/members.ts';
-import type { Retention } from '../../log/retention.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Milliseconds } from '../../log/time.ts';
 import { type AppliedEntry, Machine } from '../../projections/machine/machine.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
-import type { Duty, Projection, ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { Duty } from '../../projections/machine/projection.ts';
 import { rulesInForce, type StateRootRow } from '../../projections/machine/rules.ts';
-import type { UndoLimits } from '../../projections/machine/undo-ring.ts';
 import type { Traffic } from '../../log/traffic.ts';
 import type {
   Configuration,
@@ -35,38 +32,16 @@ import type { Answer } from './answer.ts';
 import { Answering } from './answering.ts';
 import type { Comparing } from './comparing.ts';
 import { Duties } from './duties.ts';
-import { historyFrames, type NewHistory } from '../../projections/machine/new-history.ts';
+import { historyFrames } from '../../projections/machine/new-history.ts';
+import type { GroupOptions } from './group-options.ts';
 import { History } from './history.ts';
 import { Lineage } from './lineage.ts';
 import { Loop, type LoopStatus } from '../loop.ts';
 import { ReplayedPages } from './replayed-pages.ts';
 import { Snapshots, type SnapshotsStatus } from './snapshots.ts';
-import type { StartEngine } from './start-engine.ts';
-import { StateLimit } from './state-limit.ts';
+import { NodeMemory } from './node-memory.ts';
 
-export interface GroupOptions {
-  readonly id: GroupId;
-  readonly log: Log;
-  readonly clock: Clock;
-  readonly projections: readonly Projection[];
-  readonly startEngine: StartEngine;
-  /** The history that the log has to begin before it goes on; undefined: it goes on as it was. */
-  readonly newHistory?: (tables: ReadonlyTables) => NewHistory | undefined;
-  /** The log is sealed: no loop runs, and nothing is written when it stops. */
-  readonly isReadOnly?: boolean;
-  readonly undo?: UndoLimits;
-  /** What the rows may take in memory before commands that bring more are refused; left out: no limit. */
-  readonly stateBytes?: number;
-  readonly snapshotInterval: Milliseconds;
-  readonly retention: Retention;
-  readonly historyBytes: number;
-  /** Lets other work run between slices of long work. */
-  readonly yieldTurn: () => Promise<void>;
-  /** A fault that no caller can be told: apply cannot go on. The node stops serving. */
-  readonly onFault: (fault: Error) => void;
-  readonly onLoopError: (loop: string, error: unknown) => void;
-}
-
+export type { GroupOptions };
 export type AppliedListener = (applied: AppliedEntry, frame: Buffer) => void;
 type LeapListener = (index: number) => void;
 
@@ -76,7 +51,7 @@ export class Group implements EngineSink {
   readonly history: History;
   readonly lineage: Lineage;
   readonly snapshots: Snapshots;
-  readonly stateLimit: StateLimit;
+  readonly memory: NodeMemory;
   readonly #options: GroupOptions;
   readonly #duties: Duties;
   readonly #snapshotLoop: Loop;
@@ -92,7 +67,7 @@ export class Group implements EngineSink {
     this.id = id;
     this.#options = options;
     this.machine = new Machine(options);
-    this.stateLimit = new StateLimit(this.machine, options.stateBytes);
+    this.memory = options.memory ?? new NodeMemory();
     this.#replayedPages = new ReplayedPages(log.outcomePages(id), (page) => this.#storePage(page));
     this.history = new History(log, id, this.machine);
     this.lineage = new Lineage({ ...options, machine: this.machine });
@@ -102,7 +77,7 @@ export class Group implements EngineSink {
       machine: this.machine,
       history: this.history,
       engine: () => this.#running(),
-      stateLimit: this.stateLimit,
+      memory: this.memory,
     });
     this.snapshots = new Snapshots({
       ...options,
@@ -239,6 +214,7 @@ export class Group implements EngineSink {
       // Rules cannot throw out of the machine (I11): this is an upgrade to be made, or a broken invariant.
       this.#endApplying(fault as Error);
     }
+    this.memory.changed(this.id.incarnation, this.machine);
     this.#wakeLoops();
   }
 
@@ -246,6 +222,7 @@ export class Group implements EngineSink {
     const machine = new Machine(this.#options);
     await this.snapshots.install(index, machine);
     this.machine.adopt(machine);
+    this.memory.changed(this.id.incarnation, this.machine);
     for (const leapt of this.#listeners.values()) leapt(index);
     return machine.position.at;
   }
@@ -266,6 +243,7 @@ export class Group implements EngineSink {
     await this.#agreement.rootChecking.stop();
     await Promise.all([this.#engine?.stop(why), ...proposing]);
     this.#listeners.clear();
+    this.memory.stopped(this.id.incarnation, this.machine);
     const page = this.machine.unfinishedPage();
     if (page !== undefined && !this.isReadOnly) this.#storePage(page);
   }
@@ -319,6 +297,7 @@ export class Group implements EngineSink {
 
   #serve(engine: Engine): void {
     this.#engine = engine;
+    this.memory.changed(this.id.incarnation, this.machine);
     if (this.isReadOnly) return;
     this.#snapshotLoop.start();
     this.comparing.start();
@@ -338,11 +317,11 @@ export class Group implements EngineSink {
 
   #apply(frame: Buffer): void {
     const applied = this.machine.apply(decodeEntry(frame));
-    const { outcome, entry } = applied;
-    this.#answering.note(entry.index, outcome, frame.length);
+    this.#answering.note(applied.entry.index, applied.outcome, frame.length);
     if (applied.page !== undefined) this.#recordPage(applied.page);
     if (this.#engine !== undefined) this.#agreement.rootChecking.note(applied);
     this.snapshots.noteApplied(frame.length);
+    this.memory.replaced(this.id.incarnation, this.machine, applied.changes);
     // Nobody listens yet to what is replayed at the start.
     for (const listener of this.#listeners.keys()) listener(applied, frame);
   }

@@ -383,6 +383,7 @@ export class Groups {
     if (hosted === undefined) return;
     await (hosted.ended ??= hosted.group.end());
     this.#hosted.delete(keyOf(id));
+    this.#options.main.memory.ended(id.incarnation);
   }
 
   /** Nothing is left of it: no timer, no memory, no key. */
@@ -391,6 +392,7 @@ export class Groups {
     await Promise.all([hosted?.group.end(), this.#sealed.close(id)]);
     await this.#options.log.remove(id);
     this.#hosted.delete(keyOf(id));
+    this.#options.main.memory.ended(id.incarnation);
   }
 }
 

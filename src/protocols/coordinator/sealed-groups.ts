@@ -18,13 +18,18 @@ import type { NodeQuestions } from '../transport/router.ts';
 import { ConcurrencyLimit, type Urgency } from './concurrency-limit.ts';
 import type { Group } from './group.ts';
 import { HostedGroup, NO_DIRECTORY } from './hosted-group.ts';
+import { rowBytes } from './node-memory.ts';
 import { NoCopy, serveCopies } from './sealed-copy.ts';
 import { isComplete, openSealed } from './sealed-log.ts';
 
 /** One for the background, and some for readers. */
 const OPENINGS_MAX = 3;
+/** A node with a smaller memory limit opens one at a time. */
+const SMALL_LIMIT_BYTES = 512 * 1024 * 1024;
 /** Groups that stay in memory for their next reader, besides those that a stream follows. */
 const IDLE_MAX = 16;
+/** Their rows take at most this part of the node's memory limit. */
+const IDLE_SHARE = 1 / 8;
 
 export interface SealedGroupsOptions {
   readonly nodeId: string;
@@ -46,7 +51,7 @@ export interface SealedGroupsOptions {
 
 export class SealedGroups {
   readonly #options: SealedGroupsOptions;
-  readonly #openings = new ConcurrencyLimit(OPENINGS_MAX);
+  readonly #openings: ConcurrencyLimit;
   /** By incarnation, the one that was asked for last at the end. */
   readonly #open = new Map<number, HostedGroup>();
   #completing: Promise<void> | undefined;
@@ -56,6 +61,9 @@ export class SealedGroups {
 
   constructor(options: SealedGroupsOptions) {
     this.#options = options;
+    this.#openings = new ConcurrencyLimit(
+      options.main.memory.limit < SMALL_LIMIT_BYTES ? 1 : OPENINGS_MAX,
+    );
     if (options.questions !== undefined) serveCopies(options.questions, options.log);
   }
 
@@ -122,7 +130,11 @@ export class SealedGroups {
   /** A read-only group has nothing to stop, and a request that has it in hand can finish. */
   #makeRoom(): void {
     const idle = [...this.#open.values()].filter(({ group }) => group?.isQuiet === true);
-    for (const { id } of idle.slice(0, 1 - IDLE_MAX)) this.#open.delete(id.incarnation);
+    let room = IDLE_SHARE * this.#options.main.memory.limit;
+    for (const [place, { id, group }] of idle.toReversed().entries()) {
+      room -= rowBytes((group as Group).machine);
+      if (room < 0 || place >= IDLE_MAX - 1) this.#open.delete(id.incarnation);
+    }
   }
 
   #letGo(hosted: HostedGroup, idle: Milliseconds): void {
@@ -140,6 +152,8 @@ export class SealedGroups {
     const open = async (): Promise<Group> => {
       await release(id);
       if (!isWanted()) throw new NoCopy('the log was deleted meanwhile');
+      // Others were opened while this one waited for its turn.
+      this.#makeRoom();
       return openSealed({ ...this.#options, id, row, peers: this.#peers(), isWanted, onError });
     };
     return new HostedGroup({

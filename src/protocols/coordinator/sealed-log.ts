@@ -92,6 +92,7 @@ function replayed({ log, clock, id, row, yieldTurn, onError }: SealedLogOptions)
     clock,
     yieldTurn,
     isReadOnly: true,
+    undo: { entries: 0, bytes: 0 },
     projections: projectionsOf(id.id),
     startEngine: startSealed(log, row),
     snapshotInterval: Number.POSITIVE_INFINITY,

@@ -4,7 +4,7 @@ import { Measuring } from '../../../src/client/measuring.ts';
 import { SEALED_LOGS, sealedLogNamed } from '../../../src/projections/groups/sealed-logs.ts';
 import { statsSteps } from '../../../src/projections/stats/stat-queries.ts';
 import { STATS_SOURCES, STATS_WINDOWS } from '../../../src/projections/stats/stats.ts';
-import { StateLimit } from '../../../src/protocols/coordinator/state-limit.ts';
+import { limited } from '../limited.ts';
 import { JobWorld } from './job-world.ts';
 
 const MIB = 1024 * 1024;
@@ -64,7 +64,7 @@ test.each([
 
 test('submissions, one by one and together', () => {
   const world = new JobWorld();
-  const limit = new StateLimit(world.machine, MIB);
+  const limit = limited(world.machine, MIB);
   const submit = (job: number, length: number) =>
     world.do('set_job', { ...jobOf(job), submission: { text: 'x'.repeat(length) } });
   expect(() => submit(0, 65_536)).toThrow(/at most 65536 characters/);

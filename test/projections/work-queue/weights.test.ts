@@ -9,7 +9,7 @@ import {
   restoreSnapshot,
 } from '../../../src/projections/machine/snapshot.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
-import { StateLimit } from '../../../src/protocols/coordinator/state-limit.ts';
+import { limited } from '../limited.ts';
 import { QueueWorld } from './queue-world.ts';
 
 const OBJECTS = { list: Array.from({ length: 1000 }, () => ({})) };
@@ -21,7 +21,7 @@ test.each([
   ['long requirements', { requires: { capabilities: NAMES } }, 12_800],
 ])('an item with %s counts against the limit of memory', (_, item, bytes) => {
   const world = new QueueWorld();
-  const limit = new StateLimit(world.machine, bytes);
+  const limit = limited(world.machine, bytes);
   expect(limit.refusal('add_work')).toBeUndefined();
   world.do('add_work', { work_id: 'w', ...item });
   expect(limit.refusal('add_work')).toMatchObject({ code: 'backpressure' });

@@ -6,6 +6,9 @@ import { Answering, type AnsweringOptions } from '../../../src/protocols/coordin
 import type { Engine, Proposed } from '../../../src/protocols/engine.ts';
 import { isHeld } from '../../collect.ts';
 import { VirtualClock } from '../virtual-clock.ts';
+import { NodeMemory } from '../../../src/protocols/coordinator/node-memory.ts';
+
+const UNLIMITED = { memory: new NodeMemory(), machine: { command: () => undefined } };
 
 const COMMAND = { type: 'add', data: {} };
 
@@ -40,7 +43,7 @@ interface Question<Value> {
 
 function answeringOf(engines: Engines, clock = new VirtualClock()): Answering {
   const unasked = {} as Pick<AnsweringOptions, 'machine' | 'history'>;
-  return new Answering({ ...unasked, clock, now: () => 0, engine: engines.engine });
+  return new Answering({ ...UNLIMITED, ...unasked, clock, now: () => 0, engine: engines.engine });
 }
 
 function noted(answering: Answering, index: number): WeakRef<object> {
@@ -83,7 +86,7 @@ test('I8: what an entry led to is held while somebody may wait for it, and not w
 
 test('an outcome that made room for others before its caller was told lies with the log', async () => {
   const engines = new Engines();
-  const machine = { position: { index: 5_000 } };
+  const machine = { ...UNLIMITED.machine, position: { index: 5_000 } };
   const outcome = { kind: 'applied', facts: [{ type: 'added' }] };
   const history = {
     wholeOutcome: (index: number) =>
@@ -91,6 +94,7 @@ test('an outcome that made room for others before its caller was told lies with 
   };
   const told = { machine, history } as unknown as Pick<AnsweringOptions, 'machine' | 'history'>;
   const answering = new Answering({
+    ...UNLIMITED,
     ...told,
     clock: new VirtualClock(),
     now: () => 0,
@@ -116,7 +120,8 @@ test('commands are proposed in the order in which they came, whether they carry 
     return Promise.resolve({ kind: 'refused', code: 'backpressure' });
   };
   const answering = new Answering({
-    machine: { recognise: () => undefined },
+    ...UNLIMITED,
+    machine: { ...UNLIMITED.machine, recognise: () => undefined },
     clock: new VirtualClock(),
     now: () => 0,
     engine: () => ({ propose }),
@@ -147,7 +152,8 @@ test('commands of a session keep their order while the first is looked into', as
     read: () => new Promise((resolve) => (answerRead = () => resolve({ kind: 'at', index: 1 }))),
   };
   const answering = new Answering({
-    machine: { recognise: () => remembered.shift() },
+    ...UNLIMITED,
+    machine: { ...UNLIMITED.machine, recognise: () => remembered.shift() },
     clock: new VirtualClock(),
     now: () => 0,
     engine: () => engine,
@@ -171,6 +177,7 @@ test('a read waits for the next leader, until its timeout', async () => {
     return Promise.resolve(points.shift() ?? { kind: 'at', index: 9 });
   };
   const answering = new Answering({
+    ...UNLIMITED,
     clock,
     engine: () => ({ read, leader: 'b' }),
   } as unknown as AnsweringOptions);
@@ -187,7 +194,13 @@ test('an engine that cannot be asked is a promise that fails, and holds nothing'
   const engine = (): Engine => {
     throw new Error('the group has no engine');
   };
-  const answering = new Answering({ ...unasked, clock: new VirtualClock(), now: () => 0, engine });
+  const answering = new Answering({
+    ...UNLIMITED,
+    ...unasked,
+    clock: new VirtualClock(),
+    now: () => 0,
+    engine,
+  });
   const asked = answering.propose(COMMAND, 'data', 0);
   await expect(asked).rejects.toThrow('the group has no engine');
   expect(await isHeld(noted(answering, 1))).toBe(false);

@@ -1,0 +1,14 @@
+import type { Machine } from '../../src/projections/machine/machine.ts';
+import type { Answer } from '../../src/protocols/coordinator/answer.ts';
+import { NodeMemory } from '../../src/protocols/coordinator/node-memory.ts';
+
+/** The refusals of a node that has only this machine, and a memory limit of so many bytes. */
+export function limited(machine: Machine, bytes: number) {
+  const memory = new NodeMemory(bytes);
+  return {
+    refusal(type: string): Answer | undefined {
+      memory.changed(0, machine);
+      return memory.refusal({ type, data: {} }, machine, 0);
+    },
+  };
+}

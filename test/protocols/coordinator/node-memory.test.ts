@@ -1,0 +1,69 @@
+/** I8: one memory limit holds for all groups of a node. `npm run limits` fills real nodes. */
+import { expect, test } from 'vitest';
+import type { RetryMark } from '../../../src/log/command.ts';
+import { UNDO_LIMITS } from '../../../src/projections/machine/undo-ring.ts';
+import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
+import { ALWAYS_TAKEN, NodeMemory } from '../../../src/protocols/coordinator/node-memory.ts';
+import { World } from '../../projections/world.ts';
+
+const LIMIT = 1_000_000;
+const submission = { text: 'x'.repeat(50_000) };
+const main = new World();
+
+function groupWith(jobs: number): World {
+  const world = new World({ projections: GROUP_PROJECTIONS.job });
+  world.do('raise_rules_version', { version: 2 });
+  for (let n = 0; n < jobs; n++) world.do('set_job', { job_id: `j${n}`, submission });
+  return world;
+}
+
+function refusedBy(memory: NodeMemory, bytes = 0, once?: RetryMark): readonly string[] {
+  return ['add_work', 'acquire_lock', 'complete_work', 'state_root'].filter((type) =>
+    memory.refusal({ type, data: {}, once }, main.machine, bytes),
+  );
+}
+
+test('the rows of all groups count together, also at rest, until a group ends', () => {
+  const memory = new NodeMemory(LIMIT);
+  memory.stopped(1, groupWith(10).machine);
+  expect(refusedBy(memory)).toEqual([]);
+  memory.changed(2, groupWith(10).machine);
+  expect(refusedBy(memory)).toEqual(['add_work']);
+  memory.changed(3, groupWith(5).machine);
+  expect(refusedBy(memory, 0, { key: 'k', print: 'p' })).toEqual(['add_work', 'acquire_lock']);
+  expect(refusedBy(memory, 0, { session: 1, seq: 1 })).toContain('complete_work');
+  memory.ended(1);
+  expect(refusedBy(memory)).toEqual([]);
+});
+
+test('a group counts from its creation, before it is opened', () => {
+  const [memory, world] = [new NodeMemory(LIMIT), new World()];
+  for (let n = 0; n < 10; n++) world.do('create_job_raft', { job_id: `j${n}` });
+  memory.changed(0, world.machine);
+  expect(refusedBy(memory)).toContain('add_work');
+});
+
+test('commands in progress hold up large commands only', () => {
+  const memory = new NodeMemory(LIMIT);
+  memory.commands.take(LIMIT / 4);
+  expect(refusedBy(memory, 100)).toEqual([]);
+  expect(refusedBy(memory, 10_000)).toEqual(['add_work', 'acquire_lock', 'complete_work']);
+});
+
+test('each command that is always taken exists', () => {
+  const machines = [main.machine, groupWith(0).machine];
+  expect([...ALWAYS_TAKEN].filter((type) => !machines.some((one) => one.command(type)))).toEqual(
+    [],
+  );
+});
+
+test('a value that is replaced by one of its size counts in the undo ring', () => {
+  const world = groupWith(0);
+  for (let n = 0; n < 200; n++) world.do('set_job', { job_id: 'j', submission });
+  expect(world.machine.undo.size * submission.text.length).toBeLessThan(UNDO_LIMITS.bytes);
+});
+
+test('a full heap refuses, whatever the estimate says', () => {
+  expect(refusedBy(new NodeMemory(LIMIT, () => 'high'))).toEqual(['add_work']);
+  expect(refusedBy(new NodeMemory(LIMIT, () => 'critical'))).toEqual(['add_work', 'acquire_lock']);
+});
