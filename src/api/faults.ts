@@ -90,7 +90,9 @@ function shortened(value: unknown): unknown {
  */
 export function noSuchField(name: string, outline: Outline, place: number): string {
   const meant = place < COMPARED_MAX ? fieldMeant(name, outline) : undefined;
-  return meant === undefined ? 'no such field' : `no such field; did you mean ${meant}?`;
+  return meant === undefined
+    ? 'no such field; leave it out'
+    : `no such field; did you mean ${meant}?`;
 }
 
 function fieldMeant(name: string, { fields }: Outline): string | undefined {

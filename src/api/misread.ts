@@ -107,7 +107,11 @@ class Looking {
     if (!this.#isInPath(name))
       this.#fault('unknown', noSuchField(name, outline, this.faults.length));
     else if (said !== this.#inPath[name])
-      this.#fault('contradiction', `the path says ${String(this.#inPath[name])}`, said);
+      this.#fault(
+        'contradiction',
+        `the path says ${String(this.#inPath[name])}; leave the field out`,
+        said,
+      );
   }
 
   #isInPath(name: string): boolean {

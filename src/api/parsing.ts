@@ -6,6 +6,7 @@
  */
 import { z } from 'zod';
 import { below, FAULTS_MAX, faultsOf, type Locate } from './faults.ts';
+import { issueText } from './issue-texts.ts';
 import { ANYTHING, memberOf, type Outline, outlineOf } from './outline.ts';
 import { isParent } from './wire/json.ts';
 import type { RequestFault } from './wire/problem.ts';
@@ -18,6 +19,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** A value with fewer members than this, at any depth, is parsed at once. */
 const FEW_MEMBERS = 2000;
+const WORDING = { error: issueText };
 
 export function parse<Schema extends z.ZodType>(
   schema: Schema,
@@ -53,7 +55,7 @@ function parseWhole<Schema extends z.ZodType>(
   value: unknown,
   locate: Locate,
 ): Read<z.output<Schema>> {
-  const parsed = compiled(schema).safeParse(value);
+  const parsed = compiled(schema).safeParse(value, WORDING);
   return parsed.success
     ? { kind: 'read', value: parsed.data }
     : { kind: 'faults', faults: faultsOf(parsed.error.issues, locate, { schema, value }) };

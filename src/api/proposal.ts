@@ -13,6 +13,7 @@ import type { Caller } from './access/roles.ts';
 import type { Locate } from './faults.ts';
 import { misreadIn } from './misread.ts';
 import { parse } from './parsing.ts';
+import { explained, explainedResults } from './remedies.ts';
 import { sealed } from './sealing.ts';
 import { type OutcomeJson, outcomeJson } from './wire/entry.ts';
 import { invalid, problem, type Problem, type ProblemCode } from './wire/problem.ts';
@@ -83,12 +84,21 @@ function refused(found: Problem): Prepared {
 }
 
 function unknownType(type: string, { type: pointer }: Places): Problem {
-  return invalid([{ pointer, code: 'unknown', detail: `there is no command ${type}` }]);
+  return invalid([
+    {
+      pointer,
+      code: 'unknown',
+      detail: `there is no command ${type}; GET /v1/commands lists them`,
+    },
+  ]);
 }
 
 function notForClients(group: Group, type: string, rule: CommandRule): Problem | undefined {
   if (rule.origin !== 'client')
-    return problem('forbidden', `only the cluster itself proposes ${type}`);
+    return problem(
+      'forbidden',
+      `only the cluster itself proposes ${type}; GET /v1/commands lists the commands of clients`,
+    );
   const rules = rulesInForce(group.machine.tables);
   return rule.since > rules
     ? tooNew(group, `${type} needs rules version ${rule.since}`)
@@ -121,32 +131,42 @@ export type Answered =
   | { readonly kind: 'written'; readonly written: Written; readonly replayed: boolean }
   | { readonly kind: 'problem'; readonly problem: Problem; readonly replayed: boolean };
 
+/** Of the command that is answered. */
+type Data = Readonly<Record<string, unknown>>;
+
 type Said<Kind extends Answer['kind']> = Extract<Answer, { readonly kind: Kind }>;
 
-const ANSWERS: { readonly [Kind in Answer['kind']]: (answer: Said<Kind>) => Answered } = {
-  answered: ({ outcome, index, term, replayed }) => ledTo(outcome, { index, term, replayed }),
+const ANSWERS: {
+  readonly [Kind in Answer['kind']]: (answer: Said<Kind>, data?: Data) => Answered;
+} = {
+  answered: ({ outcome, index, term, replayed }, data) =>
+    ledTo(outcome, { index, term, replayed, data }),
   refused: ({ kind: _kind, code, detail = REASONS[code], ...members }) =>
     failed(problem(code, detail, members)),
   unknown: () => failed(commitUnknown()),
 };
 
 /** Turns an answer into what its caller sees. */
-export function answered<Kind extends Answer['kind']>(answer: Said<Kind>): Answered {
-  const form: (answer: Said<Kind>) => Answered = ANSWERS[answer.kind];
-  return form(answer);
+export function answered<Kind extends Answer['kind']>(answer: Said<Kind>, data?: Data): Answered {
+  const form: (answer: Said<Kind>, data?: Data) => Answered = ANSWERS[answer.kind];
+  return form(answer, data);
 }
 
 type EngineCode = Said<'refused'>['code'];
 
 const REASONS: { readonly [Code in EngineCode]: string } = {
-  backpressure: 'the log cannot take more entries at the moment; nothing was written',
-  'too-large': 'a command has at most 1 MiB',
-  'not-leader': 'this node does not lead the group',
-  'no-leader': 'the group has no leader at the moment',
-  recovering: 'this node is still reading its log',
+  backpressure:
+    'the log cannot take more entries at the moment, because its disk is slow or almost full; nothing was written; try again later, and see `quorate status`',
+  'too-large':
+    'a command has at most 1 MiB; split it, or store large data elsewhere and send its address',
+  'not-leader': 'this node does not lead the group; send the request again, or to the leader',
+  'no-leader':
+    'the group has no leader at the moment; try again, and check that a majority of the voters is running',
+  recovering: 'this node is still reading its log; try again later, or ask another node',
   'shutting-down': 'this node is stopping; send the request to another node',
   sealed: 'the group is sealed; its log can only be read',
-  'idempotency-in-flight': 'a request with this key has not been answered yet',
+  'idempotency-in-flight':
+    'a request with this key has not been answered yet; repeat it in a moment to get that answer',
 } satisfies { readonly [Code in EngineCode & ProblemCode]: string };
 
 export function commitUnknown(): Problem {
@@ -161,6 +181,7 @@ function failed(found: Problem): Answered {
 }
 
 interface Place {
+  readonly data?: Data | undefined;
   readonly index: number;
   readonly term: number;
   /** True when that is where the command had been applied before. */
@@ -174,19 +195,31 @@ type Leading<Kind extends Outcome['kind']> = (
 
 const LEADING: { readonly [Kind in Outcome['kind']]: Leading<Kind> } = {
   applied: ({ kind: outcome, facts, results }, { index, term, replayed }) => {
-    const written = { index, term, outcome, facts, results, token: grantedToken(facts) };
+    const written = {
+      index,
+      term,
+      outcome,
+      facts,
+      results: explainedResults(results),
+      token: grantedToken(facts),
+    };
     return { kind: 'written', written, replayed };
   },
   replayed: (outcome, { index, term, replayed }) => {
     return { kind: 'written', written: { index, term, ...outcomeJson(outcome) }, replayed };
   },
-  refused: ({ code, detail, about }, { index, replayed }) => {
+  refused: (refusal, { index, replayed, data }) => {
+    const { code, about } = refusal;
+    const detail = explained(refusal, data);
     return { kind: 'problem', problem: problem(code, detail, { index, ...about }), replayed };
   },
   skipped: ({ type }, { replayed }) => {
     return {
       kind: 'problem',
-      problem: problem('upgrade-required', `${type} was skipped`),
+      problem: problem(
+        'upgrade-required',
+        `${type} was skipped; finish the upgrade with \`quorate upgrade finish\`, and send it again`,
+      ),
       replayed,
     };
   },

@@ -46,7 +46,7 @@ async function bytesOf(path: string): Promise<Buffer> {
   } catch (error) {
     throw new CommandFault(
       EXIT.configuration,
-      `${path} cannot be read: ${(error as Error).message}`,
+      `${path} cannot be read: ${(error as Error).message}; check the path and its permissions`,
     );
   }
 }

@@ -38,7 +38,9 @@ export async function readTls({ key, cert, ca }: TlsFiles, nodeId: string): Prom
   understood('CLUSTER_TLS_KEY', key, () => createSecureContext(texts));
   const misnamed = checkServerIdentity(nodeId, own.toLegacyObject());
   if (misnamed === undefined) return texts;
-  throw new FileFault(`CLUSTER_TLS_CERT ${cert} does not name node ${nodeId}: ${misnamed.message}`);
+  throw new FileFault(
+    `CLUSTER_TLS_CERT ${cert} does not name node ${nodeId}: ${misnamed.message}; issue a certificate with the node id as a DNS name`,
+  );
 }
 
 export interface HttpTls {
@@ -69,7 +71,9 @@ async function textIn(setting: string, file: string): Promise<string> {
   try {
     return await readFile(file, 'utf8');
   } catch (error) {
-    throw new FileFault(`${setting} ${file} cannot be read: ${(error as Error).message}`);
+    throw new FileFault(
+      `${setting} ${file} cannot be read: ${(error as Error).message}; check the path and its permissions`,
+    );
   }
 }
 

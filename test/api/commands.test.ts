@@ -86,7 +86,11 @@ test('an unknown command is a fault of the request, not an entry in the log', as
   const before = index();
   const { body } = await ask.post('/v1/commands', { type: 'fly' });
   expect(body.errors).toEqual([
-    { pointer: '/type', code: 'unknown', detail: 'there is no command fly' },
+    {
+      pointer: '/type',
+      code: 'unknown',
+      detail: 'there is no command fly; GET /v1/commands lists them',
+    },
   ]);
   expect(index()).toBe(before);
 });

@@ -121,7 +121,10 @@ const ENDPOINTS: readonly Endpoint[] = [
     reply: ({ group, params }) => {
       const explanation = explainPlacement(group.machine.tables, params.job_id);
       return explanation === undefined
-        ? notFound(`placement of the job ${params.job_id}: it was assigned to a node by name`)
+        ? notFound(
+            `placement of the job ${params.job_id}: it was assigned to a node by name`,
+            'only place_job records a placement',
+          )
         : ok(explanation);
     },
   }),

@@ -47,10 +47,13 @@ export const STOPPING = problem(
   'shutting-down',
   'this node is stopping; send the request to another node',
 );
-const NOT_FOUND = problem('not-found', 'this path and method take no command');
+const NOT_FOUND = problem(
+  'not-found',
+  'this path and method take no command; GET /docs lists the operations',
+);
 const UNREADABLE = problem(
   'validation-failed',
-  'the path is not valid, or a part of it is too long',
+  'the path is not valid, or a part of it is too long; percent-encode each part, and keep it within 512 characters',
 );
 
 type Router = ReturnType<typeof createRouter>;

@@ -26,7 +26,15 @@ export function needingBody(endpoint: Endpoint): Endpoint {
     ...endpoint,
     reply: (serving, incoming) =>
       incoming.body === undefined
-        ? refusal(invalid([{ pointer: '', code: 'missing', detail: 'the body is empty' }]))
+        ? refusal(
+            invalid([
+              {
+                pointer: '',
+                code: 'missing',
+                detail: 'the body is empty; send a JSON object, at least {}',
+              },
+            ]),
+          )
         : endpoint.reply(serving, incoming),
   };
 }

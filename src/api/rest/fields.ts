@@ -14,9 +14,12 @@ const TIMEOUT_DEFAULT_MS = 5000;
 /** `30s`, `500ms`, or seconds as a bare number; becomes milliseconds. */
 const DURATION = z
   .string()
-  .refine((text) => parseDuration(text) !== undefined, 'a duration such as 30s, 500ms or 2.5')
+  .refine((text) => parseDuration(text) !== undefined, 'send a duration such as 30s, 500ms or 2.5')
   .transform((text) => parseDuration(text) ?? z.NEVER)
-  .refine((wait) => wait <= WAIT_MS_MAX, `at most ${WAIT_MS_MAX / 1000} seconds`);
+  .refine(
+    (wait) => wait <= WAIT_MS_MAX,
+    `it is too long; send at most ${WAIT_MS_MAX / 1000} seconds`,
+  );
 
 const DIGITS = /^\d{1,16}$/;
 /** What is no number is told so; a number out of range gets the reason of zod. */
@@ -71,7 +74,7 @@ export const WRITE = {
 
 const IF_MATCH = z
   .string()
-  .regex(/^(W\/)?"\d{1,16}"$/, 'an ETag of this service, such as "42"')
+  .regex(/^(W\/)?"\d{1,16}"$/, 'send an ETag of this service, such as "42"')
   .transform((tag) => Number.parseInt(tag.replace(/\D+/, ''), 10));
 
 const VISIBLE = /^[\x21-\x7e]{1,128}$/;
@@ -81,7 +84,7 @@ const TRACEPARENT = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/;
 export const WRITE_HEADERS = z.object({
   'idempotency-key': z
     .string()
-    .regex(VISIBLE, '1 to 128 visible characters')
+    .regex(VISIBLE, 'send 1 to 128 visible characters')
     .optional()
     .describe('A retry with the same key gets the outcome of the first attempt. A UUIDv7 is best.'),
   'if-match': IF_MATCH.optional().describe('Write only if nothing changed since this ETag.'),
@@ -100,7 +103,10 @@ export const CURSOR = z
   .transform((text, context) => {
     const tuple = TUPLE.safeParse(parsedOrUndefined(Buffer.from(text, 'base64url').toString()));
     if (tuple.success) return tuple.data;
-    context.addIssue({ code: 'custom', message: 'not a cursor of this service' });
+    context.addIssue({
+      code: 'custom',
+      message: 'not a cursor of this service; pass on the cursor of the previous page unchanged',
+    });
     return z.NEVER;
   });
 

@@ -18,9 +18,10 @@ export type JudgeHost = (headers: Headers) => string | undefined;
 
 /** For a node that asks for no tokens: only pages of this machine may use it. */
 export const fromThisMachine: JudgeHost = ({ host, origin }) => {
-  if (!LOOPBACK.test(String(host))) return 'the Host is not this machine';
+  if (!LOOPBACK.test(String(host)))
+    return `the Host ${shown(host)} is not this machine; use localhost, or set AUTH_TOKENS_FILE to serve other machines`;
   return origin !== undefined && !LOOPBACK.test(String(authorityOf(origin)))
-    ? 'the Origin is another site'
+    ? `the Origin ${shown(origin)} is another site; open the page at the address of this node`
     : undefined;
 };
 

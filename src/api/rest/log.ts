@@ -23,7 +23,7 @@ import { content, type Endpoint, JSON_TYPE, ok, type Reply } from './endpoint.ts
 import { bytesOf, type Found, pageTexts, scan, textOf } from './entry-lists.ts';
 import { COUNT, INDEX, LIMIT, MAIN, WAIT } from './fields.ts';
 import { OTHER_GROUPS } from './groups.ts';
-import { type Asked, longQuery, notFound, query } from './query.ts';
+import { type Asked, longQuery, notApplied, notFound, query } from './query.ts';
 
 const OCTETS = 'application/octet-stream';
 /** An entry never changes, but after a restore or in a new group of the same name, its index is that of another entry. */
@@ -70,16 +70,26 @@ async function arrived(asked: Range): Promise<Problem | undefined> {
   const found = divergence(group, cursor);
   if (found !== undefined) {
     const { detail, head: index, ...particulars } = found;
-    return problem('diverged', detail, { index, ...particulars });
+    return problem(
+      'diverged',
+      `${detail}; read the current state, and continue from its Quorate-Index`,
+      { index, ...particulars },
+    );
   }
-  await news(asked);
-  return undefined;
+  return news(asked);
 }
 
-async function news({ serving, group, query: { after, wait }, incoming }: Range): Promise<void> {
-  if (wait === 0) return;
+async function news({
+  serving,
+  group,
+  query: { after, wait },
+  incoming,
+}: Range): Promise<Problem | undefined> {
+  if (wait === 0) return undefined;
   const signal = incoming.gone();
-  await serving.applied(group).reaches({ index: after + 1, within: wait, signal });
+  const waited = await serving.applied(group).reaches({ index: after + 1, within: wait, signal });
+  // An empty answer would make its caller ask again at once.
+  return waited === 'crowded' ? notApplied(waited, `entry ${after + 1}`) : undefined;
 }
 
 function json(group: Group, { entries: found, covered }: Found): Reply {
@@ -107,7 +117,8 @@ const ONE = { index: COUNT };
 async function entry({ group, params }: Asked<typeof ONE, z.ZodRawShape>): Promise<Reply> {
   const { index } = params;
   const found = await group.history.entry(index);
-  if (found === undefined) return notFound(`entry ${index} yet`);
+  if (found === undefined)
+    return notFound(`entry ${index} yet`, 'the header Quorate-Index names the newest entry');
   const headers = { ...REVALIDATED, etag: etagOf(group, index) };
   return content(textOf(found), { 'content-type': JSON_TYPE, ...headers });
 }
@@ -117,7 +128,8 @@ const PAGE = { page: INDEX };
 async function page({ group, params }: Asked<typeof PAGE, z.ZodRawShape>): Promise<Reply> {
   const first = firstOfPage(params.page);
   const texts = await pageTexts(group, first);
-  if (texts.length === 0) return notFound(`page ${params.page} yet`);
+  if (texts.length === 0)
+    return notFound(`page ${params.page} yet`, 'the header Quorate-Index names the newest entry');
   const complete = texts.length === PAGE_ENTRIES;
   const members = `"page":${params.page},"first":${first},"complete":${complete}`;
   return listed(texts, members, REVALIDATED);
@@ -155,7 +167,7 @@ function logOf(
       params: whose,
       query: RANGE,
       consistency: 'local',
-      problems: ['compacted', 'diverged'],
+      problems: ['compacted', 'diverged', 'backpressure'],
       arrived,
       reply: entries,
     }),

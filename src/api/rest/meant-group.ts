@@ -13,7 +13,7 @@ import type { Group } from '../../protocols/coordinator/group.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import type { Incoming, Serving } from './endpoint.ts';
 import { MAIN } from './fields.ts';
-import { staleness, unknownGroup, WAITS } from './query.ts';
+import { staleness, unknownGroup, notApplied } from './query.ts';
 
 /** Fields of a body that is written to a group. */
 export const MEANT = {
@@ -80,7 +80,7 @@ export function meantGroup(serving: Serving, meant: Meant, wait: Wait): Promise<
 
 async function named(serving: Serving, name: string, wait: Wait): Promise<Found> {
   const group = name === MAIN ? serving.node.main : await other(serving, name, wait);
-  return group === undefined ? refused(unknownGroup()) : { kind: 'found', group };
+  return group === undefined ? refused(unknownGroup(name)) : { kind: 'found', group };
 }
 
 /** A write often follows the creation of its group at once, and may come to a node that has not applied that yet. */
@@ -118,12 +118,14 @@ async function createdBy(
   // The other half is for the answer.
   const wait = { index, within: timeout / 2, signal: incoming.gone() };
   const waited = await serving.applied(main).reaches(wait);
-  if (waited !== 'reached')
-    return refused(problem(WAITS[waited], `entry ${index} of main is not applied here`));
+  if (waited !== 'reached') return refused(notApplied(waited, `entry ${index} of main`));
   if (liveGroup(main.machine.tables, name)?.incarnation === incarnation)
     return named(serving, name, { timeout, incoming });
   return refused(
-    problem('conflict', `the group ${name} that entry ${incarnation} created has ended`),
+    problem(
+      'conflict',
+      `the group ${name} that entry ${incarnation} created has ended; create it again, and send the new incarnation`,
+    ),
   );
 }
 

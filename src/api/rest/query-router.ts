@@ -38,7 +38,13 @@ export function queryRouter(endpoints: readonly Endpoint[], serving: Serving): A
   return async (path, gone) => {
     const found = router.find(GET, path);
     if (found === null)
-      return () => refusal(problem('not-found', `nothing is read from memory at ${path}`));
+      return () =>
+        refusal(
+          problem(
+            'not-found',
+            `nothing is read from memory at ${path}; check the path, or read it over HTTP`,
+          ),
+        );
     const { params, searchParams: query } = found;
     // Found, but none of ours: this is how the router says that a path is not valid, or a part of it too long.
     if (found.store === null) return () => refusal(UNREADABLE);
@@ -54,7 +60,7 @@ export function queryRouter(endpoints: readonly Endpoint[], serving: Serving): A
 
 const UNREADABLE = problem(
   'validation-failed',
-  'the path is not valid, or a part of it is too long',
+  'the path is not valid, or a part of it is too long; percent-encode each part, and keep it within 512 characters',
 );
 
 function isQuery(endpoint: Endpoint): endpoint is Query {

@@ -172,7 +172,7 @@ async function freshly<Answer>(
   if (request.kind === 'problem') return refusing(request.problem);
   const { params, query: options } = request.values;
   const group = await groupNamed(serving, params, options);
-  if (group === undefined) return refusing(unknownGroup());
+  if (group === undefined) return refusing(unknownGroup({ ...options, ...params }['group']));
   const freshness = { consistency: reader.consistency, ...options } as Freshness;
   const stale = await staleness(group, freshness, { serving, incoming });
   if (stale !== undefined) return refusing(stale);
@@ -228,8 +228,11 @@ function ageOf(group: Group): string {
   return Number.isFinite(seconds) ? seconds.toFixed(3) : 'unknown';
 }
 
-export function unknownGroup(): Problem {
-  return problem('unknown-group', 'this node has no such group');
+export function unknownGroup(name: unknown): Problem {
+  return problem(
+    'unknown-group',
+    `this node has no group ${String(name)}; \`quorate groups list\` shows those that it has`,
+  );
 }
 
 function groupNamed(
@@ -248,11 +251,16 @@ interface Freshness {
 }
 
 /** What a wait for an entry that ended otherwise is called. */
-export const WAITS: { readonly [Kind in Exclude<Waited, 'reached'>]: ProblemCode } = {
-  late: 'behind',
-  crowded: 'backpressure',
-  stopped: 'shutting-down',
+const WAITS: Readonly<Record<Exclude<Waited, 'reached'>, readonly [ProblemCode, string]>> = {
+  late: ['behind', 'check the index, allow a longer timeout'],
+  crowded: ['backpressure', 'too many reads wait already, so try again later'],
+  stopped: ['shutting-down', 'this node is stopping, so try again later'],
 };
+
+export function notApplied(waited: keyof typeof WAITS, entry: string, members = {}): Problem {
+  const [code, remedy] = WAITS[waited];
+  return problem(code, `${entry} is not applied here; ${remedy}, or ask another node`, members);
+}
 
 /** Waits until the answer is fresh enough. @returns why it is not, if so */
 export async function staleness(
@@ -270,7 +278,7 @@ export async function staleness(
   if (point.kind === 'refused')
     return problem(
       point.code,
-      'the newest committed entry cannot be determined now',
+      'the newest committed entry cannot be determined now; try again when a leader is known, or read with consistency=local',
       leaderIn(point),
     );
   const wanted = point.index;
@@ -280,7 +288,7 @@ export async function staleness(
   const waited = await serving.applied(group).reaches({ index: wanted, within, signal });
   if (waited === 'reached') return undefined;
   const { index } = group.machine.position;
-  return problem(WAITS[waited], `entry ${wanted} is not applied here`, { index, wanted });
+  return notApplied(waited, `entry ${wanted}`, { index, wanted });
 }
 
 type Point = Awaited<ReturnType<Group['read']>>;
@@ -314,8 +322,8 @@ function resource(
   return ok(body, { etag });
 }
 
-export function notFound(what: string): Reply {
-  return refusal(problem('not-found', `there is no ${what}`));
+export function notFound(what: string, remedy = 'check the id, or list those that exist'): Reply {
+  return refusal(problem('not-found', `there is no ${what}; ${remedy}`));
 }
 
 /** The resource, or that there is none. Rows say in `changed_index` when they last changed. */

@@ -106,7 +106,7 @@ async function acted<Schema extends z.ZodObject>(
   const { clock } = serving.node;
   const until = clock.monotonic() + query.timeout;
   const group = await groupOf(serving, query.group);
-  if (group === undefined) return refusal(unknownGroup());
+  if (group === undefined) return refusal(unknownGroup(query.group));
   return act({ serving, incoming, group, body, within: Math.max(0, until - clock.monotonic()) });
 }
 
@@ -140,13 +140,17 @@ async function transfer(act: Act<z.output<typeof TRANSFER>>): Promise<Reply> {
 function handedTo(to: string | undefined, leader: string | undefined, group: Group): Reply {
   if (leader === undefined)
     return refusal(
-      problem('no-leader', 'the transfer began, but no leader is known yet', leadershipOf(group)),
+      problem(
+        'no-leader',
+        'the transfer began, but no leader is known yet; check GET /v1/raft in a moment',
+        leadershipOf(group),
+      ),
     );
   if (to === undefined || to === leader) return ok(leadershipOf(group));
   return refusal(
     problem(
       'conflict',
-      `${to} was asked to take over, but another node leads`,
+      `${to} was asked to take over, but another node leads; check that it is running, and try again`,
       leadershipOf(group),
     ),
   );
@@ -221,7 +225,7 @@ async function statusOf({ node }: Serving, incoming: Incoming): Promise<Reply> {
   const { group: name } = request.values.query;
   if (name === undefined) return ok(raftView(node));
   const group = await node.wake(name);
-  return group === undefined ? refusal(unknownGroup()) : ok(groupView(node, group));
+  return group === undefined ? refusal(unknownGroup(name)) : ok(groupView(node, group));
 }
 
 const SNAPSHOT_TAKEN = z.object({ index: INDEX, snapshots: Snapshots });
@@ -261,7 +265,12 @@ export const RAFT: readonly Endpoint[] = [
       const limit = { clock: serving.node.clock, within, otherwise: undefined };
       const index = await answeredWithin(group.snapshots.take(), limit);
       if (index !== undefined) return ok({ index, snapshots: group.snapshotStatus });
-      return refusal(problem('commit-unknown', 'the snapshot is still being written'));
+      return refusal(
+        problem(
+          'commit-unknown',
+          'the snapshot is still being written; GET /v1/raft shows when it is done',
+        ),
+      );
     },
   }),
   operation({

@@ -106,7 +106,7 @@ export function objectIn(body: Body | undefined): Read<Fields> {
   if (body.json.kind === 'malformed') return faulty('malformed', body.json.detail);
   return isObject(body.json.value)
     ? { kind: 'read', value: body.json.value }
-    : faulty('invalid-type', 'the body is a JSON object');
+    : faulty('invalid-type', 'the body is not a JSON object; send its fields between { and }');
 }
 
 export function isObject(value: unknown): value is Fields {

@@ -30,7 +30,7 @@ async function part(asked: Asked<typeof WHOSE, typeof PART>): Promise<Reply> {
   const snapshots = serving.node.log.snapshots(group.id);
   const listed = await snapshots.list();
   if (!listed.some((snapshot) => snapshot.index === index))
-    return notFound(`snapshot of entry ${index}`);
+    return notFound(`snapshot of entry ${index}`, 'take a new one with POST /v1/raft/snapshot');
   const reader = await snapshots.open(index);
   try {
     const from = Math.min(query.offset, reader.bytes);

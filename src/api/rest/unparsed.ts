@@ -13,12 +13,21 @@ interface ParserFault extends Error {
 /** How long a caller has to read the answer. To destroy the socket while they still send would reset it. */
 const LINGER_MS = 1_000;
 
-const NO_HTTP = problem('validation-failed', 'the request is not valid HTTP/1.1');
+const NO_HTTP = problem(
+  'validation-failed',
+  'the request is not valid HTTP/1.1; check the port, and whether the address begins with http or https',
+);
 
 /** By the code that Node gives; everything else is no HTTP. */
 const PROBLEMS: Readonly<Record<string, Problem>> = {
-  HPE_HEADER_OVERFLOW: problem('too-large', 'the headers of a request have at most 16 KiB'),
-  ERR_HTTP_REQUEST_TIMEOUT: problem('validation-failed', 'the request did not arrive in time'),
+  HPE_HEADER_OVERFLOW: problem(
+    'too-large',
+    'the headers of a request have at most 16 KiB; send fewer or shorter ones',
+  ),
+  ERR_HTTP_REQUEST_TIMEOUT: problem(
+    'validation-failed',
+    'the request did not arrive in time; send the headers within 10 s and the body within 30 s',
+  ),
 };
 
 export function hangUp({ code = '' }: ParserFault, socket: Duplex): void {

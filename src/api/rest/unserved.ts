@@ -55,21 +55,34 @@ function methodsByPath(endpoints: readonly Endpoint[]): ReadonlyMap<string, read
 
 /** What fastify refuses before an endpoint sees it. */
 const REFUSED_BY_FASTIFY: Readonly<Record<string, readonly [ProblemCode, string]>> = {
-  FST_ERR_CTP_BODY_TOO_LARGE: ['too-large', `a body has at most ${BODY_BYTES_MAX} bytes`],
-  FST_ERR_CTP_INVALID_MEDIA_TYPE: ['unsupported-media-type', 'send application/json'],
+  FST_ERR_CTP_BODY_TOO_LARGE: [
+    'too-large',
+    `a body has at most ${BODY_BYTES_MAX} bytes; split it, or store large data elsewhere and send its address`,
+  ],
+  FST_ERR_CTP_INVALID_MEDIA_TYPE: [
+    'unsupported-media-type',
+    'Content-Type is missing or another type; send application/json',
+  ],
   FST_ERR_CTP_INVALID_CONTENT_LENGTH: [
     'validation-failed',
-    'the length of the body is not the one in Content-Length',
+    'the length of the body is not the one in Content-Length; count bytes, not characters',
   ],
-  FST_ERR_BAD_URL: ['validation-failed', 'the path is not valid'],
-  FST_ERR_MAX_PARAM_LENGTH: ['validation-failed', 'a part of the path is too long'],
+  FST_ERR_BAD_URL: ['validation-failed', 'the path is not valid; percent-encode each part'],
+  FST_ERR_MAX_PARAM_LENGTH: [
+    'validation-failed',
+    'a part of the path is too long; keep it within 512 characters',
+  ],
 };
 
 /** Everything else that goes wrong is a problem, too. */
 export function answerFaults(server: FastifyInstance, node: ServedNode, log: FaultLog): void {
   server.setErrorHandler(faultAnswer(node, log));
   server.setNotFoundHandler((_request, reply) =>
-    send(node, refusal(problem('not-found', 'there is no such path')), reply),
+    send(
+      node,
+      refusal(problem('not-found', 'there is no such path; GET /docs lists the paths')),
+      reply,
+    ),
   );
 }
 
@@ -102,7 +115,11 @@ interface Fault extends Error {
 function problemOf(error: Fault): Problem {
   if (error instanceof Compacted) {
     const { oldest, snapshot } = error;
-    return problem('compacted', error.message, { oldest, nearest_snapshot: snapshot ?? null });
+    return problem(
+      'compacted',
+      `${error.message}; read the current state, and continue from its Quorate-Index`,
+      { oldest, nearest_snapshot: snapshot ?? null },
+    );
   }
   const known = REFUSED_BY_FASTIFY[String(error.code)];
   return known === undefined

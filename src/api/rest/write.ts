@@ -230,7 +230,7 @@ export async function settled(
     otherwise: undefined,
   });
   metrics.committed(node.clock.monotonic() - started);
-  if (answer !== undefined) return answered(answer);
+  if (answer !== undefined) return answered(answer, asked.data);
   return { kind: 'problem', problem: commitUnknown(), replayed: false };
 }
 
@@ -247,8 +247,15 @@ function elsewhere(group: Group): Answered {
   const { leader: leader_id } = group;
   const found =
     leader_id === undefined
-      ? problem('no-leader', 'the group has no leader at the moment')
-      : problem('not-leader', `${leader_id} leads the group`, { leader_id });
+      ? problem(
+          'no-leader',
+          'the group has no leader at the moment; try again, and check that a majority of the voters is running',
+        )
+      : problem(
+          'not-leader',
+          `${leader_id} leads the group; send the request there, or leave out forward=false`,
+          { leader_id },
+        );
   return { kind: 'problem', problem: found, replayed: false };
 }
 
@@ -259,7 +266,12 @@ export function replyTo(result: Answered): Reply {
 
 function dryRun(group: Group, asked: Command): Answered {
   const { index, term, at } = group.machine.momentAt(0);
-  const led = ledTo(group.machine.dryRun({ ...asked, at }), { index, term, replayed: false });
+  const led = ledTo(group.machine.dryRun({ ...asked, at }), {
+    index,
+    term,
+    replayed: false,
+    data: asked.data,
+  });
   return led.kind === 'written'
     ? { kind: 'written', written: { ...led.written, dry_run: true }, replayed: false }
     : { kind: 'problem', problem: { ...led.problem, dry_run: true }, replayed: false };

@@ -143,7 +143,7 @@ export const JOB_ROUTES: readonly SourceRoute[] = [
     reply: ({ serving: { node }, sent: { job_id } }) => {
       const view = workView(node.main.machine.tables, now(node.main), job_id);
       return view === undefined
-        ? refusal(problem('not-found', `there is no job ${job_id}`))
+        ? refusal(problem('not-found', `there is no job ${job_id}; check the id`))
         : ok({ success: true, job: oldJob(view) });
     },
   }),

@@ -142,7 +142,12 @@ function unasked({ method, headers }: Incoming): Reply | undefined {
     );
   return OWN_SITES.has(headers['sec-fetch-site'])
     ? undefined
-    : refusal(problem('forbidden', 'a page of another site is not allowed to claim work'));
+    : refusal(
+        problem(
+          'forbidden',
+          'a page of another site is not allowed to claim work; claim from a script',
+        ),
+      );
 }
 
 /** A refusal with the members that scripts of the source systems read. */

@@ -34,7 +34,10 @@ export async function behind(here: Here, cursor: Cursor): Promise<Problem | unde
     otherwise: UNANSWERED,
   });
   if (point.kind === 'refused')
-    return problem(point.code, 'the newest committed entry cannot be determined now');
+    return problem(
+      point.code,
+      'the newest committed entry cannot be determined now; connect again when a leader is known',
+    );
   return cursor.index > point.index
     ? undefined
     : arrival(here, wantedFor(cursor, point.index, group));
@@ -57,5 +60,9 @@ async function arrival({ group, applied }: Here, wanted: number): Promise<Proble
   const waited = await applied.reaches({ index: wanted, within: WAIT_MS_MAX });
   if (waited === 'reached') return undefined;
   const { index } = group.machine.position;
-  return problem('behind', `entry ${wanted} is not applied here`, { index, wanted });
+  return problem(
+    'behind',
+    `entry ${wanted} is not applied here; connect again later, or to another node`,
+    { index, wanted },
+  );
 }

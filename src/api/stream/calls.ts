@@ -67,10 +67,14 @@ export class Calls {
 }
 
 const TAKEN = invalid([
-  { pointer: '/ref', code: 'taken', detail: 'another call with this ref is in progress' },
+  {
+    pointer: '/ref',
+    code: 'taken',
+    detail: 'another call with this ref is in progress; give each call its own ref',
+  },
 ]);
 
 const CROWDED = problem(
   'backpressure',
-  `at most ${CALLS_MAX} calls of a connection can be in progress at a time`,
+  `at most ${CALLS_MAX} calls of a connection can be in progress at a time; wait for answers before you send more`,
 );

@@ -43,7 +43,7 @@ const PROPOSE = z.looseObject({
 const MARKED = PROPOSE.refine(
   ({ key, session, seq }) =>
     (session === undefined) === (seq === undefined) && (key === undefined || session === undefined),
-  { message: 'key, or session and seq' },
+  { message: 'send either key, or both session and seq' },
 );
 
 const GET = z.looseObject({
@@ -64,7 +64,7 @@ const CALL = z.looseObject({
   /** As text: a key is recognised by these bytes, whichever way its command comes. */
   body: z
     .string()
-    .regex(/^[^\ud800-\udfff]*$/u, 'the text holds half a character')
+    .regex(/^[^\ud800-\udfff]*$/u, 'the text holds half a character; cut it between characters')
     .optional(),
 });
 
@@ -108,7 +108,7 @@ export function readFrameText(text: string): FrameRead {
   const { value } = read;
   if (!Array.isArray(value)) return readMessages([value], false);
   return value.length > FRAME_MESSAGES_MAX
-    ? bad('too-big', `a frame holds at most ${FRAME_MESSAGES_MAX} messages`)
+    ? bad('too-big', `a frame holds at most ${FRAME_MESSAGES_MAX} messages; split it`)
     : readMessages(value, true);
 }
 

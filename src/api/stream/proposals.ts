@@ -96,7 +96,7 @@ export class Proposals {
     this.#group.propose(this.#commandOf(message, data), rule.traffic).then(
       (answer) => {
         timed?.();
-        if (this.#isOpen(number)) this.#settle(ref, answered(answer));
+        if (this.#isOpen(number)) this.#settle(ref, answered(answer, data));
       },
       (error: unknown) => {
         this.#options.onFault(error);

@@ -117,5 +117,5 @@ export const FAILED = problem('internal', 'the cause is in the log of this node'
 
 const CROWDED = problem(
   'backpressure',
-  `at most ${UNDER_WAY_MAX} messages of a connection can be in progress at a time`,
+  `at most ${UNDER_WAY_MAX} messages of a connection can be in progress at a time; wait for answers before you send more`,
 );

@@ -14,7 +14,9 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { WebSocket } from 'ws';
 import { z } from 'zod';
 import { HISTORY_ID } from '../../projections/machine/histories.ts';
+import { inMib } from '../../protocols/coordinator/byte-budget.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
+import { rowBytes } from '../../protocols/coordinator/node-memory.ts';
 import type { Access } from '../access/access.ts';
 import type { ReadsOf } from '../access/permitted-reads.ts';
 import type { Caller } from '../access/roles.ts';
@@ -26,6 +28,7 @@ import { below } from '../faults.ts';
 import { parse } from '../parsing.ts';
 import type { AnswerCall } from '../rest/call-router.ts';
 import { INDEX } from '../rest/fields.ts';
+import { unknownGroup } from '../rest/query.ts';
 import type { ServedNode } from '../served-node.ts';
 import { TYPE_FILTER } from '../type-filter.ts';
 import { FRAME_BYTES_MAX } from '../wire/json.ts';
@@ -33,11 +36,13 @@ import { invalid, problem, type Problem } from '../wire/problem.ts';
 import { behind } from './ahead.ts';
 import type { Filter } from './batch.ts';
 import { CLOSE, Connection } from './connection.ts';
-import { Hub } from './hub.ts';
+import { GROUP_RING_BYTES_MAX, Hub } from './hub.ts';
 import { Slices } from './slices.ts';
 
 /** Open websockets; beyond it an upgrade is refused with `backpressure`. */
 const CONNECTIONS_MAX = 10_000;
+/** The memory of an idle websocket. */
+const CONNECTION_BYTES = 12 * 1024;
 const HEARTBEAT_MS = 5000;
 export const STREAM_PATH = '/v1/stream';
 /** To listen and to read; what a client proposes takes the role of the command. */
@@ -153,8 +158,26 @@ export class Streams {
     const read = parse(STREAM_QUERY, query, below('/query'));
     if (read.kind === 'faults') return invalid(read.faults);
     if ((await this.#node.wake(read.value.group)) === undefined)
-      return problem('unknown-group', 'this node has no such group');
-    return this.#connections.size >= CONNECTIONS_MAX ? TOO_MANY : undefined;
+      return unknownGroup(read.value.group);
+    return this.#crowded();
+  }
+
+  #crowded(): Problem | undefined {
+    const { isFull, limit } = this.#node.main.memory.clients;
+    if (this.open < CONNECTIONS_MAX && !isFull) return undefined;
+    return problem(
+      'backpressure',
+      `${this.open} websockets are open on this node; the limit is ${CONNECTIONS_MAX}, or ${inMib(limit)} of memory together with waiting claims; close some or connect to another node`,
+      { limit: CONNECTIONS_MAX, limit_bytes: limit },
+    );
+  }
+
+  /** The first subscriber of a group besides `main` also pays for its hub, and for the rows of a sealed one. */
+  #bytesOfNext(group: Group): number {
+    if (group === this.#node.main || this.#hubOf(group).subscribers > 0) return CONNECTION_BYTES;
+    return (
+      CONNECTION_BYTES + GROUP_RING_BYTES_MAX + (group.isReadOnly ? rowBytes(group.machine) : 0)
+    );
   }
 
   async #behind(request: FastifyRequest): Promise<Problem | undefined> {
@@ -169,6 +192,10 @@ export class Streams {
     const group = this.#node.group(asked.group);
     // It may have been removed while the connection was upgraded.
     if (group === undefined) return socket.close(CLOSE.stopping, 'the group is gone');
+    const { clients } = this.#node.main.memory;
+    const bytes = this.#bytesOfNext(group);
+    clients.take(bytes);
+    socket.once('close', () => clients.release(bytes));
     const connection = new Connection(socket, {
       group,
       isServed: () => this.#node.group(asked.group) === group,
@@ -232,8 +259,4 @@ function isOfClient(error: Error): boolean {
 export const NOT_AN_UPGRADE = problem(
   'validation-failed',
   'this path is a websocket; send an upgrade request',
-);
-const TOO_MANY = problem(
-  'backpressure',
-  `at most ${CONNECTIONS_MAX} connections can be open at a time`,
 );

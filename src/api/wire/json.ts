@@ -45,7 +45,8 @@ function faultOfNumber(value: number): string | undefined {
 }
 
 function faultOfObject(value: object, levels: number): string | undefined {
-  if (levels === 0) return `nested deeper than ${JSON_DEPTH_MAX} levels`;
+  if (levels === 0)
+    return `nested deeper than ${JSON_DEPTH_MAX} levels; flatten it, or send the inner part as a string`;
   return Array.isArray(value) ? faultOfList(value, levels - 1) : faultAmong(value, levels - 1);
 }
 
@@ -60,7 +61,7 @@ function faultOfList(items: readonly unknown[], levels: number): string | undefi
 function faultAmong(members: object, levels: number): string | undefined {
   // What JSON.parse made has own members only, and `__proto__` is one of them: nothing is copied to look.
   for (const name in members) {
-    if (name === '__proto__') return 'a member named __proto__';
+    if (name === '__proto__') return 'a member named __proto__; rename it';
     const fault = faultIn((members as Readonly<Record<string, unknown>>)[name], levels);
     if (fault !== undefined) return fault;
   }

@@ -66,13 +66,19 @@ export interface Backup {
 /** @throws CommandFault where the file is no backup */
 export async function openBackup(path: string): Promise<Backup> {
   const file = await open(path, 'r').catch((error: Error) => {
-    throw new CommandFault(EXIT.usage, `${path} cannot be read: ${error.message}`);
+    throw new CommandFault(
+      EXIT.usage,
+      `${path} cannot be read: ${error.message}; check the path and its permissions`,
+    );
   });
   const magic = await bytesAt(file, 0, MAGIC.length);
   const { value: header, next } = await jsonAt(file, MAGIC.length, HEADER);
   if (!magic.equals(MAGIC) || header === undefined) {
     await file.close();
-    throw new CommandFault(EXIT.usage, `${path} is not a backup file that this release can read`);
+    throw new CommandFault(
+      EXIT.usage,
+      `${path} is not a backup file that this release can read; name a file that \`quorate backup\` of this or an older release wrote`,
+    );
   }
   return { header, ...(await sectionsFrom(file, next)), close: () => file.close() };
 }

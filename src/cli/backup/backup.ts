@@ -273,7 +273,10 @@ async function* snapshotParts(
 export function intact(sighting: Sighting): SeenEntry {
   if (sighting.kind === 'entry') return sighting;
   const { index, reason } = sighting;
-  throw new CommandFault(EXIT.corrupt, `entry ${index} is damaged at this node: ${reason}`);
+  throw new CommandFault(
+    EXIT.corrupt,
+    `entry ${index} is damaged at this node: ${reason}; name another node with --url`,
+  );
 }
 
 /** Groups that lived when `main` was copied. */

@@ -16,5 +16,8 @@ export function diskFault(path: string, error: unknown): unknown {
   const reason = error instanceof Error ? REASONS[codeOf(error)] : undefined;
   return reason === undefined
     ? error
-    : new CommandFault(EXIT.disk, `${path} cannot be written: ${reason}`);
+    : new CommandFault(
+        EXIT.disk,
+        `${path} cannot be written: ${reason}; check the directory, its permissions and its free space`,
+      );
 }

@@ -55,7 +55,7 @@ function cutOff({ path }: Verifying, newest: Section | undefined): CommandFault 
   const last = newest?.header.last ?? 0;
   return new CommandFault(
     EXIT.corrupt,
-    `${path} is damaged after entry ${last}: its end is missing`,
+    `${path} is damaged after entry ${last}: its end is missing; copy it again, or use another backup`,
   );
 }
 
@@ -74,7 +74,7 @@ async function tablesOf(
   const place = group === MAIN.id ? '' : ` of ${group}`;
   throw new CommandFault(
     EXIT.corrupt,
-    `${path} is damaged after entry ${index}${place}${wordsOf(stop)}`,
+    `${path} is damaged after entry ${index}${place}${wordsOf(stop)}; use another backup`,
   );
 }
 

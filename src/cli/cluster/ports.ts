@@ -25,7 +25,10 @@ export function portsFrom(
 ): Promise<readonly number[]> {
   if (first === 0) return freePorts(count, others);
   if (first + count - 1 > PORT_MAX)
-    throw new CommandFault(EXIT.usage, `${count} ports from ${first} on go beyond ${PORT_MAX}`);
+    throw new CommandFault(
+      EXIT.usage,
+      `${count} ports from ${first} on go beyond ${PORT_MAX}; choose a lower first port`,
+    );
   return Promise.resolve(Array.from({ length: count }, (_, place) => first + place));
 }
 
@@ -34,7 +37,11 @@ async function freePorts(count: number, others: readonly number[]): Promise<read
   for (let tries = 0; held.size < count && tries < TRIES_MAX; tries += 1)
     await hold(randomInt(FREE.first, FREE.last), held, others);
   await Promise.all([...held.values()].map((server) => once(server.close(), 'close')));
-  if (held.size < count) throw new CommandFault(EXIT.finding, 'found no free port on 127.0.0.1');
+  if (held.size < count)
+    throw new CommandFault(
+      EXIT.finding,
+      'found no free port on 127.0.0.1; stop programs that hold many ports',
+    );
   return [...held.keys()];
 }
 

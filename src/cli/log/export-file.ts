@@ -147,5 +147,8 @@ function unusable(path: string, error: unknown): CommandFault {
       EXIT.usage,
       `${path} exists; continue it with --resume, or name another file`,
     );
-  return new CommandFault(EXIT.disk, `${path} cannot be written: ${message}`);
+  return new CommandFault(
+    EXIT.disk,
+    `${path} cannot be written: ${message}; check the directory, its permissions and its free space`,
+  );
 }

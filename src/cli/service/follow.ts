@@ -124,7 +124,10 @@ function textOf(place: Place | undefined): string {
 async function placeIn(path: string): Promise<Place | undefined> {
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
-    throw new CommandFault(EXIT.usage, `${path} cannot be read: ${error.message}`);
+    throw new CommandFault(
+      EXIT.usage,
+      `${path} cannot be read: ${error.message}; check the path and its permissions`,
+    );
   });
   if (text === undefined) return undefined;
   const [, index, history] = /^(\d{1,15})(?: (\S{1,300}))?\n$/.exec(text) ?? [];

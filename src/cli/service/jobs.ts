@@ -151,7 +151,11 @@ async function showJob(
   id: string,
 ): Promise<Report> {
   const job = await client.jobs.in(group).get(id, call);
-  if (job === undefined) throw new CommandFault(EXIT.finding, `there is no job ${id}`);
+  if (job === undefined)
+    throw new CommandFault(
+      EXIT.finding,
+      `there is no job ${id}; \`quorate jobs list\` shows those that exist`,
+    );
   return { exit: EXIT.fine, data: job, lines: factLines(screen, factsOf(job, now)) };
 }
 

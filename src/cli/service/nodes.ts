@@ -110,7 +110,11 @@ function addShow(nodes: Command, surroundings: Surroundings): void {
 async function showNode(service: Service, _options: object, id: string): Promise<Report> {
   const { client, call, screen } = service;
   const node = await client.nodes.get(id, call);
-  if (node === undefined) throw new CommandFault(EXIT.finding, `there is no node ${id}`);
+  if (node === undefined)
+    throw new CommandFault(
+      EXIT.finding,
+      `there is no node ${id}; \`quorate nodes list\` shows those that exist`,
+    );
   const { items: history } = await client.nodes.history(id, call);
   const lines = [...nodeLines(service, node), '', ...historyLines(screen, history)];
   return { exit: EXIT.fine, data: { ...node, history }, lines };

@@ -104,7 +104,10 @@ async function showOne(
 ): Promise<Report> {
   const data = await client.training.get(config, call);
   if (data === undefined)
-    throw new CommandFault(EXIT.finding, `there is no training configuration ${config}`);
+    throw new CommandFault(
+      EXIT.finding,
+      `there is no training configuration ${config}; \`quorate training list\` shows those that exist`,
+    );
   const lines = factLines(screen, [
     ['config', config],
     ['state', `${data.state}: ${REASONS[data.state](data)}`],

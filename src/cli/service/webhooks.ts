@@ -101,7 +101,11 @@ async function showOne(
   id: string,
 ): Promise<Report> {
   const data = await client.webhooks.get(id, call);
-  if (data === undefined) throw new CommandFault(EXIT.finding, `there is no webhook ${id}`);
+  if (data === undefined)
+    throw new CommandFault(
+      EXIT.finding,
+      `there is no webhook ${id}; \`quorate webhooks list\` shows those that exist`,
+    );
   const when = (at: number | null): string | undefined =>
     at === null ? undefined : `${moment(at)} (${fromNow(at, now)})`;
   const lines = factLines(screen, [
@@ -157,7 +161,7 @@ function textIn(file: string, what: string): string {
   } catch (error) {
     throw new CommandFault(
       EXIT.usage,
-      `the file for ${what} cannot be read: ${(error as NodeJS.ErrnoException).code}`,
+      `the file for ${what} cannot be read: ${(error as NodeJS.ErrnoException).code}; check the path and its permissions`,
     );
   }
 }

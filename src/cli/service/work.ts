@@ -232,7 +232,10 @@ function whichOf({ status, queue, holder }: WorkListing) {
 export async function showWork(service: Service, _: unknown, work_id: string): Promise<Report> {
   const item = await service.client.work.get(work_id, service.call);
   if (item === undefined)
-    throw new CommandFault(EXIT.finding, `there is no work "${harmless(work_id)}"`);
+    throw new CommandFault(
+      EXIT.finding,
+      `there is no work "${harmless(work_id)}"; \`quorate work list\` shows those that exist`,
+    );
   return {
     exit: EXIT.fine,
     data: item,

@@ -138,7 +138,10 @@ async function checkCommand(words: readonly string[], env: NodeJS.ProcessEnv): P
   try {
     await Promise.any(placesOf(program, env).map((place) => access(place, constants.X_OK)));
   } catch {
-    throw new CommandFault(EXIT.usage, `there is no program "${program}" that can be run`);
+    throw new CommandFault(
+      EXIT.usage,
+      `there is no program "${program}" that can be run; check PATH, or give the path of an executable file`,
+    );
   }
 }
 

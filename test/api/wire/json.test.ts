@@ -40,6 +40,9 @@ test.each(['1e400', '{"a":[1,-1e999]}'])('a number that does not fit is refused:
 test.each(['{"__proto__":{"a":1}}', '{"a":[{"__proto__":1}]}', '{"\\u005f_proto__":1}'])(
   'a prototype cannot be smuggled in: %s',
   (text) => {
-    expect(readJson(text)).toEqual({ kind: 'malformed', detail: 'a member named __proto__' });
+    expect(readJson(text)).toEqual({
+      kind: 'malformed',
+      detail: 'a member named __proto__; rename it',
+    });
   },
 );

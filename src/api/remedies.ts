@@ -1,0 +1,130 @@
+/**
+ * Completes the refusal of a rule for its caller: the fields that it is about, its limit, and what to do.
+ *
+ * ```
+ *  recorded   ann holds the lock
+ *  answered   ann holds the lock (name "gate", owner "bob"); wait until the holder releases it or its lease ends
+ * ```
+ *
+ * The recorded text is part of the digest of the log, so it can change only with a rules version. These texts can change at
+ * any time.
+ */
+import type { Refusal, RefusalCode } from '../projections/machine/outcome.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+type Refused = Pick<Refusal, 'code' | 'detail' | 'about'>;
+
+/** The fields that say what a command is about. Each is short, and none is a secret. */
+const SUBJECT =
+  /^(?:(?:work|job|dc|workflow|worker)_id|id|owner|model|queue|unique_key|through|(?:\w+_)?token)$/;
+
+const BY_CODE: Readonly<Record<RefusalCode, string>> = {
+  'not-found': 'check the id, or create it first',
+  exists: 'use the one that exists, or choose another id',
+  conflict: 'read the current state before you try again',
+  'unique-conflict': 'wait until that item has ended, cancel it, or use another unique_key',
+  'unknown-dependency': 'add that item first, or remove it from depends_on',
+  'dependency-cycle': 'remove one of these items from depends_on',
+  'stale-token': 'stop using your token, and claim again to get a new one',
+  'already-claimed': 'wait until the holder releases it or its lease ends',
+  'illegal-transition': 'read it again, and send a command that its status allows',
+  'precondition-failed': 'read it again, and send its new ETag as If-Match',
+  'idempotency-expired':
+    'check whether the command took effect, and send it with a new idempotency key if it did not',
+  'idempotency-mismatch': 'use a new idempotency key for each new request',
+  backpressure: 'finish or delete some, then try again',
+  'group-limit': 'seal or destroy groups that are no longer needed',
+  sealed: 'write to another group, or create this one again',
+  forbidden: 'use a token with a higher role',
+  'rule-fault': 'report it as a bug, with the entry from `quorate log dump`',
+  'upgrade-required': 'finish the upgrade with `quorate upgrade finish`',
+};
+
+/** Words of a recorded text, and a remedy that fits it better than that of its code. The first match counts. */
+export const BY_CAUSE: readonly (readonly [words: string, remedy: string])[] = [
+  [' is full', 'let workers empty it, or raise its limits with PUT /v1/queues/{queue}'],
+  [' is paused', 'resume it with `quorate queues resume`'],
+  ['too many queues', 'use a queue that exists'],
+  ['too many items wait for', 'let the others depend on an item in between'],
+  ['waits for other work', 'claim it when its dependencies have completed'],
+  ['is not offered yet', 'claim it after its not_before'],
+  [' may not have ', 'claim it from a node and with a filter that the item allows'],
+  ['is to be cancelled', 'stop working on it, and release it'],
+  ['no candidate may take', 'name other candidates, or try again when one is free'],
+  ['the job is assigned already', 'move it with reassign_job, or choose another job_id'],
+  ['too many GPU models', 'use the name of a model that is ranked already'],
+  ['too many locks', 'release some, or wait until their leases end'],
+  ['its delay still runs', 'try again when the lock delay is over'],
+  ['nobody holds the lock', 'check the name, or acquire it again'],
+  [
+    'holds it with token',
+    'leave it to the holder; to replace a leader or manager, take over with its token as seen_token',
+  ],
+  ['has not granted this token', 'send a token that this group has granted'],
+  ['the fence token is already', 'send a larger fence_token, or leave it out'],
+  ['too many datacenters', 'split it into several jobs'],
+  ['too many workflows', 'split the job, or delete jobs that are over'],
+  ['too many gates', 'let a gate leave first, or use another group'],
+  [
+    'context of the job would be too large',
+    'keep it within 65536 characters of JSON by sending smaller context_updates',
+  ],
+  [' already reported ', 'the first result stays, so submit a new job to run it again'],
+  ['has no part of workflow', 'register the worker with register_sub_workflow first'],
+  ['there is no sealed log', '`quorate groups sealed` lists those that are kept'],
+  ['was not registered', 'stop a node that is no longer needed'],
+  ['the newest event of', 'send at most this number as through'],
+  ['too many idempotency keys', 'wait until older keys expire, or use a session'],
+  ['too many open sessions', 'close some with close_session'],
+  ['no such session', 'open a new one with open_session'],
+  [
+    'the sequence number is behind',
+    'check whether the command took effect, and continue with a higher seq',
+  ],
+  ['no longer has its outcome', 'do not repeat it; read the current state instead'],
+];
+
+/** @param data of the refused command */
+export function explained(refusal: Refused, data: Fields = {}): string {
+  const { detail } = refusal;
+  const { limit } = { ...refusal.about };
+  // These recorded texts have their limit and their remedy.
+  if (detail.endsWith('; delete one first')) return detail;
+  const named = [...subjectOf(data), ['limit', limit] as const]
+    .filter(([, value]) => isNews(value, detail))
+    .map(([name, value]) => `${name} ${JSON.stringify(value)}`);
+  const fields = named.length === 0 ? '' : ` (${named.join(', ')})`;
+  return `${detail}${fields}; ${remedyOf(refusal)}`;
+}
+
+/** The results of a command over several items, with each refused item explained. */
+export function explainedResults(
+  results: readonly unknown[] | undefined,
+): readonly unknown[] | undefined {
+  if (results?.some(isRefused) !== true) return results;
+  return results.map((result) =>
+    isRefused(result) ? { ...result, detail: explained(result) } : result,
+  );
+}
+
+function isRefused(result: unknown): result is Refused {
+  const { ok, detail } = Object(result) as Fields;
+  return ok === false && typeof detail === 'string';
+}
+
+/** `name` is the id of a lock, which has an owner; elsewhere it is free text. */
+function subjectOf(data: Fields): readonly (readonly [string, unknown])[] {
+  return Object.entries(data).filter(([name]) =>
+    name === 'name' ? 'owner' in data : SUBJECT.test(name),
+  );
+}
+
+/** Whether a field has a value that the text does not name already. */
+function isNews(value: unknown, detail: string): boolean {
+  if (typeof value === 'number') return true;
+  return typeof value === 'string' && value !== 'default' && !detail.split(' ').includes(value);
+}
+
+function remedyOf({ code, detail }: Refused): string {
+  return BY_CAUSE.find(([words]) => detail.includes(words))?.[1] ?? BY_CODE[code];
+}

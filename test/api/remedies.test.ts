@@ -1,0 +1,62 @@
+/** A refusal names the field, its value, the cause and the remedy. The log keeps the text of the rule. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { BY_CAUSE } from '../../src/api/remedies.ts';
+import { Asking } from './ask.ts';
+import { type RunningNode, startNode } from './running-node.ts';
+
+let node: RunningNode;
+let ask: Asking;
+beforeAll(async () => {
+  node = await startNode();
+  ask = new Asking(node.server);
+});
+afterAll(() => node.stop());
+
+test('the answer completes the refusal of a rule, and the log keeps it as it was', async () => {
+  const acquire = (owner: string) =>
+    ask.post('/v1/commands', { type: 'acquire_lock', data: { name: 'gate', owner } });
+  await acquire('ann');
+  const { body } = await acquire('bob');
+  expect(body).toMatchObject({
+    detail:
+      'ann holds the lock (name "gate", owner "bob"); wait until the holder releases it or its lease ends',
+  });
+  expect(await node.group.history.wholeOutcome(body.index)).toMatchObject({
+    detail: 'ann holds the lock',
+  });
+});
+
+test('a refused item of a batch has its remedy', async () => {
+  const { text } = await ask.post('/v1/work/batch', {
+    items: [{ work_id: 'w' }, { work_id: 'w' }],
+  });
+  expect(text).toContain('there is work w; use the one that exists, or choose another id');
+});
+
+test.each([
+  ['work_id', 'a b', 'it has the wrong form; send 1 to 128 letters, digits or . _ : -'],
+  [
+    'unique_key',
+    'é',
+    'it has the wrong form; send 1 to 128 visible ASCII characters, without spaces',
+  ],
+  ['max_attempts', 1001, 'it is too large; send at most 1000'],
+  ['max_attempts', 0, 'it is too small; send at least 1'],
+  ['max_attempts', 1.5, 'it has the wrong type; send a whole number'],
+])('%s of %s is refused in plain words', async (field, value, detail) => {
+  const { body } = await ask.post('/v1/work', { [field]: value });
+  expect(body.errors).toMatchObject([{ pointer: `/${field}`, value, detail }]);
+});
+
+test('each remedy belongs to words that a refusal has', () => {
+  const sources = ['projections', 'protocols/coordinator'].flatMap((room) => {
+    const folder = join(import.meta.dirname, '../../src', room);
+    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+    return names
+      .filter((name) => name.endsWith('.ts'))
+      .map((name) => readFileSync(join(folder, name), 'utf8'));
+  });
+  expect(BY_CAUSE.filter(([words]) => !sources.some((text) => text.includes(words)))).toEqual([]);
+});
