@@ -58,7 +58,8 @@ export class NodeProcess {
     const [program, ...words] = [...under, process.execPath, ...flags, main, 'start'] as const;
     const said = { DATA_DIR: directory, P2P_PORT: '0', NODE_ID: nodeId, ...settings };
     const quorate = Object.entries(said).map(([name, value]) => [`QUORATE_${name}`, value]);
-    const env = { PATH: process.env['PATH'], ...QUIET_NODE, ...Object.fromEntries(quorate) };
+    const { PATH, NODE_OPTIONS } = process.env;
+    const env = { PATH, NODE_OPTIONS, ...QUIET_NODE, ...Object.fromEntries(quorate) };
     const child = spawn(program ?? process.execPath, words, {
       env,
       stdio: ['ignore', 'pipe', 'pipe'],

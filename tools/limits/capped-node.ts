@@ -1,0 +1,145 @@
+/** A real node with a heap of 256 MiB, and the ways to fill it. */
+import { join } from 'node:path';
+import { expect, onTestFailed } from 'vitest';
+import type { Problem } from '../../src/api/wire/problem.ts';
+import { temporaryFolder } from '../../test/end-to-end/folder.ts';
+import { type NodeOptions, NodeProcess } from '../../test/end-to-end/node-process.ts';
+
+const MIB = 1024 * 1024;
+/** The limit of rows with this heap. */
+export const LIMIT_BYTES = 72 * MIB;
+const AFTER_COLLECTION = /Mark-Compact.*? -> ([\d.]+) /g;
+const BATCH = { commands: 500, bytes: 400_000 };
+
+export type Command = readonly [type: string, data: object];
+
+export interface Filling {
+  /** The commands of one step. */
+  readonly step: (n: number) => readonly Command[];
+  /** Left out: until the node refuses. */
+  readonly steps?: number;
+  readonly group?: string;
+  readonly hasKeys?: boolean;
+}
+
+export function times<Value>(length: number, make: (n: number) => Value): Value[] {
+  return Array.from({ length }, (_, n) => make(n));
+}
+
+/** An identifier of the greatest length. */
+export const long = (name: string | number): string => `${name}-`.padEnd(128, 'x');
+export const names = (n: number, count = 100): string[] => times(count, (at) => long(`${n}.${at}`));
+
+export class CappedNode {
+  readonly #options: NodeOptions;
+  #process: NodeProcess;
+  #taken = 0;
+
+  private constructor(options: NodeOptions, started: NodeProcess) {
+    this.#options = options;
+    this.#process = started;
+    onTestFailed(() =>
+      console.log(this.#process.output.match(/.*(?:FATAL|"err").*/)?.[0] ?? this.#heap()),
+    );
+  }
+
+  static async start(settings: NodeOptions['settings'] = {}, heapMib = 256): Promise<CappedNode> {
+    const flags = [`--max-old-space-size=${heapMib}`, '--trace-gc'];
+    const options = { directory: join(await temporaryFolder(), 'data'), flags, settings };
+    return new CappedNode(options, await NodeProcess.start(options));
+  }
+
+  get url(): string {
+    return this.#process.url;
+  }
+
+  async get<Body>(path: string): Promise<Body> {
+    const response = await fetch(this.url + path);
+    expect(response.status).toBe(200);
+    return (await response.json()) as Body;
+  }
+
+  async post<Body = Problem>(path: string, body: object, headers = {}): Promise<Body> {
+    const response = await fetch(`${this.url}${path}?timeout=60s`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', ...headers },
+      body: JSON.stringify(body),
+    });
+    return (await response.json()) as Body;
+  }
+
+  async do(type: string, data: object, group = 'main'): Promise<void> {
+    const { detail, errors } = await this.post('/v1/commands', { type, data, group });
+    expect(errors ?? detail).toBeUndefined();
+  }
+
+  async metric(name: string): Promise<number> {
+    const text = await (await fetch(`${this.url}/metrics`)).text();
+    return Number(new RegExp(`^quorate_${name} (.+)$`, 'm').exec(text)?.[1]);
+  }
+
+  /** @returns the first refusal; undefined if all steps were taken */
+  async load(filling: Filling): Promise<Problem | undefined> {
+    for (const batch of batchesOf(filling)) {
+      const refusal = await this.#send(batch, filling);
+      if (refusal !== undefined) return refusal;
+    }
+    return undefined;
+  }
+
+  /** Kills it twice: it starts from its log, then from a snapshot of all it has. Prints its figures. */
+  async startsAgain(): Promise<void> {
+    const state = Math.round((await this.metric('state_bytes')) / MIB);
+    const heaps = [await this.#restart()];
+    expect(await this.post('/v1/raft/snapshot', {})).not.toHaveProperty('code');
+    heaps.push(await this.#restart(), this.#heap());
+    console.log(
+      `${this.#taken} commands, state ${state} MiB, heap of each run ${heaps.join(', ')} MiB`,
+    );
+  }
+
+  async #restart(): Promise<number> {
+    const applied = await this.metric('applied_index');
+    await this.#process.kill();
+    const heap = this.#heap();
+    this.#process = await NodeProcess.start(this.#options);
+    expect(await this.metric('applied_index')).toBeGreaterThanOrEqual(applied);
+    const { items } = await this.get<{ items: { group: string }[] }>('/v1/groups');
+    for (const { group } of items) await this.get(`/v1/jobs?limit=1&group=${group}`);
+    return heap;
+  }
+
+  /** The most that a full collection has left, in MiB. */
+  #heap(): number {
+    const sizes = [...this.#process.output.matchAll(AFTER_COLLECTION)].map(([, size]) =>
+      Number(size),
+    );
+    return Math.round(Math.max(0, ...sizes));
+  }
+
+  async #send(
+    batch: readonly Command[],
+    { group, hasKeys }: Filling,
+  ): Promise<Problem | undefined> {
+    const commands = batch.map(([type, data]) => ({ type, data }));
+    const headers = hasKeys === true ? { 'idempotency-key': long(this.#taken) } : {};
+    const { results, ...refusal } = await this.post<{ results: { problem?: Problem }[] }>(
+      '/v1/commands/batch',
+      { group, commands },
+      headers,
+    );
+    expect(refusal).toEqual({});
+    const problems = results.flatMap(({ problem }) => problem ?? []);
+    this.#taken += batch.length - problems.length;
+    return problems[0];
+  }
+}
+
+function* batchesOf({ step, steps = Number.POSITIVE_INFINITY }: Filling): Generator<Command[]> {
+  const first = step(0);
+  const size = Math.ceil(
+    Math.min(BATCH.commands / first.length, BATCH.bytes / JSON.stringify(first).length),
+  );
+  for (let from = 0; from < steps; from += size)
+    yield times(Math.min(size, steps - from), (n) => step(from + n)).flat();
+}
