@@ -1,5 +1,5 @@
 /**
- * What `main` knows of the jobs in other groups, so that a list of them wakes no group. The leader of each group reports
+ * `main` keeps summaries of the jobs in other groups, so that a list of them wakes no group. The leader of each group reports
  * when the status of a job changes. A summary goes when the log of its group goes.
  */
 import { z } from 'zod';

@@ -1,5 +1,5 @@
 /**
- * What follows for jobs when a node dies or leaves: its claims are released, so that others take them without a takeover.
+ * Releases the job claims of a node that dies or leaves, so that others take them without a takeover.
  * Claims of jobs that are over, and of datacenters that have reported, stay as the record of who ran them.
  *
  * In `main` this is part of the entry that records the death. Another group has no table of nodes, so its leader

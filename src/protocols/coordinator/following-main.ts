@@ -1,5 +1,5 @@
 /**
- * What another group takes over from `main`. Rules read only the tables of their own group, so it has to become an entry there.
+ * Copies shared state from `main` into another group. Rules read only the tables of their own group, so it has to become an entry there.
  *
  * ```
  *  main has a newer rules version ── somebody asks for the group ─▶ raise_rules_version

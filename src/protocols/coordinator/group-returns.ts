@@ -38,7 +38,7 @@ export class GroupReturns {
 
   async ask(all: readonly SharedGroup[]): Promise<void> {
     const some = [...all.slice(this.#from), ...all].slice(0, Math.min(all.length, RETURNS_MAX));
-    // Where one of them has nobody to lead it, the others do not wait behind it for ever.
+    // A group without a leader must not hold up the others for ever.
     this.#from = (this.#from + some.length) % Math.max(all.length, 1);
     await Promise.all(some.map(({ group, others }) => this.#options.askToReturn(group.id, others)));
   }

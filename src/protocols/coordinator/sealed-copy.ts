@@ -165,7 +165,7 @@ export class SealedCopy {
 }
 
 function framesIn(answer: Fields, from: number): readonly Buffer[] {
-  // What is kept must not hold on to the buffer of the socket.
+  // A copy, so that the buffer of the socket can be freed.
   const frames = answer.manyBytes().map((frame) => Buffer.from(frame));
   const isWhole = frames.every((frame, place) => {
     const read = readFrame(frame, 0);

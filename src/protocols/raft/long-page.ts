@@ -64,7 +64,7 @@ interface Slice {
 function sliceIn(answer: Fields, offset: number): Slice {
   if (answer.text() !== 'slice') throw new BadMessage('an outcome page that is gone');
   const length = answer.whole();
-  // What is kept must not hold on to the buffer of the socket.
+  // A copy, so that the buffer of the socket can be freed.
   const bytes = Buffer.from(answer.bytes());
   if (length > PAGE_BYTES_MAX || bytes.length === 0)
     throw new BadMessage(`an outcome page of ${length} bytes`);

@@ -42,7 +42,7 @@ export interface KnownPage {
 export function pastIn(answer: Fields, floor: Position): Past {
   const [first, termBefore] = [answer.whole(), answer.whole()];
   if (first > 1 && termBefore === 0) throw new BadMessage('history that begins after no entry');
-  // What is kept must not hold on to the buffer of the socket.
+  // A copy, so that the buffer of the socket can be freed.
   const frames = Buffer.from(answer.bytes());
   assertLeadsTo(frames, first, floor);
   return {

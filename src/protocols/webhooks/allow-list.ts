@@ -1,5 +1,5 @@
 /**
- * Where webhooks may lead. Without it, whoever may put a webhook could send requests from inside the cluster's network.
+ * The list of hosts that webhooks may call. Without it, whoever may put a webhook could send requests from inside the cluster's network.
  *
  * The host of the URL has to be listed. The address that it stands for has to be public, or be listed as well: the owner
  * of a name may point it anywhere.
