@@ -98,6 +98,12 @@ export class CappedNode {
     );
   }
 
+  async killedDuring(meanwhile: () => Promise<void>): Promise<void> {
+    await this.#process.kill();
+    await meanwhile();
+    this.#process = await NodeProcess.start(this.#options);
+  }
+
   async #restart(): Promise<number> {
     const applied = await this.metric('applied_index');
     await this.#process.kill();

@@ -30,6 +30,18 @@ const ITEM = { work_id: 'w' };
 const LOCK = { name: 'l', owner: 'o' };
 const text = (length: number): string => 'x'.repeat(length);
 
+function flush(jobs: number, values: number): object {
+  const window = {
+    count: values,
+    sum: 1,
+    min: 1,
+    max: 1,
+    values: times(values, (value) => ({ value, count: 1 })),
+  };
+  const windows = times(jobs, (n) => ({ ...window, job_id: `j${n}` }));
+  return { node_id: 'n', boot: 'b', sequence: 1, at: 1, duration_ms: 1, windows };
+}
+
 test.each<[string, string, number, (n: number) => object]>([
   ['add_work', 'id', 128, (n) => ({ work_id: text(n) })],
   ['add_work', 'time-out', 30 * 86_400, (n) => ({ ...ITEM, timeout_seconds: n })],
@@ -57,6 +69,8 @@ test.each<[string, string, number, (n: number) => object]>([
     3600,
     (n) => ({ events: [{ node_id: 'n', event: 'join', lease_seconds: n }] }),
   ],
+  ['flush_stats_window', 'jobs', 1000, (n) => flush(n, 1)],
+  ['flush_stats_window', 'values', 2000, (n) => flush(1, n)],
   ['register_node', 'roles', 16, (n) => ({ node_id: 'n', roles: names(0, n) })],
   ['report_training', 'name', 64, (n) => ({ config: text(n) })],
   ['report_training', 'games', 1e9, (n) => ({ config: 'c', games: n })],

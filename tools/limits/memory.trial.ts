@@ -136,6 +136,15 @@ test.each([
   await node.startsAgain();
 });
 
+test('refuses more than a million waiting items, with a heap of 2 GiB', async () => {
+  const node = await CappedNode.start({}, 2048);
+  const batches = each('add_work_batch', (n) => ({
+    items: times(1000, (at) => ({ work_id: `w${n}.${at}`, queue: `q${n % 20}` })),
+  }));
+  expect(await node.load({ ...batches, steps: 1000 })).toBeUndefined();
+  expect(await node.post('/v1/work', {})).toMatchObject({ status: 429, limit: 1_000_000 });
+});
+
 test('drops the oldest events of webhooks', async () => {
   const node = await CappedNode.start({
     WEBHOOK_KEY: 'ab'.repeat(32),
@@ -227,7 +236,7 @@ test('drops the oldest versions of jobs in many groups', async () => {
   await node.startsAgain();
 });
 
-test('reads sealed groups that do not fit together', async () => {
+test('reads sealed groups that do not fit together, while it is full', async () => {
   const node = await CappedNode.start();
   for (const job_id of times(8, (n) => `g${n}`)) {
     await node.do('create_job_raft', { job_id });
@@ -235,6 +244,7 @@ test('reads sealed groups that do not fit together', async () => {
     await node.do('seal', {}, `job/${job_id}`);
     await expect.poll(() => node.metric('state_bytes')).toBeLessThan(1e6);
   }
+  expect(await node.load(ITEMS)).toMatchObject(FULL);
   await Promise.all(times(8, (n) => node.get(`/v1/jobs/j0?group=job/g${n}`)));
   await node.startsAgain();
 });
