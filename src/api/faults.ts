@@ -77,6 +77,11 @@ export function shown(pointer: string, value: unknown): Pick<RequestFault, 'valu
     : { value: shortened(value) };
 }
 
+/** A caller's text as a sentence repeats it. */
+export function quoted(text: string): string {
+  return JSON.stringify(shortened(text));
+}
+
 function shortened(value: unknown): unknown {
   if (typeof value !== 'string') return value;
   const text = value.length > TEXT_LENGTH_MAX ? `${value.slice(0, TEXT_LENGTH_MAX)}…` : value;

@@ -9,6 +9,7 @@
  * The recorded text is part of the digest of the log, so it can change only with a rules version. These texts can change at
  * any time.
  */
+import type { Command } from '../log/command.ts';
 import type { Refusal, RefusalCode } from '../projections/machine/outcome.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -84,13 +85,28 @@ export const BY_CAUSE: readonly (readonly [words: string, remedy: string])[] = [
   ['no longer has its outcome', 'do not repeat it; read the current state instead'],
 ];
 
+/** Refusals that are about a header. */
+const HEADERS: Readonly<Partial<Record<RefusalCode, string>>> = {
+  'precondition-failed': 'If-Match',
+  'idempotency-expired': 'Idempotency-Key',
+  'idempotency-mismatch': 'Idempotency-Key',
+};
+
+/** The data of a command, with the headers that a refusal may be about. */
+export function fieldsOf({ data, if_index, once }: Command): Fields {
+  if (if_index === undefined && once === undefined) return data;
+  const { key } = { ...once } as Fields;
+  // Index 0 stands for If-None-Match.
+  return { ...data, 'If-Match': if_index === 0 ? undefined : if_index, 'Idempotency-Key': key };
+}
+
 /** @param data of the refused command */
 export function explained(refusal: Refused, data: Fields = {}): string {
   const { detail } = refusal;
   const { limit } = { ...refusal.about };
   // These recorded texts have their limit and their remedy.
   if (detail.endsWith('; delete one first')) return detail;
-  const named = [...subjectOf(data), ['limit', limit] as const]
+  const named = [...subjectOf(data, refusal), ['limit', limit] as const]
     .filter(([, value]) => isNews(value, detail))
     .map(([name, value]) => `${name} ${JSON.stringify(value)}`);
   const fields = named.length === 0 ? '' : ` (${named.join(', ')})`;
@@ -113,9 +129,9 @@ function isRefused(result: unknown): result is Refused {
 }
 
 /** `name` is the id of a lock, which has an owner; elsewhere it is free text. */
-function subjectOf(data: Fields): readonly (readonly [string, unknown])[] {
+function subjectOf(data: Fields, { code }: Refused): readonly (readonly [string, unknown])[] {
   return Object.entries(data).filter(([name]) =>
-    name === 'name' ? 'owner' in data : SUBJECT.test(name),
+    name === 'name' ? 'owner' in data : name === HEADERS[code] || SUBJECT.test(name),
   );
 }
 

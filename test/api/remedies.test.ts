@@ -28,6 +28,21 @@ test('the answer completes the refusal of a rule, and the log keeps it as it was
   });
 });
 
+test('a refusal for a path or a header repeats its value', async () => {
+  await ask.post('/v1/work', { work_id: 'h' }, { 'idempotency-key': 'k1' });
+  const answers = await Promise.all([
+    ask.post('/v1/wrok?secret=1'),
+    ask.post('/v1/work', {}, { 'content-type': 'text/csv' }),
+    ask.post('/v1/work', { work_id: 'other' }, { 'idempotency-key': 'k1' }),
+    ask.post('/v1/work/h/cancel', {}, { 'if-match': '"999"' }),
+  ]);
+  expect(answers.map(({ body }) => body['detail'])).toEqual(
+    ['path "/v1/wrok";', 'Content-Type is "text/csv"', 'Idempotency-Key "k1"', 'If-Match 999'].map(
+      (words) => expect.stringContaining(words),
+    ),
+  );
+});
+
 test('a refused item of a batch has its remedy', async () => {
   const { text } = await ask.post('/v1/work/batch', {
     items: [{ work_id: 'w' }, { work_id: 'w' }],

@@ -5,6 +5,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { Compacted } from '../../log/fault.ts';
 import type { FaultLog } from '../fault-log.ts';
+import { quoted } from '../faults.ts';
 import type { ServedNode } from '../served-node.ts';
 import { problem, type Problem, type ProblemCode } from '../wire/problem.ts';
 import { UnreadableBody } from './body.ts';
@@ -59,10 +60,6 @@ const REFUSED_BY_FASTIFY: Readonly<Record<string, readonly [ProblemCode, string]
     'too-large',
     `a body has at most ${BODY_BYTES_MAX} bytes; split it, or store large data elsewhere and send its address`,
   ],
-  FST_ERR_CTP_INVALID_MEDIA_TYPE: [
-    'unsupported-media-type',
-    'Content-Type is missing or another type; send application/json',
-  ],
   FST_ERR_CTP_INVALID_CONTENT_LENGTH: [
     'validation-failed',
     'the length of the body is not the one in Content-Length; count bytes, not characters',
@@ -77,13 +74,18 @@ const REFUSED_BY_FASTIFY: Readonly<Record<string, readonly [ProblemCode, string]
 /** Everything else that goes wrong is a problem, too. */
 export function answerFaults(server: FastifyInstance, node: ServedNode, log: FaultLog): void {
   server.setErrorHandler(faultAnswer(node, log));
-  server.setNotFoundHandler((_request, reply) =>
-    send(
-      node,
-      refusal(problem('not-found', 'there is no such path; GET /docs lists the paths')),
-      reply,
-    ),
-  );
+  server.setNotFoundHandler((request, reply) => send(node, refusal(unknownPath(request)), reply));
+}
+
+function unknownPath({ url }: FastifyRequest): Problem {
+  const path = quoted(url.replace(/\?.*/, ''));
+  return problem('not-found', `there is no path ${path}; GET /docs lists the paths`);
+}
+
+function unknownMediaType({ headers }: FastifyRequest): Problem {
+  const type = headers['content-type'];
+  const sent = type === undefined ? 'missing' : quoted(type);
+  return problem('unsupported-media-type', `Content-Type is ${sent}; send application/json`);
 }
 
 /** Answers what was thrown. */
@@ -93,7 +95,7 @@ export function faultAnswer(
 ): (error: unknown, request: FastifyRequest, reply: FastifyReply) => void {
   return (error, request, reply) => {
     const { method, url } = request;
-    const found = error instanceof UnreadableBody ? error.problem : problemOf(error as Fault);
+    const found = problemOfRequest(error as Fault, request);
     if (found.code === 'internal' && !hungUp(request))
       log.error({ err: error, method, url }, 'request_failed');
     // Fastify would hang up on a caller who is still sending, who then never reads why. What comes is
@@ -110,6 +112,13 @@ function hungUp({ raw }: FastifyRequest): boolean {
 
 interface Fault extends Error {
   readonly code?: string;
+}
+
+function problemOfRequest(error: Fault, request: FastifyRequest): Problem {
+  if (error instanceof UnreadableBody) return error.problem;
+  return error.code === 'FST_ERR_CTP_INVALID_MEDIA_TYPE'
+    ? unknownMediaType(request)
+    : problemOf(error);
 }
 
 function problemOf(error: Fault): Problem {

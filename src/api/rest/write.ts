@@ -16,6 +16,7 @@ import { z } from 'zod';
 import type { Command, RetryMark } from '../../log/command.ts';
 import type { Milliseconds } from '../../log/time.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
+import { fieldsOf } from '../remedies.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
@@ -230,7 +231,7 @@ export async function settled(
     otherwise: undefined,
   });
   metrics.committed(node.clock.monotonic() - started);
-  if (answer !== undefined) return answered(answer, asked.data);
+  if (answer !== undefined) return answered(answer, fieldsOf(asked));
   return { kind: 'problem', problem: commitUnknown(), replayed: false };
 }
 
@@ -270,7 +271,7 @@ function dryRun(group: Group, asked: Command): Answered {
     index,
     term,
     replayed: false,
-    data: asked.data,
+    data: fieldsOf(asked),
   });
   return led.kind === 'written'
     ? { kind: 'written', written: { ...led.written, dry_run: true }, replayed: false }

@@ -19,7 +19,10 @@ const WORDS: Readonly<Record<Refusal, Words>> = {
     code: 'busy',
     reason: 'too many entries wait to be committed; try again in a moment',
   },
-  disk_failed: { code: 'no-leader', reason: 'the disk of the leader does not answer' },
+  disk_failed: {
+    code: 'no-leader',
+    reason: 'the disk of the leader does not answer; try again when another node leads',
+  },
   change_pending: {
     code: 'busy',
     reason: 'another change is in progress, or the leader is new; try again in a moment',
@@ -30,11 +33,12 @@ const WORDS: Readonly<Record<Refusal, Words>> = {
   },
   unknown_member: {
     code: 'unknown-member',
-    reason: 'only a voter of the group can become its leader',
+    reason: 'only a voter of the group can become its leader; name a voter from GET /v1/raft',
   },
   not_caught_up: {
     code: 'not-caught-up',
-    reason: 'a new voter must be a learner that answers and has almost all entries',
+    reason:
+      'a new voter must be a learner that answers and has almost all entries; start it, and wait until it has caught up',
   },
 };
 
