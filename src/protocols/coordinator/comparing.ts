@@ -132,7 +132,11 @@ export class Comparing {
     const index = this.#due;
     this.#due = this.#options.position();
     // A snapshot may have come meanwhile: what lies below it is not known here any more.
-    if (index > this.#agreed && index >= this.#options.floor()) await this.#compare(index);
+    if (index <= this.#agreed || index < this.#options.floor()) return;
+    await this.#compare(index).catch((error: unknown) => {
+      // It may also come while the outcomes are read, and remove them.
+      if (index >= this.#options.floor()) throw error;
+    });
   }
 
   async #compare(index: number): Promise<void> {

@@ -104,6 +104,20 @@ class Fleet {
 
 const BIT = new Map([[42, 'a flipped bit']]);
 
+test.each([
+  ['no error if a snapshot replaced them meanwhile', 1e6, []],
+  ['an error otherwise', 0, ['not recorded']],
+])('missing outcomes are %s', async (_, floor, told) => {
+  const fleet = new Fleet('a', 'b', 'c');
+  const follower = fleet.comparer('b');
+  follower.digestAt = () => {
+    follower.floor = floor;
+    throw new Error('not recorded');
+  };
+  await fleet.rounds(4);
+  expect([follower.floor, ...new Set(follower.told)]).toEqual([floor, ...told]);
+});
+
 describe('a node that decided as most voters did', () => {
   test('a follower asks the leader only, a leader everybody, and nobody asks again where they agreed', async () => {
     const fleet = new Fleet('a', 'b', 'c');
