@@ -64,7 +64,7 @@ describe('a group', () => {
   test('bears a name that begins with its kind', () => {
     const world = new World();
     expect(() => world.apply('create_group', { id: 'job/1', kind: 'gate' })).toThrow(
-      'begins with the kind',
+      'begin it with the kind',
     );
     expect(() => world.apply('create_group', { id: 'main', kind: 'job' })).toThrow();
   });
