@@ -7,6 +7,8 @@ import { type Pair, type Range, SCAN_PAGE_PAIRS, type Store, type StoreBatch } f
 
 /** How much of a range an iterator may hold at once. */
 const SCAN_BYTES_MAX = 1024 * 1024;
+/** Keys that are removed with one flush. */
+const CLEARED_KEYS_MAX = 2_048;
 
 const BUFFERS = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
 
@@ -189,7 +191,27 @@ export class LevelStore implements Viewable {
   }
 
   clear(range: Range): Promise<void> {
-    return named(this.#database.clear({ gte: range.from, lte: range.to }));
+    return named(this.#clear(range));
+  }
+
+  /**
+   * Syncs each piece, which the `clear` of `level` does not. A power cut could otherwise leave a hole in one record and keep a
+   * later one, and the next start could not tell that from the loss of an acknowledged batch (`records.ts`).
+   */
+  async #clear({ from, to }: Range): Promise<void> {
+    const bounds = { gte: from, lte: to, highWaterMarkBytes: SCAN_BYTES_MAX };
+    const iterator = this.#database.keys(bounds);
+    try {
+      let keys = await iterator.nextv(CLEARED_KEYS_MAX);
+      while (keys.length > 0) {
+        const batch = this.batch();
+        keys.forEach((key) => batch.delete(key));
+        await batch.write({ sync: true });
+        keys = await iterator.nextv(CLEARED_KEYS_MAX);
+      }
+    } finally {
+      await iterator.close();
+    }
   }
 
   /** LevelDB marks what is removed, and drops it when it next merges those tables. */

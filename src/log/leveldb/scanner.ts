@@ -16,7 +16,7 @@ import { CLEAN_EXIT_KEY } from '../keys.ts';
 import { contentsOf, logNamedIn } from './manifest.ts';
 import { payloadsIn, type RecordScan, scanRecords } from './records.ts';
 import { allTables, flawsIn, mendTable, type TableFile, tablesNamed } from './tables.ts';
-import { isUnreadable } from './unreadable.ts';
+import { isUnreadable, whyUnreadable } from './unreadable.ts';
 import { firstKeyPut } from './write-batch.ts';
 
 /** The end of a file that was being written when the process or the machine stopped. */
@@ -58,7 +58,7 @@ const EVERYTHING: ScanBounds = { dataBytesMax: Infinity, onLong: () => undefined
 
 /** Reads everything and judges nothing. A directory without a store has neither tears nor flaws. */
 export async function scanStore(directory: string, bounds = EVERYTHING): Promise<StoreScan> {
-  const names = await namesIn(directory);
+  const names = await filesOf(directory);
   const current = await currentManifest(directory, names);
   const manifest = await readRecords(directory, current.manifest);
   const logs = await readRecords(directory, logsThatCount(names, wholeIn(manifest)));
@@ -88,8 +88,13 @@ export function assertUnflawed({ flaws }: StoreScan): void {
   throw damaged(`${first.file}, byte ${first.offset}: ${first.reason}; nothing was changed`);
 }
 
-function asFault(error: unknown): never {
-  throw faultOf(error);
+/** @throws LogFault `damaged` if the disk has lost the directory itself */
+function filesOf(directory: string): Promise<readonly string[]> {
+  return namesIn(directory).catch((error: unknown) => {
+    const { cause } = faultOf(error);
+    if (!isUnreadable(cause)) throw error;
+    throw damaged(`${directory}: ${whyUnreadable(cause)}`, { cause });
+  });
 }
 
 interface Current {
@@ -101,7 +106,14 @@ interface Current {
 /** Without CURRENT, LevelDB begins a new, empty store beside the data; with a wrong one it may do so too. */
 async function currentManifest(directory: string, names: readonly string[]): Promise<Current> {
   if (!names.includes('CURRENT')) return { manifest: [], flaws: missingCurrent(names) };
-  const text = await readFile(join(directory, 'CURRENT'), 'latin1').catch(asFault);
+  try {
+    return manifestNamed(await readFile(join(directory, 'CURRENT'), 'latin1'), names);
+  } catch (error) {
+    return { manifest: [], flaws: [{ file: 'CURRENT', offset: 0, reason: whyUnreadable(error) }] };
+  }
+}
+
+function manifestNamed(text: string, names: readonly string[]): Current {
   const manifest = names.filter((name) => name === CURRENT.exec(text)?.[1]);
   if (manifest.length > 0) return { manifest, flaws: [] };
   const reason = 'it does not name a manifest that is there';
@@ -138,8 +150,7 @@ async function recordFile(directory: string, file: string): Promise<RecordFile> 
     const bytes = await readFile(join(directory, file));
     return { file, bytes, scan: scanRecords(bytes) };
   } catch (error) {
-    if (!isUnreadable(error)) throw faultOf(error);
-    const reason = `the disk cannot read it (${error.code})`;
+    const reason = whyUnreadable(error);
     return { file, bytes: Buffer.alloc(0), scan: { kind: 'damaged', offset: 0, reason } };
   }
 }

@@ -20,7 +20,7 @@ import { isAbsence } from '../directory.ts';
 import { faultOf } from '../fault.ts';
 import { fileNumber, type LiveTable } from './manifest.ts';
 import { mended, readerOf } from './mending.ts';
-import { isUnreadable, readAround } from './unreadable.ts';
+import { readAround, whyUnreadable } from './unreadable.ts';
 import { dataFlaws, readFrame, type TableFlaw, type TableFrame } from './table.ts';
 
 /** A table and the file it lies in. */
@@ -75,8 +75,7 @@ export async function flawsIn(
 
 function whyUnread(error: unknown): string {
   if (isAbsence(error)) return 'it is missing, but the manifest counts on it';
-  if (isUnreadable(error)) return `the disk cannot read it (${error.code})`;
-  throw faultOf(error);
+  return whyUnreadable(error);
 }
 
 const DEPTHS: Readonly<

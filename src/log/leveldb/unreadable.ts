@@ -1,6 +1,6 @@
 /** Files of which the disk no longer gives back every page. */
 import { type FileHandle, open, readFile } from 'node:fs/promises';
-import { codeOf } from '../fault.ts';
+import { codeOf, faultOf } from '../fault.ts';
 
 /** A bad sector, and the checksums of ext4, XFS and btrfs when they do not match. */
 const CODES: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN']);
@@ -9,6 +9,12 @@ const PAGE_BYTES = 4_096;
 /** Whether the disk was asked for bytes that it has lost. */
 export function isUnreadable(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && CODES.has(codeOf(error));
+}
+
+/** The finding about a file that the disk has lost. @throws LogFault for any other error */
+export function whyUnreadable(error: unknown): string {
+  if (!isUnreadable(error)) throw faultOf(error);
+  return `the disk cannot read it (${codeOf(error)})`;
 }
 
 /** The bytes of a file, with zeros for pages that cannot be read. */
