@@ -166,8 +166,8 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/election.ts',
-        find: '  if (awaitsWinner(raft)) role.deadline = drawElectionEnd(raft);',
-        replace: '  if (!awaitsWinner(raft)) role.deadline = drawElectionEnd(raft);',
+        find: '  if (awaitsWinner(raft)) role.deadline = drawElectionEnd(raft)',
+        replace: '  if (!awaitsWinner(raft)) role.deadline = drawElectionEnd(raft)',
       },
     ],
   },

@@ -18,7 +18,8 @@
  *  cut a b   cut a > b   heal
  *  disk a waits | goes on | fails     persist a [n]
  *  reads a wait                   what a fetches from its disk comes one by one, by `finish read a`
- *  crash a   restart a   wipe a   forget a 3      the disk of a, which is down, loses entries from 3 on
+ *  crash a   restart a   wipe a   forget a 3      the disk of a, which is down, loses entries from 3 on;
+ *                                 the others see its connections break
  *  propose a x y …   read a r   transfer a t [b]   change a c voters a b learners d
  *  compact a 3                    a snapshot of what is applied, and a log that begins after 3
  *  send snapshot a > b            what a was asked for arrives; `lose snapshot a > b`: it does not;
@@ -156,7 +157,12 @@ const STEPS: { readonly [verb: string]: Step } = {
     actor.pending = [];
   },
   restart: (stage, [id = '']) => stage.start(stage.actor(id)),
-  forget: (stage, [id = '', from]) => stage.actor(id).durable.truncate(Number(from)),
+  forget: (stage, [id = '', from]) => {
+    stage.actor(id).durable.truncate(Number(from));
+    // A disk loses writes only when its machine goes down, and the connections of a machine end with it.
+    for (const other of stage.actors.values())
+      if (other.core !== undefined) stage.step(other, { kind: 'unreachable', peer: id });
+  },
   wipe: (stage, [id = '']) => {
     const actor = stage.actor(id);
     actor.durable = new LogImage();

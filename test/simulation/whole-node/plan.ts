@@ -78,6 +78,8 @@ export interface Plan extends PlanInCommon<TimedFault> {
   readonly bounds: Bounds;
   /** Groups besides main come and go. */
   readonly jobs: boolean;
+  /** When the newest rules are put in force. 0: at once, as in a new cluster. Infinity: version 1 stays. */
+  readonly upgradeAt: number;
 }
 
 const KIB = 1024;
@@ -131,8 +133,13 @@ export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
     timing: drawTiming(chance.named('timing')),
     bounds: faults.has('small_bounds') ? drawBounds(chance.named('bounds')) : WIDE,
     jobs: faults.has('jobs'),
+    upgradeAt: drawUpgrade(milliseconds, chance.named('upgrade')),
     happenings: drawHappenings(faults, milliseconds, voters + spares, chance),
   };
+}
+
+function drawUpgrade(milliseconds: number, chance: Chance): number {
+  return chance.pick([0, 0, chance.whole(PEACE_MS, milliseconds), Number.POSITIVE_INFINITY]);
 }
 
 function drawTiming(chance: Chance): Timing {
@@ -209,11 +216,14 @@ export function told(plan: Plan): string {
   const { seed, voters, spares, milliseconds, noise, happenings } = plan;
   const links = `loss ${noise.loss.toFixed(2)}, repeated ${noise.duplication.toFixed(2)} (late ${noise.replay.toFixed(2)}), overtaking ${noise.reordering.toFixed(2)}, delay up to ${noise.delay.most.toFixed(0)} ms`;
   const rest = `${plan.clients} clients of ${plan.objects} objects, clocks wrong by ${plan.skew} ms, retention ${JSON.stringify(plan.retention)}, jobs ${String(plan.jobs)}`;
+  const rules = Number.isFinite(plan.upgradeAt)
+    ? `newest rules from ${plan.upgradeAt} ms`
+    : 'rules version 1';
   const events = happenings.map(
     ({ at, fault, target, lasts }) => `  ${at} ms: ${fault}, ${target}, ${lasts} ms`,
   );
   return [
-    `seed ${seed}: ${voters} voters, ${spares} others, ${milliseconds} ms; ${links}; ${rest}`,
+    `seed ${seed}: ${voters} voters, ${spares} others, ${milliseconds} ms; ${links}; ${rest}; ${rules}`,
     ...events,
   ].join('\n');
 }

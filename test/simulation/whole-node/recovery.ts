@@ -55,6 +55,7 @@ export class Recovery {
       ...nodes.flatMap((node) => this.#differences(node, leader)),
       ...(follower.cursor < index ? [`a follower is at ${follower.cursor} of ${index}`] : []),
       ...this.#world.jobs.missing(),
+      ...this.#world.upgrader.missing(),
     ];
   }
 

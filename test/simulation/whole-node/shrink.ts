@@ -18,6 +18,7 @@ export function shrink(failing: Plan, seams: Seams = {}): Promise<Shrunk<Plan, O
 function* candidates(plan: Plan): Generator<Plan> {
   yield* smallerInCommon(plan, SHORTEST_MS);
   if (plan.skew > 0) yield { ...plan, skew: 0 };
+  if (Number.isFinite(plan.upgradeAt)) yield { ...plan, upgradeAt: Number.POSITIVE_INFINITY };
   if (plan.jobs) yield { ...plan, jobs: false };
   if (plan.retention.kind !== 'all') yield { ...plan, retention: { kind: 'all' } };
 }

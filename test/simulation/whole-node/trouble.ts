@@ -22,6 +22,10 @@ interface Affliction {
 }
 
 const ERRORS = ['EIO: i/o error, write', 'ENOSPC: no space left on device, write'];
+/** The longest flush of a slow disk: from below a heartbeat to many election timeouts. */
+const SLOW_FLUSHES_MS = [30, 240, 700, 2_000];
+/** A disk stays slow for enough flushes to hold an election and commit an entry. */
+const SLOW_FLUSHES_MIN = 4;
 /** How long a clean stop may take; a hung disk of five seconds is in it. */
 const STOP_MS_MAX = 60_000;
 /** A request that was under way may look once more before it ends. */
@@ -52,9 +56,13 @@ export class Trouble {
     restart: ({ target, lasts }) => this.#restart(target, lasts),
     pause: ({ target, lasts }) => this.#pause(target, lasts),
     slow_disk: ({ target, lasts, chance }) => {
-      const least = chance.between(5, 80);
-      target.parts.disk.become({ kind: 'sound', latency: { least, most: least * 3 } });
-      this.#healDisk(target, lasts);
+      const most = chance.pick(SLOW_FLUSHES_MS);
+      const latency = { least: most * chance.pick([1 / 3, 1]), most };
+      // Nodes may share their storage, and then no fast node can take over.
+      for (const node of chance.happens(0.3) ? this.#world.nodes : [target]) {
+        node.parts.disk.become({ kind: 'sound', latency });
+        this.#healDisk(node, lasts + most * SLOW_FLUSHES_MIN);
+      }
     },
     hung_disk: ({ target, lasts }) => {
       target.parts.disk.become({ kind: 'hung' });

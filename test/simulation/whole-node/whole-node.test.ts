@@ -1,5 +1,6 @@
 /** Whole nodes under seeded faults: every law holds, everything gets well again, and what is planted is found. */
 import { expect, test } from 'vitest';
+import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
 import { Figures } from '../story.ts';
 import { drawPlan, TIMED } from './plan.ts';
 import { PLANTED } from './planted.ts';
@@ -51,6 +52,8 @@ test('the seeds of whole nodes are not idle: every kind of fault happens, and mu
     'job answered',
     'rule failed',
     'entries followed',
+    'answer under rules version 1',
+    `answer under rules version ${RULES_VERSION}`,
   ];
   expect(expected.filter((what) => total.of(what) === 0)).toEqual([]);
   expect(TIMED.filter((fault) => total.of(`fault ${fault}`) === 0)).toEqual([]);

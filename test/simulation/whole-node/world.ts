@@ -26,6 +26,7 @@ import { NodeStory } from './story.ts';
 import { Stumbler } from './stumbling.ts';
 import { told } from './told.ts';
 import { Trouble } from './trouble.ts';
+import { rulesAt, Upgrader } from './upgrader.ts';
 
 export class World implements Watcher {
   readonly plan: Plan;
@@ -41,6 +42,7 @@ export class World implements Watcher {
   readonly jobs: Jobs;
   readonly stumbler: Stumbler;
   readonly administrator: Administrator;
+  readonly upgrader: Upgrader;
   readonly trouble: Trouble;
   readonly lostStores = new Set<string>();
 
@@ -67,6 +69,7 @@ export class World implements Watcher {
     this.jobs = new Jobs(this);
     this.stumbler = new Stumbler(this);
     this.administrator = new Administrator(this);
+    this.upgrader = new Upgrader(this);
     this.trouble = new Trouble(this);
     const when = this.chance.named('starts');
     for (const [place, node] of this.nodes.entries()) {
@@ -134,6 +137,7 @@ export class World implements Watcher {
   answered(node: SimulatedNode, command: Command, answer: Answer, group: GroupId = MAIN): void {
     this.story.bytes(this.loop.now, encodeCommand(command));
     this.story.figures.count(`answer ${answer.kind}`);
+    this.story.figures.count(`answer under rules version ${rulesAt(node)}`);
     this.laws.tell('answered', node, command, answer, group);
   }
 

@@ -22,10 +22,17 @@ import type { Message, SnapshotPlace } from './messages.ts';
 /** Answers that wait for writes under way; above it the oldest is dropped, and its asker asks again. */
 const HELD_MAX = 1024;
 
+/**
+ * A write may cost four flushes: it waits behind a batch of another group, and a batch flushes the directory as well when
+ * the store has a new file. The timeout covers the first one.
+ */
+const FURTHER_FLUSHES = 3;
+
 const NONE: readonly Write[] = Object.freeze([]);
 
 interface UnderWay {
   readonly seq: number;
+  readonly issuedAt: number;
   /** The log is on the disk up to here once this write is. */
   proves: number;
 }
@@ -46,6 +53,7 @@ export class Disk {
   #hardSeq = 0;
   #underWay: UnderWay[] = [];
   #waitingSince = 0;
+  #latency = 0;
   #held: Held[] = [];
   #then: Message[] = [];
   #hardChanged = false;
@@ -88,9 +96,15 @@ export class Disk {
     return seq <= this.#done;
   }
 
-  /** Writes are under way, and none has ended for longer than the timeout. */
+  /** How long the last write took, up to the timeout: a write that hung says little about the next. */
+  latency(timeout: number): number {
+    return Math.min(this.#latency, timeout);
+  }
+
+  /** Writes are under way, and none has ended in time. A disk that is known to be slow gets more time. */
   isStalled(now: number, timeout: number): boolean {
-    return this.#underWay.length > 0 && now - this.#waitingSince > timeout;
+    const allowed = timeout + FURTHER_FLUSHES * this.latency(timeout);
+    return this.#underWay.length > 0 && now - this.#waitingSince > allowed;
   }
 
   /** Term or vote changed: they precede everything else of the next write. */
@@ -128,7 +142,7 @@ export class Disk {
     if (this.#failed || !this.#hasNews(log)) return NONE;
     if (this.#underWay.length === 0) this.#waitingSince = now;
     const write = this.#next(log, hard);
-    this.#underWay.push({ seq: write.seq, proves: log.last.index });
+    this.#underWay.push({ seq: write.seq, issuedAt: now, proves: log.last.index });
     this.#beginAnew(write);
     return [write];
   }
@@ -136,8 +150,10 @@ export class Disk {
   /** @returns the messages that rested on what is on the disk now */
   complete(seq: number, now: number): readonly Message[] {
     invariant(seq <= this.#seq, 'a write that was never asked for cannot be on the disk');
-    for (const { proves } of this.#underWay.filter((write) => write.seq <= seq))
+    for (const { proves, issuedAt } of this.#underWay.filter((write) => write.seq <= seq)) {
       this.persisted = Math.max(this.persisted, proves);
+      this.#latency = now - issuedAt;
+    }
     this.#underWay = this.#underWay.filter((write) => write.seq > seq);
     this.#done = Math.max(this.#done, seq);
     this.#waitingSince = now;

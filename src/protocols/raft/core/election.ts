@@ -82,12 +82,14 @@ export function mayCampaign(raft: Raft): boolean {
 
 /**
  * The disk has this core's vote. A vote for itself counts from now on. Another candidate hears of its vote only now, so it has
- * the whole time of an election from now on.
+ * the whole time of an election from now on. It also gets the time of one more write: on a disk as slow as this one, the
+ * vote of another node may wait behind a flush.
  */
 export function votePersisted(raft: Raft): void {
-  const { role } = raft;
+  const { role, disk, options } = raft;
   if (role.kind === 'leader') return;
-  if (awaitsWinner(raft)) role.deadline = drawElectionEnd(raft);
+  const latency = disk.latency(options.timing.disk_timeout);
+  if (awaitsWinner(raft)) role.deadline = drawElectionEnd(raft) + latency;
   if (role.kind !== 'candidate') return;
   role.votes.set(nameOf(raft), true);
   tally(raft, role);

@@ -198,7 +198,7 @@ export interface Timing {
   readonly heartbeat: number;
   /** A timeout is drawn evenly from [least, most). */
   readonly election: { readonly least: number; readonly most: number };
-  /** No `persisted` for so long: the leader stops accepting and hands over. */
+  /** No `persisted` for so long, or longer on a slow disk (`Disk.isStalled`): the leader stops accepting and hands over. */
   readonly disk_timeout: number;
   /**
    * No majority heard for so long: the leader steps down. It is no less safe when it is long, since nothing commits

@@ -44,12 +44,15 @@ export function drawElectionEnd(raft: Raft): number {
   return drawDeadline(raft, Math.min(2 ** Math.max(raft.elections - 1, 0), BACKOFF_MAX));
 }
 
-/** Who learn of a death together ask at different moments within this many milliseconds. */
+/** Nodes that learn of a death together ask at different moments within this many milliseconds. */
 const SPREAD = 10;
+/** Each split vote costs a write, so the spread is at least this share of a write's time. */
+const SPREAD_OF_LATENCY = 0.25;
 
 /** @returns when to ask where there is nothing to wait for but each other */
-export function soon(raft: Raft): number {
-  return raft.now + raft.options.random() * SPREAD;
+export function soon({ now, disk, options }: Raft): number {
+  const latency = disk.latency(options.timing.disk_timeout);
+  return now + options.random() * Math.max(SPREAD, latency * SPREAD_OF_LATENCY);
 }
 
 export function becomeFollower(raft: Raft, leader: string | undefined, why: string): Follower {
