@@ -5,11 +5,15 @@ import { AppliedIndex } from '../../src/api/applied-index.ts';
 import { Hub } from '../../src/api/stream/hub.ts';
 import { Unsubscribed } from '../../src/api/stream/unsubscribed.ts';
 import type { Group } from '../../src/protocols/coordinator/group.ts';
+import { NodeMemory } from '../../src/protocols/coordinator/node-memory.ts';
+import { MAIN } from '../log/fixtures.ts';
 import { VirtualClock } from '../protocols/virtual-clock.ts';
 
 /** A group in which nothing happens but that a snapshot is installed. */
 class Leaping {
   readonly listeners = new Set<(index: number) => void>();
+  readonly id = MAIN;
+  readonly memory = new NodeMemory();
   readonly machine = { position: { index: 3 } };
 
   get group(): Group {
