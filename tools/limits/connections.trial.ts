@@ -70,7 +70,7 @@ test.each([
     claim({ queues: names(1), work_types: names(2), capabilities: names(3) }),
     'claims wait on this node',
   ],
-  ['long polls', get('/v1/log?after=0&min_index=1000000&timeout=60s'), 'too many reads wait'],
+  ['reads', get('/v1/log?after=0&min_index=1000000&timeout=60s'), 'too many reads wait'],
   ['websockets', UPGRADE, 'websockets are open on this node'],
 ])('refuses more waiting %s', async (_, request, words) => {
   const node = await CappedNode.start();

@@ -23,7 +23,7 @@ import { content, type Endpoint, JSON_TYPE, ok, type Reply } from './endpoint.ts
 import { bytesOf, type Found, pageTexts, scan, textOf } from './entry-lists.ts';
 import { COUNT, INDEX, LIMIT, MAIN, WAIT } from './fields.ts';
 import { OTHER_GROUPS } from './groups.ts';
-import { type Asked, longQuery, notApplied, notFound, query } from './query.ts';
+import { type Asked, longQuery, notFound, query } from './query.ts';
 
 const OCTETS = 'application/octet-stream';
 /** An entry never changes, but after a restore or in a new group of the same name, its index is that of another entry. */
@@ -76,20 +76,14 @@ async function arrived(asked: Range): Promise<Problem | undefined> {
       { index, ...particulars },
     );
   }
-  return news(asked);
+  await news(asked);
+  return undefined;
 }
 
-async function news({
-  serving,
-  group,
-  query: { after, wait },
-  incoming,
-}: Range): Promise<Problem | undefined> {
-  if (wait === 0) return undefined;
+async function news({ serving, group, query: { after, wait }, incoming }: Range): Promise<void> {
+  if (wait === 0) return;
   const signal = incoming.gone();
-  const waited = await serving.applied(group).reaches({ index: after + 1, within: wait, signal });
-  // An empty answer would make its caller ask again at once.
-  return waited === 'crowded' ? notApplied(waited, `entry ${after + 1}`) : undefined;
+  await serving.applied(group).reaches({ index: after + 1, within: wait, signal });
 }
 
 function json(group: Group, { entries: found, covered }: Found): Reply {
@@ -167,7 +161,7 @@ function logOf(
       params: whose,
       query: RANGE,
       consistency: 'local',
-      problems: ['compacted', 'diverged', 'backpressure'],
+      problems: ['compacted', 'diverged'],
       arrived,
       reply: entries,
     }),
