@@ -10,10 +10,17 @@
  *  log time     ────────┴──────────────────┴───── correct_clock {ahead: 8 h} ── 10 % faster, until it has caught up
  * ```
  *
- * Between two corrections, every node works out from the stamp of an entry what the wall clock showed then.
+ * Between two corrections, every node works out from the stamp of an entry what the wall clock showed then. A new term
+ * starts from the wall clock (`protocols/log-time.ts`), so its first entry records that log time has caught up.
  */
 import { z } from 'zod';
-import { command, type Moment, type ReadonlyTables, type WritableTables } from './projection.ts';
+import {
+  command,
+  type Moment,
+  type ReadonlyTables,
+  type Ruling,
+  type WritableTables,
+} from './projection.ts';
 import type { TableDefinition } from './table.ts';
 
 /**
@@ -86,6 +93,12 @@ export const correctClock = command({
     return undefined;
   },
 });
+
+/** For the first entry of a term. Without it, work would be offered hours early after a restart that follows a sleep. */
+export function catchUp(ruling: Ruling): undefined {
+  if (realTime(ruling) > ruling.at)
+    ruling.emit<ClockCorrected>({ type: 'clock_corrected', ahead: 0 });
+}
 
 export function foldCorrection(
   tables: WritableTables,

@@ -21,7 +21,7 @@
 import { z } from 'zod';
 import { refuse } from './outcome.ts';
 import { command, type Moment, projection, type ReadonlyTables } from './projection.ts';
-import { CLOCK, type ClockCorrected, correctClock, foldCorrection } from './real-time.ts';
+import { catchUp, CLOCK, type ClockCorrected, correctClock, foldCorrection } from './real-time.ts';
 import type { TableDefinition } from './table.ts';
 
 /** The newest rules this build knows. `docs/upgrading.md` lists what came with each version. */
@@ -92,7 +92,7 @@ export const rules = projection<Facts>({
       role: 'admin',
       traffic: 'control',
       schema: z.object({ leader_id: z.string() }),
-      decide: () => undefined,
+      decide: catchUp,
     }),
     configuration: command({
       summary:

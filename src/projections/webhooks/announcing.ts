@@ -2,6 +2,7 @@
 import { assert } from '../machine/assert.ts';
 import type { Moment, Projection, Ruling, WritableTables } from '../machine/projection.ts';
 import { reactions } from '../machine/reactions.ts';
+import { catchUp } from '../machine/real-time.ts';
 import type { NodeFacts } from '../nodes/nodes.ts';
 import type { Facts as WorkFacts } from '../work-queue/facts.ts';
 import type { EventData } from './events.ts';
@@ -34,11 +35,12 @@ export const ANNOUNCEMENTS = reactions<WorkFacts | NodeFacts>({
 });
 
 function beginTerm(ruling: Ruling, { leader_id }: { readonly leader_id: string }): undefined {
+  catchUp(ruling);
   if (subscribers(ruling.tables, 'leader_changed').length > 0)
     ruling.emit<Facts>({ type: 'leader_changed', leader_id });
 }
 
-/** The first entry of a term has no fact to react to, so it gets one. */
+/** The first entry of a term has no fact that names the leader, so it gets one. */
 export function announcingLeaders(rules: Projection): Projection {
   const { no_op } = rules.commands;
   assert(no_op !== undefined, 'the projection has the command that begins a term');

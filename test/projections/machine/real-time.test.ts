@@ -37,6 +37,14 @@ class Leader {
     this.log.apply('correct_clock', correction);
   }
 
+  /** A restart, or another node that takes over. */
+  beginTerm() {
+    this.time.resume(this.log.at);
+    this.log.term += 1;
+    this.log.at = this.time.stamp(this.log.term);
+    this.log.apply('no_op', { leader_id: 'next' });
+  }
+
   get error() {
     const { tables } = this.log.machine;
     return Math.abs(realTime({ tables, at: this.time.now() }) - this.clock.now());
@@ -84,6 +92,24 @@ test('work that came due while the machine slept is offered when it wakes; a lea
   expect(leader.statusOf('held')).toBe('claimed');
   await leader.pass(4 * HOUR);
   expect(leader.statusOf('tomorrow')).toBe('pending');
+});
+
+test('a restart after a sleep does not offer work early', () => {
+  const leader = new Leader();
+  leader.log.apply('add_work', { work_id: 'tomorrow', not_before: leader.clock.now() + 12 * HOUR });
+  leader.clock.jump(8 * HOUR);
+  leader.look();
+  leader.beginTerm();
+  expect(leader.statusOf('tomorrow')).toBe('scheduled');
+  expect(leader.error).toBe(0);
+});
+
+test('a restart keeps the correction of a clock that was set back', () => {
+  const leader = new Leader();
+  leader.clock.jump(-HOUR);
+  leader.look();
+  leader.beginTerm();
+  expect(leader.error).toBe(0);
 });
 
 test('a key made just now is taken after a clock that was fast is set back', () => {
