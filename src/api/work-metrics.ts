@@ -6,10 +6,10 @@
  * queue can have.
  */
 import { Counter, Gauge, type Registry } from 'prom-client';
-import type { ReadonlyTables } from '../projections/machine/projection.ts';
 import { listQueues, type QueueView } from '../projections/work-queue/queries.ts';
 import { QUEUES_MAX, TOTALS } from '../projections/work-queue/queues.ts';
 import { HELD, ripeAt, WAITING, WORK } from '../projections/work-queue/work-table.ts';
+import type { Group } from '../protocols/coordinator/group.ts';
 import type { ServedNode } from './served-node.ts';
 
 export const QUEUES_SHOWN = 100;
@@ -17,7 +17,7 @@ const OTHERS = '(others)';
 
 const STATES = { waiting: WAITING, held: HELD } as const;
 
-export function measureWork(registry: Registry, { main, clock }: ServedNode): void {
+export function measureWork(registry: Registry, { main }: ServedNode): void {
   const registers = [registry];
   const queues = (): readonly QueueView[] =>
     listQueues(main.machine.tables, { after: undefined, limit: QUEUES_MAX }).rows;
@@ -55,7 +55,7 @@ export function measureWork(registry: Registry, { main, clock }: ServedNode): vo
     collect: () => {
       const ages = new Map<string, number>();
       for (const [queue, view] of labelled(queues())) {
-        const age = ageOfOldest(main.machine.tables, view.queue, clock.now());
+        const age = ageOfOldest(main, view.queue);
         ages.set(queue, Math.max(ages.get(queue) ?? 0, age));
       }
       oldest.reset();
@@ -74,10 +74,12 @@ function sum(numbers: readonly number[]): number {
 }
 
 /** In seconds; 0 where nothing can be claimed. An item that was to wait until a time counts from then on. */
-function ageOfOldest(tables: ReadonlyTables, queue: string, now: number): number {
-  const work = tables.of(WORK);
+function ageOfOldest(main: Group, queue: string): number {
+  const work = main.machine.tables.of(WORK);
   const first = work.index('by_status').first(['pending', queue]);
   if (first === undefined) return 0;
   const row = work.at(first);
-  return Math.max(0, now - Math.max(row.added_at, ripeAt(row))) / 1000;
+  // One is a log time and the other a time of the wall clock. They differ after a machine slept.
+  const age = Math.min(main.now() - row.added_at, main.wallClock() - ripeAt(row));
+  return Math.max(0, age) / 1000;
 }

@@ -7,7 +7,7 @@ import { COUNT, TIME } from '../responses/parts.ts';
 import { invalid } from '../wire/problem.ts';
 import { type Endpoint, ok, refusal, type Reply } from './endpoint.ts';
 import { IN_GROUP } from './meant-group.ts';
-import { now, query } from './query.ts';
+import { query } from './query.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
 const STEP_SECONDS = 60;
@@ -56,7 +56,8 @@ export const STATS: readonly Endpoint[] = [
     },
     consistency: 'local',
     reply: ({ group, query: asked }) => {
-      const to = asked.to ?? now(group).now + 1;
+      // Windows carry the wall clock of their senders, and log time can be hours behind that.
+      const to = asked.to ?? group.wallClock() + 1;
       const range = { job_id: asked.job, from: asked.from ?? to - HOUR_MS, to };
       const items = statsSteps(group.machine.tables, { ...range, step_ms: asked.step * 1000 });
       return items === undefined ? tooMany() : ok({ items });
