@@ -17,6 +17,7 @@ import type { AppliedEntry } from '../projections/machine/machine.ts';
 import { QUEUES, type QueueRow } from '../projections/work-queue/queues.ts';
 import { ClaimSearch } from '../projections/work-queue/claim-search.ts';
 import { FirstFit } from '../projections/work-queue/first-fit.ts';
+import { BY_ARRIVAL, type Items } from '../projections/work-queue/pending-items.ts';
 import type { Claimer } from '../projections/work-queue/shape.ts';
 import { WORK, type WorkRow } from '../projections/work-queue/work-table.ts';
 import type { Group } from '../protocols/coordinator/group.ts';
@@ -138,7 +139,7 @@ export class ParkedClaims {
   }
 
   #offer(rows: readonly WorkRow[]): void {
-    const items = new FirstFit();
+    const items = new FirstFit(BY_ARRIVAL);
     for (const row of rows) items.put(row);
     for (const waiter of this.#waiters) {
       if (items.isEmpty) return;
@@ -158,7 +159,7 @@ export class ParkedClaims {
 }
 
 /** Wakes the waiter if it may have one of the items; that one is for nobody else then. */
-function wakeFor(items: FirstFit, { search, settle }: Waiter): void {
+function wakeFor(items: Items, { search, settle }: Waiter): void {
   const row = items.first(search);
   if (row === undefined) return;
   items.take(row);

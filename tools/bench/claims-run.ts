@@ -24,6 +24,11 @@ const KINDS: Readonly<Record<string, (place: number) => object>> = {
     group_key: `group-${place}`,
     requires: { memory_mib: 1000 + place },
   }),
+  'groups with targets, none fits': (place) => ({
+    group_key: `group-${place}`,
+    target_node: `node-${place}`,
+  }),
+  'groups, 100 are given': (place) => ({ group_key: `group-${place}` }),
   'exclusions, 100 are given': (place) => ({ excluded_nodes: [`node-${place}`] }),
 };
 

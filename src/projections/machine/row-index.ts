@@ -45,6 +45,9 @@ export interface OwnIndex<Row> {
   move(key: string): void;
 }
 
+/** Gives all tables of a machine the same instance of a class: for an index that several tables keep up. */
+export type Shared = <Instance>(kind: new () => Instance) => Instance;
+
 export interface RowIndex<Row> extends OwnIndex<Row> {
   readonly ordered: ReadonlyOrderedIndex;
 }

@@ -11,7 +11,7 @@ import type { IndexKey, ReadonlyOrderedIndex } from './ordered-index.ts';
 import { RisingIndex } from './rising-index.ts';
 import { type Sparse, SparseIndexes } from './sparse-indexes.ts';
 import { type Heavy, RowBytes } from './row-bytes.ts';
-import { type IndexOf, type OwnIndex, rowIndex, type RowIndex } from './row-index.ts';
+import { type IndexOf, type OwnIndex, rowIndex, type RowIndex, type Shared } from './row-index.ts';
 
 /**
  * A column that came with a later rules version. Until that is in force every row holds `before`, and the column is
@@ -37,7 +37,7 @@ export interface TableDefinition<Row> {
   /** More indexes, which hold only rows for which `applies` is true. Changes of other rows skip all of them at once. */
   readonly sparse?: Sparse<Row>;
   /** Indexes of the projection's own making; each table makes its own instances. */
-  readonly own?: readonly (() => OwnIndex<Row>)[];
+  readonly own?: readonly ((shared: Shared) => OwnIndex<Row>)[];
   /** Each counter counts the rows per label; a row without a label is not counted. */
   readonly counters?: Readonly<Record<string, (row: Row) => string | undefined>>;
   /** Which rows are kept as text, and how: where a table keeps many that nobody asks about. */
@@ -60,7 +60,7 @@ export interface ReadonlyTable<Row> {
   rows(): IterableIterator<Row>;
   index(name: string): ReadonlyOrderedIndex;
   /** The index of the projection's own making that `make` made here. */
-  own<Index>(make: () => Index): Index;
+  own<Index>(make: (shared: Shared) => Index): Index;
   /** The row an index tuple belongs to. */
   at(tuple: IndexKey): Row;
   /** Rows under an index, in its order, that begin with `prefix`. */
@@ -141,7 +141,12 @@ export class Table<Row> implements WritableTable<Row> {
   readonly #derived: readonly OwnIndex<Row>[];
   readonly #record: Recorder;
 
-  constructor(definition: TableDefinition<Row>, record: Recorder) {
+  /** @param shared left out: the table is the only one of its machine */
+  constructor(
+    definition: TableDefinition<Row>,
+    record: Recorder,
+    shared: Shared = (kind) => new kind(),
+  ) {
     this.definition = definition;
     this.#record = record;
     this.#rows = new KeptRows(definition.packing);
@@ -149,7 +154,7 @@ export class Table<Row> implements WritableTable<Row> {
     const sparse = SparseIndexes.of(definition.sparse);
     this.#indexes = new Map([...dense, ...sparse.flatMap(({ named }) => named)]);
     this.#counters = mapValues(definition.counters, (label) => new RowCounter(label));
-    this.#own = new Map((definition.own ?? []).map((make) => [make, make()]));
+    this.#own = new Map((definition.own ?? []).map((make) => [make, make(shared)]));
     this.#bytes = new RowBytes(
       definition.columns.length,
       definition.packing !== undefined,
@@ -215,7 +220,7 @@ export class Table<Row> implements WritableTable<Row> {
     return found.ordered;
   }
 
-  own<Index>(make: () => Index): Index {
+  own<Index>(make: (shared: Shared) => Index): Index {
     const found = this.#own.get(make);
     assert(found !== undefined, 'the table declares the index');
     // The map pairs each function with what it made.

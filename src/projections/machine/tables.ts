@@ -2,11 +2,13 @@
 import { assert } from './assert.ts';
 import type { WritableTables } from './projection.ts';
 import type { RisingIndex } from './rising-index.ts';
+import type { Shared } from './row-index.ts';
 import { type Recorder, Table, type TableDefinition } from './table.ts';
 
 export class Tables implements WritableTables {
   readonly #tables = new Map<unknown, Table<unknown>>();
   readonly #rising: RisingIndex<unknown>[] = [];
+  readonly #instances = new Map<unknown, unknown>();
   readonly #record: Recorder;
 
   constructor(record: Recorder) {
@@ -16,7 +18,7 @@ export class Tables implements WritableTables {
   add(definition: TableDefinition<unknown>): void {
     const isNew = this.all().every((table) => table.definition.name !== definition.name);
     assert(isNew, 'a table is declared once', definition.name);
-    const table = new Table(definition, this.#record);
+    const table = new Table(definition, this.#record, this.#shared);
     this.#tables.set(definition, table);
     this.#rising.push(...table.rising);
   }
@@ -36,4 +38,10 @@ export class Tables implements WritableTables {
     // The map pairs each definition with the table made from it.
     return table as Table<Row>;
   }
+
+  readonly #shared: Shared = <Instance>(kind: new () => Instance) => {
+    if (!this.#instances.has(kind)) this.#instances.set(kind, new kind());
+    // The map pairs each class with its instance.
+    return this.#instances.get(kind) as Instance;
+  };
 }

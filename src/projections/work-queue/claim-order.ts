@@ -4,23 +4,31 @@
  * ```
  *  priority, high to low
  *  the turn of the item's group at this priority     (turns.ts)
- *  arrival: entry index · place in the batch         (first-fit.ts)
+ *  arrival: entry index · place in the batch         (pending-items.ts)
  * ```
  *
- * A claim walks the groups that wait. A group that was served comes again behind the others of its priority, so the walk goes
- * round them by itself. What a claimer cannot have now it cannot have later in the same claim, when less is free: so each
+ * A claim searches the groups that wait. A group that was served comes again behind the others of its priority, so the search
+ * goes round them by itself. What a claimer cannot have now it cannot have later in the same claim, when less is free: so each
  * group is searched from where the last search ended, and a claim looks at each item once at most, however many it is given.
  */
 import { compareKeys, type IndexKey } from '../machine/ordered-index.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import { isDrained } from '../nodes/node-table.ts';
 import { ClaimSearch } from './claim-search.ts';
-import { arrivalOf, type FirstFit } from './first-fit.ts';
+import type { Search } from './first-fit.ts';
 import { itemsByLane, joinLane, leaveLane, serveLanes } from './lanes.ts';
-import { ANY_NODE, PENDING, type PendingItems } from './pending-items.ts';
+import type { LeastDemand } from './least-demand.ts';
+import {
+  ANY_NODE,
+  arrivalOf,
+  type Items,
+  PENDING,
+  type Priority,
+  type WaitingGroup,
+} from './pending-items.ts';
 import { openQueues } from './queues.ts';
 import type { Claimer } from './shape.ts';
-import { beginWaiting, endWaiting, type Place, servedAt, serveGroup, TURNS } from './turns.ts';
+import { beginWaiting, endWaiting, type Place, servedAt, serveGroup } from './turns.ts';
 import { WORK, type WorkRow } from './work-table.ts';
 
 type InForce = Pick<Moment, 'rules'>;
@@ -93,22 +101,24 @@ function sooner(one: WorkRow | undefined, other: WorkRow | undefined): WorkRow |
 }
 
 /** Goes round the groups of one queue. */
-class QueueWalk {
+class QueueWalk implements Search<WaitingGroup> {
   readonly #tables: ReadonlyTables;
-  readonly #queue: string;
   readonly #search: ClaimSearch;
-  readonly #pending: PendingItems;
-  /** The group before the one where the walk stands. */
-  #behind: IndexKey | undefined;
+  /** A claim makes no item pending, so no priority joins them. */
+  readonly #priorities: readonly Priority[];
+  /** Where the walk stands: the place among the priorities, and the order of the group. */
+  #place = 0;
+  #order = 0;
   /** Where to go on in the items of a group. */
-  readonly #from = new Map<FirstFit, number>();
+  readonly #from = new Map<Items, number>();
+  /** The first item that the claimer may have of the group that was looked at last. */
+  #row: WorkRow | undefined;
   #offer: Offer | undefined;
 
   constructor(tables: ReadonlyTables, queue: string, search: ClaimSearch) {
     this.#tables = tables;
-    this.#queue = queue;
     this.#search = search;
-    this.#pending = tables.of(WORK).own(PENDING);
+    this.#priorities = tables.of(WORK).own(PENDING).prioritiesOf(queue);
   }
 
   /** The best item of the queue that the claimer may have now. */
@@ -117,30 +127,40 @@ class QueueWalk {
     return this.#offer;
   }
 
+  mayFind(least: LeastDemand): boolean {
+    return this.#search.mayFind(least);
+  }
+
+  isFound({ least, targets }: WaitingGroup): boolean {
+    if (!this.mayFind(least)) return false;
+    const forAny = this.#firstIn(targets.get(ANY_NODE));
+    const forIt = this.#firstIn(targets.get(this.#search.claimer.node_id));
+    this.#row = sooner(forAny, forIt);
+    return this.#row !== undefined;
+  }
+
   /** Whether nobody was given it since, and there is still room for it. */
   #isOpen({ row }: Offer): boolean {
     return this.#tables.of(WORK).get(row.work_id) === row && this.#search.isFound(row);
   }
 
   #found(): Offer | undefined {
-    const groups = this.#tables.of(TURNS).index('waiting');
-    for (const group of groups.scan([this.#queue], this.#behind)) {
-      const row = this.#firstOf(group[group.length - 1] as string);
-      if (row !== undefined) return { row, rank: [...group.slice(1, -1), arrivalOf(row)] };
-      this.#behind = group;
+    for (; this.#place < this.#priorities.length; this.#place++) {
+      const { priority, groups } = this.#priorities[this.#place] as Priority;
+      const group = groups.first(this, this.#order);
+      if (group !== undefined) return this.#offerOf(priority, group);
+      this.#order = 0;
     }
     return undefined;
   }
 
-  #firstOf(group: string): WorkRow | undefined {
-    const targets = this.#pending.of(group);
-    const forAny = this.#firstIn(targets?.get(ANY_NODE));
-    const forIt = this.#firstIn(targets?.get(this.#search.claimer.node_id));
-    return sooner(forAny, forIt);
+  #offerOf(priority: number, { order }: WaitingGroup): Offer {
+    this.#order = order;
+    return { row: this.#row as WorkRow, rank: [-priority, order] };
   }
 
-  #firstIn(items: FirstFit | undefined): WorkRow | undefined {
-    if (items === undefined || !this.#search.mayFind(items.least)) return undefined;
+  #firstIn(items: Items | undefined): WorkRow | undefined {
+    if (items === undefined || !this.mayFind(items.least)) return undefined;
     const row = items.first(this.#search, this.#from.get(items));
     this.#from.set(items, row === undefined ? Number.MAX_SAFE_INTEGER : arrivalOf(row));
     return row;

@@ -10,7 +10,7 @@ import {
 import { type Claimer, demandOfRow, mayHave, without } from './shape.ts';
 import type { WorkRow } from './work-table.ts';
 
-export class ClaimSearch implements Search {
+export class ClaimSearch implements Search<WorkRow> {
   #claimer: Claimer;
   readonly #bits: ClaimerBits;
 

@@ -1,60 +1,57 @@
 /**
- * Items in the order of their arrival, of which a claim finds the first that it may have.
+ * Entries in order, of which a claim finds the first that it may have. The entries are the items of a group, or the groups
+ * of a priority.
  *
  * ```
  *            ┌── least demand of all ──┐
  *        ┌───┴───┐                 ┌───┴───┐          a claim goes down where the least demand
- *      32 items  32 items        32 items  …          is no more than the claimer has
+ *     32 entries 32 entries     32 entries  …         is no more than the claimer has
  * ```
  *
- * A claimer that has too little of one thing for all items looks at one node of the tree, however many wait. The worst case
- * is a mixture, each part of which asks for another thing that the claimer lacks: then it looks at each item once, which
- * takes about 0.1 µs. Items that leave do not make the least demand larger at once; a node that was searched in vain works
+ * A claimer that has too little of one thing for all entries looks at one node of the tree, however many wait. The worst case
+ * is a mixture, each part of which asks for another thing that the claimer lacks: then it looks at each entry once, which
+ * takes about 0.1 µs. Entries that leave do not make the least demand larger at once; a node that was searched in vain works
  * it out anew.
  */
 import { assert } from '../machine/assert.ts';
-import { demandOfItem, include, type LeastDemand, noDemand } from './least-demand.ts';
-import type { WorkRow } from './work-table.ts';
+import { include, type LeastDemand, noDemand } from './least-demand.ts';
 
-/** Items or nodes in one node. */
+/** Entries or nodes in one node. */
 const NODE_MAX = 32;
-/** Places in one entry: above the most items of a batch. */
-const PLACES_PER_ENTRY = 1024;
 
-/** Where an item stands in the order of arrival: no two items have the same number. */
-export function arrivalOf({
-  added_index,
-  position,
-}: Pick<WorkRow, 'added_index' | 'position'>): number {
-  return added_index * PLACES_PER_ENTRY + position;
+/** How a tree reads its entries. */
+export interface Ordering<Entry> {
+  /** No two entries of a tree have the same number. */
+  readonly orderOf: (entry: Entry) => number;
+  readonly demandOf: (entry: Entry) => LeastDemand;
 }
 
-/** Who looks for an item. */
-export interface Search {
-  /** Whether one of the items may be what is looked for, given the least demand of all of them. */
+export interface Search<Entry> {
+  /** Whether one of the entries may be what is looked for, given the least demand of all of them. */
   mayFind(least: LeastDemand): boolean;
-  isFound(row: WorkRow): boolean;
+  isFound(entry: Entry): boolean;
 }
 
 /** A part of the tree. Everything in it comes behind everything in the parts before it. */
-interface Part {
+interface Part<Entry> {
   /** Nothing in it comes before this. */
   readonly from: number;
   readonly least: LeastDemand;
   readonly size: number;
   /** @returns what does not fit into it any more: the part that follows it */
-  put(row: WorkRow, asked: LeastDemand): Part | undefined;
-  take(arrival: number): void;
-  /** The first item that is found at `from` or behind. */
-  first(search: Search, from: number): WorkRow | undefined;
+  put(entry: Entry, order: number, asked: LeastDemand): Part<Entry> | undefined;
+  take(order: number): void;
+  lower(order: number, asked: LeastDemand): void;
+  /** The first entry that is found at `from` or behind. */
+  first(search: Search<Entry>, from: number): Entry | undefined;
 }
 
-/** The place of the last part or item that begins at `arrival` or before; -1: none does. */
-function lastUpTo(length: number, arrival: number, beginsAt: (place: number) => number): number {
+/** The place of the last part or entry that begins at `order` or before; -1: none does. */
+function lastUpTo(length: number, order: number, beginsAt: (place: number) => number): number {
   let [low, high] = [0, length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (beginsAt(middle) <= arrival) low = middle + 1;
+    if (beginsAt(middle) <= order) low = middle + 1;
     else high = middle;
   }
   return low - 1;
@@ -71,43 +68,48 @@ function leastOf(demands: Iterable<LeastDemand>): LeastDemand {
   return least;
 }
 
-class Leaf implements Part {
+class Leaf<Entry> implements Part<Entry> {
   readonly from: number;
-  readonly #rows: WorkRow[];
+  readonly #ordering: Ordering<Entry>;
+  readonly #entries: Entry[];
   least: LeastDemand;
-  /** Whether an item left since the least demand was worked out. */
+  /** Whether an entry left since the least demand was worked out. */
   #isLoose = false;
 
-  constructor(from: number, rows: WorkRow[]) {
+  constructor(ordering: Ordering<Entry>, from: number, entries: Entry[]) {
+    this.#ordering = ordering;
     this.from = from;
-    this.#rows = rows;
-    this.least = leastOf(rows.map(demandOfItem));
+    this.#entries = entries;
+    this.least = leastOf(entries.map(ordering.demandOf));
   }
 
   get size(): number {
-    return this.#rows.length;
+    return this.#entries.length;
   }
 
-  put(row: WorkRow, asked: LeastDemand): Part | undefined {
+  put(entry: Entry, order: number, asked: LeastDemand): Part<Entry> | undefined {
     include(this.least, asked);
-    const place = this.#placeOf(arrivalOf(row)) + 1;
-    this.#rows.splice(place, 0, row);
+    const place = this.#placeOf(order) + 1;
+    this.#entries.splice(place, 0, entry);
     return this.size > NODE_MAX ? this.#cut(cutAt(this.size, place)) : undefined;
   }
 
-  take(arrival: number): void {
-    const place = this.#placeOf(arrival);
-    const row = this.#rows[place];
-    assert(row !== undefined && arrivalOf(row) === arrival, 'an item that leaves is there');
-    this.#rows.splice(place, 1);
+  take(order: number): void {
+    const place = this.#placeOf(order);
+    assert(place >= 0 && this.#orderAt(place) === order, 'an entry that leaves is there');
+    this.#entries.splice(place, 1);
     this.#isLoose = true;
   }
 
-  first(search: Search, from: number): WorkRow | undefined {
+  lower(_order: number, asked: LeastDemand): void {
+    include(this.least, asked);
+  }
+
+  first(search: Search<Entry>, from: number): Entry | undefined {
     const begin = this.#placeOf(from - 1) + 1;
     for (let place = begin; place < this.size; place++) {
-      const row = this.#rows[place] as WorkRow;
-      if (search.isFound(row)) return row;
+      const entry = this.#entries[place] as Entry;
+      if (search.isFound(entry)) return entry;
     }
     this.#tighten();
     return undefined;
@@ -115,35 +117,40 @@ class Leaf implements Part {
 
   #tighten(): void {
     if (!this.#isLoose) return;
-    this.least = leastOf(this.#rows.map(demandOfItem));
+    this.least = leastOf(this.#entries.map(this.#ordering.demandOf));
     this.#isLoose = false;
   }
 
-  #placeOf(arrival: number): number {
-    return lastUpTo(this.size, arrival, (place) => arrivalOf(this.#rows[place] as WorkRow));
+  #orderAt(place: number): number {
+    return this.#ordering.orderOf(this.#entries[place] as Entry);
   }
 
-  #cut(place: number): Part {
-    const rows = this.#rows.splice(place);
+  #placeOf(order: number): number {
+    return lastUpTo(this.size, order, (place) => this.#orderAt(place));
+  }
+
+  #cut(place: number): Part<Entry> {
+    const from = this.#orderAt(place);
+    const entries = this.#entries.splice(place);
     this.#isLoose = true;
     // At once, or the first claim that finds nothing would do it for every leaf.
     this.#tighten();
-    return new Leaf(arrivalOf(rows[0] as WorkRow), rows);
+    return new Leaf(this.#ordering, from, entries);
   }
 }
 
-function firstIn(part: Part, search: Search, from: number): WorkRow | undefined {
+function firstIn<Entry>(part: Part<Entry>, search: Search<Entry>, from: number): Entry | undefined {
   return search.mayFind(part.least) ? part.first(search, from) : undefined;
 }
 
-class Branch implements Part {
+class Branch<Entry> implements Part<Entry> {
   readonly from: number;
-  readonly parts: Part[];
+  readonly parts: Part<Entry>[];
   least: LeastDemand;
 
-  constructor(parts: Part[]) {
-    this.from = (parts[0] as Part).from;
+  constructor(parts: Part<Entry>[]) {
     this.parts = parts;
+    this.from = this.#part(0).from;
     this.least = leastOf(parts.map(({ least }) => least));
   }
 
@@ -151,44 +158,59 @@ class Branch implements Part {
     return this.parts.length;
   }
 
-  put(row: WorkRow, asked: LeastDemand): Part | undefined {
+  put(entry: Entry, order: number, asked: LeastDemand): Part<Entry> | undefined {
     include(this.least, asked);
-    const place = this.#placeOf(arrivalOf(row));
-    const rest = (this.parts[place] as Part).put(row, asked);
+    const place = this.#placeOf(order);
+    const rest = this.#part(place).put(entry, order, asked);
     if (rest === undefined) return undefined;
     this.parts.splice(place + 1, 0, rest);
     if (this.size <= NODE_MAX) return undefined;
     return new Branch(this.parts.splice(cutAt(this.size, place + 1)));
   }
 
-  take(arrival: number): void {
-    const place = this.#placeOf(arrival);
-    const part = this.parts[place] as Part;
-    part.take(arrival);
+  take(order: number): void {
+    const place = this.#placeOf(order);
+    const part = this.#part(place);
+    part.take(order);
     if (part.size === 0) this.parts.splice(place, 1);
   }
 
-  first(search: Search, from: number): WorkRow | undefined {
+  lower(order: number, asked: LeastDemand): void {
+    include(this.least, asked);
+    this.#part(this.#placeOf(order)).lower(order, asked);
+  }
+
+  first(search: Search<Entry>, from: number): Entry | undefined {
     const begin = this.#placeOf(from);
     for (let place = begin; place < this.size; place++) {
-      const row = firstIn(this.parts[place] as Part, search, from);
-      if (row !== undefined) return row;
+      const entry = firstIn(this.#part(place), search, from);
+      if (entry !== undefined) return entry;
     }
     if (begin === 0) this.least = leastOf(this.parts.map(({ least }) => least));
     return undefined;
   }
 
+  #part(place: number): Part<Entry> {
+    return this.parts[place] as Part<Entry>;
+  }
+
   /** What comes before all parts belongs to the first. */
-  #placeOf(arrival: number): number {
+  #placeOf(order: number): number {
     return Math.max(
       0,
-      lastUpTo(this.size, arrival, (place) => (this.parts[place] as Part).from),
+      lastUpTo(this.size, order, (place) => this.#part(place).from),
     );
   }
 }
 
-export class FirstFit {
-  #root: Part = new Leaf(0, []);
+export class FirstFit<Entry> {
+  readonly #ordering: Ordering<Entry>;
+  #root: Part<Entry>;
+
+  constructor(ordering: Ordering<Entry>) {
+    this.#ordering = ordering;
+    this.#root = new Leaf(ordering, 0, []);
+  }
 
   get isEmpty(): boolean {
     return this.#root.size === 0;
@@ -198,19 +220,26 @@ export class FirstFit {
     return this.#root.least;
   }
 
-  put(row: WorkRow): void {
-    const rest = this.#root.put(row, demandOfItem(row));
+  put(entry: Entry): void {
+    const { orderOf, demandOf } = this.#ordering;
+    const rest = this.#root.put(entry, orderOf(entry), demandOf(entry));
     if (rest !== undefined) this.#root = new Branch([this.#root, rest]);
   }
 
-  take(row: WorkRow): void {
-    this.#root.take(arrivalOf(row));
+  take(entry: Entry): void {
+    this.#root.take(this.#ordering.orderOf(entry));
     while (this.#root instanceof Branch && this.#root.size === 1)
-      this.#root = this.#root.parts[0] as Part;
+      this.#root = this.#root.parts[0] as Part<Entry>;
   }
 
-  /** The first item that is found among those that arrived at `from` or later. */
-  first(search: Search, from = 0): WorkRow | undefined {
+  /** Notes that the demand of an entry in the tree has become smaller. */
+  lower(entry: Entry): void {
+    const { orderOf, demandOf } = this.#ordering;
+    this.#root.lower(orderOf(entry), demandOf(entry));
+  }
+
+  /** The first entry that is found at `from` or behind. */
+  first(search: Search<Entry>, from = 0): Entry | undefined {
     return firstIn(this.#root, search, from);
   }
 }

@@ -29,17 +29,9 @@ import {
 } from '../machine/ordered-index.ts';
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../machine/table.ts';
-import { groupOf } from './pending-items.ts';
+import { type Grouped, groupOf } from './pending-items.ts';
 import { type Claimer, type Demand, demandOf, fits, vetoOf, without } from './shape.ts';
-import {
-  beginWaiting,
-  type Grouped,
-  type Place,
-  restAfter,
-  servedAt,
-  type Turn,
-  TURNS,
-} from './turns.ts';
+import { beginWaiting, type Place, restAfter, servedAt, type Turn, TURNS } from './turns.ts';
 import { WORK, type WorkRow, workRow } from './work-table.ts';
 
 interface LaneRow extends Omit<Turn, 'waits_since'> {

@@ -12,15 +12,17 @@
  * has the order.
  */
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
+import type { OwnIndex } from '../machine/row-index.ts';
 import type { TableDefinition } from '../machine/table.ts';
-import { arrivalOf } from './first-fit.ts';
-import { groupOf, PENDING } from './pending-items.ts';
+import { arrivalOf, type Grouped, groupOf, PENDING, type PendingItems } from './pending-items.ts';
 import { WORK, type WorkRow } from './work-table.ts';
 
 /** Turns remembered of groups that have nothing waiting; beyond, the one served longest ago counts as never served. */
 const TURNS_MAX = 10_000;
 /** Turns within one entry: above the most items of a claim. */
 const TURNS_PER_ENTRY = 128;
+/** Above the arrival of every item: an index is below 2^40. */
+const SERVED_FROM = 2 ** 50;
 
 export interface Turn {
   readonly queue: string;
@@ -42,14 +44,41 @@ export const TURNS: TableDefinition<Turn> = {
   indexes: {
     /** Groups at rest. */
     by_turn: { tuple: ({ served, waits_since }) => (waits_since === null ? [served] : undefined) },
-    waiting: {
-      tuple: ({ queue, priority, served, waits_since }) =>
-        waits_since === null ? undefined : [queue, -priority, served, waits_since],
-    },
   },
+  own: [(shared) => new TurnOrder(PENDING(shared))],
 };
 
-export type Grouped = Pick<WorkRow, 'queue' | 'priority' | 'group_key'>;
+type TurnInLine = Turn & { readonly waits_since: number };
+
+function isInLine(turn: Turn | undefined): turn is TurnInLine {
+  return turn !== undefined && turn.waits_since !== null;
+}
+
+/** Where a group stands among those of its priority. No two groups have the same number. */
+function orderOf({ served, waits_since }: TurnInLine): number {
+  return served === 0 ? waits_since : SERVED_FROM + served;
+}
+
+/** Keeps the groups of the pending items in the order of their turns. */
+class TurnOrder implements OwnIndex<Turn> {
+  readonly #pending: PendingItems;
+  #before: Turn | undefined;
+  #after: Turn | undefined;
+
+  constructor(pending: PendingItems) {
+    this.#pending = pending;
+  }
+
+  plan(before: Turn | undefined, after: Turn | undefined): void {
+    this.#before = before;
+    this.#after = after;
+  }
+
+  move(): void {
+    if (isInLine(this.#after)) this.#pending.place(this.#after, orderOf(this.#after));
+    else if (isInLine(this.#before)) this.#pending.displace(this.#before);
+  }
+}
 
 /** Where a claim stands: the entry, and the place of the item among those it was given. */
 export interface Place {

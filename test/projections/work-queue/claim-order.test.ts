@@ -149,6 +149,31 @@ describe('a claim', () => {
     expect(given).toBeGreaterThan(60);
   });
 
+  test('among more groups than one part of the tree holds gives what sorting would give', () => {
+    const item = fc.record({
+      group_key: fc.nat(150).map((number) => `g${number}`),
+      priority: fc.constantFrom(50, 50, 50, 90),
+      target_node: fc.constantFrom(null, null, 'n1', 'n2'),
+      requires: fc.record({ cpu_milli: fc.nat(900), memory_mib: fc.nat(900) }),
+    });
+    const resources = fc.record({ cpu_milli: fc.nat(3000), memory_mib: fc.nat(3000) });
+    const round = fc.tuple(fc.array(item, { minLength: 40, maxLength: 40 }), resources, node);
+    fc.assert(
+      fc.property(fc.array(round, { minLength: 12, maxLength: 12 }), (rounds) => {
+        const world = new QueueWorld();
+        world.do('raise_rules_version', { version: 2 });
+        for (const [number, [added, free, node_id]] of rounds.entries()) {
+          const items = added.map((columns, at) => ({ ...columns, work_id: `w${number}-${at}` }));
+          world.do('add_work_batch', { items });
+          const filter = { resources: free, max: 20 };
+          const expected = reference(world, node_id, CLAIM_FILTER.parse(filter));
+          expect(world.claimIds(node_id, filter)).toEqual(expected);
+        }
+      }),
+      runs(30),
+    );
+  });
+
   test('goes on with the turns of before when rules version 2 takes effect', () => {
     const world = new QueueWorld().add(['a1', 'a2'], { group_key: 'a' });
     world.add(['b1', 'b2'], { group_key: 'b' }).add(['c1', 'c2'], { group_key: 'c' });

@@ -80,6 +80,33 @@ describe('where 20 000 items ask for different amounts of memory', () => {
   });
 });
 
+describe('where 20 000 groups wait', () => {
+  let world: QueueWorld;
+  const resources = { ...FREE, memory_mib: 500 };
+  beforeAll(() => {
+    world = worldOf((place) => ({
+      group_key: `group-${place}`,
+      requires: { memory_mib: 1000 + place },
+    }));
+  });
+
+  test('a claimer that has too little for any looks at none of them', () => {
+    expect(world.claimIds('n1', { resources })).toEqual([]);
+    expect(looks()).toEqual({ items: 0, parts: 1 });
+  });
+
+  test('an item that joins a waiting group is found without looking at the other groups', () => {
+    world.do('add_work', { work_id: 'small', group_key: 'group-12345' });
+    expect(world.claimIds('n1', { resources })).toEqual(['small']);
+    expect(looks().parts).toBeLessThan(300);
+  });
+
+  test('they are served in the order in which they began to wait', () => {
+    expect(world.claimIds('n1', { resources: FREE, max: 3 })).toEqual(['w0', 'w1', 'w2']);
+    expect(looks().parts).toBeLessThan(100);
+  });
+});
+
 test('work for other nodes is not looked at', () => {
   const world = worldOf((place) => ({ target_node: `node-${place}` }));
   expect(world.claimIds('n1')).toEqual([]);
