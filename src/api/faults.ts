@@ -4,7 +4,7 @@
  */
 import type { z } from 'zod';
 import { memberOf, type Outline, outlineOf } from './outline.ts';
-import { isParent } from './wire/json.ts';
+import { isParent, type Malformed } from './wire/json.ts';
 import { nearest } from './wire/nearest.ts';
 import type { RequestFault } from './wire/problem.ts';
 
@@ -14,6 +14,8 @@ export const FAULTS_MAX = 100;
 const COMPARED_MAX = 3;
 /** Longer names are compared with nothing, and longer values are cut. */
 const TEXT_LENGTH_MAX = 64;
+/** Longer names are cut in pointers: each of a hundred faults below a name repeats it. */
+const NAME_LENGTH_MAX = 128;
 /** Fields whose values are not repeated: refusals end up in logs. */
 const SECRET = /secret|token|password|url/i;
 
@@ -29,8 +31,15 @@ export function below(place: string): Locate {
 
 export function pointerTo(path: readonly PropertyKey[]): string {
   return path
-    .map((name) => `/${String(name).replaceAll('~', '~0').replaceAll('/', '~1')}`)
+    .map(
+      (name) =>
+        `/${cut(String(name), NAME_LENGTH_MAX).replaceAll('~', '~0').replaceAll('/', '~1')}`,
+    )
     .join('');
+}
+
+export function malformed({ path, detail }: Malformed): RequestFault {
+  return { pointer: pointerTo(path), code: 'malformed', detail };
 }
 
 /** A value and the schema that refused it. */
@@ -83,8 +92,11 @@ export function quoted(text: string): string {
 }
 
 function shortened(value: unknown): unknown {
-  if (typeof value !== 'string') return value;
-  const text = value.length > TEXT_LENGTH_MAX ? `${value.slice(0, TEXT_LENGTH_MAX)}…` : value;
+  return typeof value === 'string' ? cut(value, TEXT_LENGTH_MAX) : value;
+}
+
+function cut(whole: string, length: number): string {
+  const text = whole.length > length ? `${whole.slice(0, length)}…` : whole;
   // Half a character becomes U+FFFD: strict readers of JSON refuse it.
   return Buffer.from(text).toString();
 }

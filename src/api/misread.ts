@@ -8,6 +8,7 @@
 import type { z } from 'zod';
 import { FAULTS_MAX, type Locate, noSuchField, pointerTo, shown } from './faults.ts';
 import { ANYTHING, memberOf, type Outline, outlineOf } from './outline.ts';
+import { faultOfTime } from './times.ts';
 import { isParent } from './wire/json.ts';
 import type { RequestFault } from './wire/problem.ts';
 
@@ -15,9 +16,6 @@ import type { RequestFault } from './wire/problem.ts';
 const LONG_INTEGERS = /(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 const STRINGS = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 const WELL_FORMED = /^[^\ud800-\udfff]*$/u;
-/** Milliseconds before this are in 1970 to 1973: somebody meant seconds. */
-const MILLISECONDS_MIN = 1e11;
-
 type Fields = Readonly<Record<string, unknown>>;
 
 /** What is known of the request that a value came in. */
@@ -97,8 +95,8 @@ class Looking {
   }
 
   #known(name: string, value: unknown): void {
-    if (name === 'not_before' && isSeconds(value))
-      this.#fault('too-small', 'milliseconds since 1970, not seconds; multiply it by 1000', value);
+    const fault = faultOfTime(name, value);
+    if (fault !== undefined) this.#fault(fault.code, fault.detail, value);
   }
 
   /** Strict schemas refuse unknown fields themselves. Fields of the path may be repeated, as long as both say the same. */
@@ -125,10 +123,6 @@ class Looking {
   }
 }
 
-function isSeconds(time: unknown): boolean {
-  return typeof time === 'number' && time > 0 && time < MILLISECONDS_MIN;
-}
-
 function isCut(value: unknown): boolean {
   return typeof value === 'string' && !WELL_FORMED.test(value);
 }
@@ -137,13 +131,16 @@ function isLong(value: unknown): value is number {
   return Number.isInteger(value) && !Number.isSafeInteger(value);
 }
 
-/** What long integers of a text became, where that is another number: all numbers are doubles. */
+/** What long integers of a text became, where that is written with other digits: all numbers are doubles. */
 function inexactIn(text: string): ReadonlySet<number> {
   const integers = text.replaceAll(STRINGS, '""').match(LONG_INTEGERS) ?? [];
-  const read = integers.map((digits) => [digits, Number(digits)] as const);
-  return new Set(
-    read.flatMap(([digits, number]) =>
-      Number.isFinite(number) && BigInt(digits) !== BigInt(number) ? [number] : [],
-    ),
-  );
+  return new Set(integers.filter((digits) => !comesBack(digits)).map(Number));
+}
+
+/** Answers have the shortest digits of a double: 2^63 is one, but comes back as 9223372036854776000. */
+function comesBack(digits: string): boolean {
+  const shortest = Number(digits)
+    .toExponential()
+    .replaceAll(/\.|e.*/g, '');
+  return shortest.padEnd(digits.length, '0') === digits;
 }

@@ -52,7 +52,7 @@ test.each([
     'lease_s',
   ],
   ['complete_work', { result: { caption: 'party \ud83c' } }, '/data/result/caption', 'half a char'],
-  ['complete_work', { result: { '\ud83c': 1 } }, '/data/result/\ud83c', 'half a char'],
+  ['complete_work', { result: { '\ud83c': 1 } }, '/data/result/\ufffd', 'half a char'],
   ['complete_work', { constructor: 1 }, '/data/constructor', 'no such field'],
 ])('%s by name with %j is refused', async (type, said, pointer, cause) => {
   const data = 'items' in said ? said : { work_id: id, ...said };
@@ -174,6 +174,9 @@ test.each([
   ['/v1/stream?type=add_work,work_added', '/query/type', 'add_work, add_work_batch'],
   ['/v1/stream?after=', '/query/after', 'whole number'],
   ['/v1/log/2.5', '/path/index', 'whole number'],
+  ['/v1/stats/windows?job=j&to=1900000000', '/query/to', 'not seconds'],
+  ['/v1/stats/windows?job=j&from=2030-01-01', '/query/from', 'milliseconds since 1970'],
+  ['/v1/stats/windows?job=j&from=1900000000000&to=1800000000000', '/query/from', 'swap'],
   ['/v1/work?queue=', '/query/queue', 'empty'],
   ['/v1/work?limit=1001', '/query/limit', '1000'],
 ])('%s is refused with the cause', async (url, pointer, cause) => {
@@ -204,4 +207,50 @@ test('an item whose id is a word of a path can be read back', async () => {
   await ask.post('/v1/assignments', { job_id: 'stats', node_id: 'n' });
   expect((await ask.get('/v1/assignments?job=stats')).body.items).toHaveLength(1);
   expect((await ask.get('/v1/assignments?job=stats&node=m')).body.items).toEqual([]);
+});
+
+test.each([
+  ['{"priority":1,"priority":90}', '/priority', 'comes twice'],
+  ['{"config":{"rate":1e400}}', '/config/rate', 'beyond'],
+  ['{"config":{"seed":9223372036854775808}}', '/config/seed', 'lose digits'],
+  ['{"not_before":1900000000000000}', '/not_before', 'not microseconds'],
+  ['{"not_before":"2030-01-01T00:00:00Z"}', '/not_before', 'milliseconds since 1970'],
+])('the item %s is refused with field and cause', async (text, pointer, cause) => {
+  const { body } = await ask.post('/v1/work', text);
+  expect(body.errors).toMatchObject([{ pointer, detail: expect.stringContaining(cause) }]);
+});
+
+test('a long integer is taken if it comes back with the same digits', async () => {
+  const config = '"config":{"flops":12345678901234567000,"debt":-9007199254740994}';
+  await ask.post('/v1/work', `{"work_id":"long",${config}}`);
+  expect((await ask.get('/v1/work/long')).text).toContain(config);
+});
+
+test('a refusal does not repeat a long name for each fault below it', async () => {
+  const config = { ['k'.repeat(100_000)]: Array.from({ length: 100 }, () => '\ud83c') };
+  const { body, text } = await ask.post('/v1/work', { config });
+  expect(body.errors).toHaveLength(100);
+  expect(text.length).toBeLessThan(30_000);
+});
+
+test.each([
+  ['UTF-16', Buffer.from('\ufeff{}', 'utf16le')],
+  ['UTF-16', Buffer.from('{}', 'utf16le')],
+  ['Content-Encoding: gzip', gzipSync('{}')],
+])('a body that is no UTF-8 is refused with "%s"', async (cause, bytes) => {
+  expect(await sent(bytes)).toEqual([400, expect.stringContaining(cause)]);
+});
+
+test('measurements are written and asked for in milliseconds, in steps of any duration', async () => {
+  await ask.post('/v1/upgrade');
+  const at = Date.now();
+  const values = [{ value: 1, count: 300 }];
+  const windows = [{ job_id: 'j', count: 300, sum: 300, min: 1, max: 1, values }];
+  const data = { node_id: 'n', boot: 'b', sequence: 1, duration_ms: 5000, windows };
+  const flush = (time: number) =>
+    ask.post('/v1/commands', { type: 'flush_stats_window', data: { ...data, at: time } });
+  expect((await flush(Math.floor(at / 1000))).body.errors).toMatchObject([{ pointer: '/data/at' }]);
+  await flush(at);
+  const { body } = await ask.get(`/v1/stats/windows?job=j&from=${at}&to=${at + 1}&step=5m`);
+  expect(body.items).toMatchObject([{ at, rate: 1 }]);
 });

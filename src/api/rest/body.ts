@@ -5,13 +5,6 @@ import { type JsonRead, readJson } from '../wire/json.ts';
 import { invalid, problem, type Problem } from '../wire/problem.ts';
 import { type Body, BODY_BYTES_MAX } from './endpoint.ts';
 
-/** Some editors put it before the text, and JSON does not know it. */
-const BYTE_ORDER_MARK = /^\ufeff/;
-const NOT_TEXT: JsonRead = {
-  kind: 'malformed',
-  detail: 'the text is not UTF-8; encode it as UTF-8',
-};
-
 /** A body that cannot be decompressed. */
 export class UnreadableBody extends Error {
   readonly problem: Problem;
@@ -25,10 +18,22 @@ export class UnreadableBody extends Error {
 /** The bytes are kept, too: their fingerprint tells retries apart. */
 export function bodyOf(bytes: Buffer): Body | undefined {
   if (bytes.length === 0) return undefined;
-  return {
-    bytes,
-    json: isUtf8(bytes) ? readJson(bytes.toString().replace(BYTE_ORDER_MARK, '')) : NOT_TEXT,
-  };
+  // UTF-16 without a byte order mark passes for UTF-8, but JSON has no zero bytes.
+  const isText = isUtf8(bytes) && !bytes.subarray(0, 2).includes(0);
+  const json: JsonRead = isText
+    ? readJson(bytes.toString())
+    : { kind: 'malformed', detail: whyNoText(bytes), path: [] };
+  return { bytes, json };
+}
+
+const GZIP_MAGIC = '1f8b';
+
+function whyNoText(bytes: Buffer): string {
+  if (bytes.toString('hex', 0, 2) === GZIP_MAGIC)
+    return 'the body is gzip, not UTF-8 text; send the header Content-Encoding: gzip';
+  return bytes.subarray(0, 4).includes(0)
+    ? 'the text is UTF-16 or UTF-32, not UTF-8; encode it as UTF-8'
+    : 'the text is not UTF-8; encode it as UTF-8';
 }
 
 const unchanged = (bytes: Buffer): Buffer => bytes;

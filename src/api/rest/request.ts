@@ -2,7 +2,7 @@
  * Reads a request with the schemas of its endpoint: everything it got wrong is told at once.
  */
 import type { z } from 'zod';
-import { below } from '../faults.ts';
+import { below, malformed } from '../faults.ts';
 import { parse, parseQuery, type Read } from '../parsing.ts';
 import { invalid, type Problem, type RequestFault } from '../wire/problem.ts';
 import type { Body, Incoming } from './endpoint.ts';
@@ -103,7 +103,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The members of a body that must be an object. */
 export function objectIn(body: Body | undefined): Read<Fields> {
   if (body === undefined) return { kind: 'read', value: {} };
-  if (body.json.kind === 'malformed') return faulty('malformed', body.json.detail);
+  if (body.json.kind === 'malformed') return { kind: 'faults', faults: [malformed(body.json)] };
   return isObject(body.json.value)
     ? { kind: 'read', value: body.json.value }
     : faulty('invalid-type', 'the body is not a JSON object; send its fields between { and }');

@@ -2,7 +2,9 @@
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { MERGED_MAX, statsSteps } from '../../projections/stats/stat-queries.ts';
-import { COUNT as A_COUNT, INDEX as A_TIME } from './fields.ts';
+import { faultOfTime } from '../times.ts';
+import { parseDuration } from '../wire/quantities.ts';
+import { INDEX } from './fields.ts';
 import { COUNT, TIME } from '../responses/parts.ts';
 import { invalid } from '../wire/problem.ts';
 import { type Endpoint, ok, refusal, type Reply } from './endpoint.ts';
@@ -10,7 +12,18 @@ import { IN_GROUP } from './meant-group.ts';
 import { query } from './query.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
-const STEP_SECONDS = 60;
+const STEP_MS = 60_000;
+
+const A_TIME = z.preprocess((text, context) => {
+  const fault = faultOfTime('at', Number(text) || text);
+  if (fault !== undefined) context.addIssue({ code: 'custom', message: fault.detail });
+  return text;
+}, INDEX);
+
+const STEP = z
+  .string()
+  .transform((text) => parseDuration(text) ?? 0)
+  .refine((step) => step >= 1000, 'send a duration of a second or more, such as 60 or 5m');
 
 const StatsWindows = z
   .object({
@@ -34,7 +47,26 @@ const StatsWindows = z
 
 function tooMany(): Reply {
   const detail = `the range holds more than ${MERGED_MAX} windows; ask for a shorter one`;
-  return refusal(invalid([{ pointer: '/query/from', code: 'too_big', detail }]));
+  return refusal(invalid([{ pointer: '/query/from', code: 'too-big', detail }]));
+}
+
+interface Range {
+  readonly from?: number | undefined;
+  readonly to?: number | undefined;
+}
+
+function rangeOf(asked: Range, present: number): { readonly from: number; readonly to: number } {
+  const { to = present + 1, from = to - HOUR_MS } = asked;
+  return { from, to };
+}
+
+function isBackwards({ from = 0, to = Number.POSITIVE_INFINITY }: Range): boolean {
+  return from > to;
+}
+
+function backwards({ from, to }: Range): Reply {
+  const detail = `the range would begin after its end, ${to}; swap from and to`;
+  return refusal(invalid([{ pointer: '/query/from', code: 'too-big', detail, value: from }]));
 }
 
 export const STATS: readonly Endpoint[] = [
@@ -52,14 +84,18 @@ export const STATS: readonly Endpoint[] = [
       to: A_TIME.optional().describe(
         'The end of the range, in milliseconds since 1970. By default, now.',
       ),
-      step: A_COUNT.default(STEP_SECONDS).describe('The length of a step in seconds.'),
+      step: STEP.default(STEP_MS).describe('The length of a step, such as 5m, or in seconds.'),
     },
     consistency: 'local',
     reply: ({ group, query: asked }) => {
+      if (isBackwards(asked)) return backwards(asked);
       // Windows carry the wall clock of their senders, and log time can be hours behind that.
-      const to = asked.to ?? group.wallClock() + 1;
-      const range = { job_id: asked.job, from: asked.from ?? to - HOUR_MS, to };
-      const items = statsSteps(group.machine.tables, { ...range, step_ms: asked.step * 1000 });
+      const range = rangeOf(asked, group.wallClock());
+      const items = statsSteps(group.machine.tables, {
+        ...range,
+        job_id: asked.job,
+        step_ms: asked.step,
+      });
       return items === undefined ? tooMany() : ok({ items });
     },
   }),

@@ -11,7 +11,7 @@
  */
 import { z } from 'zod';
 import type { RequestFault } from '../wire/problem.ts';
-import { below, noSuchField, pointerTo } from '../faults.ts';
+import { below, malformed, noSuchField, pointerTo } from '../faults.ts';
 import { ANYTHING, memberOf, outlineOf } from '../outline.ts';
 import { parse } from '../parsing.ts';
 import { CALL_METHODS } from '../rest/call-router.ts';
@@ -104,7 +104,7 @@ type FrameRead = MessagesRead | { readonly kind: 'bad'; readonly faults: readonl
 /** Reads a frame of text. Never throws. */
 export function readFrameText(text: string): FrameRead {
   const read = readJson(text);
-  if (read.kind === 'malformed') return bad('malformed', read.detail);
+  if (read.kind === 'malformed') return { kind: 'bad', faults: [malformed(read)] };
   const { value } = read;
   if (!Array.isArray(value)) return readMessages([value], false);
   return value.length > FRAME_MESSAGES_MAX

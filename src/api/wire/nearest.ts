@@ -8,18 +8,21 @@ const NEAR_SHARE = 0.5;
 
 /** How many letters have to be inserted, removed or replaced to make one word of the other. */
 export function distance(one: string, other: string): number {
-  let row = Array.from({ length: other.length + 1 }, (_, at) => at);
-  for (const [place, letter] of one.split('').entries()) row = nextRow(row, place, letter, other);
-  return row.at(-1) ?? 0;
+  const row = Array.from({ length: other.length + 1 }, (_, at) => at);
+  for (let place = 0; place < one.length; place++) advance(row, one.charCodeAt(place), other);
+  return cell(row, other.length);
 }
 
-function nextRow(above: readonly number[], place: number, letter: string, other: string): number[] {
-  const row = [place + 1];
-  for (const [at, otherLetter] of other.split('').entries()) {
-    const replaced = cell(above, at) + Number(letter !== otherLetter);
-    row.push(Math.min(replaced, cell(above, at + 1) + 1, cell(row, at) + 1));
+/** In place: one frame of a websocket may bring thousands of unknown names. */
+function advance(row: number[], letter: number, other: string): void {
+  let diagonal = cell(row, 0);
+  row[0] = diagonal + 1;
+  for (let at = 0; at < other.length; at++) {
+    const above = cell(row, at + 1);
+    const replaced = diagonal + Number(letter !== other.charCodeAt(at));
+    row[at + 1] = Math.min(replaced, above + 1, cell(row, at) + 1);
+    diagonal = above;
   }
-  return row;
 }
 
 function cell(row: readonly number[], at: number): number {
@@ -27,11 +30,17 @@ function cell(row: readonly number[], at: number): number {
 }
 
 export function nearest(word: string, known: readonly string[]): string | undefined {
+  const reach = word.length * NEAR_SHARE;
   const ranked = known
+    .filter((name) => Math.abs(name.length - word.length) <= reach || sharePart(name, word))
     .map((name) => ({ name, distance: distance(word, name) }))
     .sort((one, other) => one.distance - other.distance);
-  const near = ranked.find(({ distance: far }) => far <= word.length * NEAR_SHARE);
-  return (near ?? ranked.find(({ name }) => isPart(name, word) || isPart(word, name)))?.name;
+  const near = ranked.find(({ distance: far }) => far <= reach);
+  return (near ?? ranked.find(({ name }) => sharePart(name, word)))?.name;
+}
+
+function sharePart(one: string, other: string): boolean {
+  return isPart(one, other) || isPart(other, one);
 }
 
 /** Whether a name is one of the words that another is made of. */

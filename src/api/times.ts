@@ -1,0 +1,43 @@
+/** Times are milliseconds since 1970. Another unit, or a date as text, is refused: it would mean another year. */
+import type { RequestFault } from './wire/problem.ts';
+
+type Fault = Pick<RequestFault, 'code' | 'detail'>;
+
+/** The year 1973 in milliseconds, and 5138 in seconds. */
+const MILLISECONDS_MIN = 1e11;
+/** The year 5138 in milliseconds, and 1973 in microseconds. */
+const MILLISECONDS_MAX = 1e14;
+/** The year 2001 in seconds. */
+const RECENT_SECONDS = 1e9;
+
+/** The fields that hold a time, each with the least number that is taken for seconds. A small `not_before` is a delay. */
+const TIMES: ReadonlyMap<string, number> = new Map([
+  ['not_before', 1],
+  ['at', RECENT_SECONDS],
+]);
+
+const NO_TIME = 'send milliseconds since 1970, such as 1900000000000';
+
+/** @returns undefined where the field holds no time, or a plausible one */
+export function faultOfTime(field: string, value: unknown): Fault | undefined {
+  const secondsMin = TIMES.get(field);
+  if (secondsMin === undefined) return undefined;
+  if (typeof value === 'number') return faultOfUnit(value, secondsMin);
+  return isDate(value) ? { code: 'invalid-type', detail: `it is a date; ${NO_TIME}` } : undefined;
+}
+
+function faultOfUnit(time: number, secondsMin: number): Fault | undefined {
+  if (time >= MILLISECONDS_MAX)
+    return {
+      code: 'too-big',
+      detail:
+        'milliseconds since 1970, not microseconds or nanoseconds; divide it by 1000 or 1000000',
+    };
+  return time >= secondsMin && time < MILLISECONDS_MIN
+    ? { code: 'too-small', detail: 'milliseconds since 1970, not seconds; multiply it by 1000' }
+    : undefined;
+}
+
+function isDate(value: unknown): boolean {
+  return typeof value === 'string' && /^\d{4}-\d\d-\d\d/.test(value);
+}
