@@ -57,6 +57,7 @@ const PARTS: Readonly<Record<string, (schema: never) => Partial<Outline>>> = {
   readonly: wrapped,
   pipe: (schema: z.ZodPipe) => outlineOf(schema.in),
   enum: ({ options }: z.ZodEnum) => ({ words: options.map(String) }),
+  union: ({ options }: z.ZodUnion) => ({ words: options.flatMap((one) => outlineOf(one).words) }),
   array: ({ element, def }: z.ZodArray) => ({
     element: outlineOf(element),
     lengthMax: Math.min(...(def.checks ?? []).map(lengthMaxOf)),

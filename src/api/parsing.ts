@@ -40,6 +40,8 @@ export function parseQuery<Schema extends z.ZodType>(
   query: Fields,
 ): Read<z.output<Schema>> {
   const outline = outlineOf(schema);
+  const faults = Object.entries(query).flatMap((parameter) => slipsIn(parameter, outline));
+  if (faults.length > 0) return { kind: 'faults', faults };
   const spelled = Object.entries(query).map(([name, text]) => {
     const lower = String(text).toLowerCase();
     return [
@@ -47,7 +49,29 @@ export function parseQuery<Schema extends z.ZodType>(
       memberOf(outline, name).words.find((word) => word.toLowerCase() === lower) ?? text,
     ];
   });
-  return parse(schema, Object.fromEntries(spelled), below('/query'));
+  return parse(schema, Object.fromEntries(spelled), IN_QUERY);
+}
+
+const IN_QUERY = below('/query');
+const REPEATED = {
+  code: 'repeated',
+  detail: 'the parameter comes twice; send it once, with commas if it takes a list',
+};
+const EMPTY = { code: 'empty', detail: 'the parameter is empty; leave it out, or give it a value' };
+
+/**
+ * An empty parameter is mostly a variable of a script that was not set: as a filter it would mean something else. The routes
+ * that ignore unknown parameters have their own rules for empty ones.
+ */
+function slipsIn([name, text]: readonly [string, unknown], outline: Outline): RequestFault[] {
+  if (memberOf(outline, name) === ANYTHING) return [];
+  const slip = slipOf(text, outline);
+  return slip === undefined ? [] : [{ pointer: IN_QUERY([name]), ...slip }];
+}
+
+function slipOf(text: unknown, { dropsUnknown }: Outline): typeof EMPTY | undefined {
+  if (Array.isArray(text)) return REPEATED;
+  return text === '' && !dropsUnknown ? EMPTY : undefined;
 }
 
 function parseWhole<Schema extends z.ZodType>(

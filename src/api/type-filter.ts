@@ -30,7 +30,8 @@ function patternsIn(list: string): readonly string[] {
 function readFilter(list: string): Matches | string {
   const patterns = patternsIn(list);
   const matches = readGlobs(patterns.join(','));
-  if (matches === undefined) return 'a comma-separated list such as *_work,*_lock';
+  if (matches === undefined)
+    return 'send a comma-separated list of up to 32 patterns, such as *_work,*_lock';
   const futile = patterns.find((pattern) => !KNOWN_TYPES.some(readGlobs(pattern) as Matches));
   return futile === undefined
     ? matches

@@ -84,3 +84,18 @@ test('a list ends at 4 MiB, whatever its limit, and its cursor goes on behind it
   }
   expect(seen).toEqual([...Array.from({ length: LONG }, (_, n) => `long-${n}`), 'live', 'whole']);
 });
+
+test('the lists of the source systems end within 4 MiB', async () => {
+  for (let n = 0; n < LONG; n += 1) {
+    const work_id = `wide-${n}`;
+    await ask.post('/v1/work', { work_id, config: { text: TEXT } });
+    if (n % 2 === 0) continue;
+    await ask.post('/v1/work/claim', { node_id: 'worker', work_id });
+    await ask.post(`/v1/work/${work_id}/start`);
+  }
+  for (const path of ['/work/history', '/work/status', '/api/jobs']) {
+    const { text } = await ask.get(path);
+    expect(text.length, path).toBeGreaterThan(TEXT.length);
+    expect(text.length, path).toBeLessThanOrEqual(4 * MIB);
+  }
+});

@@ -172,7 +172,10 @@ test.each([
   ['/v1/log?limt=5', '/query/limt', 'no such field'],
   ['/v1/log?type=work_*,ad_lock', '/query/type', 'begin with a verb, as in *_work'],
   ['/v1/stream?type=add_work,work_added', '/query/type', 'add_work, add_work_batch'],
-  ['/v1/stream?after=', '/query/after', 'whole number'],
+  ['/v1/stream?after=', '/query/after', 'empty'],
+  ['/v1/work?status=pending&status=dead', '/query/status', 'comes twice'],
+  ['/v1/upgrade?group=job/7', '/query/group', 'no such field'],
+  ['/api/jobs?type=', '/query/type', 'too short'],
   ['/v1/log/2.5', '/path/index', 'whole number'],
   ['/v1/stats/windows?job=j&to=1900000000', '/query/to', 'not seconds'],
   ['/v1/stats/windows?job=j&from=2030-01-01', '/query/from', 'milliseconds since 1970'],
@@ -253,4 +256,68 @@ test('measurements are written and asked for in milliseconds, in steps of any du
   await flush(at);
   const { body } = await ask.get(`/v1/stats/windows?job=j&from=${at}&to=${at + 1}&step=5m`);
   expect(body.items).toMatchObject([{ at, rate: 1 }]);
+});
+
+test('every operation under /v1 refuses an unknown parameter', async () => {
+  for (const { method, path } of ENDPOINTS.filter((one) => one.path.startsWith('/v1/'))) {
+    const { text } = await ask.send(method, `${path.replaceAll(/\{\w+\}/g, 'x')}?mistyped=1`, {});
+    expect(text, `${method} ${path}`).toContain('"/query/mistyped"');
+  }
+  expect((await ask.get('/health?from=balancer')).status).toBe(200);
+});
+
+test('the words of a stream count in any letter case', async () => {
+  const socket = await node.server.injectWS('/v1/stream?after=None&answers=BRIEF', {
+    headers: { host: 'localhost' },
+  });
+  expect(socket.readyState).toBe(socket.OPEN);
+  socket.terminate();
+});
+
+test('a filter in the body of a GET is refused', async () => {
+  expect((await ask.send('GET', '/v1/work', { status: 'dead' })).text).toContain('body of a GET');
+  expect((await ask.send('GET', '/v1/work', {})).status).toBe(200);
+});
+
+test('announced JSON that does not come is refused where it would carry data', async () => {
+  for (const url of [`/v1/work/${id}/complete`, '/v1/queues/default/purge', '/work/add'])
+    expect((await ask.post(url, '')).text, url).toContain('the body is empty');
+  expect((await ask.post(`/v1/work/${id}/start`, '')).status).toBe(200);
+  expect((await ask.send('POST', `/v1/work/${id}/complete`)).status).toBe(200);
+});
+
+test('an empty form is no body', async () => {
+  const form = { 'content-type': 'application/x-www-form-urlencoded', 'content-length': '0' };
+  expect((await ask.post(`/v1/work/${id}/cancel`, '', form)).status).toBe(200);
+});
+
+test('a condition is taken without quotes, and never ignored', async () => {
+  const { changed_index } = (await ask.get(`/v1/work/${id}`)).body;
+  const start = (headers: Record<string, string>) => ask.post(`/v1/work/${id}/start`, {}, headers);
+  const current = { 'if-match': String(changed_index) };
+  const unread = [{ pointer: '/headers/if-match' }];
+  expect((await ask.post('/v1/raft/snapshot', {}, current)).body.errors).toMatchObject(unread);
+  expect((await start({ ...current, 'if-none-match': '*' })).body.errors).toMatchObject(unread);
+  expect([(await start(current)).status, (await start(current)).status]).toEqual([200, 412]);
+});
+
+test('query and body may not give a field two values', async () => {
+  const held = {
+    owner: 'ann',
+    token: (await ask.put('/v1/locks/two', { owner: 'ann' })).body.token,
+  };
+  const release = (query: string) => ask.send('DELETE', `/v1/locks/two?${query}`, held);
+  expect((await release('owner=bob')).body.errors).toMatchObject([{ pointer: '/query/owner' }]);
+  expect((await release(`owner=ann&token=${held.token}`)).status).toBe(200);
+});
+
+test('a ~ in a path lets any id through', async () => {
+  await ask.post('/v1/work', { work_id: 'stats' });
+  expect((await ask.get('/v1/work/~stats')).body).toMatchObject({ work_id: 'stats' });
+});
+
+test('the routes of the source systems refuse a number that loses digits, unless they ignore its field', async () => {
+  const { body } = await ask.post('/work/add', '{"config":{"seed":9007199254740993}}');
+  expect(body.errors).toMatchObject([{ pointer: '/config/seed' }]);
+  expect((await ask.post('/work/add', '{"seed":9007199254740993}')).status).toBe(200);
 });

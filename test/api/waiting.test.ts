@@ -4,6 +4,7 @@ import { type Parked, PARKED_MAX, ParkedClaims } from '../../src/api/parked-clai
 import { claimerOf } from '../../src/projections/work-queue/shape.ts';
 import { CLAIM_FILTER } from '../../src/projections/work-queue/work-item.ts';
 import { realClock } from '../../src/node/real-clock.ts';
+import { Asking } from './ask.ts';
 import { type RunningNode, startNode } from './running-node.ts';
 
 let node: RunningNode;
@@ -50,6 +51,18 @@ test('I8: so many may wait for an index, and no more', async () => {
   applied.stop();
   expect(new Set(await Promise.all(waits))).toEqual(new Set(['stopped']));
   expect(await applied.reaches(wait)).toBe('stopped');
+});
+
+test('where too many wait, a long poll gets an empty answer and a read with min_index is refused', async () => {
+  const ask = new Asking(node.server);
+  const { reads } = node.group.memory;
+  const head = node.group.machine.position.index;
+  reads.take(reads.limit);
+  const poll = await ask.get(`/v1/log?after=${head}&wait=60s`);
+  const read = await ask.get(`/v1/work?min_index=${head + 1}`);
+  reads.release(reads.limit);
+  expect([poll.status, poll.body]).toEqual([200, { items: [], covered: head, head }]);
+  expect([read.status, read.body.code]).toEqual([429, 'backpressure']);
 });
 
 test('I8: so many claims may be parked, and no more', async () => {

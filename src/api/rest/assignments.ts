@@ -22,7 +22,7 @@ import {
   Placement,
 } from '../responses/assignments.ts';
 import { type Endpoint, type Incoming, ok } from './endpoint.ts';
-import { exact } from './exact-body.ts';
+import { exact } from './exact-request.ts';
 import { list, LIST, only } from './list.ts';
 import { notFound, query, resourceOr404 } from './query.ts';
 import { objectIn } from './request.ts';

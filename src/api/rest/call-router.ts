@@ -21,6 +21,7 @@ import {
   routePattern,
   type Serving,
   type Shared,
+  unescaped,
 } from './endpoint.ts';
 import { answerAt } from './sending.ts';
 
@@ -118,7 +119,7 @@ async function replyOf(found: Found, { called, gone, serving }: Asked): Promise<
   return endpoint.reply(serving, {
     method,
     path: bare(path),
-    params,
+    params: unescaped(params),
     query,
     headers,
     body: bodyOf(Buffer.from(body)),

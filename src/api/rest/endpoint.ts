@@ -111,3 +111,20 @@ export const PARAM_LENGTH_MAX = 512;
 export function routePattern(path: string): string {
   return path.replaceAll(/\{(\w+)\}/g, ':$1');
 }
+
+/**
+ * The values of a path. A `~` before one is dropped: clients take `.` and `..` out of a path, and `stats` is a path of its own.
+ * No id has this character.
+ */
+export function unescaped(params: unknown): Readonly<Record<string, string>> {
+  const values = params as Readonly<Record<string, string>>;
+  for (const name in values)
+    if (values[name]?.startsWith('~') === true) return withoutTildes(values);
+  return values;
+}
+
+function withoutTildes(values: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    Object.entries(values).map(([name, value]) => [name, value.replace(/^~/, '')]),
+  );
+}

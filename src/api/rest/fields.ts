@@ -24,7 +24,8 @@ const DURATION = z
 const DIGITS = /^\d{1,16}$/;
 /** What is no number is told so; a number out of range gets the reason of zod. */
 const WHOLE = z.int({
-  error: ({ code }) => (code === 'invalid_type' ? 'a whole number, such as 100' : undefined),
+  error: ({ code }) =>
+    code === 'invalid_type' ? 'send a whole number from 0 up, such as 100' : undefined,
 });
 
 /** A whole number as text. An empty one is none, where `Number` would say 0. */
@@ -72,10 +73,11 @@ export const WRITE = {
   timeout: TIMEOUT,
 };
 
+/** Shells take the quotes off. */
 const IF_MATCH = z
   .string()
-  .regex(/^(W\/)?"\d{1,16}"$/, 'send an ETag of this service, such as "42"')
-  .transform((tag) => Number.parseInt(tag.replace(/\D+/, ''), 10));
+  .regex(/^(?:(?:W\/)?"\d{1,16}"|\d{1,16})$/, 'send an ETag of this service, such as "42"')
+  .transform((tag) => Number.parseInt(tag.replace(/^\D+/, ''), 10));
 
 const VISIBLE = /^[\x21-\x7e]{1,128}$/;
 const TRACEPARENT = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/;
@@ -84,7 +86,7 @@ const TRACEPARENT = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/;
 export const WRITE_HEADERS = z.object({
   'idempotency-key': z
     .string()
-    .regex(VISIBLE, 'send 1 to 128 visible characters')
+    .regex(VISIBLE, 'send 1 to 128 visible ASCII characters, without spaces')
     .optional()
     .describe('A retry with the same key gets the outcome of the first attempt. A UUIDv7 is best.'),
   'if-match': IF_MATCH.optional().describe('Write only if nothing changed since this ETag.'),

@@ -21,7 +21,7 @@ import {
   WorkflowDcResultPage,
 } from '../responses/jobs.ts';
 import { type Endpoint, type Method, ok } from './endpoint.ts';
-import { exact } from './exact-body.ts';
+import { exact } from './exact-request.ts';
 import { INDEX } from './fields.ts';
 import { list, LIST } from './list.ts';
 import { IN_GROUP } from './meant-group.ts';

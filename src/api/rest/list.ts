@@ -15,6 +15,7 @@ export const LIST = {
 export const LIST_BYTES_MAX = 4 * 1024 * 1024;
 /** What stands around the items. */
 const FRAME_BYTES = 4096;
+export const ITEMS_BYTES_MAX = LIST_BYTES_MAX - FRAME_BYTES;
 
 interface Wanted {
   readonly limit: number;
@@ -37,7 +38,7 @@ export function list<Item>(
 
 /** How many of the first texts an answer takes, one at least. */
 function countOfFitting(texts: readonly string[]): number {
-  let room = LIST_BYTES_MAX - FRAME_BYTES;
+  let room = ITEMS_BYTES_MAX;
   const beyond = texts.findIndex((text) => {
     room -= Buffer.byteLength(text) + 1;
     return room < 0;

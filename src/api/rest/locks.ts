@@ -3,7 +3,7 @@ import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { listLocks, lockView } from '../../projections/locks/lock-queries.ts';
 import { Lock, LockPage } from '../responses/locks.ts';
 import type { Endpoint } from './endpoint.ts';
-import { exact } from './exact-body.ts';
+import { exact } from './exact-request.ts';
 import { INDEX } from './fields.ts';
 import { list, LIST } from './list.ts';
 import { now, query, resourceOr404 } from './query.ts';

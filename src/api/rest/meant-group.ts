@@ -12,7 +12,7 @@ import { tokenOffset } from '../../projections/machine/histories.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import type { Incoming, Serving } from './endpoint.ts';
-import { MAIN } from './fields.ts';
+import { COUNT, MAIN } from './fields.ts';
 import { staleness, unknownGroup, notApplied } from './query.ts';
 
 /** Fields of a body that is written to a group. */
@@ -40,14 +40,9 @@ export const IN_GROUP = {
 /** The same of a typed write. */
 export const MEANT_IN_QUERY = {
   ...IN_GROUP,
-  incarnation: z.coerce
-    .number()
-    .int()
-    .min(1)
-    .optional()
-    .describe(
-      'Write only to the group that this entry of `main` created, not to a later group of the same name.',
-    ),
+  incarnation: COUNT.optional().describe(
+    'Write only to the group that this entry of `main` created, not to a later group of the same name.',
+  ),
 };
 
 const NAMES = /\{(\w+)\}/g;

@@ -12,6 +12,7 @@ import {
   type Reply,
   routePattern,
   type Serving,
+  unescaped,
 } from './endpoint.ts';
 import type { Query } from './query.ts';
 
@@ -50,7 +51,7 @@ export function queryRouter(endpoints: readonly Endpoint[], serving: Serving): A
     if (found.store === null) return () => refusal(UNREADABLE);
     return (found.store as Query).fresh(serving, {
       path,
-      params,
+      params: unescaped(params),
       query,
       ...BARE,
       gone: () => gone,

@@ -14,13 +14,12 @@ import { z } from 'zod';
 import type { Reading, Role } from '../../projections/machine/projection.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import type { Waited } from '../applied-index.ts';
-import { pointerTo } from '../faults.ts';
 import { historyHeader } from '../history.ts';
 import { problem, type Problem, type ProblemCode } from '../wire/problem.ts';
 import { answeredWithin } from './deadline.ts';
 import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
 import { READ } from './fields.ts';
-import { type Read, readPart, together } from './request.ts';
+import { readPart, together } from './request.ts';
 
 type Shape = z.ZodRawShape;
 type Values<Fields extends Shape> = z.output<z.ZodObject<Fields>>;
@@ -167,7 +166,7 @@ async function freshly<Answer>(
 ): Promise<() => Answer | Reply> {
   const request = together({
     params: readPart('params', reader.params, incoming),
-    query: readQuery(reader.query, incoming),
+    query: readPart('query', reader.query, incoming),
   });
   if (request.kind === 'problem') return refusing(request.problem);
   const { params, query: options } = request.values;
@@ -181,20 +180,6 @@ async function freshly<Answer>(
       POSITION_HEADERS[freshness.consistency](group),
     );
 }
-
-/** An empty parameter is mostly a variable of a script that was not set: as a filter it would mean something else. */
-function readQuery(
-  schema: z.ZodObject,
-  incoming: Incoming,
-): Read<Readonly<Record<string, unknown>>> {
-  const given = incoming.query as Readonly<Record<string, unknown>>;
-  const faults = Object.keys(given)
-    .filter((name) => given[name] === '')
-    .map((name) => ({ pointer: `/query${pointerTo([name])}`, code: 'empty', detail: EMPTY }));
-  return faults.length > 0 ? { kind: 'faults', faults } : readPart('query', schema, incoming);
-}
-
-const EMPTY = 'the parameter is empty; leave it out, or give it a value';
 
 function refusing(found: Problem): () => Reply {
   return () => refusal(found);

@@ -1,7 +1,7 @@
 /** A request of fastify as endpoints see it: what they do not ask for is not looked up. */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Caller } from '../access/roles.ts';
-import type { Body, Incoming } from './endpoint.ts';
+import { type Body, type Incoming, unescaped } from './endpoint.ts';
 import { pathOf } from './sending.ts';
 
 export interface Exchange {
@@ -25,7 +25,7 @@ export class Received implements Incoming {
   }
 
   get params(): unknown {
-    return this.#exchange.request.params;
+    return unescaped(this.#exchange.request.params);
   }
 
   get query(): unknown {

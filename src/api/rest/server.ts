@@ -42,7 +42,7 @@ import {
   type Serving,
   type Shared,
 } from './endpoint.ts';
-import { exact } from './exact-body.ts';
+import { exact } from './exact-request.ts';
 import { JOBS } from './jobs.ts';
 import { LOCKS } from './locks.ts';
 import { LOG } from './log.ts';
@@ -220,6 +220,12 @@ function servingOf(
 
 function acceptJson(server: FastifyInstance): void {
   server.removeAllContentTypeParsers();
+  // `curl -d ''`, Python's urllib and PowerShell call an empty body a form.
+  server.addHook('onRequest', ({ headers }, _reply, done) => {
+    if (headers['content-length'] === '0' && !/json/i.test(String(headers['content-type'])))
+      delete headers['content-type'];
+    done();
+  });
   server.addContentTypeParser(
     'application/json',
     { parseAs: 'buffer' },

@@ -7,7 +7,7 @@ import type { Group } from '../../protocols/coordinator/group.ts';
 import { COUNT, INDEX, OBJECT, pageOf, TIME } from '../responses/parts.ts';
 import { Requirements } from '../responses/work.ts';
 import { type Endpoint, ok } from './endpoint.ts';
-import { exact } from './exact-body.ts';
+import { exact } from './exact-request.ts';
 import { list, LIST } from './list.ts';
 import { notFound, now, query } from './query.ts';
 import { command } from './write.ts';

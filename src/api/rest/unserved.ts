@@ -79,7 +79,10 @@ export function answerFaults(server: FastifyInstance, node: ServedNode, log: Fau
 
 function unknownPath({ url }: FastifyRequest): Problem {
   const path = quoted(url.replace(/\?.*/, ''));
-  return problem('not-found', `there is no path ${path}; GET /docs lists the paths`);
+  return problem(
+    'not-found',
+    `there is no path ${path}; GET /docs lists the paths, and a / in a name is written %2F`,
+  );
 }
 
 function unknownMediaType({ headers }: FastifyRequest): Problem {

@@ -5,7 +5,7 @@ import { listWebhooks, webhookView } from '../../projections/webhooks/webhook-qu
 import { NEW_WEBHOOK, PUT_WEBHOOK } from '../../projections/webhooks/webhooks.ts';
 import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
 import { type Endpoint, ok } from './endpoint.ts';
-import { exact } from './exact-body.ts';
+import { exact } from './exact-request.ts';
 import { list, LIST } from './list.ts';
 import { notFound, query } from './query.ts';
 import { command } from './write.ts';

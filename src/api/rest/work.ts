@@ -13,7 +13,7 @@ import { STATUSES } from '../../projections/work-queue/work-table.ts';
 import type { ProblemCode } from '../wire/problem.ts';
 import { CLAIM } from './claim.ts';
 import { type Endpoint, ok } from './endpoint.ts';
-import { exact, needingBody } from './exact-body.ts';
+import { exact, needingBody } from './exact-request.ts';
 import { list, LIST, only } from './list.ts';
 import { now, query, resourceOr404 } from './query.ts';
 import { onlyItemOf } from './wrapping.ts';

@@ -7,6 +7,7 @@ import { assignmentStatistics } from '../../projections/assignments/assignment-q
 import { listWork, type WorkView, workView } from '../../projections/work-queue/queries.ts';
 import { STATUSES } from '../../projections/work-queue/work-table.ts';
 import { ok, refusal } from '../rest/endpoint.ts';
+import { ITEMS_BYTES_MAX } from '../rest/list.ts';
 import { now } from '../rest/query.ts';
 import { WORK } from '../rest/work.ts';
 import type { ServedNode } from '../served-node.ts';
@@ -23,6 +24,7 @@ import {
 import {
   among,
   type Fields,
+  fitting,
   relay,
   saying,
   seconds,
@@ -119,14 +121,14 @@ export const JOB_ROUTES: readonly SourceRoute[] = [
     summary: 'List jobs. Of each status, the first 1 000 are looked at.',
     role: 'reader',
     fields: {
-      type: z.string().optional().describe('Only jobs of this kind.'),
+      type: z.string().min(1).optional().describe('Only jobs of this kind.'),
       status: z.enum(OLD_STATUSES).optional().describe('Only jobs in this status.'),
       limit: z.coerce.number().int().min(1).max(LIST_MAX).default(100),
     },
     response: JobListOld,
     sample: { type: 'gpu_selfplay' },
     reply: ({ serving, sent: { type, status, limit } }) => {
-      const jobs = jobsOf(serving.node, { type, status, limit });
+      const jobs = fitting(jobsOf(serving.node, { type, status, limit }), ITEMS_BYTES_MAX);
       return ok({ success: true, jobs, total: jobs.length });
     },
   }),

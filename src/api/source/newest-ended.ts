@@ -20,17 +20,19 @@ interface Wanted {
   readonly at: number;
 }
 
-export function newestEnded(
+/** One by one: a thousand rows may be a gigabyte. */
+export function* newestEnded(
   work: ReadonlyTable<WorkRow>,
   { limit, wanted, at }: Wanted,
-): readonly WorkRow[] {
-  const found: WorkRow[] = [];
+): Generator<WorkRow> {
+  let found = 0;
   for (const tuple of newestTuples(work, at)) {
+    if (found === limit) return;
     const row = work.at(tuple);
-    if (wanted(row.status)) found.push(row);
-    if (found.length === limit) break;
+    if (!wanted(row.status)) continue;
+    found += 1;
+    yield row;
   }
-  return found;
 }
 
 function newestTuples(work: ReadonlyTable<WorkRow>, at: number): readonly IndexKey[] {

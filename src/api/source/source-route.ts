@@ -13,6 +13,7 @@
  */
 import { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
+import { inexactNumbers, misreadIn } from '../misread.ts';
 import { problem, type ProblemCode } from '../wire/problem.ts';
 import {
   type Endpoint,
@@ -128,7 +129,12 @@ const NO_FIELDS = z.object({});
 
 /** Reads the body; what the schema does not name is ignored. */
 function readLenient(schema: z.ZodObject = NO_FIELDS, { body }: Incoming): Read<Fields> {
-  return readBody(schema, body);
+  const read = readBody(schema, body);
+  if (read.kind === 'faults') return read;
+  // The endpoint of `/v1` gets another text, in which the digits are lost already.
+  const inexact = inexactNumbers(() => String(body?.bytes));
+  const faults = misreadIn(schema, read.value, { inexact });
+  return faults.length === 0 ? read : { kind: 'faults', faults };
 }
 
 /** Where a browser says that a request comes from, if it comes from the user or from a page of ours. */
@@ -186,6 +192,18 @@ export async function relay(
     body: { bytes, json: { kind: 'json', value: body } },
     gone: () => incoming.gone(),
   });
+}
+
+/** The first items that fit into so many bytes; one at least. These routes have no cursor, so a list ends there. */
+export function fitting(items: Iterable<object>, bytes: number): readonly object[] {
+  const taken: object[] = [];
+  let room = bytes;
+  for (const item of items) {
+    room -= Buffer.byteLength(JSON.stringify(item)) + 1;
+    if (room < 0 && taken.length > 0) break;
+    taken.push(item);
+  }
+  return taken;
 }
 
 /** Gives a successful answer other words. */

@@ -1,7 +1,12 @@
 /** The routes that show the work queue of the source systems, which is the queue `default` here. */
 import { z } from 'zod';
 import type { Reading, ReadonlyTables } from '../../projections/machine/projection.ts';
-import { listWork, workStats, workView } from '../../projections/work-queue/queries.ts';
+import {
+  listWork,
+  workStats,
+  type WorkView,
+  workView,
+} from '../../projections/work-queue/queries.ts';
 import { queueRow, waitingIn } from '../../projections/work-queue/queues.ts';
 import {
   HELD,
@@ -9,8 +14,10 @@ import {
   STATUSES,
   WAITING,
   WORK as WORK_TABLE,
+  type WorkRow,
 } from '../../projections/work-queue/work-table.ts';
 import { ok } from '../rest/endpoint.ts';
+import { ITEMS_BYTES_MAX } from '../rest/list.ts';
 import { now } from '../rest/query.ts';
 import { leaderAddress } from '../rest/raft-view.ts';
 import type { ServedNode } from '../served-node.ts';
@@ -25,7 +32,7 @@ import {
 } from './answers.ts';
 import { newestEnded } from './newest-ended.ts';
 import { oldStatus, oldWork } from './old-work.ts';
-import { seconds, sourceRoute, type SourceRoute } from './source-route.ts';
+import { fitting, seconds, sourceRoute, type SourceRoute } from './source-route.ts';
 
 const QUEUE = 'default';
 const NODE_ID = z.string().min(1).describe('The id of the node.');
@@ -48,8 +55,25 @@ function sum(by_status: Counts, counts: (status: Status) => boolean): number {
   return STATUSES.filter(counts).reduce((total, status) => total + by_status[status], 0);
 }
 
-function firstIn(tables: ReadonlyTables, moment: Reading, status: Status, limit: number): object[] {
-  return listWork(tables, moment, { status, limit, after: undefined }).rows.map(oldWork);
+/** The status has two lists, and counts by type. */
+const SHOWN_BYTES_MAX = ITEMS_BYTES_MAX / 4;
+
+function firstIn(
+  tables: ReadonlyTables,
+  moment: Reading,
+  status: Status,
+  limit: number,
+): readonly object[] {
+  const { rows } = listWork(tables, moment, { status, limit, after: undefined });
+  return fitting(rows.map(oldWork), SHOWN_BYTES_MAX);
+}
+
+function* oldItems(
+  tables: ReadonlyTables,
+  moment: Reading,
+  rows: Iterable<WorkRow>,
+): Generator<object> {
+  for (const { work_id } of rows) yield oldWork(workView(tables, moment, work_id) as WorkView);
 }
 
 function statusOf({ main }: ServedNode): object {
@@ -138,9 +162,8 @@ export const WORK_READS: readonly SourceRoute[] = [
     sample: { node_id: 'gpu-8' },
     reply: ({ serving: { node }, sent: { node_id } }) => {
       const query = { holder: node_id, limit: LIST_MAX, after: undefined };
-      const work_items = listWork(node.main.machine.tables, now(node.main), query).rows.map(
-        oldWork,
-      );
+      const { rows } = listWork(node.main.machine.tables, now(node.main), query);
+      const work_items = fitting(rows.map(oldWork), ITEMS_BYTES_MAX);
       return ok({ node_id, work_items, count: work_items.length });
     },
   }),
@@ -160,9 +183,8 @@ export const WORK_READS: readonly SourceRoute[] = [
       const { tables } = node.main.machine;
       const wanted = (one: Status): boolean => status === undefined || oldStatus(one) === status;
       const moment = now(node.main);
-      const history = newestEnded(tables.of(WORK_TABLE), { limit, wanted, at: moment.now })
-        .flatMap(({ work_id }) => workView(tables, moment, work_id) ?? [])
-        .map(oldWork);
+      const rows = newestEnded(tables.of(WORK_TABLE), { limit, wanted, at: moment.now });
+      const history = fitting(oldItems(tables, moment, rows), ITEMS_BYTES_MAX);
       return ok({ history, count: history.length, limit, status_filter: status ?? null });
     },
   }),

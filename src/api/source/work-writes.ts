@@ -3,10 +3,12 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { parseList } from '../wire/quantities.ts';
 import { type WorkView, workView } from '../../projections/work-queue/queries.ts';
-import type { Reply } from '../rest/endpoint.ts';
+import { refusal, type Reply } from '../rest/endpoint.ts';
+import { EMPTY_BODY } from '../rest/exact-request.ts';
 import { now } from '../rest/query.ts';
 import { WORK } from '../rest/work.ts';
 import type { ServedNode } from '../served-node.ts';
+import { invalid } from '../wire/problem.ts';
 import { BatchAddedOld, BatchClaimedOld, ClaimedOld, done, WorkAddedOld } from './answers.ts';
 import { oldWork } from './old-work.ts';
 import {
@@ -49,6 +51,7 @@ const ADDING: readonly SourceRoute[] = [
     sample: { work_type: 'training', priority: 90, config: { board: 'hex8' } },
     problems: ADD.problems ?? [],
     reply: async ({ sent, ...asked }) => {
+      if (asked.incoming.body === undefined) return refusal(invalid([EMPTY_BODY]));
       const { work_type, priority } = sent;
       return saying(await relay(asked, ADD, { body: sent }), ({ facts }) => {
         return { status: 'added', work_id: idIn(facts), work_type, priority };

@@ -24,8 +24,7 @@ import type { AppliedIndex } from '../applied-index.ts';
 import { HISTORY_HEADER } from '../history.ts';
 import type { Metrics } from '../metrics.ts';
 import type { FaultLog } from '../fault-log.ts';
-import { below } from '../faults.ts';
-import { parse } from '../parsing.ts';
+import { parseQuery, type Read } from '../parsing.ts';
 import type { AnswerCall } from '../rest/call-router.ts';
 import { INDEX } from '../rest/fields.ts';
 import { unknownGroup } from '../rest/query.ts';
@@ -53,7 +52,7 @@ const EVERYTHING: Filter = { text: '*', matches: undefined };
 export const STREAM_QUERY = z.strictObject({
   group: z.string().min(1).max(255).default('main'),
   after: z
-    .union([z.enum(['head', 'none']), INDEX], 'a whole number, head or none')
+    .union([z.enum(['head', 'none']), INDEX], 'send a whole number, head or none')
     .default('head')
     .describe(
       'Send the entries after this index; head: only new ones; none: no entries, for clients that only propose.',
@@ -71,9 +70,15 @@ export const STREAM_QUERY = z.strictObject({
 type Asked = z.output<typeof STREAM_QUERY>;
 
 /** Nodes of the first release refuse the parameter, and pass over the header. */
-function askedIn({ query, headers }: FastifyRequest): Asked {
-  const said = HISTORY_ID.optional().safeParse(headers[HISTORY_HEADER]);
-  return { history: said.data, ...STREAM_QUERY.parse(query) };
+function askedIn(request: FastifyRequest): Asked {
+  const said = HISTORY_ID.optional().safeParse(request.headers[HISTORY_HEADER]);
+  // A query with faults was refused before.
+  const { value } = queryIn(request) as Extract<Read<Asked>, { readonly kind: 'read' }>;
+  return { history: said.data, ...value };
+}
+
+function queryIn({ query }: FastifyRequest): Read<Asked> {
+  return parseQuery(STREAM_QUERY, query as Readonly<Record<string, unknown>>);
 }
 
 function startIn(group: Group, { after }: Asked): number | 'none' {
@@ -154,8 +159,8 @@ export class Streams {
     });
   }
 
-  async #refusal({ query }: FastifyRequest): Promise<Problem | undefined> {
-    const read = parse(STREAM_QUERY, query, below('/query'));
+  async #refusal(request: FastifyRequest): Promise<Problem | undefined> {
+    const read = queryIn(request);
     if (read.kind === 'faults') return invalid(read.faults);
     if ((await this.#node.wake(read.value.group)) === undefined)
       return unknownGroup(read.value.group);

@@ -1,0 +1,129 @@
+/** Requests that would be misread are refused with the cause: a part that nothing reads, or a body with a loss (`misread.ts`). */
+import { z } from 'zod';
+import { below, shown } from '../faults.ts';
+import { inexactNumbers, misreadIn } from '../misread.ts';
+import { outlineOf } from '../outline.ts';
+import { invalid, type RequestFault } from '../wire/problem.ts';
+import { type Endpoint, type Incoming, refusal } from './endpoint.ts';
+import { isObject, readPart } from './request.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+type Faults = readonly RequestFault[];
+type Check = (incoming: Incoming, endpoint: Endpoint) => Faults;
+
+const NONE: Faults = [];
+const NO_FIELDS = z.object({});
+const NO_PARAMETERS = z.strictObject({});
+/** Replies that check their requests already. */
+const CHECKING = new WeakSet<Endpoint['reply']>();
+
+/** The same endpoint, but it refuses requests that it would misread. */
+export function exact(endpoint: Endpoint): Endpoint {
+  const { reply } = endpoint;
+  if (CHECKING.has(reply)) return endpoint;
+  const checks = checksOf(endpoint);
+  const checking: Endpoint['reply'] = (serving, incoming) => {
+    const faults = checks.flatMap((check) => check(incoming, endpoint));
+    return faults.length === 0 ? reply(serving, incoming) : refusal(invalid(faults));
+  };
+  CHECKING.add(checking);
+  return { ...endpoint, reply: checking };
+}
+
+/** Health checks come with whatever a balancer adds. */
+function checksOf({ method, path }: Endpoint): readonly Check[] {
+  if (!path.startsWith('/v1/')) return [];
+  return method === 'GET'
+    ? [unreadQuery, unreadBody]
+    : [unreadQuery, unreadConditions, lostBody, misreadBody, saidTwice];
+}
+
+/** An endpoint that has parameters refuses the others itself. */
+function unreadQuery(incoming: Incoming, { query }: Endpoint): Faults {
+  if (query !== undefined) return NONE;
+  const read = readPart('query', NO_PARAMETERS, incoming);
+  return read.kind === 'faults' ? read.faults : NONE;
+}
+
+/** Some clients send `{}` or `null` with every request. */
+const BLANK_BYTES = 4;
+
+function unreadBody({ headers }: Incoming): Faults {
+  const detail = 'the body of a GET is not read; send its fields as parameters after ?';
+  return Number(headers['content-length']) > BLANK_BYTES
+    ? [{ pointer: '', code: 'unknown', detail }]
+    : NONE;
+}
+
+function unreadConditions({ headers }: Incoming, endpoint: Endpoint): Faults {
+  const sent = ['if-none-match', 'if-match'].filter((name) => headers[name] !== undefined);
+  const [unread, detail] =
+    endpoint.headers === undefined
+      ? [sent, 'this operation takes no condition; leave the header out']
+      : [sent.slice(1), 'If-Match and If-None-Match exclude each other; send one of them'];
+  return unread.map((name) => ({
+    pointer: `/headers/${name}`,
+    code: 'unknown',
+    detail,
+    value: headers[name],
+  }));
+}
+
+export const EMPTY_BODY: RequestFault = {
+  pointer: '',
+  code: 'missing',
+  detail: 'the body is empty; send a JSON object, at least {}',
+};
+
+/** A command means the same without them, and many clients name the content type in every request. */
+const DISPENSABLE: ReadonlySet<string> = new Set(['token', 'reason']);
+
+/** JSON is announced and does not come: its file was empty, or its variable not set. */
+function lostBody({ body, headers }: Incoming, endpoint: Endpoint): Faults {
+  const isLost = body === undefined && headers['content-type'] !== undefined;
+  return isLost && takesData(endpoint) ? [EMPTY_BODY] : NONE;
+}
+
+/** Some clients drop the body of a DELETE, so its fields may be in the query. */
+function takesData({ method, body = NO_FIELDS }: Endpoint): boolean {
+  const { fields = [] } = outlineOf(body);
+  return method !== 'DELETE' && [...fields].some(([name]) => !DISPENSABLE.has(name));
+}
+
+/** Refuses a request without a body, even if it announces none. */
+export function needingBody(endpoint: Endpoint): Endpoint {
+  return {
+    ...endpoint,
+    reply: (serving, incoming) =>
+      incoming.body === undefined
+        ? refusal(invalid([EMPTY_BODY]))
+        : endpoint.reply(serving, incoming),
+  };
+}
+
+/** What is no JSON is refused by the endpoint. */
+function jsonIn({ body }: Incoming): unknown {
+  return body?.json.kind === 'json' ? body.json.value : undefined;
+}
+
+function misreadBody(incoming: Incoming, { body: schema = NO_FIELDS }: Endpoint): Faults {
+  const inexact = inexactNumbers(() => String(incoming.body?.bytes));
+  return misreadIn(schema, jsonIn(incoming), { inPath: incoming.params as Fields, inexact });
+}
+
+/** A field of a DELETE may be in the query or in the body. */
+function saidTwice(incoming: Incoming): Faults {
+  const [query, body] = [incoming.query as Fields, jsonIn(incoming)];
+  if (incoming.method !== 'DELETE' || !isObject(body)) return NONE;
+  return Object.keys(query)
+    .filter((name) => Object.hasOwn(body, name) && !isSame(body[name], query[name]))
+    .map((name) => {
+      const pointer = below('/query')([name]);
+      const detail = 'the body has another value for this field; send it in one place';
+      return { pointer, code: 'contradiction', detail, ...shown(pointer, query[name]) };
+    });
+}
+
+function isSame(value: unknown, text: unknown): boolean {
+  return value === text || JSON.stringify(value) === text;
+}
