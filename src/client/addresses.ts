@@ -1,6 +1,7 @@
 /**
  * The nodes that a client knows. All of them take every request, so one is used until it fails, and then the next.
  */
+import { parseList } from '../api/wire/quantities.ts';
 import { QuorateError } from './errors.ts';
 
 const ADDRESSES_MAX = 100;
@@ -11,7 +12,7 @@ export class Addresses {
 
   /** @throws QuorateError where a text is no address */
   constructor(urls: string | readonly string[]) {
-    this.#urls = [urls].flat().map(readAddress);
+    this.#urls = parseList([urls].flat().join(',')).map(readAddress);
     if (this.#urls.length === 0 || this.#urls.length > ADDRESSES_MAX)
       throw invalidAddress(`a client needs 1 to ${ADDRESSES_MAX} addresses`);
   }

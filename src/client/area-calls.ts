@@ -6,6 +6,7 @@ import {
   type ReadOptions,
   type WriteOptions,
 } from './calls.ts';
+import { checkOptions } from './checks.ts';
 import type {
   Assignment,
   AssignmentStats,
@@ -241,6 +242,8 @@ interface Range {
   readonly group?: string;
 }
 
+const RANGE = ['after', 'limit', 'types', 'waitSeconds', 'group'] satisfies (keyof Range)[];
+
 interface SnapshotPart {
   /** Left out: the newest. */
   readonly index?: number;
@@ -255,7 +258,9 @@ export class LogCalls {
   }
 
   /** Entries with their outcomes, from behind an index. To follow the log, `subscribe` is better. */
-  read({ after, limit, types, waitSeconds, group }: Range = {}, options?: ReadOptions) {
+  async read(range: Range = {}, options?: ReadOptions) {
+    checkOptions(range, RANGE);
+    const { after, limit, types, waitSeconds, group } = range;
     const query = { after, limit, type: types?.join(','), wait: waitSeconds };
     const waitMs = (waitSeconds ?? 0) * 1000;
     return this.#calls.read<LogRange>(logOf(group), { ...options, waitMs }, query);

@@ -1,4 +1,5 @@
 /** The forms that typed calls have in common: commands, reads, lists, and their options. */
+import { checkOptions } from './checks.ts';
 import type { Call, CallOptions, Requests } from './requests.ts';
 import { QuorateError } from './errors.ts';
 import type { Page, Written } from './types.ts';
@@ -28,6 +29,20 @@ export interface ListOptions extends ReadOptions {
 
 type Query = NonNullable<Call['query']>;
 
+/** Of all kinds of calls: one object may serve reads and writes. */
+const OPTIONS = [
+  'signal',
+  'timeoutMs',
+  'retry',
+  'key',
+  'ifMatch',
+  'dryRun',
+  'consistency',
+  'minIndex',
+  'limit',
+  'cursor',
+] satisfies (keyof (WriteOptions & ListOptions))[];
+
 export class Calls {
   readonly #requests: Requests;
   readonly #group: string | undefined;
@@ -43,22 +58,24 @@ export class Calls {
   }
 
   /** Sends one command. Its body is its fields without those of the path. */
-  command<Answer = Written>(
+  async command<Answer = Written>(
     method: 'PUT' | 'POST' | 'DELETE',
     path: string,
     body: object,
     { key, ifMatch, dryRun, waitMs = 0, ...options }: WriteOptions & Pick<Call, 'waitMs'> = {},
   ): Promise<Answer> {
+    checkOptions(options, OPTIONS);
     const query = { group: this.#group, dry_run: dryRun === true ? true : undefined };
     const headers = { ...keyHeader(key), ...conditionOf(ifMatch) };
     return this.#requests.json({ method, path, query, body, headers, waitMs }, options);
   }
 
-  read<Answer>(
+  async read<Answer>(
     path: string,
     { consistency, minIndex, waitMs = 0, ...options }: ReadOptions & Pick<Call, 'waitMs'> = {},
     query: Query = {},
   ): Promise<Answer> {
+    checkOptions(options, OPTIONS);
     const asked = { group: this.#group, ...query, consistency, min_index: minIndex };
     return this.#requests.json({ method: 'GET', path, query: asked, waitMs }, options);
   }
@@ -116,5 +133,12 @@ function conditionOf(ifMatch: WriteOptions['ifMatch']): Readonly<Record<string, 
 
 /** A path of the service; its names are escaped. */
 export function path(parts: TemplateStringsArray, ...names: readonly string[]): string {
-  return String.raw({ raw: parts }, ...names.map(encodeURIComponent));
+  return String.raw({ raw: parts }, ...names.map(partOf));
+}
+
+/** `fetch` would take `.` and `..` out of the path. A missing name stays empty, so that the service refuses it. */
+function partOf(name: string | number | undefined): string {
+  // Half a character becomes U+FFFD.
+  const text = Buffer.from(String(name ?? '')).toString();
+  return /^(?:\.\.?$|~)/.test(text) ? `~${encodeURIComponent(text)}` : encodeURIComponent(text);
 }

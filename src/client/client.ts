@@ -15,6 +15,7 @@ import { AssignmentCalls, GroupCalls, LockCalls, LogCalls } from './area-calls.t
 import type { WorkFilter } from './capacity.ts';
 import { Calls, type WriteOptions } from './calls.ts';
 import { Channel } from './channel.ts';
+import { checkHeaders, checkOptions } from './checks.ts';
 import { ClusterCalls } from './cluster-calls.ts';
 import { type Environment, realEnvironment } from './environment.ts';
 import { JobCalls } from './job-calls.ts';
@@ -47,6 +48,8 @@ export interface ConnectOptions {
   readonly environment?: Partial<Environment> | undefined;
 }
 
+const CONNECT_OPTIONS = ['token', 'timeoutMs', 'environment'] satisfies (keyof ConnectOptions)[];
+
 export class Client {
   /** Commands and reads of single items; called itself, it is a worker. */
   readonly work: WorkCalls & RunWork;
@@ -67,9 +70,12 @@ export class Client {
   readonly #parts: RequestsOptions;
 
   constructor(urls: string | readonly string[], options: ConnectOptions = {}) {
+    checkOptions(options, CONNECT_OPTIONS);
     const { token, timeoutMs = TIMEOUT_MS } = options;
     const environment = { ...realEnvironment, ...options.environment };
-    const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    // A token from a file ends with a line break.
+    const headers = token === undefined ? {} : { authorization: `Bearer ${token.trim()}` };
+    checkHeaders(headers);
     const addresses = new Addresses(urls);
     this.#parts = { environment, addresses, headers, timeoutMs };
     this.#requests = new Requests(this.#parts);
@@ -124,8 +130,7 @@ export class Client {
     data: Readonly<Record<string, unknown>>,
     { group, incarnation, ...options }: WriteOptions & GroupNamed = {},
   ): Promise<Written> {
-    const meant = { ...(group && { group }), ...(incarnation && { incarnation }) };
-    return this.#calls.command('POST', '/v1/commands', { ...meant, type, data }, options);
+    return this.#calls.command('POST', '/v1/commands', { group, incarnation, type, data }, options);
   }
 
   /**

@@ -12,6 +12,7 @@
  */
 import type { Clock, Milliseconds } from '../log/time.ts';
 import type { Addresses } from './addresses.ts';
+import { checkHeaders, jsonOf } from './checks.ts';
 import type { Environment } from './environment.ts';
 import { QuorateError } from './errors.ts';
 import { failureAt, isNeverSent, notUnderstood, parsed, reasonOf, refusalOf } from './failures.ts';
@@ -141,22 +142,22 @@ export class Requests {
     return found;
   }
 
-  async #sent(url: string, { call, key }: Trial, signal: AbortSignal): Promise<Reply> {
-    const response = await this.#transport(attemptOf(url, call, key), signal);
+  async #sent(url: string, { request }: Trial, signal: AbortSignal): Promise<Reply> {
+    const response = await this.#transport({ url, ...request }, signal);
     const answer = new Uint8Array(await response.arrayBuffer());
     if (response.ok) return { headers: response.headers, body: answer };
     throw refusalOf(url, response.status, Buffer.from(answer).toString());
   }
 }
 
-function attemptOf(url: string, call: Call, key: string): Attempt {
+function requestOf(call: Call, key: string): Omit<Attempt, 'url'> {
   const { method, path, query = {}, body, headers } = call;
+  checkHeaders({ ...headers });
   return {
-    url,
     method,
     path: `${path}${queryOf(query)}`,
     headers: { ...(method === 'GET' ? {} : { 'idempotency-key': key }), ...headers },
-    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    ...(body === undefined ? {} : { body: jsonOf(body) }),
   };
 }
 
@@ -164,6 +165,8 @@ function attemptOf(url: string, call: Call, key: string): Attempt {
 class Trial {
   readonly call: Call;
   readonly key: string;
+  /** Made once: every attempt has to send the same bytes. */
+  readonly request: Omit<Attempt, 'url'>;
   readonly signal: AbortSignal | undefined;
   readonly #clock: Clock;
   readonly #until: Milliseconds;
@@ -177,6 +180,7 @@ class Trial {
     this.call = call;
     this.signal = signal;
     this.key = call.headers?.['idempotency-key'] ?? environment.newKey();
+    this.request = requestOf(call, this.key);
     this.#clock = environment.clock;
     const within = timeoutMs ?? options.timeoutMs + waitOf(call);
     this.#until = this.#clock.monotonic() + Math.min(within, TIMEOUT_MS_MAX);

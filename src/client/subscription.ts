@@ -8,6 +8,7 @@
  * ```
  */
 import type { Milliseconds } from '../log/time.ts';
+import { checkOptions } from './checks.ts';
 import { errorOfProblem, QuorateError } from './errors.ts';
 import { queryOf, type RequestsOptions } from './requests.ts';
 import { Backoff, isPassingError } from './retrying.ts';
@@ -32,6 +33,15 @@ export interface SubscribeOptions {
   readonly timeoutMs?: Milliseconds | undefined;
 }
 
+const OPTIONS = [
+  'after',
+  'history',
+  'types',
+  'group',
+  'signal',
+  'timeoutMs',
+] satisfies (keyof SubscribeOptions)[];
+
 export interface SubscriptionParts extends Pick<
   RequestsOptions,
   'environment' | 'addresses' | 'headers'
@@ -45,6 +55,7 @@ export async function* subscription(
   parts: SubscriptionParts,
   { signal = new AbortController().signal, ...options }: SubscribeOptions,
 ): AsyncGenerator<FollowedEntry, never> {
+  checkOptions(options, OPTIONS);
   const position = new Position(options);
   const reconnects = new Reconnects(parts, options);
   for (;;) {

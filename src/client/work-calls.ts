@@ -71,9 +71,13 @@ function entryOf({ of, index = 0 }: Claimed): number {
   return of ?? index;
 }
 
-/** Callers may pass a whole item; the service refuses fields that it does not know. */
-function gripOf({ work_id, token }: HeldWork): HeldWork {
-  return { work_id, token };
+/**
+ * Callers may pass a whole item; the service refuses fields that it does not know. Without a token the other fields go
+ * along, since one of them may be the token under a wrong name.
+ */
+function gripOf(held: HeldWork): HeldWork {
+  const { work_id, token } = held;
+  return 'token' in held ? { work_id, token } : held;
 }
 
 /** Ids that mean something else in a path. */
@@ -94,10 +98,19 @@ export class WorkCalls {
     item: NewWork,
     options?: WriteOptions,
   ): Promise<Written & Pick<HeldWork, 'work_id'>> => {
-    const { work_id = this.#newId() } = item;
-    const written = await this.#calls.command('POST', '/v1/work', { ...item, work_id }, options);
-    return { ...written, work_id };
+    // The service draws a missing id: with one drawn here, a repetition with the same key would be another request.
+    const written = await this.#calls.command('POST', '/v1/work', item, options);
+    return { ...written, work_id: item.work_id ?? (await this.#idDrawnFor(written, options)) };
   };
+
+  /** A repetition that reached the log has no facts, but names the entry that has them. */
+  async #idDrawnFor({ facts, of }: Written, { signal }: WriteOptions = {}): Promise<string> {
+    const first: Pick<Written, 'facts'> =
+      of === undefined
+        ? { facts }
+        : await this.#calls.read(`/v1/log/${of}`, { signal, minIndex: of });
+    return String(first.facts.find(({ type }) => type === 'work_added')?.['work_id']);
+  }
 
   /** Adds up to 1000 items; `results` has an answer for each. */
   readonly addAll = (items: readonly NewWork[], options?: WriteOptions): Promise<Written> => {

@@ -12,6 +12,7 @@
 import { Recent } from '../api/access/recent.ts';
 import type { Milliseconds } from '../log/time.ts';
 import { Capacity, type WorkFilter } from './capacity.ts';
+import { checkOptions } from './checks.ts';
 import type { Environment } from './environment.ts';
 import { Lease } from './lease.ts';
 import { reported, reportOf, type WorkEvent, type WorkHandler } from './reporting.ts';
@@ -40,6 +41,16 @@ export interface WorkOptions {
   readonly drainMs?: Milliseconds | undefined;
   readonly onEvent?: ((event: WorkEvent) => void) | undefined;
 }
+
+const OPTIONS = [
+  'node_id',
+  'slots',
+  'lease_seconds',
+  'process',
+  'signal',
+  'drainMs',
+  'onEvent',
+] satisfies (keyof WorkOptions)[];
 
 export interface WorkingParts {
   readonly environment: Environment;
@@ -78,13 +89,13 @@ interface Early {
   readonly reason: string;
 }
 
-/** A claim, kept until it is answered: it may have been granted. */
 /** An item, and the entry that granted it. */
 interface Granted {
   readonly index: number;
   readonly item: ClaimedWork;
 }
 
+/** A claim, kept until it is answered: it may have been granted. */
 interface Asked {
   readonly request: ClaimRequest;
   readonly key: string;
@@ -113,6 +124,7 @@ export class Working {
 
   /** Resolves when it has drained. @throws QuorateError where the service refuses its claims */
   async run(): Promise<void> {
+    checkOptions(this.#options, OPTIONS);
     const ended = new AbortController();
     const stopListening = this.#drainWhenTold();
     const watching = this.#watchCancellations(ended.signal);

@@ -17,7 +17,7 @@ import { staleness, unknownGroup, notApplied } from './query.ts';
 
 /** Fields of a body that is written to a group. */
 export const MEANT = {
-  group: z.string().max(255).default(MAIN),
+  group: z.string().min(1).max(255).default(MAIN),
   incarnation: z
     .int()
     .min(1)

@@ -123,7 +123,8 @@ const VERBS: Readonly<Partial<Record<Work['status'], Verb>>> = {
 };
 
 function WorkItem({ id }: { readonly id: string }): JSX.Element {
-  const answer = useAnswer<Work>(`/v1/work/${encodeURIComponent(id)}`);
+  // The tilde tells an item called stats from the path of that name.
+  const answer = useAnswer<Work>(`/v1/work/~${encodeURIComponent(id)}`);
   return (
     <>
       <p>

@@ -1,0 +1,79 @@
+/** Refuses what would be lost before the service could see it: unknown options, and values that JSON or a header cannot carry. */
+import { JSON_DEPTH_MAX } from '../api/wire/json.ts';
+import { nearest } from '../api/wire/nearest.ts';
+import type { RequestFault } from '../api/wire/problem.ts';
+import { QuorateError } from './errors.ts';
+
+function invalid(fault: RequestFault): QuorateError {
+  const detail = 'the call has 1 fault, and nothing was sent';
+  return new QuorateError({ code: 'validation-failed', detail, problem: { errors: [fault] } });
+}
+
+/** @throws QuorateError where an option is not one of these */
+export function checkOptions(options: object, known: readonly string[]): void {
+  const name = Object.keys(options).find((one) => !known.includes(one));
+  if (name === undefined) return;
+  const words = name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+  const meant = nearest(words, known);
+  const remedy = meant === undefined ? `there are ${known.join(', ')}` : `did you mean ${meant}?`;
+  throw invalid({
+    pointer: `/options/${name}`,
+    code: 'unknown',
+    detail: `no such option; ${remedy}`,
+  });
+}
+
+/** `fetch` would throw as if the node did not answer. The value may be a secret. @throws QuorateError */
+export function checkHeaders(headers: Readonly<Record<string, string>>): void {
+  for (const [name, value] of Object.entries(headers))
+    if (/[^\x20-\x7e]/.test(value))
+      throw invalid({
+        pointer: `/headers/${name}`,
+        code: 'invalid-format',
+        detail: 'it has a character that a header cannot carry; send visible ASCII characters',
+      });
+}
+
+/** @throws QuorateError where `JSON.stringify` would throw, or put `null` or `{}` in place of a value */
+export function jsonOf(body: unknown): string {
+  checkValue(body, []);
+  return JSON.stringify(body);
+}
+
+function checkValue(value: unknown, path: string[]): void {
+  const detail = path.length > JSON_DEPTH_MAX ? TOO_DEEP : lossOf(value);
+  if (detail !== undefined)
+    throw invalid({ pointer: ['', ...path].join('/'), code: 'invalid-type', detail });
+  for (const [name, member] of membersOf(value)) {
+    path.push(name.replaceAll('~', '~0').replaceAll('/', '~1'));
+    checkValue(member, path);
+    path.pop();
+  }
+}
+
+const TOO_DEEP = `it contains itself, or is nested deeper than ${JSON_DEPTH_MAX} levels; flatten it`;
+
+function membersOf(value: unknown): readonly (readonly [string, unknown])[] {
+  if (typeof value !== 'object' || value === null) return [];
+  return 'toJSON' in value ? [] : Object.entries(value);
+}
+
+function lossOf(value: unknown): string | undefined {
+  if (typeof value === 'number')
+    return Number.isFinite(value) ? undefined : `JSON has no ${value}; send null or a string`;
+  return LOSSES.find(([isLost]) => isLost(value))?.[1];
+}
+
+const LOSSES: readonly (readonly [isLost: (value: unknown) => boolean, detail: string])[] = [
+  [
+    (value) => typeof value === 'bigint' && !('toJSON' in Object(value)),
+    'JSON has no BigInt; send a number or a string',
+  ],
+  [(value) => value instanceof Map, 'JSON has no Map; send Object.fromEntries of it'],
+  [(value) => value instanceof Set, 'JSON has no Set; send a list'],
+  [(value) => value instanceof Promise, 'it is a promise; await it first'],
+  [
+    (value) => value instanceof Date && Number.isNaN(value.getTime()),
+    'it is an Invalid Date; check what it was made from',
+  ],
+];
