@@ -6,7 +6,7 @@
  * neither. Case counts. Whatever is unknown has UNKNOWN_POWER_MILLI.
  *
  * Since rules version 2, drivers' names count as well: "NVIDIA H100 80GB HBM3" is an H100, and "NVIDIA GeForce RTX 4090" an
- * RTX_4090.
+ * RTX_4090. So do the labels of Kubernetes and Slurm, which have hyphens or underscores for the spaces.
  */
 import { z } from 'zod';
 import { refuse } from './machine/outcome.ts';
@@ -59,7 +59,10 @@ type Facts = {
 };
 
 /** Makers and their families of cards, which drivers put before the model. */
-const MAKERS = /^(?:(?:NVIDIA|AMD|Intel|GeForce|Tesla|Quadro|Radeon|Instinct) )+/i;
+const MAKERS = /^(?:(?:NVIDIA|AMD|Intel|GeForce|Tesla|Quadro|Radeon|Instinct)[ _-]+)+/i;
+const TRADEMARKS = /\((?:R|TM)\)/gi;
+/** Public traces name a V100 by its memory. */
+const V100 = /^V100\b.*\b(16|32)GB$/i;
 
 /** The power of a model, in thousandths. */
 export function gpuPower(tables: ReadonlyTables, model: string): number {
@@ -93,13 +96,25 @@ export function gpuNames(tables: ReadonlyTables, model: string): ReadonlySet<str
 
 function spellingsOf(model: string, spelling: keyof typeof KNOWN_NAMES): readonly string[] {
   if (spelling === 'exact') return [model];
-  const plain = model.replace(MAKERS, '');
-  const spellings = [model, plain, plain.replaceAll(' ', '_')];
+  const plain = plainName(model);
+  const spellings = [
+    model,
+    plain,
+    plain.replaceAll(' ', '_'),
+    plain.replace(/^RTX[ _-]?/i, 'RTX_'),
+    plain.replace(/^RTX[ _-]?/i, ''),
+    plain.replace(V100, 'V100M$1'),
+  ];
   return spellings.flatMap((spelled) => [
     spelled,
     inOtherCase(spelled, /[a-z]/g),
     inOtherCase(spelled, /[A-Z]/g),
   ]);
+}
+
+/** The CSV of nvidia-smi has a space before each name but the first. */
+function plainName(model: string): string {
+  return model.replaceAll(TRADEMARKS, '').trim().replace(MAKERS, '');
 }
 
 /** For ASCII letters only, so that no outcome depends on the Unicode tables of a runtime. */
