@@ -64,15 +64,23 @@ test('the faults of a command are placed in its data', async () => {
 });
 
 test.each([
-  ['not JSON', '{"type":'],
-  ['an array', '[]'],
-  ['nested too deeply', `{"type":"add_work","data":${'['.repeat(70)}${']'.repeat(70)}}`],
-  ['a member named __proto__', '{"type":"add_work","data":{"__proto__":{"work_id":"w"}}}'],
-  ['nothing', ''],
-])('a body that is %s is refused with a pointer', async (_what, text) => {
+  ['not JSON', '{"type":', ''],
+  ['an array', '[]', ''],
+  [
+    'nested too deeply',
+    `{"type":"add_work","data":${'['.repeat(70)}${']'.repeat(70)}}`,
+    `/data${'/0'.repeat(63)}`,
+  ],
+  [
+    'a member named __proto__',
+    '{"type":"add_work","data":{"__proto__":{"work_id":"w"}}}',
+    '/data/__proto__',
+  ],
+  ['nothing', '', ''],
+])('a body that is %s is refused with a pointer', async (_what, text, pointer) => {
   const { status, body } = await ask.post('/v1/commands', text);
   expect(status).toBe(400);
-  expect(body.errors[0]!.pointer).toMatch(/^(\/type)?$/);
+  expect(body.errors[0]!.pointer).toBe(pointer);
 });
 
 test('commands that only the cluster proposes are forbidden at the generic door', async () => {
