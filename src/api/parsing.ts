@@ -17,21 +17,30 @@ export type Read<Value> =
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** A value with fewer members than this, at any depth, is parsed at once. */
-const FEW_MEMBERS = 2000;
+export interface Bounds {
+  /** A value with fewer members than this, at any depth, is parsed at once. */
+  readonly members: number;
+  /** Of a larger value, no more faults are looked for. */
+  readonly faults: number;
+}
+
+const THOROUGHLY: Bounds = { members: 2000, faults: FAULTS_MAX };
+/** For a value that may come with a thousand others like it. */
+export const BRIEFLY: Bounds = { members: 32, faults: 3 };
 const WORDING = { error: issueText };
 
 export function parse<Schema extends z.ZodType>(
   schema: Schema,
   value: unknown,
   locate: Locate,
+  bounds = THOROUGHLY,
 ): Read<z.output<Schema>> {
-  if (roomAfter(value, FEW_MEMBERS) > 0) return parseWhole(schema, value, locate);
-  const pieces = new Pieces(locate);
+  if (roomAfter(value, bounds.members) > 0) return parseWhole(schema, value, locate);
+  const pieces = new Pieces(locate, bounds);
   pieces.check(outlineOf(schema), value);
   return pieces.faults.length === 0
     ? parseWhole(schema, value, locate)
-    : { kind: 'faults', faults: pieces.faults.slice(0, FAULTS_MAX) };
+    : { kind: 'faults', faults: pieces.faults.slice(0, bounds.faults) };
 }
 
 /** People type queries, so a word of an enumeration counts in any letter case. */
@@ -118,14 +127,16 @@ class Pieces {
   readonly faults: RequestFault[] = [];
   readonly #path: PropertyKey[] = [];
   readonly #locate: Locate;
+  readonly #bounds: Bounds;
 
-  constructor(locate: Locate) {
+  constructor(locate: Locate, bounds: Bounds) {
+    this.#bounds = bounds;
     this.#locate = (path) => locate([...this.#path, ...path]);
   }
 
   check(outline: Outline, value: unknown): void {
     if (outline.schema.def.type === 'unknown') return;
-    if (roomAfter(value, FEW_MEMBERS) > 0) this.#small(outline, value);
+    if (roomAfter(value, this.#bounds.members) > 0) this.#small(outline, value);
     else if (Array.isArray(value)) this.#list(outline, value);
     else this.#object(outline, value as Fields);
   }
@@ -150,7 +161,7 @@ class Pieces {
   }
 
   #member(outline: Outline, name: PropertyKey, value: unknown): void {
-    if (this.faults.length >= FAULTS_MAX) return;
+    if (this.faults.length >= this.#bounds.faults) return;
     this.#path.push(name);
     this.check(outline, value);
     this.#path.pop();

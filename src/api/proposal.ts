@@ -12,7 +12,7 @@ import { authorize } from './access/access.ts';
 import type { Caller } from './access/roles.ts';
 import type { Locate } from './faults.ts';
 import { misreadIn } from './misread.ts';
-import { parse } from './parsing.ts';
+import { type Bounds, parse } from './parsing.ts';
 import { explained, explainedResults } from './remedies.ts';
 import { sealed } from './sealing.ts';
 import { type OutcomeJson, outcomeJson } from './wire/entry.ts';
@@ -35,6 +35,8 @@ export interface Proposal {
 export interface Places {
   readonly type: string;
   readonly data: Locate;
+  /** How closely the data is searched for faults; left out, thoroughly. */
+  readonly bounds?: Bounds | undefined;
 }
 
 /** Parses the data with the command's schema, and refuses what no client, or not this one, may propose. */
@@ -69,11 +71,11 @@ export function prepareNamed(
   if (prepared.kind === 'problem') return prepared;
   const { data: locate, inexact } = places;
   const faults = misreadIn(prepared.rule.schema, proposal.data, { locate, inexact });
-  return faults.length === 0 ? prepared : refused(invalid(faults));
+  return faults.length === 0 ? prepared : refused(invalid(faults.slice(0, places.bounds?.faults)));
 }
 
 function parsed(rule: CommandRule, data: unknown, places: Places): Prepared {
-  const read = parse(rule.schema, data, places.data);
+  const read = parse(rule.schema, data, places.data, places.bounds);
   return read.kind === 'read'
     ? { kind: 'prepared', rule, data: read.value }
     : refused(invalid(read.faults));

@@ -54,6 +54,16 @@ test('what a proposal says and nobody reads refuses that proposal alone', async 
   ]);
 });
 
+test('of many wrong proposals in a frame, only the first is described in full', async () => {
+  const numbers = Array.from({ length: 100 }, (_, n) => n);
+  const excluding = (ref: number, excluded_nodes: unknown): object =>
+    add(ref, 'w', { data: { work_id: 'w', excluded_nodes } });
+  client.say([excluding(1, numbers), excluding(2, numbers), excluding(3, numbers.map(String))]);
+  expect(await client.hears('proposed')).toMatchObject({ ref: 3 });
+  const told = client.of('refused').map(({ problem }) => (problem as { errors: unknown[] }).errors);
+  expect(told.map(({ length }) => length)).toEqual([100, 3]);
+});
+
 test('a refusal of a rule, of a schema and of the door each carry their problem', async () => {
   client.say(add(1, 'w'));
   await client.hears('proposed');

@@ -17,6 +17,7 @@ import { actorOf, type Caller } from '../access/roles.ts';
 import { below } from '../faults.ts';
 import { fingerprint } from '../fingerprint.ts';
 import { inexactNumbers } from '../misread.ts';
+import { BRIEFLY } from '../parsing.ts';
 import {
   answered,
   type Answered,
@@ -25,6 +26,7 @@ import {
   prepareNamed,
   type Written,
 } from '../proposal.ts';
+import type { Problem } from '../wire/problem.ts';
 import type { Propose, Ref } from './messages.ts';
 import { FAILED, type Replies } from './replies.ts';
 
@@ -88,7 +90,7 @@ export class Proposals {
   take(message: Propose): void {
     const { ref } = message;
     const prepared = prepareNamed(this.#group, message, this.#places, this.#options.caller);
-    if (prepared.kind === 'problem') return this.#replies.refuse(ref, prepared.problem);
+    if (prepared.kind === 'problem') return this.#refuse(ref, prepared.problem);
     const { data, rule } = prepared;
     const number = this.#underWay.add(ref);
     const timed = this.#timed;
@@ -103,6 +105,12 @@ export class Proposals {
         if (this.#isOpen(number)) this.#replies.refuse(ref, FAILED);
       },
     );
+  }
+
+  /** The other proposals of the frame may be as wrong: describing all their faults would stop the node for seconds. */
+  #refuse(ref: Ref, found: Problem): void {
+    this.#places = { ...this.#places, bounds: BRIEFLY };
+    this.#replies.refuse(ref, found);
   }
 
   /** What was under way at the last heartbeat, and still is, has waited long enough. */
