@@ -7,6 +7,7 @@
  *
  * Since rules version 2, drivers' names count as well: "NVIDIA H100 80GB HBM3" is an H100, and "NVIDIA GeForce RTX 4090" an
  * RTX_4090. So do the labels of Kubernetes and Slurm, which have hyphens or underscores for the spaces.
+ * Items may name models in these ways, too: both sides are compared by a key without maker, case and separators.
  */
 import { z } from 'zod';
 import { refuse } from './machine/outcome.ts';
@@ -66,14 +67,21 @@ const V100 = /^V100\b.*\b(16|32)GB$/i;
 
 /** The power of a model, in thousandths. */
 export function gpuPower(tables: ReadonlyTables, model: string): number {
-  for (const name of gpuNames(tables, model)) {
+  for (const name of readModel(tables, model).names) {
     const power = powerOfName(tables, name);
     if (power !== undefined) return power;
   }
   return UNKNOWN_POWER_MILLI;
 }
 
-type Names = Map<string, ReadonlySet<string>>;
+interface Model {
+  /** Its spellings and their beginnings, the most exact first. */
+  readonly names: ReadonlySet<string>;
+  /** What the wishes of items are compared with. */
+  readonly keys: ReadonlySet<string>;
+}
+
+type Names = Map<string, Model>;
 
 /**
  * Names that were worked out before, for either way to spell models: every claim asks for those of its model, and a fleet has
@@ -82,16 +90,54 @@ type Names = Map<string, ReadonlySet<string>>;
 const KNOWN_NAMES = { exact: new Map() as Names, plain: new Map() as Names } as const;
 const KNOWN_NAMES_MAX = 100;
 
-/** Every name that a GPU reported as `model` goes by, the most exact first. */
+/** The keys of a GPU that is reported as `model`. It suits an item that wants one of them. */
 export function gpuNames(tables: ReadonlyTables, model: string): ReadonlySet<string> {
+  return readModel(tables, model).keys;
+}
+
+function readModel(tables: ReadonlyTables, model: string): Model {
   const spelling = rulesInForce(tables) < 2 ? 'exact' : 'plain';
   const known = KNOWN_NAMES[spelling];
   const found = known.get(model);
   if (found !== undefined) return found;
-  const names = new Set(spellingsOf(model, spelling).flatMap((spelled) => [...namesOf(spelled)]));
+  const read = modelOf(model, spelling);
   if (known.size >= KNOWN_NAMES_MAX) known.clear();
-  known.set(model, names);
-  return names;
+  known.set(model, read);
+  return read;
+}
+
+/** No name has these characters, so under rules version 1 only the name itself matches. */
+const [BEGINNING, WHOLE] = ['\t', '\n'];
+
+function modelOf(model: string, spelling: keyof typeof KNOWN_NAMES): Model {
+  const names = new Set(spellingsOf(model, spelling).flatMap((spelled) => [...namesOf(spelled)]));
+  if (spelling === 'exact') return { names, keys: names };
+  const beginnings = [...names].map((name) => BEGINNING + keyOf(name));
+  return { names, keys: new Set([...beginnings, WHOLE + keyOf(model)]) };
+}
+
+function keyOf(name: string): string {
+  const plain = plainName(name.replace(/[ _-]+$/, ''));
+  return inOtherCase(plain, /[a-z]/g).replaceAll(/[ _-]/g, '');
+}
+
+/** Memory and form factor, which drivers put after the model. */
+const PARTICULARS = /(?:[ _-](?:\d+GB?|HBM\dE?|SXM\d?|PCIE|NVL))+$/i;
+const WANTED = new Map<string, readonly string[]>();
+const WANTED_MAX = 1000;
+
+/**
+ * The keys of the GPUs that suit an item which names this model. A driver's name also accepts a claimer that says no
+ * more than the model: "NVIDIA H100 80GB HBM3" accepts "H100", but not "NVIDIA H100 PCIe".
+ */
+export function gpusWanted(name: string): readonly string[] {
+  const found = WANTED.get(name);
+  if (found !== undefined) return found;
+  const bare = MAKERS.test(name) ? [WHOLE + keyOf(name.replace(PARTICULARS, ''))] : [];
+  const keys = [name, BEGINNING + keyOf(name), ...bare];
+  if (WANTED.size >= WANTED_MAX) WANTED.clear();
+  WANTED.set(name, keys);
+  return keys;
 }
 
 function spellingsOf(model: string, spelling: keyof typeof KNOWN_NAMES): readonly string[] {

@@ -1,11 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { gpuNames, gpuPower, UNKNOWN_POWER_MILLI } from '../../src/projections/gpu-power.ts';
+import {
+  gpuNames,
+  gpuPower,
+  gpusWanted,
+  UNKNOWN_POWER_MILLI,
+} from '../../src/projections/gpu-power.ts';
+import { WORK } from '../../src/projections/work-queue/work-table.ts';
 import { World } from './world.ts';
 
 const power = (model: string, world = new World()): number => gpuPower(world.tables, model);
 
 const goesBy = (model: string, name: string, world = new World()): boolean =>
-  gpuNames(world.tables, model).has(name);
+  gpusWanted(name).some((key) => gpuNames(world.tables, model).has(key));
 
 test.each([
   ['NVIDIA H100 80GB HBM3', 'H100', 1000],
@@ -30,6 +36,25 @@ test.each([
   world.do('raise_rules_version', { version: 2 });
   expect([goesBy(driver, name, world), power(driver, world)]).toEqual([true, milli]);
   expect(goesBy(driver, driver, world)).toBe(true);
+});
+
+test.each([
+  ['NVIDIA H100 80GB HBM3', 'H100', true],
+  ['NVIDIA H100', 'H100 PCIe', true],
+  ['NVIDIA GeForce RTX 4090', 'RTX_4090', true],
+  ['rtx-4090', 'NVIDIA GeForce RTX 4090', true],
+  ['NVIDIA', 'NVIDIA L40S', true],
+  ['NVIDIA A100-SXM4-80GB', 'NVIDIA A100-SXM4-40GB', false],
+  ['NVIDIA GeForce RTX 4070 Ti', 'RTX_4070', false],
+  ['A100-SXM4-80GB', 'A100', false],
+  ['NVIDIA A10', 'NVIDIA A100', false],
+  ['AMD', 'NVIDIA L40S', false],
+])('since rules version 2, an item for %s goes to a %s: %s', (wanted, model, isClaimed) => {
+  const world = new World();
+  world.do('raise_rules_version', { version: 2 });
+  world.do('add_work', { work_id: 'w', requires: { gpu_models: [wanted] } });
+  world.do('claim_work', { node_id: 'n', filter: { gpu: { model } } });
+  expect(world.tables.of(WORK).get('w')?.status).toBe(isClaimed ? 'claimed' : 'pending');
 });
 
 describe('the power of a model', () => {

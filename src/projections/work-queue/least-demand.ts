@@ -10,6 +10,7 @@
  *
  * Names are bits of one number, and several names share a bit. So a claimer may look in vain, but it never misses an item.
  */
+import { gpusWanted } from '../gpu-power.ts';
 import type { Claimer } from './shape.ts';
 import { gpuMilliOf } from './shape.ts';
 import type { WorkRow } from './work-table.ts';
@@ -59,7 +60,10 @@ export function demandOfItem({ requires, work_type, excluded_nodes }: WorkRow): 
     gpu_power_milli: requires.min_gpu_power_milli,
     work_types: bitOf(work_type),
     other_type_bits: otherBitOf(work_type),
-    gpu_models: requires.gpu_models.length === 0 ? ANY_MODEL : bitsOf(requires.gpu_models),
+    gpu_models:
+      requires.gpu_models.length === 0
+        ? ANY_MODEL
+        : bitsOf(requires.gpu_models.flatMap(gpusWanted)),
     capabilities: bitsOf(requires.capabilities),
     excluded_nodes,
   };

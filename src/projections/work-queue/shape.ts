@@ -10,7 +10,7 @@
  *  filter ──────────── claimerOf ───────────▶ Claimer ┘
  * ```
  */
-import { gpuNames, gpuPower } from '../gpu-power.ts';
+import { gpuNames, gpuPower, gpusWanted } from '../gpu-power.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import type { ClaimFilter, Requirements, WorkItem } from './work-item.ts';
 
@@ -200,7 +200,8 @@ const VETOES = {
   capabilities: (demand, claimer) =>
     !demand.capabilities.every((capability) => claimer.capabilities.has(capability)),
   'gpu-model': ({ gpu_models }, { gpu_names }) =>
-    gpu_models.length > 0 && !gpu_models.some((name) => gpu_names.has(name)),
+    gpu_models.length > 0 &&
+    !gpu_models.some((name) => gpusWanted(name).some((key) => gpu_names.has(key))),
   'gpu-power': (demand, claimer) => claimer.gpu_power_milli < demand.gpu_power_milli,
 } as const satisfies Readonly<Record<string, Veto>>;
 

@@ -1,7 +1,7 @@
 /** Claim order, said a second time: sort everything, take the first, begin again. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { gpuNames, gpuPower } from '../../../src/projections/gpu-power.ts';
+import { gpuNames, gpuPower, gpusWanted } from '../../../src/projections/gpu-power.ts';
 import { claimable } from '../../../src/projections/work-queue/claiming.ts';
 import { TURNS } from '../../../src/projections/work-queue/turns.ts';
 import { rulesInForce } from '../../../src/projections/machine/rules.ts';
@@ -37,7 +37,9 @@ function offered(world: QueueWorld, node_id: string, filter: ClaimFilter): WorkR
       row.requires.capabilities.every((name) => filter.capabilities.includes(name)) &&
       (row.requires.gpu_models.length === 0 ||
         row.requires.gpu_models.some((name) =>
-          gpuNames(world.tables, filter.gpu?.model ?? 'CPU').has(name),
+          gpusWanted(name).some((key) =>
+            gpuNames(world.tables, filter.gpu?.model ?? 'CPU').has(key),
+          ),
         )) &&
       row.requires.min_gpu_power_milli <= power,
   );
