@@ -286,6 +286,11 @@ test('announced JSON that does not come is refused where it would carry data', a
   expect((await ask.send('POST', `/v1/work/${id}/complete`)).status).toBe(200);
 });
 
+test('a retry needs no body, whatever content type it names', async () => {
+  await ask.post(`/v1/work/${id}/fail`, { token, retryable: false });
+  expect((await ask.post(`/v1/work/${id}/retry`, '')).status).toBe(200);
+});
+
 test('an empty form is no body', async () => {
   const form = { 'content-type': 'application/x-www-form-urlencoded', 'content-length': '0' };
   expect((await ask.post(`/v1/work/${id}/cancel`, '', form)).status).toBe(200);

@@ -75,8 +75,8 @@ export const EMPTY_BODY: RequestFault = {
   detail: 'the body is empty; send a JSON object, at least {}',
 };
 
-/** A command means the same without them, and many clients name the content type in every request. */
-const DISPENSABLE: ReadonlySet<string> = new Set(['token', 'reason']);
+/** Requests with only these fields are usually sent without a body, and many clients name the content type in every request. */
+const DISPENSABLE: ReadonlySet<string> = new Set(['token', 'reason', 'excluded_nodes', 'to']);
 
 /** JSON is announced and does not come: its file was empty, or its variable not set. */
 function lostBody({ body, headers }: Incoming, endpoint: Endpoint): Faults {
