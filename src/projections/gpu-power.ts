@@ -124,7 +124,8 @@ function keyOf(name: string): string {
 /** Memory and form factor, which drivers put after the model. */
 const PARTICULARS = /(?:[ _-](?:\d+GB?|HBM\dE?|SXM\d?|PCIE|NVL))+$/i;
 const WANTED = new Map<string, readonly string[]>();
-const WANTED_MAX = 1000;
+/** A claim may ask about the model of each waiting item, and working one out takes a microsecond. */
+const WANTED_MAX = 25_000;
 
 /**
  * The keys of the GPUs that suit an item which names this model. A driver's name also accepts a claimer that says no

@@ -19,6 +19,7 @@ const KINDS: Readonly<Record<string, (place: number) => object>> = {
   }),
   'targets, none fits': (place) => ({ target_node: `node-${place}` }),
   'types, none fits': (place) => ({ work_type: `type-${place}` }),
+  'GPU models, none fits': (place) => ({ requires: { gpu_models: [`model-${place}`] } }),
   'exclusions, none fits': (place) => ({ excluded_nodes: [`node-${place}`, 'claimer'] }),
   'groups, none fits': (place) => ({
     group_key: `group-${place}`,

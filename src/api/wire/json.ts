@@ -23,7 +23,8 @@ export type JsonRead = { readonly kind: 'json'; readonly value: unknown } | Malf
 
 /** Some editors put it before the text, and JSON does not know it. */
 const BYTE_ORDER_MARK = /^\ufeff/;
-const TINY_EXPONENT = /\d[eE]-\d{3}/;
+/** Up to the end of the number: many a UUID has the beginning. */
+const TINY_EXPONENT = /\d[eE]-\d{3,}(?:[\s,}\]]|$)/;
 
 /** Parses JSON text. Never throws. */
 export function readJson(sent: string): JsonRead {
