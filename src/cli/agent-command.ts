@@ -1,8 +1,7 @@
 /** Declares `quorate agent` and `quorate check`. */
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
 import { MEMBERSHIP_SETTINGS, SWIM_PORT } from '../config/membership.ts';
-import type { Setting } from '../config/setting.ts';
-import { cpus, gpus, memory, names, wholeNumber } from './arguments.ts';
+import { cpus, gpus, like, memory, names, wholeNumber } from './arguments.ts';
 import { checkFleet, type CheckOptions } from './check.ts';
 import {
   asksNode,
@@ -60,25 +59,14 @@ export function addGossipOptions(command: Command): void {
     .option(
       '--swim-port <port>',
       `UDP and TCP port for gossip (default: ${SWIM_PORT}, or a free one)`,
-      like(MEMBERSHIP_SETTINGS.SWIM_PORT),
+      like(MEMBERSHIP_SETTINGS.SWIM_PORT.schema),
     )
     .option(
       '--relay-peers <addresses>',
       'nodes that relay gossip to a machine that can only dial out',
-      like(MEMBERSHIP_SETTINGS.RELAY_PEERS),
+      like(MEMBERSHIP_SETTINGS.RELAY_PEERS.schema),
     )
     .option('--show-members', 'print each change of a member that gossip reports');
-}
-
-/** Reads an option as a node reads its setting of the same name. */
-function like<Value>({ schema }: Setting<Value>): (text: string) => Value {
-  return (text) => {
-    const read = schema.safeParse(text);
-    if (read.success) return read.data;
-    throw new InvalidArgumentError(
-      `It ${read.error.issues.map(({ message }) => message).join(', ')}.`,
-    );
-  };
 }
 
 /** As many nodes as the fleets of the source systems have at least. */

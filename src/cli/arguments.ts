@@ -1,9 +1,10 @@
 /** Reads the values of options and arguments as people write them. What is wrong is told with an example. */
 import { InvalidArgumentError } from 'commander';
-import { z } from 'zod';
-import { inexactNumbers, misreadIn } from '../api/misread.ts';
-import { readJson } from '../api/wire/json.ts';
-import { parseDuration, parseList, parseSize } from '../api/wire/quantities.ts';
+import type { z } from 'zod';
+import { isParent } from '../api/wire/json.ts';
+import { isBare, parseDuration, parseList, parseSize } from '../api/wire/quantities.ts';
+import { unquoted } from '../config/env-value.ts';
+import { faultOfJson } from './exact-json.ts';
 
 /** @param wanted reads on after "write" */
 function argument<Value>(
@@ -11,74 +12,101 @@ function argument<Value>(
   read: (text: string) => Value | undefined,
 ): (text: string) => Value {
   return (text) => {
-    const value = read(text);
+    const value = read(unquoted(text));
     if (value !== undefined) return value;
     throw new InvalidArgumentError(`write ${wanted}.`);
   };
 }
 
-export const wholeNumber = argument('a whole number', (text) => {
-  const number = Number(text);
-  return /^\d+$/.test(text.trim()) && Number.isSafeInteger(number) ? number : undefined;
-});
+/** Reads an option as a node reads a setting. */
+export function like<Value>(schema: z.ZodType<Value>): (text: string) => Value {
+  return (text) => {
+    const read = schema.safeParse(text);
+    if (read.success) return read.data;
+    throw new InvalidArgumentError(
+      `It ${read.error.issues.map(({ message }) => message).join(', ')}.`,
+    );
+  };
+}
+
+export function numberFrom(low: number, high = Number.MAX_SAFE_INTEGER): (text: string) => number {
+  return argument(`a whole number from ${low} to ${high}`, (text) =>
+    /^\d+$/.test(text) ? within(Number(text), low, high) : undefined,
+  );
+}
+
+function within(number: number, low: number, high: number): number | undefined {
+  return number >= low && number <= high ? number : undefined;
+}
+
+export const wholeNumber = numberFrom(0);
 
 export const seconds = argument('a duration of whole seconds, like 90s, 5m or 1h30m', (text) => {
-  const duration = parseDuration(text);
-  return duration !== undefined && duration % 1000 === 0 ? duration / 1000 : undefined;
+  const count = Number(parseDuration(text)) / 1000;
+  return Number.isSafeInteger(count) ? count : undefined;
 });
+
+/** In seconds. A timer fires at once if it is set to more than 24.8 days. */
+export const pause = argument('a duration like 500ms, 15s or 1h30m, up to 24d', (text) =>
+  within(Number(parseDuration(text)) / 1000, 0, 24 * 86_400),
+);
+
+const MIB = 2 ** 20;
 
 /** In MiB. */
 export const memory = argument('a size like 512MiB or 64GiB', (text) => {
-  const size = parseSize(text);
-  return size === undefined ? undefined : Math.ceil(size / 2 ** 20);
+  // Slurm counts a bare number in MiB, and people mean GiB.
+  if (isBare(text) && within(Number(text), Number.MIN_VALUE, MIB - 1) !== undefined)
+    throw new InvalidArgumentError(`It counts bytes; write ${text}MiB or ${text}GiB.`);
+  return within(Math.ceil(Number(parseSize(text)) / MIB), 0, Number.MAX_SAFE_INTEGER);
 });
 
-/** In thousandths of a CPU. */
-export const cpus = argument('a number of CPUs like 4 or 0.5', (text) =>
-  /^\d+(?:\.\d+)?$/.test(text) ? Math.round(Number(text) * 1000) : undefined,
-);
+/** In thousandths of a CPU, which Kubernetes writes as `500m`. */
+export const cpus = argument('a number of CPUs like 4, 0.5 or 500m', (text) => {
+  const thousandths = /^\d+m$/.test(text) ? Number.parseInt(text, 10) : thousandthsIn(text);
+  return Number.isSafeInteger(thousandths) ? thousandths : undefined;
+});
+
+function thousandthsIn(text: string): number {
+  return /^(?:\d+|\d*\.\d{1,3})$/.test(text) ? Math.round(Number(text) * 1000) : Number.NaN;
+}
 
 export const names = argument('names, with commas between them', (text) => {
-  const list = parseList(text);
+  const list = parseList(text).map(unquoted);
   return list.length === 0 ? undefined : list;
-});
-
-/** A time in ms since the epoch: `2030-01-31T08:00Z`, `2030-01-31 08:00`. */
-export const time = argument('a time like 2030-01-31T08:00Z', (text) => {
-  const at = /^\d{4}-\d{2}-\d{2}/.test(text.trim()) ? Date.parse(text) : Number.NaN;
-  return Number.isNaN(at) ? undefined : at;
 });
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 export const jsonObject = argument(`a JSON object like '{"steps": 100}'`, (text) => {
-  const value = exactJson(text.trim());
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? (value as JsonObject)
-    : undefined;
+  const fault = faultOfJson(text);
+  if (fault !== undefined)
+    throw new InvalidArgumentError(`${fault}. Write a JSON object like '{"steps": 100}'.`);
+  const value: unknown = JSON.parse(text);
+  return isParent(value) && !Array.isArray(value) ? (value as JsonObject) : undefined;
 });
-
-/** The node cannot refuse a number that has lost its digits here already. */
-function exactJson(text: string): unknown {
-  const read = readJson(text);
-  if (read.kind === 'malformed') return undefined;
-  const [fault] = misreadIn(z.unknown(), read.value, { inexact: inexactNumbers(() => text) });
-  if (fault !== undefined) throw new InvalidArgumentError(`${fault.pointer}: ${fault.detail}.`);
-  return read.value;
-}
 
 interface Gpus {
   readonly model: string;
   readonly count: number;
 }
 
-/** `H100`, `8xH100`, `8 x H100`. */
-export const gpus = argument('a GPU model with their number, like 8xH100', readGpus);
+export const gpus = argument('one GPU model with their number, like 8xH100', readGpus);
 
-const COUNT = /^\s*(\d{1,4})\s*[x×]\s*/i;
+/** The first form that matches counts. Models have digits and X in their names, too: `RTX 4090`, `7900XTX`, `MI300X`. */
+const GPU_FORMS = [
+  // 8xH100, 8 x H100, 8*H100
+  /^(?<count>\d{1,3})\s*[x×*]\s*(?<model>.*)$/i,
+  /^(?<count>\d+)\s*[x×*]\s*(?!tx?$)(?<model>.*)$/,
+  // 8 H100, and 8 without a model
+  /^(?<count>\d{1,2})(?:\s+|$)(?<model>.*)$/,
+  // H100:8 as for Slurm, H100x8
+  /^(?<model>.*?)\s*(?:[:×*]|(?<=[\d\sX])x)\s*(?<count>\d{1,3})$/,
+  /^(?<model>.*)$/,
+];
 
 function readGpus(text: string): Gpus | undefined {
-  const [, count = '1'] = COUNT.exec(text) ?? [];
-  const model = text.replace(COUNT, '').trim();
-  return model === '' ? undefined : { model, count: Number(count) };
+  const found = GPU_FORMS.map((form) => form.exec(text)?.groups).find(Boolean);
+  const { model, count } = { model: '', count: '1', ...found };
+  return /^[^,|]+$/.test(model) ? { model, count: Number(count) } : undefined;
 }

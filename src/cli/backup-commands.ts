@@ -1,6 +1,8 @@
 /** Declares `quorate backup` and `quorate restore`. */
 import { hostname } from 'node:os';
 import type { Command } from 'commander';
+import { identifier } from '../config/values.ts';
+import { like } from './arguments.ts';
 import type { RestoreOptions } from './backup/restore.ts';
 import {
   type Asking,
@@ -27,7 +29,12 @@ export function addBackupCommands(program: Command, invocation: Invocation, ends
     .description('found a new cluster from a backup file')
     .argument('<file>')
     .requiredOption('--data-dir <directory>', 'new data directory; it must be empty or not exist')
-    .option('--node-id <name>', 'name of the node that will use the directory', hostname())
+    .option(
+      '--node-id <name>',
+      'name of the node that will use the directory',
+      like(identifier),
+      hostname(),
+    )
     .addOption(outputOption())
     .addHelpText('after', examples('quorate restore fleet.backup --data-dir ./restored'))
     .action(async (file: string, options: RestoreOptions & Reporting) => {

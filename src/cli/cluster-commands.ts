@@ -1,6 +1,7 @@
 /** The families `quorate cluster`, `raft …` and `voters …`: several nodes that agree. */
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { parseList } from '../api/wire/quantities.ts';
+import { numberFrom } from './arguments.ts';
 import type { ClusterOptions } from './cluster/cluster.ts';
 import type { Exit } from './exit.ts';
 import {
@@ -23,13 +24,7 @@ import {
 } from './raft.ts';
 
 const SIZES = ['3', '5', '7'] as const;
-const PORT_MAX = 65_535;
-
-function port(text: string): number {
-  const number = Number(text);
-  if (Number.isSafeInteger(number) && number >= 0 && number <= PORT_MAX) return number;
-  throw new InvalidArgumentError(`a port is a whole number from 0 to ${PORT_MAX}.`);
-}
+const port = numberFrom(0, 65_535);
 
 export function addClusterCommands(program: Command, invocation: Invocation, ends: Ends): void {
   addCluster(program, invocation, ends);

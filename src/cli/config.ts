@@ -9,11 +9,11 @@ import {
   SETTINGS,
 } from '../config/settings.ts';
 import type { Fault } from '../config/sources.ts';
-import { flag as SWITCH } from '../config/values.ts';
+import { misreadLine, textOf } from '../config/text-file.ts';
+import { flag as SWITCH, isList, path as PATH } from '../config/values.ts';
 import { CommandFault, EXIT } from './exit.ts';
 import type { Invocation } from './invocation.ts';
 import { columns } from './layout.ts';
-import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import type { Report } from './report.ts';
 import { ownCommand } from './this-command.ts';
@@ -27,17 +27,21 @@ export interface ConfigOptions {
 /** @throws CommandFault where the file cannot be read */
 export async function configured(
   { env }: Invocation,
-  { config: path, flags }: ConfigOptions,
+  { config, flags }: ConfigOptions,
 ): Promise<Loaded> {
-  if (path === undefined) return loadConfig({ env, flags });
-  return loadConfig({ env, flags, file: { path, text: await textOf(path) } });
+  if (config === undefined) return loadConfig({ env, flags });
+  const path = PATH.safeParse(config).data ?? config;
+  return loadConfig({ env, flags, file: { path, text: await textIn(path) } });
 }
 
-/** A byte order mark, as some editors write it, is left out. */
-async function textOf(path: string): Promise<string> {
+async function textIn(path: string): Promise<string> {
   const bytes = await bytesOf(path);
-  if (isUtf8(bytes)) return new TextDecoder().decode(bytes);
-  throw new CommandFault(EXIT.configuration, `${path} is not UTF-8; save it in that encoding`);
+  const line = misreadLine(bytes);
+  if (line === undefined) return textOf(bytes);
+  throw new CommandFault(
+    EXIT.configuration,
+    `${path} is not UTF-8 at line ${line}; save it in that encoding`,
+  );
 }
 
 async function bytesOf(path: string): Promise<Buffer> {
@@ -115,6 +119,7 @@ export const SETTING_FLAGS = SETTING_NAMES.map((name) => {
     name,
     flag: flagOf(name),
     value,
+    takesList: isList(schema),
     description: `${comment}, like ${example}${otherwise}`,
   };
 });

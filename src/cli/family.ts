@@ -1,7 +1,7 @@
 /** What the commands have in common when they are declared: the form of their output, their examples. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseList } from '../api/wire/quantities.ts';
-import { unquoted } from '../config/values.ts';
+import { envValue, unquoted } from '../config/env-value.ts';
 import type { Exit } from './exit.ts';
 import type { Invocation } from './invocation.ts';
 import { type Format, FORMATS, type Report, show } from './report.ts';
@@ -26,7 +26,7 @@ export function asksNode(command: Command, invocation: Invocation): Command {
     .addOption(outputOption());
 }
 
-function urlOption({ env }: Invocation): Option {
+export function urlOption({ env }: Invocation): Option {
   return new Option(
     '--url <addresses>',
     'address of a node, or several with commas between them; if one does not answer, the next is used; also QUORATE_URL',
@@ -39,34 +39,23 @@ function urlOption({ env }: Invocation): Option {
 export function addressesIn({
   QUORATE_URL = '',
 }: NodeJS.ProcessEnv): readonly string[] | undefined {
-  const named = parseList(unquoted(QUORATE_URL.trim()));
+  const named = parseList(envValue(QUORATE_URL));
   return named.length === 0 ? undefined : named;
 }
 
 export function readAddresses(text: string): readonly string[] {
-  const named = parseList(text);
+  const named = parseList(unquoted(text));
   if (named.length > 0) return named;
   throw new InvalidArgumentError(`write an address like ${URL_DEFAULT}.`);
 }
 
 export function tokenOption({ env }: Invocation): Option {
-  const { QUORATE_TOKEN = '' } = env;
+  const token = envValue(env['QUORATE_TOKEN']);
   const option = new Option(
     '--token <token>',
     'access token; prefer QUORATE_TOKEN, which other users of this machine cannot see',
-  );
-  return QUORATE_TOKEN === ''
-    ? option
-    : option.default(unquoted(QUORATE_TOKEN.trim()), 'QUORATE_TOKEN');
-}
-
-/** `--status Pending` means `pending`, in this command and all below it. Choices are written in lower case. */
-export function takeChoicesInAnyCase({ options, commands }: Command): void {
-  for (const option of options.filter(({ argChoices }) => argChoices !== undefined)) {
-    const check = option.parseArg?.bind(option);
-    option.argParser((text, previous) => check?.(text.toLowerCase(), previous));
-  }
-  for (const command of commands) takeChoicesInAnyCase(command);
+  ).argParser(unquoted);
+  return token === '' ? option : option.default(token, 'QUORATE_TOKEN');
 }
 
 export interface Reporting {

@@ -2,10 +2,11 @@
  * The `quorate` command: what can be said, with help and examples, and which part does it. Every command
  * resolves to how the process ends.
  */
-import { Command, CommanderError } from 'commander';
+import { Command, CommanderError, Option } from 'commander';
 import { isSettingName, type SettingName } from '../config/settings.ts';
 import { VERSION } from '../node/version.ts';
 import { addAgentCommand, addCheckCommand } from './agent-command.ts';
+import { takeAsTyped } from './as-typed.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { type ConfigOptions, SETTING_FLAGS, showConfig } from './config.ts';
 import {
@@ -16,7 +17,6 @@ import {
   outputOption,
   type Reporting,
   shown,
-  takeChoicesInAnyCase,
 } from './family.ts';
 import { endingOf, EXIT, type Exit } from './exit.ts';
 import { addCompletion } from './completion.ts';
@@ -103,7 +103,7 @@ function programOf(invocation: Invocation, ends: Ends): Command {
   addBackupCommands(program, invocation, ends);
   addConfig(program, invocation, ends);
   addCompletion(program, invocation, ends);
-  takeChoicesInAnyCase(program);
+  takeAsTyped(program);
   return program;
 }
 
@@ -160,9 +160,16 @@ function withSettings(command: Command): Command {
     '--config <file>',
     'file with a JSON object of settings, for example { "p2p_port": 8770 }',
   );
-  for (const { flag, value, description } of SETTING_FLAGS)
-    command.option(`${flag} ${value}`, description);
+  for (const { flag, value, takesList, description } of SETTING_FLAGS) {
+    const option = new Option(`${flag} ${value}`, description);
+    command.addOption(takesList ? option.argParser(joined) : option);
+  }
   return command;
+}
+
+/** `--peers a --peers b` is `--peers a,b`. */
+function joined(text: string, before: string | undefined): string {
+  return before === undefined ? text : `${before},${text}`;
 }
 
 function configOptions({ config, ...options }: SettingOptions): ConfigOptions {

@@ -36,8 +36,14 @@ function exitOf({ code, status = 0 }: Refusal): Exit {
 /** Fields of a webhook: what a command prints often ends up in the log of a script. */
 const CONFIDENTIAL = /\/(?:url|secret|former_secret)$/;
 
-function faultLine({ pointer, detail }: RequestFault, sent: unknown): string {
-  const value = CONFIDENTIAL.test(pointer) ? undefined : valueAt(sent, pointer);
+/** The node repeats simple values, also those of the path and the query. */
+function valueOf({ pointer, value }: RequestFault, sent: unknown): unknown {
+  return CONFIDENTIAL.test(pointer) ? undefined : (valueAt(sent, pointer) ?? value);
+}
+
+function faultLine(fault: RequestFault, sent: unknown): string {
+  const { pointer, detail } = fault;
+  const value = valueOf(fault, sent);
   const shown = value === undefined ? '' : ` is ${shortened(JSON.stringify(value))}`;
   return `${pointer === '' ? 'the request' : pointer}${shown}: ${detail}`;
 }

@@ -10,6 +10,7 @@
  */
 import { type Logger, pino } from 'pino';
 import { prettyFactory } from 'pino-pretty';
+import { envValue } from '../config/env-value.ts';
 import { SET_QUEUE_LIMITS } from '../config/settings.ts';
 import { unreadFlags } from '../config/source-flags.ts';
 import { TlsFault } from '../config/tls-files.ts';
@@ -41,6 +42,7 @@ export async function start(invocation: Invocation, options: ConfigOptions): Pro
     await assertUnserved(config.dataDir);
     warnOfQueueLimits(config, logger);
     warnOfUnreadFlags(invocation, logger);
+    warnOfQuotedSecret(config, logger);
     const end = await lives({ config, logger, invocation, signal });
     if (end.kind === 'fault') throw endedBy(end.fault);
     return EXIT.fine;
@@ -125,8 +127,19 @@ function refusedStart(error: unknown, config: Config): CommandFault {
   const { syscall, message } = error as NodeJS.ErrnoException;
   if (error instanceof TlsFault) return new CommandFault(EXIT.configuration, message);
   if (syscall === 'listen') return refusedAddress(error as RefusedAddress, config);
+  return syscall === 'getaddrinfo' ? refusedName(message) : otherFault(error as Error, config);
+}
+
+function refusedName(message: string): CommandFault {
+  return new CommandFault(
+    EXIT.configuration,
+    `the host to listen on cannot be resolved (${message}); correct HOST, RAFT_HOST or SWIM_HOST, or write an address`,
+  );
+}
+
+function otherFault(error: Error, config: Config): CommandFault {
   if (isOfDirectory(error)) return refusedByLog(faultOf(error), config);
-  return new CommandFault(EXIT.internal, `the node did not start: ${message}`);
+  return new CommandFault(EXIT.internal, `the node did not start: ${error.message}`);
 }
 
 /** An error of the log, or of the operating system about a file. */
@@ -182,6 +195,15 @@ function warnOfQueueLimits({ cluster, workQueue }: Config, logger: Logger): void
 function warnOfUnreadFlags({ env }: Invocation, logger: Logger): void {
   const flags = unreadFlags(env);
   if (flags !== undefined) logger.warn({ ...flags, see: 'quorate config' }, 'flags_without_effect');
+}
+
+/** A node whose env file is read by systemd or a shell has the secret without them, and would be refused. */
+function warnOfQuotedSecret({ cluster }: Config, logger: Logger): void {
+  const secret = cluster?.secret;
+  if (secret === undefined || envValue(secret) === secret) return;
+  const problem =
+    'CLUSTER_SECRET has quotes or a comment, which count as a part of it; write it the same way for every node';
+  logger.warn({ problem }, 'cluster_secret_has_quotes');
 }
 
 interface Signalled {

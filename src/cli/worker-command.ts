@@ -1,8 +1,8 @@
 /** Declares `quorate worker`. */
 import { type Command, Option } from 'commander';
 import { addGossipOptions } from './agent-command.ts';
-import { cpus, gpus, memory, names, seconds, wholeNumber } from './arguments.ts';
-import { addressesIn, type Ends, examples, readAddresses, tokenOption } from './family.ts';
+import { cpus, gpus, memory, names, numberFrom, pause, seconds } from './arguments.ts';
+import { type Ends, examples, tokenOption, urlOption } from './family.ts';
 import type { Invocation } from './invocation.ts';
 import { startWorker, type WorkerOptions } from './worker/worker.ts';
 
@@ -10,7 +10,7 @@ const HELP = `
 The command gets the item as JSON on stdin, and its id, type, queue, attempt and fencing token in QUORATE_WORK_ID,
 QUORATE_WORK_TYPE, QUORATE_WORK_QUEUE, QUORATE_WORK_ATTEMPT and QUORATE_WORK_TOKEN. If it exits with 0, the item is
 completed with the last line of stdout as its result. Otherwise the item fails, and is tried again while attempts are
-left. SIGTERM tells the command to stop: the item was cancelled, its lease was lost, or the worker is stopping.`;
+left. SIGTERM tells the command to stop: the item was cancelled, its time-out passed, its lease was lost, or the worker is stopping.`;
 
 export function addWorkerCommand(program: Command, invocation: Invocation, ends: Ends): void {
   const worker = program
@@ -24,13 +24,13 @@ export function addWorkerCommand(program: Command, invocation: Invocation, ends:
     .option('--gpu <model>', 'GPUs of this node, like H100 or 8xH100', gpus)
     .option('--cpus <number>', 'CPUs for work (default: all)', cpus)
     .option('--memory <size>', 'memory for work, like 64GiB (default: all)', memory)
-    .option('--slots <count>', 'items at a time, as far as resources allow', wholeNumber, 1)
+    .option('--slots <count>', 'items at a time, as far as resources allow', numberFrom(1), 1)
     .addOption(
       duration(
         '--lease <duration>',
         'time after which another worker gets the item if this one is silent',
         60,
-      ),
+      ).argParser(seconds),
     )
     .addOption(duration('--drain <duration>', 'time for commands to finish after SIGTERM', 15))
     .addOption(duration('--grace <duration>', 'time between SIGTERM and SIGKILL for a command', 10))
@@ -51,13 +51,5 @@ export function addWorkerCommand(program: Command, invocation: Invocation, ends:
 }
 
 function duration(flags: string, description: string, byDefault: number): Option {
-  return new Option(flags, description).argParser(seconds).default(byDefault, `${byDefault}s`);
-}
-
-const URL_DEFAULT = 'http://127.0.0.1:8770';
-
-function urlOption({ env }: Invocation): Option {
-  return new Option('--url <addresses>', 'nodes, with commas between them; also QUORATE_URL')
-    .argParser(readAddresses)
-    .default(addressesIn(env) ?? [URL_DEFAULT], URL_DEFAULT);
+  return new Option(flags, description).argParser(pause).default(byDefault, `${byDefault}s`);
 }

@@ -5,15 +5,14 @@
 import assert from 'node:assert/strict';
 import type { z } from 'zod';
 import {
-  type ConfigFile,
   type Fault,
   fromEnvironment,
-  fromFile,
   fromFlags,
   fromTable,
   type Said,
   type Source,
 } from './sources.ts';
+import { type ConfigFile, fromFile } from './config-file.ts';
 import { type ClusterConfig, clusterContradictions, clusterOf } from './cluster.ts';
 import { type HttpConfig, httpContradictions, httpOf } from './http.ts';
 import { type MembershipConfig, membershipOf } from './membership.ts';
@@ -125,10 +124,11 @@ function readSetting(name: SettingName, sources: readonly Source[]): Reading {
   const { kind, text, as, example } = said;
   const { data: value, error } = schemaOf(name).safeParse(text);
   const issues = error === undefined ? [] : error.issues;
-  const shown = shownText(name, text);
+  // A path is shown as the node uses it, without quotes and `~`.
+  const shown = shownText(name, typeof value === 'string' ? value : text);
   const faults = issues.map(({ message }) => ({
     name: as,
-    problem: `is "${shown}", which ${message}`,
+    problem: `is "${String(shown).trim()}", which ${message}`,
     example,
   }));
   return { name, value, origin: { name, kind, text: shown, as }, faults };

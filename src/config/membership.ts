@@ -1,10 +1,22 @@
 /** The settings by which nodes watch each other. */
 import type { Milliseconds } from '../log/time.ts';
+import { ADDRESSES_MAX } from '../protocols/membership/swim/core/messages.ts';
 import type { SwimTiming } from '../protocols/membership/swim/core/swim.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
 import { setting } from './setting.ts';
 import type { Values } from './settings.ts';
-import { count, duration, flag, host, listOf, reader, shortDuration } from './values.ts';
+import {
+  count,
+  duration,
+  flag,
+  host,
+  hostIn,
+  list,
+  percentIn,
+  reader,
+  shortDuration,
+  urlIn,
+} from './values.ts';
 
 export const SWIM_PORT = 7947;
 export const MEMBERSHIP_MODES = ['http', 'swim', 'hybrid'] as const;
@@ -14,45 +26,41 @@ const mode = reader(`one of ${MEMBERSHIP_MODES.join(', ')}`, (text) =>
   MEMBERSHIP_MODES.find((each) => each === text.toLowerCase()),
 );
 
-const places = reader(
-  'hosts like 10.0.0.1, or 10.0.0.1:17947 for a mapped port, between commas',
-  (text) =>
-    listOf(text, (part) => (parseAddress(part)?.kind === 'tcp' ? part : host.safeParse(part).data)),
+const places = list(
+  `up to ${ADDRESSES_MAX} hosts like 10.0.0.1, or 10.0.0.1:17947 for a mapped port, between commas`,
+  (part) => (parseAddress(part)?.kind === 'tcp' ? part : hostIn(part)),
+  { most: ADDRESSES_MAX },
 );
 
-const urls = reader('nodes like http://10.0.0.1:8770 or localhost:8771, between commas', (text) =>
-  listOf(text, urlIn),
+const urls = list(
+  'nodes like http://10.0.0.1:8770 or localhost:8771, between commas',
+  (part) => urlIn(part)?.origin,
 );
-
-function urlIn(text: string): string | undefined {
-  const url = parseAddress(text)?.kind === 'tcp' ? `http://${text}` : text;
-  return isWebUrl(url) ? new URL(url).origin : undefined;
-}
-
-function isWebUrl(text: string): boolean {
-  return /^(?:http|ws)s?:\/\//i.test(text) && URL.canParse(text);
-}
 
 /** A share like 0.8, or percent as the source systems have them. */
 const share = reader('a share like 0.8, or percent like 80', (text) => {
-  const number = Number(text.replace(/ ?%$/, ''));
-  const percent = number <= 1 ? number * 100 : number;
+  const number = Number(text);
+  const percent = text.endsWith('%') ? percentIn(text) : percentOf(number);
   return percent > 0 && percent <= 100 ? percent : undefined;
 });
+
+function percentOf(number: number): number {
+  return number <= 1 ? number * 100 : number;
+}
 
 export const MEMBERSHIP_SETTINGS = {
   P2P_HEARTBEAT_INTERVAL: setting({
     comment: 'How often nodes, agents and workers report; the nodes tell it to the others',
     example: '5s',
     fallback: '5s',
-    schema: duration(100),
+    schema: duration(100, 300),
     source: ['P2P_HEARTBEAT_INTERVAL', 'HEARTBEAT_INTERVAL'],
   }),
   PEER_TIMEOUT: setting({
     comment: 'Silence after which a node counts as dead; at least two heartbeats',
     example: '15s',
     fallback: '15s',
-    schema: duration(200),
+    schema: duration(200, 900),
     source: ['P2P_PEER_TIMEOUT', 'PEER_TIMEOUT'],
   }),
   LOAD_MAX_FOR_NEW_JOBS: setting({
@@ -123,7 +131,7 @@ export const MEMBERSHIP_SETTINGS = {
       'Time for a suspected member to answer, in a fleet of ten; twice that with 100 members; at least three intervals',
     example: '1500ms',
     fallback: '1500ms',
-    schema: duration(100),
+    schema: duration(100, 120),
     source: ['SWIM_SUSPICION_TIMEOUT'],
   }),
 };

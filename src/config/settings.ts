@@ -17,15 +17,14 @@ import {
   host,
   identifier,
   identifiers,
+  keptFor,
   logLevel,
   path,
   peers,
-  reader,
   retention,
   secret,
   shortDuration,
 } from './values.ts';
-import { parseDuration } from '../api/wire/quantities.ts';
 import { TRAINING_SETTINGS } from './training.ts';
 import { WEBHOOK_SETTINGS } from './webhooks.ts';
 
@@ -190,7 +189,7 @@ export const SETTINGS = {
       'How long the log of a group can be read after its seal; a change counts for later seals',
     example: '90d',
     fallback: '30d',
-    schema: reader('a duration like 12h or 30d, up to 36500d', keptFor),
+    schema: keptFor,
   }),
   LOG_RETENTION: setting({
     comment: 'How much of the log to keep on disk',
@@ -276,7 +275,7 @@ export const SETTINGS = {
     comment: 'Time that a stopping node gives to requests in progress',
     example: '10s',
     fallback: '10s',
-    schema: duration(0),
+    schema: duration(0, 3_600),
   }),
 };
 
@@ -297,10 +296,4 @@ export function isSettingName(name: string): name is SettingName {
 /** `P2P_PORT` as it is said on the command line. */
 export function flagOf(name: SettingName): string {
   return `--${name.toLowerCase().replaceAll('_', '-')}`;
-}
-
-/** No timer waits for it, so it may be longer than other durations. */
-function keptFor(text: string): number | undefined {
-  const milliseconds = parseDuration(text);
-  return Number(milliseconds) <= 36_500 * 86_400_000 ? milliseconds : undefined;
 }

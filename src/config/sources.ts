@@ -6,7 +6,7 @@
  *   flags > environment: QUORATE_ > environment: RINGRIFT_ > file > fallback of the table
  * ```
  */
-import { z } from 'zod';
+import { existsSync } from 'node:fs';
 import { nearest } from '../api/wire/nearest.ts';
 import {
   isSettingName,
@@ -18,6 +18,7 @@ import {
   SOURCE_PREFIX,
   flagOf,
 } from './settings.ts';
+import { unquoted, withoutComment } from './env-value.ts';
 
 export interface Fault {
   /** The name as the person wrote it. */
@@ -55,11 +56,12 @@ export function fromTable(): Source {
 }
 
 /**
- * Variables that are no settings of a node: of the `quorate` command, and what Kubernetes tells every container of a Service
+ * Variables that are no settings of a node: of the `quorate` command and its workers, and what Kubernetes tells every container of a Service
  * that is called `quorate`. `QUORATE_PORT=8770` is not among them: somebody meant a setting.
  */
 const OF_OTHERS = [
   /^(?:URL|TOKEN)=/,
+  /^WORK_(?:ID|TYPE|QUEUE|ATTEMPT|TOKEN)=/,
   /^SERVICE_(?:HOST|PORT(?:_\w+)?)=/,
   /^PORT(?:_\d+_(?:TCP|UDP|SCTP))?=(?:tcp|udp|sctp):/,
   /^PORT_\d+_(?:TCP|UDP|SCTP)_(?:PROTO|PORT|ADDR)=/,
@@ -76,26 +78,38 @@ export function fromFlags(flags: Readonly<Partial<Record<SettingName, string>>>)
   return { said, faults: [] };
 }
 
-export function fromEnvironment(env: NodeJS.ProcessEnv): Source {
+export function fromEnvironment(given: NodeJS.ProcessEnv): Source {
+  // The byte order mark of an env file, or a space before `=`, ends up in the name.
+  const entries = Object.entries(given).map(([variable, text]) => [variable.trim(), text] as const);
+  const env = Object.fromEntries(entries);
   const said = new Map<SettingName, Said>();
   for (const name of SETTING_NAMES) {
-    const variable = spellings(name).find((spelling) => isSaid(env[spelling]));
-    if (variable !== undefined) said.set(name, saidBy(env, variable, name));
+    const first = spellings(name)
+      .map((variable) => saidBy(env, variable, name))
+      .find(isSaid);
+    if (first !== undefined) said.set(name, first);
   }
-  const variables = Object.keys(env).filter((variable) =>
-    isUnknown(variable, String(env[variable])),
+  const variables = Object.keys(env).filter(
+    (variable) => isUnknown(variable, String(env[variable])) || isMiscased(variable, env),
   );
   return { said, faults: variables.sort().map(unknownVariable) };
 }
 
 /** An empty variable says nothing: unit files and compose files pass them on unset. */
-function isSaid(text: string | undefined): boolean {
-  return text !== undefined && text !== '';
+function isSaid({ text = '' }: Said): boolean {
+  return unquoted(text) !== '';
 }
 
 function saidBy(env: NodeJS.ProcessEnv, as: string, name: SettingName): Said {
-  const example = `${as}=${SETTINGS[name].example}`;
-  return { kind: 'environment', text: String(env[as]), as, example };
+  const { example, isSecret = false }: Setting<unknown> = SETTINGS[name];
+  const text = isSecret ? env[as] : valueIn(env[as]);
+  return { kind: 'environment', text, as, example: `${as}=${example}` };
+}
+
+/** The release took a comment for a part of a path: what it stored there is found again. */
+function valueIn(text = ''): string {
+  const value = withoutComment(text);
+  return value === text || existsSync(text.trim()) ? text : value;
 }
 
 function spellings(name: SettingName): readonly string[] {
@@ -109,81 +123,25 @@ function isUnknown(variable: string, text: string): boolean {
   return !isSettingName(name) && !OF_OTHERS.some((form) => form.test(`${name}=${text}`));
 }
 
-function unknownVariable(variable: string): Fault {
-  const meant = nearest(variable.slice(PREFIX.length), SETTING_NAMES);
-  return unknown(variable, meant, (name) => `${PREFIX}${name}=${SETTINGS[name].example}`);
+/** `quorate_data_dir` would be ignored, though it can only mean the setting. */
+function isMiscased(variable: string, env: NodeJS.ProcessEnv): boolean {
+  const meant = variable.toUpperCase();
+  return !(meant in env) && meant.startsWith(PREFIX) && isSettingName(meant.slice(PREFIX.length));
 }
 
-function unknown(
+function unknownVariable(variable: string): Fault {
+  const written = variable.slice(PREFIX.length).toUpperCase();
+  return unknownSetting(variable, written, (name) => `${PREFIX}${name}=${SETTINGS[name].example}`);
+}
+
+/** @param written the name in the form of the table */
+export function unknownSetting(
   name: string,
-  meant: string | undefined,
+  written: string,
   example: (name: SettingName) => string,
 ): Fault {
+  const meant = nearest(written, SETTING_NAMES);
   if (meant === undefined || !isSettingName(meant))
     return { name, problem: 'is no setting; `quorate config` lists them all', example: '' };
   return { name, problem: 'is no setting; did you mean this?', example: example(meant) };
-}
-
-export interface ConfigFile {
-  /** Its path, for messages. */
-  readonly path: string;
-  readonly text: string;
-}
-
-const FILE = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]));
-type FileSettings = z.output<typeof FILE>;
-
-/** A JSON object of settings by their names in lower case: `{ "p2p_port": 8770 }`. */
-export function fromFile({ path, text }: ConfigFile): Source {
-  const read = settingsIn(path, text);
-  if ('problem' in read) return { said: new Map(), faults: [read] };
-  const said = new Map<SettingName, Said>();
-  const faults: Fault[] = [];
-  for (const [key, value] of Object.entries(read.settings)) {
-    const name = key.toUpperCase();
-    if (isSettingName(name)) said.set(name, saidInFile(path, name, String(value)));
-    else faults.push(unknown(`${key} in ${path}`, nearest(name, SETTING_NAMES), fileExample));
-  }
-  return { said, faults };
-}
-
-function settingsIn(path: string, text: string): { readonly settings: FileSettings } | Fault {
-  try {
-    return checked(path, JSON.parse(text));
-  } catch (error) {
-    const problem = `is not valid JSON${lineOf(text, (error as Error).message)}`;
-    return { name: path, problem, example: FILE_EXAMPLE };
-  }
-}
-
-function checked(path: string, value: unknown): { readonly settings: FileSettings } | Fault {
-  const { data: settings, error } = FILE.safeParse(value);
-  if (error === undefined) return { settings };
-  const [issue] = error.issues;
-  return notSettings(path, issue === undefined ? [] : issue.path);
-}
-
-const FILE_EXAMPLE = '{ "p2p_port": 8770, "data_dir": "/var/lib/quorate" }';
-
-function notSettings(path: string, [key]: readonly PropertyKey[]): Fault {
-  if (key === undefined)
-    return { name: path, problem: 'is not a JSON object of settings', example: FILE_EXAMPLE };
-  const problem = 'must be a text, a number, true or false; leave it out for the default';
-  return { name: `${String(key)} in ${path}`, problem, example: FILE_EXAMPLE };
-}
-
-/** Where the parser stopped, which is at most a line behind the slip. */
-function lineOf(text: string, message: string): string {
-  const position = / at position (\d+)/.exec(message)?.[1];
-  if (position === undefined) return '';
-  const line = text.slice(0, Number(position)).split('\n').length;
-  return ` at line ${line}: ${message.replace(/ in JSON at position.*$/, '')}`;
-}
-
-function saidInFile(path: string, name: SettingName, text: string): Said {
-  return { kind: 'file', text, as: `${name.toLowerCase()} in ${path}`, example: fileExample(name) };
-}
-
-function fileExample(name: SettingName): string {
-  return `"${name.toLowerCase()}": "${SETTINGS[name].example}"`;
 }

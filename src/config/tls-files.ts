@@ -6,6 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import type { TlsFiles } from './cluster.ts';
+import { textOf } from './text-file.ts';
 
 /** As the transport takes it, PEM. */
 export interface TlsTexts {
@@ -69,7 +70,7 @@ function namesIn({ subjectAltName = '' }: X509Certificate): readonly string[] {
 
 async function textIn(setting: string, file: string): Promise<string> {
   try {
-    return await readFile(file, 'utf8');
+    return textOf(await readFile(file));
   } catch (error) {
     throw new FileFault(
       `${setting} ${file} cannot be read: ${(error as Error).message}; check the path and its permissions`,

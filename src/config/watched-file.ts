@@ -4,6 +4,7 @@
  */
 import { readFile, stat } from 'node:fs/promises';
 import type { Clock, Milliseconds } from '../log/time.ts';
+import { textOf } from './text-file.ts';
 
 const LOOK_MS: Milliseconds = 1_000;
 
@@ -31,7 +32,7 @@ export class WatchedFile {
   async start(): Promise<string> {
     const { path } = this.#options;
     this.#seen = await stateOf(path);
-    const text = await readFile(path, 'utf8');
+    const text = textOf(await readFile(path));
     this.#lookLater();
     return text;
   }
@@ -60,7 +61,7 @@ export class WatchedFile {
   }
 
   async #read(state: string): Promise<void> {
-    const text = await readFile(this.#options.path, 'utf8');
+    const text = textOf(await readFile(this.#options.path));
     this.#seen = state;
     if (!this.#isStopped) this.#options.onChange(text);
   }

@@ -1,16 +1,13 @@
 /** The settings by which a node keeps and calls webhooks. */
 import type { Milliseconds } from '../log/time.ts';
 import { type AllowList, isAllowListEntry } from '../protocols/webhooks/allow-list.ts';
-import { parseList } from '../api/wire/quantities.ts';
 import { setting } from './setting.ts';
-import { duration, reader, secret } from './values.ts';
+import { duration, list, quotableSecret, withoutBrackets } from './values.ts';
 
-const allowList = reader(
+const allowList = list(
   'hosts like hooks.example, *.example, 10.0.0.7 or 10.0.0.0/8, without scheme and port, between commas',
-  (text) => {
-    const entries = parseList(text.toLowerCase());
-    return entries.every(isAllowListEntry) ? entries : undefined;
-  },
+  (part) => [withoutBrackets(part.toLowerCase())].find(isAllowListEntry),
+  { least: 0 },
 );
 
 export const WEBHOOK_SETTINGS = {
@@ -19,14 +16,14 @@ export const WEBHOOK_SETTINGS = {
       'Key that encrypts the URLs and secrets of webhooks, the same on all nodes; at least 16 characters',
     example: 'another-long-random-text',
     fallback: undefined,
-    schema: secret.optional(),
+    schema: quotableSecret.optional(),
     isSecret: true,
   }),
   WEBHOOK_FORMER_KEY: setting({
     comment: 'Previous WEBHOOK_KEY, also accepted while you change the key',
     example: 'the-other-random-text-of-before',
     fallback: undefined,
-    schema: secret.optional(),
+    schema: quotableSecret.optional(),
     isSecret: true,
   }),
   WEBHOOK_ALLOW: setting({
@@ -40,13 +37,13 @@ export const WEBHOOK_SETTINGS = {
     comment: 'Time that the receiver of a webhook has to answer',
     example: '30s',
     fallback: '15s',
-    schema: duration(100),
+    schema: duration(100, 300),
   }),
   WEBHOOK_RETRY: setting({
     comment: 'Pause after a failed delivery; it doubles with each failure, up to 5 minutes',
     example: '5s',
     fallback: '1s',
-    schema: duration(10),
+    schema: duration(10, 60),
   }),
 };
 

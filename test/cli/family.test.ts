@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { addressesIn, outputOption, takeChoicesInAnyCase } from '../../src/cli/family.ts';
+import { takeAsTyped } from '../../src/cli/as-typed.ts';
+import { addressesIn, outputOption } from '../../src/cli/family.ts';
 
 test('quotes of an env file are no part of the addresses', () => {
   expect(addressesIn({ QUORATE_URL: '"http://a:1, http://b:2,"\r' })).toEqual([
@@ -12,7 +13,7 @@ test('quotes of an env file are no part of the addresses', () => {
 test('a choice counts in any letter case, and other words are still refused', () => {
   const program = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
   const list = program.command('list').addOption(outputOption());
-  takeChoicesInAnyCase(program);
+  takeAsTyped(program);
   program.parse(['list', '-o', 'JSON'], { from: 'user' });
   expect(list.opts()).toEqual({ output: 'json' });
   expect(() => program.parse(['list', '-o', 'XML'], { from: 'user' })).toThrow('Allowed choices');

@@ -65,7 +65,7 @@ describe('mistakes', () => {
       ['cluster', '--nodes', '4'],
       /Allowed choices are 3, 5, 7/,
     ],
-    ['a port that is none', ['cluster', '--port', '70000'], /a port is a whole number/],
+    ['a port that is none', ['cluster', '--port', '70000'], /a whole number from 0 to 65535/],
     ['ports beyond the last', ['cluster', '--port', '65534'], /3 ports from 65534 on/],
     ['voters that nobody names', ['voters', 'set'], /missing required argument 'names'/],
     ['a missing option', ['log', 'repair', '--data-dir', 'x'], /--to/],

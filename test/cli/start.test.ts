@@ -131,6 +131,14 @@ test('a port that is taken is the configuration’s fault, in one line', async (
   );
 });
 
+test('a host that cannot be resolved is a fault of the configuration, not of the disk', async () => {
+  // A label of more than 63 letters fails without a question to a name server.
+  const host = ['--raft-host', 'x'.repeat(70), '--cluster-secret', 'a secret of the test'];
+  const node = start(join(await temporaryDirectory(), 'data'), '--raft-port', '0', ...host);
+  expect(await node.ended).toBe(78);
+  expect(node.err()).toMatch(/cannot be resolved .*RAFT_HOST/);
+});
+
 test('a directory of another node is refused by name', async () => {
   const { directory } = await writtenDirectory(4);
   const node = start(directory, '--node-id', 'node-9');

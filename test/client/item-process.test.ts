@@ -54,6 +54,13 @@ describe('a command that is run for an item', () => {
     expect((await run('true')).result).toEqual({});
   });
 
+  it('fails for good if a number of its result would lose digits', async () => {
+    await expect(run(`echo '{"seed": 9007199254740993}'`)).rejects.toMatchObject({
+      message: expect.stringContaining('/seed: an integer above 2^53'),
+      failure: { retryable: false },
+    });
+  });
+
   it('reads the item from stdin and from its environment', async () => {
     const told = await run('cat');
     expect(told.result).toEqual(ITEM);

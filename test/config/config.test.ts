@@ -333,6 +333,7 @@ describe('a cluster', () => {
     ['node-2@[::1]:8770:9999', '[::1]:9999'],
     ['dc1:rack-2@localhost', 'localhost:4321'],
     ['node-2@ws://localhost:8770', 'ws://localhost:8770'],
+    ['node-2@HTTP://localhost:8770/', 'ws://localhost:8770/'],
     ['node-2@wss://localhost/v1/peers', 'wss://localhost/v1/peers'],
     ['node-2@ws://[::1]:8770/v1/peers', 'ws://[::1]:8770/v1/peers'],
   ])('%s is reached at %s', (peer, address) => {
@@ -360,7 +361,6 @@ describe('a cluster', () => {
     'node-2@',
     'node-2@ws://',
     'node-2@ws://localhost:70000',
-    'node-2@http://localhost:8770',
     'node-2@localhost|',
     'node-2@|localhost',
     '@localhost',

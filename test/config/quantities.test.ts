@@ -13,6 +13,8 @@ describe('durations', () => {
     ['1.5 hours', 5_400_000],
     ['2 min', 120_000],
     ['1d', 86_400_000],
+    ['2w', 1_209_600_000],
+    ['.5s', 500],
   ])('"%s" is %i ms', (text, expected) => expect(parseDuration(text)).toBe(expected));
 
   test.each(['', 'soon', '5x', '-1s', '1e3', '30m1h', '1m1m', '1h30', 's', '1,5h', '1s;'])(
@@ -48,12 +50,13 @@ describe('sizes', () => {
     ['2Gi', 2 ** 31],
   ])('"%s" is %i bytes', (text, expected) => expect(parseSize(text)).toBe(expected));
 
-  test.each(['', 'big', '5h', '1 PiB', '0x10'])('"%s" is none', (text) =>
+  test.each(['', 'big', '5h', '1 PiB', '0x10', '1.5'])('"%s" is none', (text) =>
     expect(parseSize(text)).toBeUndefined(),
   );
 });
 
 test('lists have neither spaces nor empty places', () => {
   expect(parseList(' a, b,c,, ')).toEqual(['a', 'b', 'c']);
+  expect(parseList('a\r\nb\n')).toEqual(['a', 'b']);
   expect(parseList('')).toEqual([]);
 });

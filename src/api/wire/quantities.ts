@@ -17,11 +17,12 @@ function units(...spellings: readonly (readonly [words: string, scale: number])[
 }
 
 const MILLISECONDS = units(
-  ['ms msec millisecond milliseconds', 1],
+  ['ms msec msecs millis millisecond milliseconds', 1],
   ['s sec secs second seconds', 1_000],
   ['m min mins minute minutes', 60_000],
   ['h hr hrs hour hours', 3_600_000],
   ['d day days', 86_400_000],
+  ['w week weeks', 604_800_000],
 );
 
 /** `M` alone is a MiB, as for Docker, systemd and Java; `MB` is decimal, as on a disk. */
@@ -39,8 +40,8 @@ const BYTES = units(
 
 /** Longer than any sensible amount. It bounds the work of the patterns. */
 const LENGTH_MAX = 64;
-const BARE = /^\d+(?:\.\d+)?$/;
-const PARTS = /(?<number>\d+(?:\.\d+)?)\s*(?<unit>[a-z]+)\s*/g;
+const BARE = /^(?:\d*\.)?\d+$/;
+const PARTS = /(?<number>(?:^\.|\d+\.)?\d+)\s*(?<unit>[a-z]+)\s*/g;
 
 /** @returns undefined where the text is no duration. A bare number counts seconds. */
 export function parseDuration(text: string): Milliseconds | undefined {
@@ -49,7 +50,9 @@ export function parseDuration(text: string): Milliseconds | undefined {
 
 /** @returns bytes; undefined where the text is no size. A bare number counts bytes. */
 export function parseSize(text: string): number | undefined {
-  return isBare(text) ? Math.round(Number(text)) : sumOf(text, BYTES);
+  if (!isBare(text)) return sumOf(text, BYTES);
+  // Nobody means a fraction of a byte: the unit is missing.
+  return Number.isInteger(Number(text)) ? Number(text) : undefined;
 }
 
 /** Whether it is a number without a unit. */
@@ -75,10 +78,10 @@ function isComplete(text: string): boolean {
   return text.length <= LENGTH_MAX && text !== '' && text.replaceAll(PARTS, '') === '';
 }
 
-/** `a, b,c,`: spaces around names do not count, nor do empty places. */
+/** `a, b,c,`, or a name on each line: spaces around names do not count, nor do empty places. */
 export function parseList(text: string): readonly string[] {
   return text
-    .split(',')
+    .split(/[,\n]/)
     .map((part) => part.trim())
     .filter((part) => part !== '');
 }

@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { envValue } from '../../config/env-value.ts';
 
 const NAME = 'QUORATE_CLUSTER_SECRET';
 /** Any of them is proof enough. */
@@ -25,7 +26,7 @@ export async function ownSecret(
   directory: string,
   env: NodeJS.ProcessEnv,
 ): Promise<OwnSecret | undefined> {
-  const isSaid = (name: string): boolean => (env[name] ?? '') !== '';
+  const isSaid = (name: string): boolean => envValue(env[name]) !== '';
   if (!isSaid('QUORATE_AUTH_TOKENS_FILE') || PROOFS.some(isSaid)) return undefined;
   const file = join(directory, 'secret');
   await mkdir(directory, { recursive: true });

@@ -13,7 +13,7 @@ import { type Problem, type ProblemCode, PROBLEMS } from '../../api/wire/problem
 import { CommandFault, EXIT } from '../exit.ts';
 import { type Asking, asksNode, type Ends, type Reporting, shown } from '../family.ts';
 import type { Invocation } from '../invocation.ts';
-import { readAddress, unreachable } from '../node-address.ts';
+import { readAddress, readToken, unreachable } from '../node-address.ts';
 import { refusedBy } from '../refusal.ts';
 import type { Report } from '../report.ts';
 import type { Screen } from '../screen.ts';
@@ -94,7 +94,7 @@ class Connection implements Pick<Service, 'client' | 'call'> {
   constructor({ url, token }: Asking) {
     const environment = { fetch: this.#fetch.bind(this) };
     const urls = url.map(readAddress);
-    this.client = connect(urls, { token, timeoutMs: TIMEOUT_MS, environment });
+    this.client = connect(urls, { token: readToken(token), timeoutMs: TIMEOUT_MS, environment });
     this.call = { signal: this.#gone.signal };
     this.#count = new Set(urls.map((address) => new URL(address).origin)).size;
   }

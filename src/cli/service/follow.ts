@@ -110,7 +110,12 @@ class Bookmark {
   async save(): Promise<void> {
     if (this.#path === undefined || this.#place === this.#saved) return;
     const partial = `${this.#path}.partial`;
-    await writeFile(partial, `${textOf(this.#place)}\n`);
+    await writeFile(partial, `${textOf(this.#place)}\n`).catch((error: Error) => {
+      throw new CommandFault(
+        EXIT.usage,
+        `--bookmark ${this.#path} cannot be written: ${error.message}; check its directory and permissions`,
+      );
+    });
     await rename(partial, this.#path);
     this.#saved = this.#place;
     this.#savedAt = performance.now();
@@ -130,7 +135,7 @@ async function placeIn(path: string): Promise<Place | undefined> {
     );
   });
   if (text === undefined) return undefined;
-  const [, index, history] = /^(\d{1,15})(?: (\S{1,300}))?\n$/.exec(text) ?? [];
+  const [, index, history] = /^(\d{1,15})(?: (\S{1,300}))?$/.exec(text.trim()) ?? [];
   if (index !== undefined) return { index: Number(index), history };
   throw new CommandFault(EXIT.usage, `${path} is no bookmark; name a new file, or delete it`);
 }

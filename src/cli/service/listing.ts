@@ -1,7 +1,7 @@
 /** Lists of the service as tables: as many items as were asked for, and a word where there are more. */
 import type { Command } from 'commander';
 import type { ListOptions } from '../../client/client.ts';
-import { wholeNumber } from '../arguments.ts';
+import { numberFrom } from '../arguments.ts';
 import { EXIT } from '../exit.ts';
 import { type Alignment, columns } from '../layout.ts';
 import type { Report } from '../report.ts';
@@ -20,13 +20,13 @@ const PAGE_MAX = 1000;
 
 export function lists(command: Command): Command {
   return command
-    .option('--limit <count>', 'at most this many items', wholeNumber, LIMIT_DEFAULT)
+    .option('--limit <count>', 'at most this many items', numberFrom(1), LIMIT_DEFAULT)
     .option('--local', 'answer from what this node knows, even if there is no leader');
 }
 
 /** The options of the call behind a list. */
 export function listCall({ call }: Service, { limit, local }: Listing): ListOptions {
-  const page = Math.min(Math.max(limit, 1), PAGE_MAX);
+  const page = Math.min(limit, PAGE_MAX);
   return { ...call, limit: page, consistency: local === true ? 'local' : 'linearizable' };
 }
 

@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Webhook, WebhookSetup } from '../../client/webhook-calls.ts';
+import { misreadLine, textOf } from '../../config/text-file.ts';
+import { path } from '../../config/values.ts';
 import { EVENT_TYPES, FORMATS } from '../../projections/webhooks/events.ts';
 import { names, wholeNumber } from '../arguments.ts';
 import { CommandFault, EXIT } from '../exit.ts';
@@ -36,7 +38,9 @@ function addPut(webhooks: Command, surroundings: Surroundings): void {
     .description('create or replace a webhook; events that wait for it are kept')
     .argument('<id>')
     .argument('<receiver>', 'URL that events are posted to, or @FILE to read it from a file')
-    .option('--events <types>', `some of ${EVENT_TYPES.join(', ')}; default: all`, names)
+    .option('--events <types>', `some of ${EVENT_TYPES.join(', ')}; default: all`, (text) =>
+      names(text.toLowerCase()),
+    )
     .addOption(
       new Option('--format <format>', 'form of the body').choices(FORMATS).default('generic'),
     )
@@ -156,8 +160,14 @@ async function put(
 
 /** The fault leaves the name of the file out: somebody may have given the secret in its place. */
 function textIn(file: string, what: string): string {
+  const bytes = bytesIn(path.safeParse(file).data ?? file, what);
+  if (misreadLine(bytes) === undefined) return textOf(bytes).trim();
+  throw new CommandFault(EXIT.usage, `the file for ${what} is not UTF-8; save it in that encoding`);
+}
+
+function bytesIn(file: string, what: string): Buffer {
   try {
-    return readFileSync(file, 'utf8').trim();
+    return readFileSync(file);
   } catch (error) {
     throw new CommandFault(
       EXIT.usage,

@@ -1,8 +1,9 @@
 /** Declares the family `quorate work …`. */
 import { type Command, Option } from 'commander';
-import { cpus, gpus, jsonObject, memory, names, seconds, time, wholeNumber } from '../arguments.ts';
+import { cpus, gpus, jsonObject, memory, names, seconds, wholeNumber } from '../arguments.ts';
 import { type Ends, examples } from '../family.ts';
 import type { Invocation } from '../invocation.ts';
+import { time } from '../time-argument.ts';
 import { acts, type Surroundings } from './connection.ts';
 import { lists } from './listing.ts';
 import {

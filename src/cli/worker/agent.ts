@@ -7,7 +7,7 @@ import { VERSION } from '../../node/version.ts';
 import type { Registration } from '../../protocols/membership/heartbeat/registration.ts';
 import { EXIT, type Exit } from '../exit.ts';
 import type { Invocation } from '../invocation.ts';
-import { readAddress } from '../node-address.ts';
+import { readAddress, readToken } from '../node-address.ts';
 import { faultOf } from './fault.ts';
 import { type GossipFlags, Gossiping } from './gossiping.ts';
 import { Reporting } from './reporting.ts';
@@ -31,14 +31,15 @@ export interface AgentOptions extends MachineOptions, GossipFlags {
 }
 
 export async function startAgent({ screen }: Invocation, options: AgentOptions): Promise<Exit> {
-  const client = connect(options.join.map(readAddress), { token: options.token });
+  const urls = options.join.map(readAddress);
+  const client = connect(urls, { token: readToken(options.token) });
   const machine = new Machine(process.cwd());
   const stop = new AbortController();
   const forget = onTerminate(() => stop.abort());
   const ended = screen.outliveReader();
   const node = registrationOf(machine, { role: ['agent'], ...options });
   const tell = (line: string): void => screen.tell(line);
-  const gossiping = new Gossiping({ ...options, node_id: node.node_id, urls: options.join, tell });
+  const gossiping = new Gossiping({ ...options, node_id: node.node_id, urls, tell });
   const reporting = new Reporting({
     client,
     gossiping,

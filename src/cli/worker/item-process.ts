@@ -10,8 +10,10 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
+import { parseList } from '../../api/wire/quantities.ts';
 import { type ClaimedWork, type WorkContext, WorkFailure } from '../../client/client.ts';
 import type { Milliseconds } from '../../log/time.ts';
+import { faultOfJson } from '../exact-json.ts';
 import { lastLineOf, LineTail } from './line-tail.ts';
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>;
@@ -132,7 +134,17 @@ function resultIn(stdout: LineTail): Readonly<Record<string, unknown>> {
       `the last line of stdout is longer than ${RESULT_BYTES_MAX} bytes; write a large result to a file and print its path`,
       { retryable: false },
     );
-  return line === '' ? {} : (objectIn(line) ?? { output: line });
+  if (line === '') return {};
+  const result = objectIn(line);
+  return result === undefined ? { output: line } : exact(result, line);
+}
+
+function exact<Result>(result: Result, line: string): Result {
+  const fault = faultOfJson(line);
+  if (fault === undefined) return result;
+  throw new WorkFailure(`the result in the last line of stdout is refused: ${fault}`, {
+    retryable: false,
+  });
 }
 
 function objectIn(line: string): Readonly<Record<string, unknown>> | undefined {
@@ -166,6 +178,6 @@ function devicesOf(
   gpus: readonly number[],
   { CUDA_VISIBLE_DEVICES: visible = '' }: NodeJS.ProcessEnv,
 ): readonly string[] {
-  const names = visible.split(',').filter((name) => name !== '');
+  const names = parseList(visible);
   return gpus.map((gpu) => names[gpu] ?? String(gpu));
 }

@@ -16,7 +16,7 @@ import { realClock } from '../../node/real-clock.ts';
 import { CommandFault, EXIT, type Exit } from '../exit.ts';
 import type { Asking } from '../family.ts';
 import type { Invocation } from '../invocation.ts';
-import { readAddress } from '../node-address.ts';
+import { readAddress, readToken } from '../node-address.ts';
 import type { Screen } from '../screen.ts';
 import { harmless } from '../text.ts';
 import { registrationOf } from './agent.ts';
@@ -50,7 +50,10 @@ export async function startWorker(
 ): Promise<Exit> {
   const { url, token, grace } = options;
   await checkCommand(words, env);
-  const client = connect(url.map(readAddress), { token, environment: { onTerminate } });
+  const client = connect(url.map(readAddress), {
+    token: readToken(token),
+    environment: { onTerminate },
+  });
   const { stdout, stderr } = screen;
   const command = { words, env, graceMs: grace * 1000, stdout, stderr };
   const ended = screen.outliveReader();
@@ -88,7 +91,12 @@ function startReporting(client: Client, screen: Screen, options: WorkerOptions):
     clock: realClock,
     machine,
     node,
-    gossiping: new Gossiping({ ...options, node_id: node.node_id, urls: options.url, tell }),
+    gossiping: new Gossiping({
+      ...options,
+      node_id: node.node_id,
+      urls: options.url.map(readAddress),
+      tell,
+    }),
     tell,
     isFatal: () => false,
   });

@@ -1,0 +1,74 @@
+/** Finds the line of a mistake in JSON that a person wrote. No result quotes a value, since it may be a secret. */
+import { lineAt } from './text-file.ts';
+
+const POSITION = / (?:in|after) JSON at position (\d+).*$/s;
+const UNPLACED = 'Unexpected token';
+
+function errorOf(text: string): string {
+  try {
+    JSON.parse(text);
+    return '';
+  } catch (error) {
+    return (error as SyntaxError).message;
+  }
+}
+
+/** @returns `line 3: …` for a text that is not JSON. The parser stops at most a line behind the mistake. */
+export function syntaxSlip(text: string): string {
+  const message = errorOf(text);
+  const position = positionOf(message, text);
+  return `line ${lineAt(text, position)}: ${causeAt(text, position) ?? wordsOf(message)}`;
+}
+
+function positionOf(message: string, text: string): number {
+  const [, position] = POSITION.exec(message) ?? [];
+  if (position !== undefined) return Number(position);
+  return message.startsWith(UNPLACED) ? unexpectedAt(text) : text.trimEnd().length;
+}
+
+/** V8 names no position for an unexpected token. It ends the shortest prefix that fails in this way. */
+function unexpectedAt(text: string): number {
+  let [low, high] = [0, text.length];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (errorOf(text.slice(0, middle + 1)).startsWith(UNPLACED)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+/** By the last character before the place and the first one at it. */
+const CAUSES = [
+  [/^,[\]}]/, 'a comma follows the last item; remove it'],
+  [/[/#]$/, 'JSON has no comments; remove this one'],
+  [/['“”]$/, 'JSON takes only straight double quotes; replace these'],
+  [/^\\/, 'a backslash starts an escape; write two of them'],
+] as const;
+
+function causeAt(text: string, position: number): string | undefined {
+  const around = text.slice(0, position).trimEnd().slice(-1) + text.charAt(position);
+  return CAUSES.find(([form]) => form.test(around))?.[1];
+}
+
+function wordsOf(message: string): string {
+  if (POSITION.test(message)) return message.replace(POSITION, '');
+  return message.startsWith(UNPLACED)
+    ? 'a value is expected; put text in double quotes, and write true and false in lower case'
+    : 'the text ends too early; complete it';
+}
+
+export interface Member {
+  readonly name: string;
+  readonly line: number;
+}
+
+const STRING = /("(?:[^"\\]|\\.)*")(\s*:)?/g;
+
+/** The members of a flat JSON object in their order, with those that `JSON.parse` drops because their name comes again. */
+export function membersOf(text: string): readonly Member[] {
+  const names = [...text.matchAll(STRING)].filter(([, , colon]) => colon !== undefined);
+  return names.map(({ 1: name, index }) => ({
+    name: JSON.parse(String(name)) as string,
+    line: lineAt(text, index),
+  }));
+}
