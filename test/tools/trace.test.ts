@@ -34,6 +34,11 @@ test.each([
   ['mixed line ends', `${HEADER}\r\na1,96000,4096,8,A100\na2,8000,1024,0,\r\n`],
   ['zeros behind a point', `${HEADER}\na1,96000.0,4096,8,A100\na2,8000.00,1024,0,\n`],
   ['exact exponents', `${HEADER}\na1,9.6000E+04,4096,8,A100\na2,8.000E+03,1024,0,\n`],
+  ['a separator behind every row', `${HEADER}\na1,96000,4096,8,A100,\na2,8000,1024,0,,\n`],
+  [
+    'UTF-16 without a mark',
+    Buffer.from(`${HEADER}\na1,96000,4096,8,A100\na2,8000,1024,0,\n`, 'utf16le'),
+  ],
   ['UTF-16', Buffer.from(`\uFEFF${HEADER}\na1,96000,4096,8,A100\na2,8000,1024,0,\n`, 'utf16le')],
 ])('a table with %s is read as the same table', async (_, text) => {
   expect(await readNodes(await fileOf(text))).toEqual(NODES);
@@ -44,7 +49,23 @@ test.each([
   ['rounded exponents', `${HEADER}\na1,9.65E+04,4096,8,A100\n`, ':2: cpu_milli is "9.65E+04"'],
   ['sums', `${HEADER}\na1,1,1,8,A100\nTotal,1,1,8,\n`, ':3: "Total" looks like a row of sums'],
   ['a cell too many', `${HEADER}\n\na1,96000,4096,8,A100,x\n`, ':3: 6 cells, but the header has 5'],
-  ['a cell too few', `${HEADER}\na1,96000,4096,8\n`, ':2: model is missing'],
+  ['a cell too few', `${HEADER}\na1,96000,4096,8\n`, ':2: 4 cells, but the header has 5; '],
+  [
+    'thousands that fill an empty last cell',
+    `${HEADER}\na1,1,1,8,A100\na2,8,500,1024,0,\n`,
+    ':3: 6 cells, but the header has 5; ',
+  ],
+  ['thousands in every row', `${HEADER}\na2,8000,1,024,0,\n`, ':2: gpu is 024, but model is "0"'],
+  ['sums with a colon', `${HEADER}\na1,1,1,0,\nTotals:,1,1,0,\n`, ':3: "Totals:" looks like'],
+  [
+    'sums by another name',
+    `${HEADER}\na1,1,1,8,A100\nAll,1,1,8,\n`,
+    ':3: gpu is 8, but model is ""',
+  ],
+  ['names with a space', `${HEADER}\na 1,1,1,8,A100\n`, ':2: sn is "a 1"; write up to 128'],
+  ['too many GPUs', `${HEADER}\na1,1,1,262144,A100\n`, ':2: gpu is 262144; write at most 1024'],
+  ['open quotes', `${HEADER}\na1,1,1,8,"A100\n`, ':2: Quote Not Closed'],
+  ['no bytes', '', ':1: the file is empty'],
   ['a row twice', `${HEADER}\na1,1,1,8,A100\n\na1,1,1,8,A100\n`, ':4: "a1" stands at '],
   ['a nameless row', `${HEADER}\n,96000,4096,8,A100\n`, ':2: sn is empty'],
   ['a missing column', `sn,cpu_milli,memory_mib,model\na1,1,1,A100\n`, 'the column gpu'],

@@ -10,6 +10,9 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { parseDuration } from '../../src/api/wire/quantities.ts';
+import { like, numberFrom } from '../../src/cli/arguments.ts';
+import { path } from '../../src/config/values.ts';
 import { DATACENTERS } from './jobs/cast.ts';
 import { Scenario } from './jobs/scenario.ts';
 import type { Screen } from './screen.ts';
@@ -29,19 +32,10 @@ interface Options extends TraceOptions {
   readonly seed?: number;
 }
 
-function positive(text: string): number {
-  const value = Number(text);
-  if (Number.isFinite(value) && value > 0) return value;
-  throw new InvalidArgumentError('a positive number is wanted');
-}
-
-/** Reads a whole number within bounds. */
-function within(least: number, most: number): (text: string) => number {
-  return (text) => {
-    const value = Number(text);
-    if (Number.isInteger(value) && value >= least && value <= most) return value;
-    throw new InvalidArgumentError(`a whole number from ${least} to ${most} is wanted`);
-  };
+function length(text: string): number {
+  const value = Number(parseDuration(text)) / 1000;
+  if (value > 0) return value;
+  throw new InvalidArgumentError('write a duration like 60, 90s or 5m.');
 }
 
 /** An option of the demo of jobs, which has none of the other's. */
@@ -57,14 +51,18 @@ const program = new Command('demo')
       'With --gates, --datacenters or --seed: runs load tests in several datacenters, and kills a gate, a manager and a node.',
   )
   .option('--single', 'one node instead of three')
-  .option('--trace <file>', 'tasks: CSV with the columns of the public 2023 GPU trace')
-  .option('--nodes <file>', 'machines: CSV, sn,cpu_milli,memory_mib,gpu,model')
-  .option('--seconds <s>', 'how long the whole should take', positive)
-  .addOption(ofJobs('--gates <n>', 'gates that take load tests, 2 to 4', within(2, 4)))
+  .option('--trace <file>', 'tasks: CSV with the columns of the public 2023 GPU trace', like(path))
+  .option('--nodes <file>', 'machines: CSV, sn,cpu_milli,memory_mib,gpu,model', like(path))
+  .option('--seconds <s>', 'how long the whole should take', length)
+  .addOption(ofJobs('--gates <n>', 'gates that take load tests, 2 to 4', numberFrom(2, 4)))
   .addOption(
-    ofJobs('--datacenters <n>', 'datacenters that run them, 1 to 4', within(1, DATACENTERS.length)),
+    ofJobs(
+      '--datacenters <n>',
+      'datacenters that run them, 1 to 4',
+      numberFrom(1, DATACENTERS.length),
+    ),
   )
-  .addOption(ofJobs('--seed <n>', 'draws who is killed, and when', within(0, SEED_MAX)))
+  .addOption(ofJobs('--seed <n>', 'draws who is killed, and when', numberFrom(0, SEED_MAX)))
   .option('--keep', 'keep the data directories and say where they are')
   .showHelpAfterError('(--help shows what there is)');
 

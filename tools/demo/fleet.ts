@@ -137,7 +137,9 @@ export class Worker {
 /** A machine that could run the task if it were empty. */
 export function couldRun(worker: Worker, task: Task): boolean {
   const { node } = worker;
-  const hasModel = task.gpuModels.length === 0 || task.gpuModels.includes(node.model);
+  // The service ignores the case of models.
+  const isOfNode = (model: string): boolean => model.toUpperCase() === node.model.toUpperCase();
+  const hasModel = task.gpuModels.length === 0 || task.gpuModels.some(isOfNode);
   return (
     hasModel &&
     worker.queues.includes(task.qos) &&

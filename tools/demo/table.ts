@@ -2,9 +2,9 @@
  * Rows of a CSV file as people and spreadsheets save it: separated by commas, semicolons, tabs or bars, with or without quotes,
  * a byte order mark, titles above the header and empty rows. An ambiguous cell is refused with its line.
  */
-import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { CsvError, type Options, parse } from 'csv-parse/sync';
+import { misreadLine, textOf } from '../../src/config/text-file.ts';
 
 /** The trace cannot be used as it is; the message says where and why. */
 export class TraceFault extends Error {}
@@ -21,18 +21,26 @@ interface Line {
 /** @throws TraceFault where the file lacks one of the columns */
 export async function rowsOf(file: string, columns: readonly string[]): Promise<readonly Row[]> {
   const text = decoded(file, await readFile(file).catch(unreadable));
+  if (text.trim() === '') throw new TraceFault(`${file}:1: the file is empty; export it again`);
   const [header, ...lines] = headed(file, text, columns);
-  if (lines.length === 0) throw new TraceFault(`${file}: no rows below the header`);
+  if (lines.length === 0)
+    throw new TraceFault(`${file}:${header!.number}: no rows below the header; add at least one`);
   const names = header!.cells.map(nameOf);
   const twice = columns.find((column) => names.indexOf(column) !== names.lastIndexOf(column));
   if (twice !== undefined)
     throw new TraceFault(
       `${file}:${header!.number}: two columns are called ${twice}; remove one of them`,
     );
+  // Every row may end with a separator. In a single row, a cell too many means that `96,000` has moved the others.
+  const width = lines.reduce((least, { cells }) => Math.min(least, cells.length), Infinity);
   return lines.map(({ cells, number }) => {
     const place = `${file}:${number}`;
-    if (cells.length !== names.length && cells.slice(names.length).some((cell) => cell !== ''))
-      throw new TraceFault(`${place}: ${cells.length} cells, but the header has ${names.length}`);
+    const counts = `${cells.length} cells, but the header has ${names.length}`;
+    if (cells.length <= Math.max(...columns.map((column) => names.indexOf(column))))
+      throw new TraceFault(`${place}: ${counts}; complete the row, or remove it`);
+    const beyond = cells.slice(names.length);
+    if (beyond.length > 0 && (cells.length > width || beyond.some((cell) => cell !== '')))
+      throw new TraceFault(`${place}: ${counts}; remove separators inside numbers and at the end`);
     return new Row(new Map(names.map((name, at) => [name, cells[at]])), place);
   });
 }
@@ -52,19 +60,14 @@ export function distinct(column: string, rows: readonly Row[]): readonly Row[] {
   return rows;
 }
 
-/** Excel saves "Unicode text" as UTF-16. */
-const WIDE: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
-
 function decoded(file: string, bytes: Buffer): string {
-  const wide = WIDE[bytes.toString('hex', 0, 2)];
-  const text = new TextDecoder(wide).decode(bytes);
-  if (wide !== undefined || isUtf8(bytes)) return text;
-  const line = text.slice(0, text.indexOf('\ufffd')).split(/\r\n?|\n/).length;
+  const line = misreadLine(bytes);
+  if (line === undefined) return textOf(bytes);
   throw new TraceFault(`${file}:${line}: the text is not UTF-8; save it as "CSV UTF-8"`);
 }
 
 function unreadable(fault: Error): never {
-  throw new TraceFault(`the trace cannot be read: ${fault.message}`);
+  throw new TraceFault(`the trace cannot be read: ${fault.message}; check the path`);
 }
 
 /** The lines of a file from its header on: the separator is the one that gives all columns. */
@@ -87,7 +90,9 @@ function headed(file: string, text: string, columns: readonly string[]): readonl
     }
   }
   const what = nearest.length === 1 ? 'column' : 'columns';
-  throw new TraceFault(`${file}:1: no header with the ${what} ${nearest.join(', ')}`);
+  throw new TraceFault(
+    `${file}:1: no header with the ${what} ${nearest.join(', ')}; the header needs ${columns.join(',')}`,
+  );
 }
 
 function linesOf(file: string, text: string, options: Options): readonly Line[] {
@@ -108,7 +113,10 @@ function linesOf(file: string, text: string, options: Options): readonly Line[] 
       number: info.lines,
     }));
   } catch (error) {
-    if (error instanceof CsvError) throw new TraceFault(`${file}: ${error.message}`);
+    if (error instanceof CsvError)
+      throw new TraceFault(
+        `${file}:${Number(error['lines'])}: ${error.message}; put quotes around whole cells only`,
+      );
     throw error;
   }
 }
@@ -124,7 +132,9 @@ function nameOf(cell: string): string {
 /** Digits, with one or two zeros behind a point: `96.000` is 96 000 in some countries. */
 const PLAIN = /^\d+(?:\.00?)?$/;
 const SCIENTIFIC = /^\d\.(\d+)E\+?(\d+)$/i;
-const SUMS = /^(?:grand )?(?:total|sum)$/i;
+const SUMS = /^(?:grand |sub)?(?:totals?|sum|summe|gesamt|average|mean)(?:$|[\s:])/i;
+/** As the service takes them for work and nodes. */
+const NAME = /^[A-Za-z0-9._:-]{1,128}$/;
 
 /** Whether a number such as `9.6000E+04` has all digits that it stands for. */
 function isExact(text: string): boolean {
@@ -143,27 +153,32 @@ export class Row {
   }
 
   text(column: string): string {
-    const value = this.#cells.get(column);
-    if (value === undefined) throw new TraceFault(`${this.place}: ${column} is missing`);
-    return value;
+    return this.#cells.get(column) ?? '';
   }
 
   name(column: string): string {
     const value = this.text(column);
-    if (value === '') throw new TraceFault(`${this.place}: ${column} is empty`);
+    if (value === '')
+      throw new TraceFault(`${this.place}: ${column} is empty; fill it in, or remove the row`);
     if (SUMS.test(value))
       throw new TraceFault(`${this.place}: "${value}" looks like a row of sums; remove it`);
+    if (!NAME.test(value))
+      throw new TraceFault(
+        `${this.place}: ${column} is ${JSON.stringify(value)}; write up to 128 letters, digits or . _ : -`,
+      );
     return value;
   }
 
   /** `1.234` and `1,234` mean different numbers to different people, and `1.29E+07` was rounded by a spreadsheet. */
-  integer(column: string): number {
+  integer(column: string, most = Number.MAX_SAFE_INTEGER): number {
     const text = this.text(column);
     const value = PLAIN.test(text) || isExact(text) ? Number(text) : Number.NaN;
     if (!Number.isSafeInteger(value))
       throw new TraceFault(
         `${this.place}: ${column} is "${text}"; write a whole number, like 12000`,
       );
+    if (value > most)
+      throw new TraceFault(`${this.place}: ${column} is ${value}; write at most ${most}`);
     return value;
   }
 
@@ -171,7 +186,9 @@ export class Row {
     const value = this.text(column);
     const choice = choices.find((candidate) => candidate.toLowerCase() === value.toLowerCase());
     if (choice === undefined)
-      throw new TraceFault(`${this.place}: ${column} is "${value}", not ${choices.join(', ')}`);
+      throw new TraceFault(
+        `${this.place}: ${column} is "${value}"; write one of ${choices.join(', ')}`,
+      );
     return choice;
   }
 }

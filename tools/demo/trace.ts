@@ -9,7 +9,7 @@
  * `gpu_milli` is what one GPU gives to the task (1000: all of it), `gpu_spec` the models it accepts,
  * separated by `|` (empty: any). Times are seconds from the start of the trace.
  */
-import { distinct, type Row, rowsOf } from './table.ts';
+import { distinct, type Row, rowsOf, TraceFault } from './table.ts';
 
 export const QOS = ['LS', 'Guaranteed', 'Burstable', 'BE'] as const;
 export type Qos = (typeof QOS)[number];
@@ -54,14 +54,29 @@ const TASK_COLUMNS = [
   'scheduled_time',
 ];
 
+/** As many as the service takes for one item. */
+const GPUS_MAX = 1024;
+
 function nodeOf(row: Row): FleetNode {
   return {
     name: row.name('sn'),
     cpuMilli: row.integer('cpu_milli'),
     memoryMib: row.integer('memory_mib'),
-    gpus: row.integer('gpu'),
-    model: row.text('model'),
+    gpus: row.integer('gpu', GPUS_MAX),
+    model: modelOf(row),
   };
+}
+
+/** In a row of sums the model is empty, and after `96,000` without quotes the number of GPUs stands in its place. */
+function modelOf(row: Row): string {
+  const model = row.text('model');
+  if (/[^\x20-\x7e]/.test(model))
+    throw new TraceFault(`${row.place}: model is ${JSON.stringify(model)}; write it in ASCII`);
+  if (/^\d{1,2}$/.test(model) || (model === '' && row.integer('gpu') > 0))
+    throw new TraceFault(
+      `${row.place}: gpu is ${row.text('gpu')}, but model is "${model}"; name the GPU model, and remove sums and separators inside numbers`,
+    );
+  return model;
 }
 
 function taskOf(row: Row): Task {
@@ -71,11 +86,11 @@ function taskOf(row: Row): Task {
     name: row.name('name'),
     cpuMilli: row.integer('cpu_milli'),
     memoryMib: row.integer('memory_mib'),
-    gpus: row.integer('num_gpu'),
-    gpuMilli: row.integer('gpu_milli'),
+    gpus: row.integer('num_gpu', GPUS_MAX),
+    gpuMilli: row.integer('gpu_milli', 1000),
     gpuModels: row
       .text('gpu_spec')
-      .split(/\s*\|\s*/)
+      .split(/\s*[|,;]\s*/)
       .filter(Boolean),
     qos: row.oneOf('qos', QOS),
     phase: row.oneOf('pod_phase', PHASES),
