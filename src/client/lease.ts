@@ -48,6 +48,8 @@ export class Lease {
   readonly #stop = new AbortController();
   readonly #ended = new AbortController();
   #until: Milliseconds;
+  /** When the time-out of the item passes, at the latest. */
+  readonly #timeoutAt: Milliseconds;
   #isHandled = false;
 
   constructor(item: ClaimedWork, parts: LeaseParts) {
@@ -55,6 +57,8 @@ export class Lease {
     this.#parts = parts;
     const left = (item.expires_in ?? parts.leaseSeconds) * 1000 - ROUNDING_MS;
     this.#until = parts.clock.monotonic() + left;
+    // Items without a time-out have 0.
+    this.#timeoutAt = parts.clock.monotonic() + (item.timeout_seconds * 1000 || Infinity);
     this.#obey(item.directive);
     void this.#keep();
   }
@@ -86,10 +90,16 @@ export class Lease {
   async #keep(): Promise<void> {
     const { clock, leaseSeconds } = this.#parts;
     let delay = Math.min((leaseSeconds * 1000) / 3, this.#left / 2);
-    while (await passed(clock, delay, this.#ended.signal)) {
+    while (await passed(clock, this.#beforeTimeout(delay), this.#ended.signal)) {
       const isExtended = await this.#extend();
       delay = isExtended ? (leaseSeconds * 1000) / 3 : LOOK_AGAIN_MS;
     }
+  }
+
+  /** The service decides on the time-out. Asking it at that moment stops the handler before another attempt gets far. */
+  #beforeTimeout(delay: Milliseconds): Milliseconds {
+    const left = this.#timeoutAt - this.#parts.clock.monotonic();
+    return Math.min(delay, left > 0 ? left : LOOK_AGAIN_MS);
   }
 
   async #extend(): Promise<boolean> {
@@ -116,7 +126,14 @@ export class Lease {
   #failed(error: unknown): void {
     if (this.#ended.signal.aborted) return;
     if (!isLoss(error) && this.#left > 0) return;
-    this.stop('lease-lost', `the lease of ${this.item.work_id} is lost: ${String(error)}`);
+    this.stop('lease-lost', this.#causeOf(error));
     this.end();
+  }
+
+  #causeOf(error: unknown): string {
+    const { work_id, timeout_seconds } = this.item;
+    return this.#parts.clock.monotonic() >= this.#timeoutAt - ROUNDING_MS
+      ? `the time-out of ${work_id} has passed (timeout_seconds is ${timeout_seconds}); add such work with a longer time-out, or with none`
+      : `the lease of ${work_id} is lost: ${String(error)}`;
   }
 }

@@ -1,5 +1,6 @@
 /** Text files as editors save them: UTF-8, or UTF-16 as PowerShell and Excel write it, with or without a byte order mark. */
 import { isUtf8 } from 'node:buffer';
+import { lineAt } from '../api/wire/json-slips.ts';
 
 /** By the first two bytes: a byte order mark, or an ASCII character with its zero byte. */
 const WIDE = [
@@ -24,9 +25,4 @@ export function misreadLine(bytes: Buffer): number | undefined {
   // UTF-32 and binary files decode without an error, but with zeros.
   const places = ['\uFFFD', '\0'].map((sign) => text.indexOf(sign)).filter((at) => at >= 0);
   return places.length === 0 ? undefined : lineAt(text, Math.min(...places));
-}
-
-/** The line of a position, counted from 1. */
-export function lineAt(text: string, position: number): number {
-  return text.slice(0, position).split(/\r\n?|\n/).length;
 }

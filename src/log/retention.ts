@@ -2,10 +2,6 @@
  * Retention: how much of the log stays on the disk. `all` is the default, because a log exists to be
  * audited; the memory of the node is another matter and follows the snapshots.
  *
- * ```
- *   all   |   100000 entries   |   512 MiB (B, KiB, GiB, TiB)   |   30 d (s, m, h)
- * ```
- *
  * Whatever the policy, entries above the newest snapshot stay, and so do entries that retries may still
  * ask about.
  */
@@ -18,38 +14,6 @@ export type Retention =
   | { readonly kind: 'entries'; readonly entries: number }
   | { readonly kind: 'bytes'; readonly bytes: number }
   | { readonly kind: 'duration'; readonly milliseconds: Milliseconds };
-
-interface Form {
-  readonly pattern: RegExp;
-  readonly read: (amount: number) => Retention;
-}
-
-function bytesForm(pattern: RegExp, unit: number): Form {
-  return { pattern, read: (amount) => ({ kind: 'bytes', bytes: amount * unit }) };
-}
-
-function durationForm(pattern: RegExp, unit: Milliseconds): Form {
-  return { pattern, read: (amount) => ({ kind: 'duration', milliseconds: amount * unit }) };
-}
-
-const FORMS: readonly Form[] = [
-  { pattern: /^all$/, read: () => ({ kind: 'all' }) },
-  { pattern: /^\d{1,12} ?entries$/, read: (entries) => ({ kind: 'entries', entries }) },
-  bytesForm(/^\d{1,12} ?B$/, 1),
-  bytesForm(/^\d{1,9} ?KiB$/, 2 ** 10),
-  bytesForm(/^\d{1,9} ?MiB$/, 2 ** 20),
-  bytesForm(/^\d{1,6} ?GiB$/, 2 ** 30),
-  bytesForm(/^\d{1,3} ?TiB$/, 2 ** 40),
-  durationForm(/^\d{1,9} ?s$/, 1_000),
-  durationForm(/^\d{1,9} ?m$/, 60_000),
-  durationForm(/^\d{1,6} ?h$/, 3_600_000),
-  durationForm(/^\d{1,6} ?d$/, 86_400_000),
-];
-
-/** @returns nothing where the text is not a policy. */
-export function parseRetention(text: string): Retention | undefined {
-  return FORMS.find(({ pattern }) => pattern.test(text))?.read(Number.parseInt(text, 10));
-}
 
 /** What retention needs to see of a log. */
 export interface RetainedLog {

@@ -70,7 +70,9 @@ async function openTokens(parts: TokenParts): Promise<Pick<ClientAccess, 'access
       logger.error({ path, problem: message }, 'unreadable_tokens_file_ignored'),
   });
   const text = await file.start().catch((error: Error) => {
-    throw new FileFault(`AUTH_TOKENS_FILE ${path} cannot be read: ${error.message}`);
+    throw new FileFault(
+      `AUTH_TOKENS_FILE ${path} cannot be read: ${error.message}; check the path and its permissions`,
+    );
   });
   try {
     access = accessTo(credentialsIn(text, path), parts);

@@ -85,6 +85,11 @@ test.each([
   expect(await ask(line, value)).toMatchObject({ exit: 2, err: expect.stringContaining(cause) });
 });
 
+test('the log commands read QUORATE_DATA_DIR as a node does', async () => {
+  const { err } = await quorate(['log', 'stat'], { QUORATE_DATA_DIR: '"~/no-such-log" # data' });
+  expect(err).toContain(`no log in ${join(homedir(), 'no-such-log')};`);
+});
+
 test('the refusal of a filter repeats its value', async () => {
   expect((await ask('work list --queue a,b')).err).toContain('/query/queue is "a,b": ');
 });

@@ -132,6 +132,16 @@ describe('a worker', () => {
     expect(await quorate.work.get('w1')).toMatchObject({ status: 'claimed', claimed_by: 'other' });
   });
 
+  it('stops an item at its time-out, long before the next extension, and says why', async () => {
+    const quorate = connect((await serveNode()).url);
+    const { events } = startWorker(quorate, async (_, { signal }) => void (await stopped(signal)), {
+      lease_seconds: 3600,
+    });
+    await quorate.work.add({ work_id: 'w1', timeout_seconds: 1, max_attempts: 1 });
+    await until('it is lost', () => events.some(({ kind }) => kind === 'lost'));
+    expect(events.at(-1)?.detail).toContain('the time-out of w1 has passed');
+  });
+
   it('lets handlers end when it drains, and gives back what takes too long', async () => {
     const quorate = connect((await serveNode()).url);
     let finish = (): void => undefined;

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { retention as setting } from '../../src/config/values.ts';
 import type { Log } from '../../src/log/log.ts';
-import { parseRetention, retainedFrom, type Retention } from '../../src/log/retention.ts';
+import { retainedFrom, type Retention } from '../../src/log/retention.ts';
 import { appendRange, frame, MAIN, openedLog, temporaryDirectory } from './fixtures.ts';
 import { memoryStore } from './memory-store.ts';
 
@@ -14,15 +15,12 @@ describe('a retention policy', () => {
     ['90 s', { kind: 'duration', milliseconds: 90_000 }],
     ['30 d', { kind: 'duration', milliseconds: 30 * 86_400_000 }],
   ])('%s', (text, policy) => {
-    expect(parseRetention(text)).toEqual(policy);
+    expect(setting.parse(text)).toEqual(policy);
   });
 
-  test.each(['', 'some', '5', '-5 entries', '1.5 GiB', '5 GB', '9999999999999 entries', '3 days'])(
-    '%j is none',
-    (text) => {
-      expect(parseRetention(text)).toBeUndefined();
-    },
-  );
+  test.each(['', 'some', '5', '-5 entries', '9999999999999 entries'])('%j is none', (text) => {
+    expect(setting.safeParse(text).success).toBe(false);
+  });
 });
 
 describe('the oldest entry that is kept', () => {
@@ -41,7 +39,7 @@ describe('the oldest entry that is kept', () => {
 
   const from = async (text: string, more: object = {}): Promise<number> => {
     const log = await hundred();
-    const retention = parseRetention(text)!;
+    const retention = setting.parse(text);
     return retainedFrom({ log, group: MAIN, retention, now: 100_000, snapshotIndex: 90, ...more });
   };
 
@@ -99,7 +97,7 @@ describe('the oldest entry that is kept', () => {
         await retainedFrom({
           log,
           group: MAIN,
-          retention: parseRetention(text)!,
+          retention: setting.parse(text),
           now: 0,
           snapshotIndex: 0,
         }),

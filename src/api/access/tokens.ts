@@ -14,6 +14,7 @@
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
+import { syntaxSlip } from '../wire/json-slips.ts';
 import { OWN_ACTORS, ROLES } from './roles.ts';
 
 /** More would be slow to read each time the file changes. */
@@ -78,7 +79,7 @@ export function digestOf(token: string): Buffer {
 /** Reads the text of the file. What is wrong with it is told without any of its values: they may be tokens. */
 export function readTokens(text: string): TokensRead {
   const value = json(text);
-  if (value === undefined) return { kind: 'fault', problem: 'is not JSON' };
+  if (value === undefined) return { kind: 'fault', problem: `is not JSON at ${syntaxSlip(text)}` };
   const parsed = FILE.safeParse(value);
   if (!parsed.success) return { kind: 'fault', problem: problemOf(parsed.error.issues) };
   const credentials = parsed.data.map(credentialOf);

@@ -1,4 +1,6 @@
 /** Which log a command is about: what was said on the command line, else in the environment, else ./data. */
+import { fromEnvironment } from '../../config/sources.ts';
+import { path } from '../../config/values.ts';
 import type { StoreFault } from '../../log/offline/archive.ts';
 import type { Finding } from '../../projections/history/evidence.ts';
 import { CommandFault, EXIT } from '../exit.ts';
@@ -31,10 +33,16 @@ function placesIn(dataDir: string | undefined, url: Asking['url'] | undefined): 
   return places;
 }
 
+/** The directory that a node with this environment would use. */
+function directoryIn(env: NodeJS.ProcessEnv): string | undefined {
+  const text = fromEnvironment(env).said.get('DATA_DIR')?.text;
+  return path.safeParse(text).data ?? text;
+}
+
 /** What was said on the command line counts before what the environment says. */
 function placeOf({ dataDir, url }: LogOptions, env: NodeJS.ProcessEnv): Place {
   const said = placesIn(dataDir, url);
-  const places = said.length > 0 ? said : placesIn(env['QUORATE_DATA_DIR'], addressesIn(env));
+  const places = said.length > 0 ? said : placesIn(directoryIn(env), addressesIn(env));
   const [place = { kind: 'directory', directory: DIRECTORY_DEFAULT }, other] = places;
   if (other === undefined) return place;
   throw new CommandFault(

@@ -28,6 +28,7 @@ test('a token may be listed as it is, or by its SHA-256', () => {
 
 test.each([
   ['no JSON', `[{"token": "${SECRET}",`, 'is not JSON'],
+  ['a comma too many', `[\n${JSON.stringify(entry)},\n]`, 'at line 3: a comma follows'],
   ['no list', JSON.stringify(entry), 'is a JSON list'],
   ['an empty list', '[]', 'empty list'],
   ['an unknown role', JSON.stringify([{ ...entry, role: SECRET }]), 'entry 1, role: is one of'],

@@ -1,5 +1,4 @@
 /** Finds the line of a mistake in JSON that a person wrote. No result quotes a value, since it may be a secret. */
-import { lineAt } from './text-file.ts';
 
 const POSITION = / (?:in|after) JSON at position (\d+).*$/s;
 const UNPLACED = 'Unexpected token';
@@ -71,4 +70,9 @@ export function membersOf(text: string): readonly Member[] {
     name: JSON.parse(String(name)) as string,
     line: lineAt(text, index),
   }));
+}
+
+/** The line of a position, counted from 1. */
+export function lineAt(text: string, position: number): number {
+  return text.slice(0, position).split(/\r\n?|\n/).length;
 }
