@@ -54,11 +54,9 @@ describe('a command that is run for an item', () => {
     expect((await run('true')).result).toEqual({});
   });
 
-  it('fails for good if a number of its result would lose digits', async () => {
-    await expect(run(`echo '{"seed": 9007199254740993}'`)).rejects.toMatchObject({
-      message: expect.stringContaining('/seed: an integer above 2^53'),
-      failure: { retryable: false },
-    });
+  it('keeps its result as text if a number would lose digits', async () => {
+    const output = '{"seed": 9007199254740993}';
+    expect((await run(`echo '${output}'`)).result).toEqual({ output });
   });
 
   it('reads the item from stdin and from its environment', async () => {

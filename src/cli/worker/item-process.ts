@@ -134,28 +134,14 @@ function resultIn(stdout: LineTail): Readonly<Record<string, unknown>> {
       `the last line of stdout is longer than ${RESULT_BYTES_MAX} bytes; write a large result to a file and print its path`,
       { retryable: false },
     );
-  if (line === '') return {};
-  const result = objectIn(line);
-  return result === undefined ? { output: line } : exact(result, line);
+  return line === '' ? {} : (objectIn(line) ?? { output: line });
 }
 
-function exact<Result>(result: Result, line: string): Result {
-  const fault = faultOfJson(line);
-  if (fault === undefined) return result;
-  throw new WorkFailure(`the result in the last line of stdout is refused: ${fault}`, {
-    retryable: false,
-  });
-}
-
+/** JSON that would lose digits counts as text: failing the item would throw its work away. */
 function objectIn(line: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(line);
-    return Object.prototype.toString.call(value) === '[object Object]'
-      ? (value as Readonly<Record<string, unknown>>)
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  return line.trimStart().startsWith('{') && faultOfJson(line) === undefined
+    ? (JSON.parse(line.trim()) as Readonly<Record<string, unknown>>)
+    : undefined;
 }
 
 function itemVariables(
