@@ -1,6 +1,7 @@
 /** Directories: their names, and making a change of names durable. */
-import { open, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, open, readdir } from 'node:fs/promises';
+import { platform } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
 import { faultOf } from './fault.ts';
 
 /** The names in a directory; none where it does not exist. */
@@ -11,6 +12,20 @@ export async function namesIn(directory: string): Promise<readonly string[]> {
     if (isAbsence(error)) return [];
     throw faultOf(error);
   }
+}
+
+/** The same without `lost+found`, which the root of a new ext4 volume has already. */
+export async function contentsOf(directory: string): Promise<readonly string[]> {
+  return (await namesIn(directory)).filter((name) => name !== 'lost+found');
+}
+
+/** Creates a directory and those above it that are missing. Their names are durable when it resolves. */
+export async function makeDirectory(directory: string): Promise<void> {
+  const path = resolve(directory);
+  const first = await mkdir(path, { recursive: true });
+  if (first === undefined) return;
+  for (let made = path; made.length >= first.length; made = dirname(made))
+    await syncDirectory(dirname(made));
 }
 
 const ABSENT: ReadonlySet<unknown> = new Set(['ENOENT', 'ENOTDIR']);
@@ -26,8 +41,9 @@ export function unlessAbsent(error: unknown): undefined {
 }
 
 /** A file that was created or renamed is durable only when its directory is. */
-export function syncDirectory(directory: string): Promise<void> {
-  return synced(directory);
+export async function syncDirectory(directory: string): Promise<void> {
+  // Windows cannot sync a directory.
+  if (platform() !== 'win32') await synced(directory);
 }
 
 /** What the files of a directory hold, and their names, are on the disk when it resolves. */

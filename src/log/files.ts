@@ -8,8 +8,8 @@
  *  rename ─▶ syncDirectory                    the name is durable
  * ```
  */
-import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises';
-import { namesIn, syncDirectory } from './directory.ts';
+import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
+import { makeDirectory, namesIn, syncDirectory } from './directory.ts';
 
 export interface OpenFile {
   /** Bytes that are in it. */
@@ -32,7 +32,7 @@ export interface Note {
 export interface Files {
   /** The names in a directory; none where it does not exist. */
   names(directory: string): Promise<readonly string[]>;
-  /** With those above it, where they are not there yet. */
+  /** With those above it, where they are not there yet. Their names are durable when it resolves. */
   makeDirectory(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
   /** An empty file; one that was there is emptied. */
@@ -73,9 +73,7 @@ async function noteAt(path: string): Promise<Note> {
 /** Those of the operating system. */
 export const fileSystem: Files = {
   names: namesIn,
-  makeDirectory: async (path) => {
-    await mkdir(path, { recursive: true });
-  },
+  makeDirectory,
   syncDirectory,
   create: async (path) => opened(await open(path, 'w')),
   open: async (path) => opened(await open(path, 'r')),

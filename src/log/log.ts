@@ -82,6 +82,7 @@ export class Log {
   readonly #marker: LastBatchMarker;
   readonly #onDamage: (fault: LogFault) => void;
   #closed: Promise<void> | undefined;
+  #beforeClose = (): Promise<void> => Promise.resolve();
 
   private constructor(opened: OpenedFor, writer: Writer, watermarks: Watermarks) {
     this.#onDamage = opened.onDamage;
@@ -287,12 +288,14 @@ export class Log {
 
   /**
    * Gives up whole blocks, and outcome pages, that end at or below `upTo`; never what is not committed. Resolves when they
-   * are gone.
+   * are gone. If the disk is nearly full, the snapshots from before the log go too: no start can use them.
    */
   async trim(group: GroupId, upTo: number): Promise<void> {
     const log = this.#logs.of(group);
     const limit = Math.min(upTo, log.readable);
     await this.#writer.submit(new Edit(log, () => trimmed(this.#store, log, limit)));
+    if (this.#watermarks.level !== 'none')
+      await this.snapshots(group).removeBefore(log.floor.index);
     await this.#writer.cleared;
   }
 
@@ -359,6 +362,11 @@ export class Log {
     return new SnapshotStore(snapshotDirectory(this.#directory), group, this.#files);
   }
 
+  /** Sets what runs after the last write, while the lock still keeps other processes out of the directory. */
+  beforeClose(task: () => Promise<void>): void {
+    this.#beforeClose = task;
+  }
+
   /** Writes what was handed over, marks the exit as clean, lets go of everything. Again: the same promise. */
   close(): Promise<void> {
     this.#closed ??= this.#close();
@@ -371,6 +379,7 @@ export class Log {
     await written;
     await this.#marker.stop();
     try {
+      await this.#beforeClose();
       if (!this.#writer.poisoned) await markCleanExit(this.#store, this.#writer.chain.number);
     } finally {
       await this.#store.close();

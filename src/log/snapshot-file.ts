@@ -30,19 +30,14 @@ import { type Files, fileSystem, type OpenFile } from './files.ts';
 import { type GroupId, groupBytes } from './group.ts';
 import { readUint64, writeUint64 } from './integer.ts';
 import { numbered } from './keys.ts';
+import { lostDirectory } from './leveldb/unreadable.ts';
+import { type KeptSnapshots, surplus } from './snapshot-keeping.ts';
 
 export interface SnapshotInfo {
   readonly index: number;
   readonly path: string;
   /** Bytes of the file. */
   readonly bytes: number;
-}
-
-export interface KeptSnapshots {
-  /** The newest so many are kept whatever their size. */
-  readonly newest: number;
-  /** What the older ones may take together, evenly spread. */
-  readonly historyBytes: number;
 }
 
 const FINISHED = '.snapshot';
@@ -63,8 +58,10 @@ export function groupDirectory(snapshots: string, { id, incarnation }: GroupId):
 
 /** Removes what a crash left half written, of all groups. */
 export async function removeUnfinished(snapshots: string, files: Files): Promise<void> {
-  for (const group of await files.names(snapshots)) {
-    const names = await files.names(join(snapshots, group));
+  const namesIn = (path: string): Promise<readonly string[]> =>
+    files.names(path).catch(lostDirectory(path));
+  for (const group of await namesIn(snapshots)) {
+    const names = await namesIn(join(snapshots, group));
     const unfinished = names.filter((name) => name.endsWith(UNFINISHED));
     for (const name of unfinished) await files.remove(join(snapshots, group, name));
   }
@@ -123,6 +120,13 @@ export class SnapshotStore {
     const removed = surplus(listed, kept);
     for (const { path } of removed) await this.#files.remove(path);
     return removed;
+  }
+
+  /** Removes those of entries below `index`, but never the newest. */
+  async removeBefore(index: number): Promise<void> {
+    const [, ...older] = await this.list();
+    for (const { path } of older.filter((snapshot) => snapshot.index < index))
+      await this.#files.remove(path);
   }
 
   /**
@@ -205,36 +209,6 @@ async function renamed(files: Files, from: string, to: string): Promise<boolean>
     if (isAbsence(error)) return false;
     throw error;
   }
-}
-
-/** What does not fit beside the newest. */
-function surplus(
-  newestFirst: readonly SnapshotInfo[],
-  { newest, historyBytes }: KeptSnapshots,
-): readonly SnapshotInfo[] {
-  const history = newestFirst.slice(newest);
-  const removed: SnapshotInfo[] = [];
-  while (totalBytes(history) > historyBytes)
-    removed.push(...history.splice(leastMissed(history), 1));
-  return removed;
-}
-
-function totalBytes(snapshots: readonly SnapshotInfo[]): number {
-  return snapshots.reduce((sum, { bytes }) => sum + bytes, 0);
-}
-
-/** The one whose neighbours are closest together: without it the rest is spread most evenly. */
-function leastMissed(newestFirst: readonly SnapshotInfo[]): number {
-  const gaps = newestFirst.map((_, position) => gapWithout(newestFirst, position));
-  return gaps.indexOf(Math.min(...gaps));
-}
-
-function gapWithout(newestFirst: readonly SnapshotInfo[], position: number): number {
-  const newer = newestFirst[position - 1];
-  const older = newestFirst[position + 1];
-  // An end is missed only when nothing else is left: between it and nothing lies everything.
-  if (newer === undefined || older === undefined) return Number.MAX_SAFE_INTEGER;
-  return newer.index - older.index;
 }
 
 /** A file that is begun. */

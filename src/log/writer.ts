@@ -26,6 +26,7 @@ import { Deque } from './deque.ts';
 import { faultOf, type LogFault } from './fault.ts';
 import type { GroupLog } from './group-log.ts';
 import type { HardState } from './hard-state.ts';
+import { Reclaimer } from './reclaimer.ts';
 import { SlowWrites } from './slow-writes.ts';
 import type { Range, Store } from './store.ts';
 import type { Clock } from './time.ts';
@@ -60,6 +61,7 @@ export class Writer {
   readonly tally = new Tally();
   readonly slowWrites: SlowWrites;
   readonly #options: WriterOptions;
+  readonly #reclaimer: Reclaimer;
   readonly #queue = new Deque<Work>();
   #chain: ChainEnd;
   #newest: Promise<void> = Promise.resolve();
@@ -74,6 +76,7 @@ export class Writer {
   constructor(options: WriterOptions) {
     this.#options = options;
     this.#chain = options.chain;
+    this.#reclaimer = new Reclaimer(options.store);
     this.slowWrites = new SlowWrites(options.clock, options.onDiskSilent);
   }
 
@@ -244,7 +247,7 @@ export class Writer {
   }
 
   async #clear(leftovers: readonly Range[]): Promise<void> {
-    for (const range of leftovers) if (!this.#poisoned) await clearAway(this.#options.store, range);
+    for (const range of leftovers) if (!this.#poisoned) await this.#reclaimer.clear(range);
   }
 
   /** @returns how long the write took, in milliseconds. */
@@ -277,15 +280,6 @@ export class Writer {
       work.durable.reject(cause);
     this.#options.onPoison(cause);
   }
-}
-
-/** Less than a few of LevelDB's tables of 2 MiB is not worth rewriting their neighbours. */
-const RECLAIMED_BYTES_MIN = 8 * 1024 * 1024;
-
-/** A disk that filled up with entries has room again when they are gone. */
-async function clearAway(store: Store, range: Range): Promise<void> {
-  await store.clear(range);
-  if ((await store.approximateSize(range)) >= RECLAIMED_BYTES_MIN) await store.reclaim(range);
 }
 
 /** Of many that are refused together, whoever handed them over may listen to one. */

@@ -197,6 +197,19 @@ describe('trimming', () => {
     expect(left.map((page) => page !== undefined)).toEqual([false, true, true]);
   });
 
+  test.each([
+    { share: 0.5, kept: [12, 10, 7, 3] },
+    { share: 0.9, kept: [12, 10] },
+  ])('leaves the snapshots $kept if $share of the disk is used', async ({ share, kept }) => {
+    const diskGauge = () => Promise.resolve(share);
+    const log = await openedLog(await temporaryDirectory(), { diskGauge });
+    await threeBlocks(log);
+    log.setCommitted(MAIN, 15);
+    for (const index of [3, 7, 10, 12]) await (await log.snapshots(MAIN).write(index)).finish();
+    await log.trim(MAIN, 10);
+    expect((await log.snapshots(MAIN).list()).map(({ index }) => index)).toEqual(kept);
+  });
+
   test('a crash before the leftovers are cleared does no harm', async () => {
     const contents: Contents = new Map();
     const log = await Log.open(optionsFor('/nowhere', { store: memoryStore(contents) }));

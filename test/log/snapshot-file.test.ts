@@ -3,6 +3,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { faultOf } from '../../src/log/fault.ts';
 import { fileSystem } from '../../src/log/files.ts';
 import { groupBytes } from '../../src/log/group.ts';
 import { groupDirectory, SnapshotStore } from '../../src/log/snapshot-file.ts';
@@ -230,5 +231,13 @@ describe('keeping snapshots', () => {
   test('nothing is removed that fits', async () => {
     const snapshots = await storeOf(5);
     expect(await snapshots.keep({ newest: 3, historyBytes: 200 })).toEqual([]);
+  });
+});
+
+test('a directory of snapshots that the disk cannot read is damage', async () => {
+  const lost = faultOf(Object.assign(new Error('scandir'), { code: 'EIO' }));
+  const files = { ...fileSystem, names: () => Promise.reject(lost) };
+  await expect(openedLog(await temporaryDirectory(), { files })).rejects.toMatchObject({
+    code: 'damaged',
   });
 });

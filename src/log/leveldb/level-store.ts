@@ -1,5 +1,6 @@
 /** The store on LevelDB (`level`): keys and values as buffers, errors named as `LogFault`. */
 import { type Iterator, type IteratorOptions, Level } from 'level';
+import { makeDirectory } from '../directory.ts';
 import { faultOf } from '../fault.ts';
 import type { Milliseconds } from '../time.ts';
 import { NameSync } from './name-sync.ts';
@@ -141,6 +142,8 @@ export class LevelStore implements Viewable {
    * @throws LogFault `in-use`, `read-only`, `no-space`, `damaged` or `io`.
    */
   static async open(directory: string, now = (): Milliseconds => 0): Promise<LevelStore> {
+    // `level` would create it too, without syncing its name.
+    await named(makeDirectory(directory));
     const database = new Level<Buffer, Buffer>(directory, BUFFERS);
     await named(database.open());
     return new LevelStore(database, new NameSync(directory, now));

@@ -1,6 +1,6 @@
 /** Files of which the disk no longer gives back every page. */
 import { type FileHandle, open, readFile } from 'node:fs/promises';
-import { codeOf, faultOf } from '../fault.ts';
+import { codeOf, damaged, faultOf } from '../fault.ts';
 
 /** A bad sector, and the checksums of ext4, XFS and btrfs when they do not match. */
 const CODES: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN']);
@@ -15,6 +15,15 @@ export function isUnreadable(error: unknown): error is NodeJS.ErrnoException {
 export function whyUnreadable(error: unknown): string {
   if (!isUnreadable(error)) throw faultOf(error);
   return `the disk cannot read it (${codeOf(error)})`;
+}
+
+/** For an error of listing a directory. @throws LogFault `damaged` if the disk has lost the directory itself */
+export function lostDirectory(directory: string): (error: unknown) => never {
+  return (error) => {
+    const { cause } = faultOf(error);
+    if (!isUnreadable(cause)) throw error;
+    throw damaged(`${directory}: ${whyUnreadable(cause)}`, { cause });
+  };
 }
 
 /** The bytes of a file, with zeros for pages that cannot be read. */

@@ -18,12 +18,16 @@ async function traced(options: readonly string[], words: readonly string[]) {
 
 describe.skipIf(lacks('strace'))('under strace', () => {
   test('a new log file is in a synced directory before it acknowledges, and removals are synced piece by piece', async () => {
-    const directory = await temporaryDirectory();
+    const folder = await temporaryDirectory();
+    const directory = join(folder, 'data', 'log');
     const { calls } = await traced(
       ['-e', 'trace=openat,fsync,fdatasync,write'],
       ['write', directory],
     );
     const isAcknowledgement = (call: string): boolean => call.includes('"acknowledged');
+    const early = calls.slice(0, calls.findIndex(isAcknowledgement));
+    for (const parent of [folder, join(folder, 'data')])
+      expect(early.filter((call) => call.includes('fsync(')).join()).toContain(`${parent}>`);
     const created = calls.flatMap((call, at) => (/\.log", .*O_CREAT/.test(call) ? [at] : []));
     expect(created).toHaveLength(2);
     for (const at of created) {
