@@ -72,7 +72,7 @@ async function gathered(store: Store): Promise<Gathered> {
 }
 
 /** Undefined: a value that is no link. */
-async function* linksIn(store: Store): AsyncGenerator<Link | undefined> {
+export async function* linksIn(store: Store): AsyncGenerator<Link | undefined> {
   for await (const [key, value] of pairs(store.scan(EVERY_LINK))) yield decodeLink(key, value);
 }
 

@@ -74,6 +74,16 @@ export function payloadsIn(bytes: Buffer): readonly Buffer[] {
   return payloads;
 }
 
+/** Overwrites each block with zeros from its first bad record on. LevelDB's reader passes over zeros. */
+export function eraseDamage(bytes: Buffer): void {
+  for (let offset = 0; offset < bytes.length;) {
+    const physical = physicalAt(bytes, offset);
+    const next = 'next' in physical ? physical.next : Math.min(endOfBlock(offset), bytes.length);
+    if (!('next' in physical)) bytes.fill(0, offset, next);
+    offset = next;
+  }
+}
+
 const TYPES: ReadonlySet<number> = new Set([1, 2, 3, 4]);
 /** FULL and FIRST. */
 const BEGINNINGS: ReadonlySet<number> = new Set([1, 2]);

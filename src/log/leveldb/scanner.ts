@@ -8,15 +8,15 @@
  * Without them, LevelDB returns most flipped bits of a compressed block as other values, and a compaction then writes
  * those values under a valid checksum.
  */
-import { readFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { namesIn } from '../directory.ts';
-import { damaged, faultOf } from '../fault.ts';
+import { damaged } from '../fault.ts';
 import { CLEAN_EXIT_KEY } from '../keys.ts';
 import { contentsOf, logNamedIn } from './manifest.ts';
-import { payloadsIn, type RecordScan, scanRecords } from './records.ts';
+import { eraseDamage, payloadsIn, type RecordScan, scanRecords } from './records.ts';
 import { allTables, flawsIn, mendTable, type TableFile, tablesNamed } from './tables.ts';
-import { isUnreadable, whyUnreadable } from './unreadable.ts';
+import { lostDirectory, whyUnreadable } from './unreadable.ts';
 import { firstKeyPut } from './write-batch.ts';
 
 /** The end of a file that was being written when the process or the machine stopped. */
@@ -58,7 +58,7 @@ const EVERYTHING: ScanBounds = { dataBytesMax: Infinity, onLong: () => undefined
 
 /** Reads everything and judges nothing. A directory without a store has neither tears nor flaws. */
 export async function scanStore(directory: string, bounds = EVERYTHING): Promise<StoreScan> {
-  const names = await filesOf(directory);
+  const names = await namesIn(directory).catch(lostDirectory(directory));
   const current = await currentManifest(directory, names);
   const manifest = await readRecords(directory, current.manifest);
   const logs = await readRecords(directory, logsThatCount(names, wholeIn(manifest)));
@@ -81,20 +81,22 @@ export async function mendTables(directory: string, { flaws }: StoreScan): Promi
     if (rotten.has(table.file)) await mendTable(directory, table);
 }
 
+/** In a clone, erases the damaged records of all log files. LevelDB's `repair` reads them without their checksums. */
+export async function mendLogs(directory: string): Promise<void> {
+  for (const name of logsThatCount(await namesIn(directory), undefined)) {
+    const bytes = await readFile(join(directory, name));
+    eraseDamage(bytes);
+    // The copy of a write-protected file is write-protected too.
+    await rm(join(directory, name));
+    await writeFile(join(directory, name), bytes);
+  }
+}
+
 /** @throws LogFault `damaged`, naming file and byte, at the first flaw. */
 export function assertUnflawed({ flaws }: StoreScan): void {
   const [first] = flaws;
   if (first === undefined) return;
   throw damaged(`${first.file}, byte ${first.offset}: ${first.reason}; nothing was changed`);
-}
-
-/** @throws LogFault `damaged` if the disk has lost the directory itself */
-function filesOf(directory: string): Promise<readonly string[]> {
-  return namesIn(directory).catch((error: unknown) => {
-    const { cause } = faultOf(error);
-    if (!isUnreadable(cause)) throw error;
-    throw damaged(`${directory}: ${whyUnreadable(cause)}`, { cause });
-  });
 }
 
 interface Current {

@@ -10,11 +10,11 @@
  * The new store has a new id: in a cluster it is not the voter the old one was, and learns from the
  * others before it votes. Its last votes may be among what was lost.
  */
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Chain, readChain, touchKey } from '../chain-reading.ts';
 import { cloneStopped, type IsRunning, type Leaving } from './clone.ts';
-import { namesIn, syncDirectory, syncFiles } from '../directory.ts';
+import { contentsOf, syncDirectory, syncFiles } from '../directory.ts';
 import { findingOf, LogFault } from '../fault.ts';
 import { fileSystem } from '../files.ts';
 import { type GroupLog, GroupLogs } from '../group-log.ts';
@@ -22,13 +22,14 @@ import { foundIdentity, type Identity, readIdentity } from '../identity.ts';
 import type { Kind } from '../keys.ts';
 import { LevelStore } from '../leveldb/level-store.ts';
 import { openStore } from '../open-store.ts';
-import { mendTables, scanStore, type StoreScan } from '../leveldb/scanner.ts';
+import { mendLogs, mendTables, scanStore, type StoreScan } from '../leveldb/scanner.ts';
 import { snapshotDirectory, storeDirectory } from '../opening.ts';
 import { groupsWith, isRemoved, TELLING_KINDS } from '../recovery.ts';
 import { Rewriter } from './rewriter.ts';
 import { type Salvage, salvage } from './salvage.ts';
 import { copySnapshots, type LeftSnapshot } from './salvage-snapshots.ts';
 import type { Store } from '../store.ts';
+import { TakenBack } from './taken-back.ts';
 import type { Milliseconds } from '../time.ts';
 import { assertNothingGone } from '../last-batch-marker.ts';
 
@@ -83,16 +84,17 @@ export async function repairLog(options: RepairOptions): Promise<RepairRecord> {
 }
 
 async function assertEmpty(target: string): Promise<void> {
-  if ((await namesIn(target)).length === 0) return;
+  if ((await contentsOf(target)).length === 0) return;
   throw new LogFault('in-use', `${target} is not empty; name a directory that does not exist`);
 }
 
 /**
  * Without an intact CURRENT and manifest LevelDB would begin a new store and delete the old tables. Rotten
- * tables it must not see at all.
+ * tables and records it must not see at all.
  */
 async function openDamaged(directory: string, files: StoreScan): Promise<Store> {
   await mendTables(directory, files);
+  await mendLogs(directory);
   const blind = files.flaws.some(({ file }) => BLINDING.test(file));
   if (blind) await LevelStore.rebuild(directory);
   return openStore(directory).catch(async () => {
@@ -116,7 +118,6 @@ async function rebuilt(
   { directory, target, drawId, now }: RepairOptions,
 ): Promise<RepairRecord> {
   const old = await knownIdentity(source);
-  await mkdir(storeDirectory(target), { recursive: true });
   const store = await openStore(storeDirectory(target));
   const found = await closing(store, async () => {
     const { batches, ...salvaged } = await salvagedGroups(source, store, files);
@@ -154,13 +155,14 @@ type Salvaged = Pick<RepairRecord, 'chain' | 'groups' | 'keys_left_out'> & {
 
 async function salvagedGroups(source: Store, store: Store, files: StoreScan): Promise<Salvaged> {
   const chain = await readChain(source);
+  const takenBack = await TakenBack.read(source, chain);
   const rewriter = new Rewriter(store);
   const complete = chain.broken === undefined && files.flaws.length === 0;
   const groups: Salvage[] = [];
   const { logs, unread } = await groupsLeft(source, chain);
   for (const log of logs) {
     const standing = chain.lastTouches.get(touchKey(log.id));
-    groups.push(await salvage({ store: source, log, standing, complete }, rewriter));
+    groups.push(await salvage({ store: source, log, standing, takenBack, complete }, rewriter));
   }
   await rewriter.finish();
   return { chain: chain.broken, batches: chain.end.number, groups, keys_left_out: unread };

@@ -25,6 +25,7 @@ import type { Rewriter } from './rewriter.ts';
 import { sealOf } from '../sealed-value.ts';
 import { type Pair, pairs, type Store } from '../store.ts';
 import { blockKey } from '../stored-blocks.ts';
+import type { TakenBack } from './taken-back.ts';
 
 /** What became of one group. */
 export interface Salvage {
@@ -48,6 +49,7 @@ export interface SalvageSource {
   readonly log: GroupLog;
   /** Where the proved part of the chain says the group stands, if it says so. */
   readonly standing: LastTouch | undefined;
+  readonly takenBack: TakenBack;
   /** Nothing that was written is known to be missing. */
   readonly complete: boolean;
 }
@@ -155,6 +157,9 @@ class Proved {
   *#followed(block: Chunk): Generator<Chunk> {
     const { term } = firstPlace(block);
     if (term < this.#end.term) return this.#stop('the term falls');
+    const { takenBack, log } = this.#source;
+    if (takenBack.has(log.id, lastPlace(block)))
+      return this.#stop('a later leader replaced it, and the replacement is lost');
     this.#end = lastPlace(block);
     yield block;
   }

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { decodeBlock } from '../../../src/log/block.ts';
@@ -211,6 +211,48 @@ describe('repair', () => {
     expect(last).toBeLessThan(100);
     expect(last % 10).toBe(0);
     expect(await framesOf(repairedLog, MAIN, 1, { uncommitted: true })).toHaveLength(last);
+  });
+
+  test('without a manifest takes nothing from a record whose checksum fails', async () => {
+    const directory = await killedNode();
+    const log = (await readdir(join(directory, 'log'))).find((name) => name.endsWith('.log'))!;
+    const path = join(directory, 'log', log);
+    const bytes = await readFile(path);
+    // No checksum of a frame covers the name of its group.
+    bytes.write('job/43', bytes.indexOf('job/42'));
+    await writeFile(path, bytes);
+    await rm(join(directory, 'log', 'CURRENT'));
+    const { record } = await repaired(directory);
+    expect(record.groups).toMatchObject([{ group: MAIN, last: 50 }]);
+  });
+
+  test('does not keep entries that were replaced, if an older table brings them back', async () => {
+    const directory = await killedNode();
+    const key = numbered(BLOCK, 91);
+    let replaced: Buffer | undefined;
+    await changed(directory, async (store) => void (replaced = await store.get(key)));
+    const log = await Log.open(optionsFor(directory));
+    await log.truncate(MAIN, 91);
+    const newer = Array.from({ length: 10 }, (_, at) => frame(91 + at, { term: 2 }));
+    await log.appendAll(MAIN, newer, 'data');
+    await log.append(MAIN, frame(101, { term: 2 }), 'data');
+    await log.close();
+    const whole = await repaired(directory);
+    expect(whole.record.groups[0]).toMatchObject({ last: 101 });
+    await rm(whole.target, { recursive: true });
+
+    await changed(directory, (store) => put(store, key, replaced));
+    const { record } = await repaired(directory);
+    expect(record.groups[0]).toMatchObject({
+      last: 90,
+      left_out: { from: 91, reason: 'a later leader replaced it, and the replacement is lost' },
+    });
+  });
+
+  test('writes to the root of a new volume', async () => {
+    const directory = await killedNode();
+    await mkdir(join(directory.replace('killed', 'repaired'), 'lost+found'), { recursive: true });
+    expect((await repaired(directory)).record.groups[0]).toMatchObject({ last: 100 });
   });
 
   test.each(['CURRENT', 'MANIFEST'])('finds the tables without %s', async (name) => {

@@ -1,0 +1,48 @@
+/**
+ * The blocks that a truncation took back, as the batch chain tells it. LevelDB keeps such a block in an older table until it
+ * merges it with the one that removes it. If the disk loses the newer table, the block is there again, with every checksum right.
+ */
+import type { Link, TouchedGroup } from '../batch-chain.ts';
+import { type Chain, linksIn, touchKey } from '../chain-reading.ts';
+import type { Position } from '../floor.ts';
+import type { GroupId } from '../group.ts';
+import { CHAIN_LINKS } from '../keys.ts';
+import type { Store } from '../store.ts';
+
+export class TakenBack {
+  /** Where the blocks of each group end, ascending. */
+  readonly #standing = new Map<string, Position[]>();
+  readonly #gone = new Set<string>();
+
+  static async read(store: Store, chain: Chain): Promise<TakenBack> {
+    const takenBack = new TakenBack();
+    const lap = Math.floor(chain.end.number / CHAIN_LINKS);
+    // The ring holds parts of two laps. Within one, links lie in the order of their batches.
+    for (const wanted of [lap - 1, lap, lap + 1])
+      for await (const link of linksIn(store)) takenBack.#take(link, wanted);
+    return takenBack;
+  }
+
+  /** Whether the block that ends in this entry was taken back. */
+  has(group: GroupId, end: Position): boolean {
+    return this.#gone.has(nameOf(group, end));
+  }
+
+  #take(link: Link | undefined, lap: number): void {
+    if (link === undefined || Math.floor(link.number / CHAIN_LINKS) !== lap) return;
+    for (const touched of link.touched) this.#follow(touched);
+  }
+
+  #follow({ group, last: index, term }: TouchedGroup): void {
+    const ends = this.#standing.get(touchKey(group)) ?? [];
+    const kept = ends.findLastIndex((end) => end.index < index) + 1;
+    for (const end of ends.splice(kept)) this.#gone.add(nameOf(group, end));
+    ends.push({ index, term });
+    this.#gone.delete(nameOf(group, { index, term }));
+    this.#standing.set(touchKey(group), ends);
+  }
+}
+
+function nameOf(group: GroupId, { index, term }: Position): string {
+  return `${index}/${term}/${touchKey(group)}`;
+}
