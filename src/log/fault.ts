@@ -64,7 +64,14 @@ interface Symptom {
   readonly says: string;
 }
 
+const DISK_FAILED: Symptom = {
+  codes: ['LEVEL_IO_ERROR', 'EIO'],
+  fault: 'io',
+  says: 'the disk failed; check the system log, then start the node again',
+};
+
 const SYMPTOMS: readonly Symptom[] = [
+  DISK_FAILED,
   {
     codes: ['LEVEL_LOCKED'],
     fault: 'in-use',
@@ -112,12 +119,6 @@ const BY_CODE = new Map(
   SYMPTOMS.flatMap((symptom) => symptom.codes.map((code) => [code, symptom] as const)),
 );
 
-const UNKNOWN: Symptom = {
-  codes: [],
-  fault: 'io',
-  says: 'the disk failed; check the system log, then start the node again',
-};
-
 /**
  * LevelDB reports an error of the system as `IO error: <path>: <strerror>`, without its number. Only the end counts: a path
  * may hold any of these words.
@@ -139,7 +140,7 @@ const SYSTEM_ERRORS: Readonly<Record<string, string>> = {
 /** Names an error of the store or the file system. A fault that has its name keeps it. */
 export function faultOf(error: unknown): LogFault {
   if (error instanceof LogFault) return error;
-  const { fault, says } = symptomOf(error) ?? UNKNOWN;
+  const { fault, says } = symptomOf(error) ?? DISK_FAILED;
   return new LogFault(fault, `${says} (${wordsOf(error)})`, { cause: error });
 }
 

@@ -78,3 +78,9 @@ test('whoever still reads when the log is closed hears that it is closed', async
   await log.close();
   await expect(framesOf(log, MAIN, 1)).rejects.toMatchObject({ code: 'closed' });
 });
+
+test('a store that the disk does not let open is not reported as closed', () => {
+  const cause = coded('LEVEL_IO_ERROR', 'IO error: /data/log: Input/output error');
+  const error = Object.assign(coded('LEVEL_DATABASE_NOT_OPEN', 'failed to open'), { cause });
+  expect(faultOf(error).code).toBe('io');
+});
