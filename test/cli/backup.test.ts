@@ -1,5 +1,5 @@
 /** A backup of a running node in one file, and a new cluster from it. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type RunningNode, startNode } from '../api/running-node.ts';
@@ -42,9 +42,14 @@ test('what was restored comes to the digest of the old cluster, under a new name
 test('a restored directory leads at its first start, also as a node that others may join', async () => {
   const file = await backedUp();
   const directory = join(await temporaryDirectory(), 'data');
-  await quorate(['restore', file, '--data-dir', directory, '--node-id', 'node-1']);
+  // The root of a new volume.
+  await mkdir(join(directory, 'lost+found'), { recursive: true });
+  const words = ['restore', file, '--data-dir', directory, '--node-id', 'node-1'];
+  const { history } = await asked(words);
   const restored = await listening(start(directory, '--raft-port', '0'));
   expect(await asked(['work', 'show', 'w50', '--url', restored])).toMatchObject({ exit: 0 });
+  const { headers } = await fetch(`${restored}/v1/work/w50`);
+  expect(headers.get('quorate-history')).toBe(history);
 });
 
 test.each([

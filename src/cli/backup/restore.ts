@@ -8,12 +8,14 @@
  * The new directory belongs to a cluster of its own, which no node of the old one joins by mistake.
  */
 import { randomUUID } from 'node:crypto';
-import { readdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { contentsOf } from '../../log/directory.ts';
 import { sealFrame, stampOf } from '../../log/frame.ts';
 import type { GroupId } from '../../log/group.ts';
 import type { HardState } from '../../log/hard-state.ts';
 import { Log } from '../../log/log.ts';
+import { markPlace } from '../../log/place-mark.ts';
 import { realClock } from '../../node/real-clock.ts';
 import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
 import { baseHistory, historyOfGroupIn } from '../../projections/machine/histories.ts';
@@ -65,7 +67,7 @@ function unhostedLines(unhosted: readonly string[], nodeId: string): readonly st
 }
 
 async function assertEmpty(directory: string): Promise<void> {
-  const names = await readdir(directory).catch(() => []);
+  const names = await contentsOf(directory).catch(() => []);
   if (names.length === 0) return;
   throw new CommandFault(EXIT.usage, `${directory} is not empty; name a new directory`);
 }
@@ -79,7 +81,7 @@ async function restored(
   try {
     return await written(backup, { dataDir, nodeId }, screen);
   } catch (error) {
-    for (const name of await readdir(dataDir).catch(() => []))
+    for (const name of await contentsOf(dataDir).catch(() => []))
       await rm(join(dataDir, name), { recursive: true, force: true });
     throw diskFault(dataDir, error);
   }
@@ -103,6 +105,8 @@ async function written(
   const history = randomUUID();
   try {
     await writeAll(backup, history, { log, nodeId, screen });
+    // Its new history has begun: the first start need not begin another.
+    await markPlace({ directory, storeId: log.identity.storeId });
   } finally {
     await log.close();
   }
