@@ -11,7 +11,6 @@
  * more.
  */
 import { randomUUID } from 'node:crypto';
-import { mkdir } from 'node:fs/promises';
 import type { FastifyInstance } from 'fastify';
 import type { Logger } from 'pino';
 import { repairsFromOthers } from './known-peers.ts';
@@ -24,6 +23,7 @@ import type { Config } from '../config/config.ts';
 import { Feed } from './feed.ts';
 import { FleetSide } from './fleet-side.ts';
 import { markDamage } from './damage-marker.ts';
+import { makeDirectory } from '../log/directory.ts';
 import { faultOf } from '../log/fault.ts';
 import { Log } from '../log/log.ts';
 import { removeNodeFile, writeNodeFile } from '../log/node-file.ts';
@@ -247,7 +247,7 @@ function httpLogger(logger: Logger): Logger {
 }
 
 async function madeDirectory(path: string): Promise<void> {
-  await mkdir(path, { recursive: true }).catch((error: unknown) => {
+  await makeDirectory(path).catch((error: unknown) => {
     throw faultOf(error);
   });
 }
