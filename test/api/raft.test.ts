@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { until } from '../end-to-end/condition.ts';
 import { Asking } from './ask.ts';
 import { joined, type Member, startCluster, started, votersIn } from './running-cluster.ts';
@@ -58,6 +58,13 @@ describe('a node on its own', () => {
     await ask.post('/v1/work', { work_id: 'w' });
     const { body } = await ask.post('/v1/raft/snapshot');
     expect(body).toMatchObject({ index: 2, snapshots: { taken: 1, last_index: 2 } });
+  });
+
+  test('names a full disk that takes no snapshot', async () => {
+    const ask = await asking();
+    const full = Object.assign(new Error('write failed'), { code: 'ENOSPC' });
+    vi.spyOn(running.group.snapshots, 'take').mockRejectedValueOnce(full);
+    expect((await ask.post('/v1/raft/snapshot')).text).toContain('the disk of this node is full');
   });
 
   test.each([

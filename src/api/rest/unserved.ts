@@ -3,7 +3,7 @@
  * endpoint sees it, and what an endpoint throws. All of it as problems.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { Compacted } from '../../log/fault.ts';
+import { Compacted, faultOf } from '../../log/fault.ts';
 import type { FaultLog } from '../fault-log.ts';
 import { quoted } from '../faults.ts';
 import type { ServedNode } from '../served-node.ts';
@@ -134,7 +134,12 @@ function problemOf(error: Fault): Problem {
     );
   }
   const known = REFUSED_BY_FASTIFY[String(error.code)];
-  return known === undefined
-    ? problem('internal', 'the cause is in the log of this node')
-    : problem(...known);
+  return known === undefined ? problem('internal', causeOf(error)) : problem(...known);
+}
+
+/** Other causes may hold paths and values that are not for callers. */
+function causeOf(error: Fault): string {
+  return faultOf(error).code === 'no-space'
+    ? 'the disk of this node is full; free space or enlarge it, then try again'
+    : 'the cause is in the log of this node';
 }
