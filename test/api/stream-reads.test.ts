@@ -6,7 +6,7 @@ import type { Serving } from '../../src/api/rest/endpoint.ts';
 import { queryRouter } from '../../src/api/rest/query-router.ts';
 import { ENDPOINTS } from '../../src/api/rest/server.ts';
 import { Asking } from './ask.ts';
-import { Listening } from './listening.ts';
+import { type Heard, Listening } from './listening.ts';
 import { startCluster } from './running-cluster.ts';
 import { type RunningNode, startNode, until } from './running-node.ts';
 
@@ -124,9 +124,15 @@ test('I8: what a slow client asks for is looked up when it can take it, entries 
   for (let n = 4; n < 60; n += 4) client.say([0, 1, 2, 3].map((more) => large(n + more)));
   await client.hears('proposed', 60);
   expect(served?.bufferedAmount).toBeLessThan(4 * 1024 * 1024);
+  // The answers are 240 MB together, so the client keeps only their kinds.
+  const kinds: string[] = [];
+  slow.socket.removeAllListeners('message').on('message', (frame: Buffer) => {
+    const messages = [JSON.parse(frame.toString()) as Heard | Heard[]].flat();
+    kinds.push(...messages.map(({ kind }) => kind));
+  });
   slow.socket.resume();
-  await slow.hears('got', 1_000);
-  expect(slow.of('refused')).toEqual([]);
+  await until('all are answered', () => kinds.filter((kind) => kind === 'got').length === 1_000);
+  expect(kinds).not.toContain('refused');
   slow.socket.terminate();
 });
 
