@@ -17,6 +17,7 @@ import {
 import { LeaderWait } from '../../src/protocols/coordinator/leader-wait.ts';
 import { Complaints } from '../../src/protocols/transport/complaints.ts';
 import { QueueWorld } from '../../test/projections/work-queue/queue-world.ts';
+import { type Hosting, LocalGroups } from '../../test/protocols/coordinator/local-groups.ts';
 import { VirtualClock } from '../../test/protocols/virtual-clock.ts';
 import { names, times } from './capped-node.ts';
 
@@ -157,6 +158,20 @@ test('10 000 ended groups are listed', () => {
     world.do('destroy_job_raft', { job_id });
   }
   expect(world.tables.of(GROUPS).size).toBe(10_000);
+});
+
+test('the 16 sealed groups that were read last stay in memory', async () => {
+  const cluster = await LocalGroups.founded(1, { rest: 3_600_000 });
+  const [node] = cluster.nodes as [Hosting];
+  const ids = times(20, (n) => `job/${n}`);
+  await cluster.tell('raise_rules_version', { version: 2 });
+  for (const id of ids) {
+    await cluster.create(id);
+    await cluster.propose(node, id, { type: 'seal', data: {}, actor: 'test' });
+  }
+  await expect.poll(() => node.groups.status().hosted).toBe(0);
+  for (const id of ids.toReversed()) expect(await node.groups.group(id)).toBeDefined();
+  expect(ids.filter((id) => node.groups.inMemory(id))).toEqual(ids.slice(0, 16));
 });
 
 test('a job takes 1 000 results of workflows from a datacenter', () => {
