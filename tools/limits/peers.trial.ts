@@ -23,16 +23,20 @@ async function cappedCluster(): Promise<CappedNode[]> {
   );
 }
 
-const finished = (n: number): Command[] => [
+const finished = (n: number, result: object): Command[] => [
   ['add_work', { work_id: `r${n}` }],
   ['claim_work', { work_id: `r${n}`, node_id: 'n' }],
-  ['complete_work', { work_id: `r${n}`, result: TEXT }],
+  ['complete_work', { work_id: `r${n}`, result }],
 ];
 
-test('a full follower that was away takes the snapshot of a full leader', async () => {
+test.each([
+  ['fits', TEXT],
+  // One such character makes a text take two bytes for each of its characters.
+  ['does not fit', { text: `€${TEXT.text}` }],
+])('a full follower takes a snapshot that %s beside its old rows', async (_, result) => {
   const [away, ...others] = (await cappedCluster()) as [CappedNode, CappedNode, CappedNode];
   const [asked] = others;
-  expect(await asked.load({ step: finished, steps: 600 })).toBeUndefined();
+  expect(await asked.load({ step: (n) => finished(n, result), steps: 600 })).toBeUndefined();
   const refusal = await asked.load({
     step: (n) => [['add_work', { work_id: `w${n}`, config: TEXT }]],
   });

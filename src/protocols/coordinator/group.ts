@@ -84,6 +84,7 @@ export class Group implements EngineSink {
       group: id,
       machine: this.machine,
       now: () => this.now(),
+      isHeapFull: () => this.memory.isHeapFull,
       configuration: (at) => this.#running().members(at),
       agree: (root) => this.#agree(root),
       onError: (error) => options.onLoopError('snapshots', error),
@@ -219,12 +220,10 @@ export class Group implements EngineSink {
   }
 
   async install(index: number): Promise<Milliseconds> {
-    const machine = new Machine(this.#options);
-    await this.snapshots.install(index, machine);
-    this.machine.adopt(machine);
+    await this.snapshots.install(index, () => new Machine(this.#options));
     this.memory.changed(this.id.incarnation, this.machine);
     for (const leapt of this.#listeners.values()) leapt(index);
-    return machine.position.at;
+    return this.machine.position.at;
   }
 
   led(): void {

@@ -118,8 +118,8 @@ export class Groups {
   readonly #changed = new Set<string>();
   readonly #unlisten: () => void;
   readonly #returns: GroupReturns;
-  /** The tables that were looked at; others take their place when a snapshot is installed. */
-  #seen: ReadonlyTables | undefined;
+  /** The tables that were looked at. An installed snapshot replaces them, and then they must not stay in memory. */
+  #seen: WeakSet<ReadonlyTables> | undefined;
   #stopped = false;
 
   constructor(options: GroupsOptions) {
@@ -218,6 +218,10 @@ export class Groups {
     return this.#options.main.machine.tables;
   }
 
+  get #isSeen(): boolean {
+    return this.#seen?.has(this.#tables) === true;
+  }
+
   /** A group that has just been woken has no leader yet, and a new one has old rules: its caller would be refused. */
   async #ready({ group: hosted, following }: Hosted): Promise<Group | undefined> {
     const wasAwake = hosted.kind === 'awake';
@@ -259,7 +263,7 @@ export class Groups {
 
   async #goRound(): Promise<void> {
     this.#askMain();
-    if (this.#seen !== this.#tables) await this.#followAgain();
+    if (!this.#isSeen) await this.#followAgain();
     this.#clocks.look([this.#options.main, ...this.awake()]);
     this.wakeDue(this.#options.main.now());
     const all = [...this.#hosted.values()];
@@ -304,7 +308,7 @@ export class Groups {
 
   /** Has what `main` says, and ends what it says is over. */
   async #follow(): Promise<void> {
-    this.#seen = this.#tables;
+    this.#seen = new WeakSet([this.#tables]);
     for (const row of this.rows()) this.#host(row);
     this.#sealed.changed();
     const kept = [...this.#hosted.values()].filter(({ group }) => this.#isKept(group.id));

@@ -141,6 +141,10 @@ export class NodeMemory {
     return this.#sum;
   }
 
+  get isHeapFull(): boolean {
+    return this.#heap() !== 'normal';
+  }
+
   changed(group: number, machine: Machine): void {
     this.#changed.set(group, machine);
   }
@@ -182,7 +186,7 @@ export class NodeMemory {
   }
 
   #isAtLimit(): boolean {
-    return this.used + this.commands.used >= this.limit || this.#heap() !== 'normal';
+    return this.used + this.commands.used >= this.limit || this.isHeapFull;
   }
 
   #isAtCeiling(): boolean {

@@ -57,6 +57,7 @@ export interface SnapshotsOptions {
   readonly clock: Clock;
   readonly now: () => number;
   readonly yieldTurn: () => Promise<void>;
+  readonly isHeapFull: () => boolean;
   /** Tells the group the roots of a finished snapshot; the leader proposes them. */
   readonly agree: (root: SnapshotRoots & { readonly at_index: number }) => Promise<void>;
   /** What a person should read: a snapshot is damaged, and what takes its place. */
@@ -124,16 +125,38 @@ export class Snapshots {
     return restored.index;
   }
 
-  /** Restores a snapshot that came from a peer, now that the log goes on behind it, into an empty machine. */
-  async install(index: number, machine: Machine): Promise<void> {
-    const { log, group } = this.#options;
+  /** Makes the machine what a snapshot from a peer holds, now that the log goes on behind it. */
+  async install(index: number, fresh: () => Machine): Promise<void> {
+    const { log, group, machine } = this.#options;
     const snapshots = log.snapshots(group);
     await snapshots.publish(index);
     const reader = await snapshots.open(index);
     this.#lastBytes = reader.bytes;
-    await restoreSnapshot(machine, reader);
+    const restored = fresh();
+    await restoreSnapshot(restored, this.#withinHeap(reader, fresh));
+    machine.adopt(restored);
     this.#lastIndex = index;
     this.#bytesSince = 0;
+  }
+
+  /**
+   * The old rows serve reads while the new ones are restored beside them. If the heap fills up meanwhile, the rest of the file
+   * is read into buffers, which lie outside the heap. Then the old rows are dropped, and the rest is restored in the same turn
+   * of the event loop: the node pauses, but no request finds the tables empty.
+   */
+  async *#withinHeap(slices: AsyncIterable<Buffer>, fresh: () => Machine): AsyncGenerator<Buffer> {
+    const { machine, isHeapFull } = this.#options;
+    const rest: Buffer[] = [];
+    const mustWait = (): boolean => rest.length > 0 || isHeapFull();
+    for await (const slice of slices) {
+      if (mustWait()) rest.push(slice);
+      else yield slice;
+    }
+    if (rest.length === 0) return;
+    // A snapshot that is being written keeps the old rows in memory.
+    await this.#working;
+    machine.adopt(fresh());
+    yield* rest;
   }
 
   /** The tables were wrong, and are others from now on: what was cut from them is given up. */

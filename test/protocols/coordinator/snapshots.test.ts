@@ -11,6 +11,7 @@ import {
   type SnapshotRoots,
 } from '../../../src/projections/machine/snapshot.ts';
 import type { Group } from '../../../src/protocols/coordinator/group.ts';
+import { NodeMemory } from '../../../src/protocols/coordinator/node-memory.ts';
 import { yieldTurn } from '../../../src/node/real-clock.ts';
 import { until } from '../../end-to-end/condition.ts';
 import { MAIN } from '../../log/fixtures.ts';
@@ -384,3 +385,29 @@ describe('when a snapshot cannot be had', () => {
     expect(await indicesOf(life)).toEqual([]);
   });
 });
+
+test.each([
+  ['normal', 1],
+  ['high', 2],
+] as const)(
+  'at the heap level %s, an install replaces the tables in %i steps, and no turn finds them empty',
+  async (level, steps) => {
+    let isInstalling = false;
+    const memory = new NodeMemory(undefined, () => (isInstalling ? level : 'normal'));
+    const life = await hosted(await memoryDisk(), { memory });
+    const { group } = life;
+    for (const name of ['a', 'b', 'c']) await asked(group, add(name + BALLAST));
+    const index = await group.snapshots.take();
+    const expected = stateOf(await restored(life, index));
+    const adopt = vi.spyOn(group.machine, 'adopt');
+    isInstalling = true;
+    const installed = group.install(index);
+    const seen = new Set<number>();
+    for (; group.machine.position.index !== index; await yieldTurn())
+      seen.add(group.machine.position.index);
+    await installed;
+    expect(adopt).toHaveBeenCalledTimes(steps);
+    expect(seen).not.toContain(0);
+    expect(stateOf(group.machine)).toEqual(expected);
+  },
+);
