@@ -12,6 +12,7 @@
  * not depend on the memory of a node.
  */
 import type { Command } from '../../log/command.ts';
+import { PAGE_ENTRIES } from '../../log/outcome-page.ts';
 import { liveCount } from '../../projections/groups/group-table.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
@@ -23,8 +24,10 @@ import { ByteBudget, inMib } from './byte-budget.ts';
 
 /** The rules of `main` delete finished rows beyond about this size, so they hold up nothing new. */
 const FINISHED_BYTES_FREE = 96 * 1024 * 1024;
-/** An awake group without rows: its engine, its empty tables and a page of outcomes. */
-const GROUP_BYTES = 160 * 1024;
+/** An awake group without rows. Measured: 55 KiB on a single node, 80 in a cluster, and 16 more where callers write to it. */
+const GROUP_BYTES = 96 * 1024;
+/** The buffer of an outcome whose page is not finished; its bytes lie outside the heap. */
+const OUTCOME_BYTES = 128;
 /** An idempotency key and the fingerprint of its request, besides their row. */
 const KEY_TEXT_BYTES = 200;
 /** Locks, failures and results of running jobs are taken up to this multiple of the limit. */
@@ -98,8 +101,13 @@ function addsRetryRow({ once }: Command, machine: Machine): boolean {
   return 'seq' in once ? once.seq <= SESSION_WINDOW : !isMain(machine);
 }
 
+function bytesOfOtherGroup(machine: Machine): number {
+  const outcomes = OUTCOME_BYTES * (machine.position.index % PAGE_ENTRIES);
+  return rowBytes(machine) + KEY_TEXT_BYTES * machine.tables.of(KEYS).size + outcomes;
+}
+
 function countedBytes(machine: Machine): number {
-  if (!isMain(machine)) return rowBytes(machine) + KEY_TEXT_BYTES * machine.tables.of(KEYS).size;
+  if (!isMain(machine)) return bytesOfOtherGroup(machine);
   const finished = machine.allTables().reduce((sum, { bytesOfOver }) => sum + bytesOfOver, 0);
   const groups = GROUP_BYTES * liveCount(machine.tables);
   return rowBytes(machine) + groups - Math.min(finished, FINISHED_BYTES_FREE);

@@ -36,11 +36,24 @@ test('the rows of all groups count together, also at rest, until a group ends', 
   expect(refusedBy(memory)).toEqual([]);
 });
 
-test('a group counts from its creation, before it is opened', () => {
+test.each([
+  [9, []],
+  [11, ['add_work']],
+])('%i groups count from their creation, before they are opened', (groups, refused) => {
   const [memory, world] = [new NodeMemory(LIMIT), new World()];
-  for (let n = 0; n < 10; n++) world.do('create_job_raft', { job_id: `j${n}` });
+  for (let n = 0; n < groups; n++) world.do('create_job_raft', { job_id: `j${n}` });
   memory.changed(0, world.machine);
-  expect(refusedBy(memory)).toContain('add_work');
+  expect(refusedBy(memory)).toEqual(refused);
+});
+
+test('the outcomes of a group count until their page is finished', () => {
+  const [memory, world] = [new NodeMemory(LIMIT), groupWith(0)];
+  const used = [255, 256].map((index) => {
+    while (world.machine.position.index < index) world.do('set_job', { job_id: 'j' });
+    memory.changed(1, world.machine);
+    return memory.used;
+  });
+  expect(used[0]! - used[1]!).toBe(255 * 128);
 });
 
 test('commands in progress hold up large commands only', () => {
