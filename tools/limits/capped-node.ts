@@ -10,6 +10,7 @@ const MIB = 1024 * 1024;
 export const LIMIT_BYTES = 72 * MIB;
 const AFTER_COLLECTION = /Mark-Compact.*? -> ([\d.]+) /g;
 const BATCH = { commands: 500, bytes: 400_000 };
+const GROUPS_AT_ONCE = 50;
 
 export type Command = readonly [type: string, data: object];
 
@@ -85,6 +86,24 @@ export class CappedNode {
       if (refusal !== undefined) return refusal;
     }
     return undefined;
+  }
+
+  /** A refused creation is repeated: awake groups give memory back when they rest. */
+  async createGroups(count: number): Promise<void> {
+    for (let from = 0; from < count; from += GROUPS_AT_ONCE) {
+      const created = times(GROUPS_AT_ONCE, (n) => {
+        const command = { type: 'create_job_raft', data: { job_id: `g${from + n}` } };
+        return expect.poll(() => this.post('/v1/commands', command)).not.toHaveProperty('code');
+      });
+      await Promise.all(created);
+    }
+  }
+
+  /** Until none of so many groups waits to be opened. */
+  async untilGroupsWereOpened(count: number): Promise<void> {
+    await expect
+      .poll(() => this.get('/raft/status'), { interval: 1000, timeout: 240_000 })
+      .toMatchObject({ group_counts: { hosted: count, waking: 0 } });
   }
 
   /** Kills it twice: it starts from its log, then from a snapshot of all it has. Prints its figures. */

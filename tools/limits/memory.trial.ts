@@ -217,7 +217,6 @@ async function fillGroups(
 }
 
 test.each([
-  ['one small job', { ...each('set_job', () => ({ job_id: 'j' })), steps: 200 }],
   ['large jobs', { ...JOBS, steps: 200 }],
   ['measurements', { ...WINDOWS, steps: 200 }],
 ])('refuses more groups with %s, until some are destroyed', async (_, filling) => {
@@ -228,6 +227,14 @@ test.each([
   await node.load({ ...each('destroy_job_raft', (n) => ({ job_id: `g${n}` })), steps: 4 });
   await expect.poll(() => node.metric('state_bytes')).toBeLessThan(LIMIT_BYTES);
   await node.do('add_work', { work_id: 'late' });
+});
+
+test('takes more resting groups than could be awake together', async () => {
+  const node = await CappedNode.start({ GROUP_REST: '1h' });
+  await node.createGroups(4000);
+  await node.killedDuring(() => Promise.resolve());
+  await node.untilGroupsWereOpened(4000);
+  await expect.poll(() => node.post('/v1/work', {})).not.toHaveProperty('code');
 });
 
 test('drops the oldest versions of jobs in many groups', async () => {

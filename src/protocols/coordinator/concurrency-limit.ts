@@ -20,10 +20,13 @@ export class ConcurrencyLimit {
     urgent: new Map<object, () => void>(),
     patient: new Map<object, () => void>(),
   };
+  readonly #holdsBack: () => boolean;
   #running = 0;
 
-  constructor(atOnce: number) {
+  /** @param holdsBack whether background tasks must wait now; `resume` asks again */
+  constructor(atOnce: number, holdsBack: () => boolean = () => false) {
     this.#atOnce = atOnce;
+    this.#holdsBack = holdsBack;
   }
 
   /** How many wait. */
@@ -37,7 +40,8 @@ export class ConcurrencyLimit {
     try {
       return await work();
     } finally {
-      this.#pass();
+      this.#running -= 1;
+      this.resume();
     }
   }
 
@@ -48,21 +52,30 @@ export class ConcurrencyLimit {
     if (begin === undefined) return;
     patient.delete(who);
     urgent.set(who, begin);
+    this.resume();
+  }
+
+  /** Begins the tasks that may run now. */
+  resume(): void {
+    while (this.#running < this.#atOnce) {
+      const begin = this.#next();
+      if (begin === undefined) return;
+      this.#running += 1;
+      begin();
+    }
   }
 
   #turn(who: object, urgency: Urgency): Promise<void> {
-    if (this.#running === this.#atOnce)
-      return new Promise((resolve) => this.#waiting[urgency].set(who, resolve));
-    this.#running += 1;
-    return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#waiting[urgency].set(who, resolve);
+      this.resume();
+    });
   }
 
-  /** The turn goes to the next one, or nobody has it. */
-  #pass(): void {
+  #next(): (() => void) | undefined {
     const { urgent, patient } = this.#waiting;
-    const next = taken(urgent) ?? taken(patient);
-    if (next === undefined) this.#running -= 1;
-    else next();
+    if (urgent.size > 0) return taken(urgent);
+    return patient.size === 0 || this.#holdsBack() ? undefined : taken(patient);
   }
 }
 

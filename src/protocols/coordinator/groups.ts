@@ -14,7 +14,8 @@
  * The round looks at every group, and so it keeps its time however many are created meanwhile. Groups that rest
  * have no timer of their own. Groups are opened a few at a time, those that
  * somebody waits for first, so that neither a start nor the death of a node with thousands of groups
- * keeps `main` waiting.
+ * keeps `main` waiting. If awake groups take much of a node's memory, the quiet ones rest after one round. If they fill
+ * it, only groups that somebody waits for are opened.
  */
 import type { GroupId } from '../../log/group.ts';
 import type { Clock, Milliseconds } from '../../log/time.ts';
@@ -106,7 +107,10 @@ export class Groups {
   readonly #options: GroupsOptions;
   readonly #times: HostingTimes;
   readonly #hosted = new Map<string, Hosted>();
-  readonly #openings = new ConcurrencyLimit(OPENINGS_MAX);
+  readonly #openings = new ConcurrencyLimit(
+    OPENINGS_MAX,
+    () => this.#options.main.memory.isFullOfGroups,
+  );
   readonly #telling: GroupRegistration;
   readonly #sealed: SealedGroups;
   readonly #clocks: ClockCorrections;
@@ -268,10 +272,17 @@ export class Groups {
     this.wakeDue(this.#options.main.now());
     const all = [...this.#hosted.values()];
     const returning = new Set(all.filter(this.#returns.isReturning));
-    for (const hosted of all) if (!returning.has(hosted)) this.#visit(hosted);
+    const rest = this.#restAfter();
+    for (const hosted of all) if (!returning.has(hosted)) this.#visit(hosted, rest);
+    this.#openings.resume();
     this.#sealed.look();
     await this.#telling.report(this.awake());
     await this.#returns.ask([...returning]);
+  }
+
+  #restAfter(): Milliseconds {
+    const { rest, round } = this.#times;
+    return this.#options.main.memory.isCrowdedByGroups ? Math.min(rest, round) : rest;
   }
 
   /** Until it has applied what was agreed before this node began. */
@@ -286,11 +297,11 @@ export class Groups {
   }
 
   /** What is wrong with one group keeps no other from its turn. */
-  #visit(hosted: Hosted): void {
+  #visit(hosted: Hosted, rest: Milliseconds): void {
     const { group } = hosted.group;
     try {
       hosted.following.followNodes();
-      if (group && this.#telling.isReported(group)) hosted.group.restAfter(this.#times.rest);
+      if (group && this.#telling.isReported(group)) hosted.group.restAfter(rest);
     } catch (error) {
       this.#options.onError(hosted.group.id.id, error);
     }

@@ -6,7 +6,8 @@
  *  rows ≥ 1.25 · limit, or heap critical   all commands are refused, except those that free memory or keep a lease
  * ```
  *
- * A resting group counts as if it were awake, because a start or the death of a leader wakes all groups at once.
+ * The rows of a resting group count as if it were awake, because a start or the death of a leader wakes all groups. Its engine
+ * and its empty tables count only while it is awake: `groups.ts` limits how many of those there are.
  *
  * Each node refuses commands of its own callers by its own memory. It always applies committed entries: their outcome must
  * not depend on the memory of a node.
@@ -25,7 +26,9 @@ import { ByteBudget, inMib } from './byte-budget.ts';
 /** The rules of `main` delete finished rows beyond about this size, so they hold up nothing new. */
 const FINISHED_BYTES_FREE = 96 * 1024 * 1024;
 /** An awake group without rows. Measured: 55 KiB on a single node, 80 in a cluster, and 16 more where callers write to it. */
-const GROUP_BYTES = 96 * 1024;
+const AWAKE_BYTES = 96 * 1024;
+/** What every living group takes, also at rest. */
+const GROUP_BYTES = 4 * 1024;
 /** The buffer of an outcome whose page is not finished; its bytes lie outside the heap. */
 const OUTCOME_BYTES = 128;
 /** An idempotency key and the fingerprint of its request, besides their row. */
@@ -84,7 +87,7 @@ const CREATES_GROUP: ReadonlySet<string> = new Set(['create_group', 'create_job_
 
 /** The memory of a command from its proposal to its answer. */
 export function commandBytes({ type, data }: Command): number {
-  return CREATES_GROUP.has(type) ? GROUP_BYTES : memoryOf(data);
+  return CREATES_GROUP.has(type) ? AWAKE_BYTES : memoryOf(data);
 }
 
 export function rowBytes(machine: Machine): number {
@@ -101,13 +104,14 @@ function addsRetryRow({ once }: Command, machine: Machine): boolean {
   return 'seq' in once ? once.seq <= SESSION_WINDOW : !isMain(machine);
 }
 
-function bytesOfOtherGroup(machine: Machine): number {
+function bytesWhileAwake(machine: Machine): number {
+  if (isMain(machine)) return countedBytes(machine);
   const outcomes = OUTCOME_BYTES * (machine.position.index % PAGE_ENTRIES);
-  return rowBytes(machine) + KEY_TEXT_BYTES * machine.tables.of(KEYS).size + outcomes;
+  return countedBytes(machine) + AWAKE_BYTES + outcomes;
 }
 
 function countedBytes(machine: Machine): number {
-  if (!isMain(machine)) return bytesOfOtherGroup(machine);
+  if (!isMain(machine)) return rowBytes(machine) + KEY_TEXT_BYTES * machine.tables.of(KEYS).size;
   const finished = machine.allTables().reduce((sum, { bytesOfOver }) => sum + bytesOfOver, 0);
   const groups = GROUP_BYTES * liveCount(machine.tables);
   return rowBytes(machine) + groups - Math.min(finished, FINISHED_BYTES_FREE);
@@ -130,6 +134,7 @@ export class NodeMemory {
   /** Counted again when the sum is needed. */
   readonly #changed = new Map<number, Machine>();
   #sum = 0;
+  readonly #awake = new Set<number>();
   readonly #undoing = new Set<Machine>();
   #undoBytes = 0;
 
@@ -145,7 +150,7 @@ export class NodeMemory {
   /** An estimate of the rows that count against the limit. */
   get used(): number {
     if (this.#changed.size > 0)
-      for (const [group, machine] of this.#changed) this.#count(group, countedBytes(machine));
+      for (const [group, machine] of this.#changed) this.#count(group, bytesWhileAwake(machine));
     return this.#sum;
   }
 
@@ -153,8 +158,23 @@ export class NodeMemory {
     return this.#heap() !== 'normal';
   }
 
+  /** Memory is getting short, and groups that go to rest would give much of it back. */
+  get isCrowdedByGroups(): boolean {
+    return this.#awakeShare >= 1 / 4 && (this.used >= (3 / 4) * this.limit || this.isHeapFull);
+  }
+
+  /** Rows alone never keep a group from waking: its duties may be what frees them. */
+  get isFullOfGroups(): boolean {
+    return this.#awakeShare >= 1 / 2 && this.#isAtLimit();
+  }
+
+  get #awakeShare(): number {
+    return (AWAKE_BYTES * this.#awake.size) / this.limit;
+  }
+
   changed(group: number, machine: Machine): void {
     this.#changed.set(group, machine);
+    this.#awake.add(group);
   }
 
   /** The groups besides `main` share the size of one undo ring. When it is used up, their rings begin again. */
@@ -171,12 +191,14 @@ export class NodeMemory {
   /** The group leaves memory. Its rows count until it has ended. */
   stopped(group: number, machine: Machine): void {
     this.#undoing.delete(machine);
+    this.#awake.delete(group);
     this.#count(group, countedBytes(machine));
   }
 
   ended(group: number): void {
     this.#count(group, 0);
     this.#counted.delete(group);
+    this.#awake.delete(group);
   }
 
   /** @returns undefined if the command may be proposed */

@@ -68,3 +68,17 @@ test('a turn that ends badly is passed on like any other', async () => {
   await expect(bad).rejects.toThrow('torn');
   expect(await good).toBe('well');
 });
+
+test('background tasks that are held back begin when somebody waits for them, or after a resume', async () => {
+  let isHeld = true;
+  const openings = new ConcurrencyLimit(4, () => isHeld);
+  const { began, ask, prioritize } = stage(openings);
+  void Promise.all([ask('a', 'patient'), ask('b', 'patient'), ask('c', 'urgent')]);
+  prioritize('b');
+  await turn();
+  expect(began).toEqual(['c', 'b']);
+  isHeld = false;
+  openings.resume();
+  await turn();
+  expect(began).toEqual(['c', 'b', 'a']);
+});

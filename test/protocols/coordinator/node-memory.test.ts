@@ -27,9 +27,9 @@ test('the rows of all groups count together, also at rest, until a group ends', 
   const memory = new NodeMemory(LIMIT);
   memory.stopped(1, groupWith(10).machine);
   expect(refusedBy(memory)).toEqual([]);
-  memory.changed(2, groupWith(10).machine);
+  memory.stopped(2, groupWith(10).machine);
   expect(refusedBy(memory)).toEqual(['add_work']);
-  memory.changed(3, groupWith(5).machine);
+  memory.stopped(3, groupWith(5).machine);
   expect(refusedBy(memory, 0, { key: 'k', print: 'p' })).toEqual(['add_work', 'acquire_lock']);
   expect(refusedBy(memory, 0, { session: 1, seq: 1 })).toContain('complete_work');
   memory.ended(1);
@@ -37,13 +37,30 @@ test('the rows of all groups count together, also at rest, until a group ends', 
 });
 
 test.each([
-  [9, []],
-  [11, ['add_work']],
+  [150, []],
+  [250, ['add_work']],
 ])('%i groups count from their creation, before they are opened', (groups, refused) => {
   const [memory, world] = [new NodeMemory(LIMIT), new World()];
   for (let n = 0; n < groups; n++) world.do('create_job_raft', { job_id: `j${n}` });
   memory.changed(0, world.machine);
   expect(refusedBy(memory)).toEqual(refused);
+});
+
+test('awake groups crowd a node before they fill it, and give their memory back at rest', () => {
+  const [memory, { machine }] = [new NodeMemory(LIMIT), groupWith(0)];
+  const state = () => [memory.isCrowdedByGroups, memory.isFullOfGroups, refusedBy(memory)];
+  for (let group = 1; group <= 8; group++) memory.changed(group, machine);
+  expect(state()).toEqual([true, false, []]);
+  for (let group = 9; group <= 11; group++) memory.changed(group, machine);
+  expect(state()).toEqual([true, true, ['add_work']]);
+  for (let group = 1; group <= 11; group++) memory.stopped(group, machine);
+  expect(state()).toEqual([false, false, []]);
+});
+
+test('rows alone keep no group from waking', () => {
+  const memory = new NodeMemory(LIMIT);
+  memory.changed(1, groupWith(25).machine);
+  expect([memory.isCrowdedByGroups, memory.isFullOfGroups]).toEqual([false, false]);
 });
 
 test('the outcomes of a group count until their page is finished', () => {
