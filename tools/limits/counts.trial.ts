@@ -1,9 +1,10 @@
 /** Limits that need no node, and that no test of the suite reaches. The numbers are those of the docs. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { Sessions } from '../../src/api/access/sessions.ts';
 import { readTokens } from '../../src/api/access/tokens.ts';
 import { WrongTokens } from '../../src/api/access/wrong-tokens.ts';
 import { TYPE_FILTER } from '../../src/api/type-filter.ts';
+import { QUEUE_BYTES_MAX } from '../../src/log/backpressure.ts';
 import { ASSIGNMENTS } from '../../src/projections/assignments/assignment-table.ts';
 import { GROUPS } from '../../src/projections/groups/group-table.ts';
 import { HISTORIES } from '../../src/projections/machine/histories.ts';
@@ -17,6 +18,13 @@ import {
 import { LeaderWait } from '../../src/protocols/coordinator/leader-wait.ts';
 import { Complaints } from '../../src/protocols/transport/complaints.ts';
 import { QueueWorld } from '../../test/projections/work-queue/queue-world.ts';
+import {
+  add,
+  asked,
+  hosted,
+  levelDisk,
+  sumOf,
+} from '../../test/protocols/coordinator/hosted-group.ts';
 import { type Hosting, LocalGroups } from '../../test/protocols/coordinator/local-groups.ts';
 import { VirtualClock } from '../../test/protocols/virtual-clock.ts';
 import { names, times } from './capped-node.ts';
@@ -172,6 +180,19 @@ test('the 16 sealed groups that were read last stay in memory', async () => {
   await expect.poll(() => node.groups.status().hosted).toBe(0);
   for (const id of ids.toReversed()) expect(await node.groups.group(id)).toBeDefined();
   expect(ids.filter((id) => node.groups.inMemory(id))).toEqual(ids.slice(0, 16));
+});
+
+test('a group opens though it must record a page of outcomes that fills the queue of the log', async () => {
+  const first = await hosted(await levelDisk());
+  // A crash loses the page while it waits for the disk.
+  vi.spyOn(first.log, 'putOutcomePage').mockReturnValue();
+  vi.spyOn(first.group.snapshots, 'takeIfDue').mockResolvedValue();
+  const name = text(300_000);
+  for (let n = 0; n < 255; n++) await asked(first.group, add(name));
+  await first.end();
+  const { group, log } = await hosted(first.disk);
+  expect(sumOf(group, name)).toBe(255);
+  expect((await log.outcomePage(group.id, 0))?.length).toBeGreaterThan(QUEUE_BYTES_MAX);
 });
 
 test('a job takes 1 000 results of workflows from a datacenter', () => {

@@ -9,6 +9,7 @@
  * ```
  */
 import { type Command, decodeEntry } from '../../log/command.ts';
+import { COMMAND_BYTES_MAX } from '../../log/frame.ts';
 import type { GroupId } from '../../log/group.ts';
 import type { Members } from '../../log/members.ts';
 import type { Milliseconds } from '../../log/time.ts';
@@ -342,8 +343,11 @@ export class Group implements EngineSink {
   }
 
   async #restBetweenChunks(): Promise<void> {
+    const { log, yieldTurn } = this.#options;
     await this.#replayedPages.settle();
-    await this.#options.yieldTurn();
+    // A page of long outcomes can fill the queue of the log, which would then refuse the first entry of the term.
+    if (!log.admits(this.id, 'control', COMMAND_BYTES_MAX)) await log.flushOutcomes();
+    await yieldTurn();
   }
 
   async #proposeDuty({ type, data }: Duty): Promise<boolean> {
