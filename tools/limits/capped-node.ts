@@ -4,6 +4,7 @@ import { expect, onTestFailed } from 'vitest';
 import type { Problem } from '../../src/api/wire/problem.ts';
 import { temporaryFolder } from '../../test/end-to-end/folder.ts';
 import { type NodeOptions, NodeProcess } from '../../test/end-to-end/node-process.ts';
+import { releasedBuild } from '../../test/promises/released-build.ts';
 
 const MIB = 1024 * 1024;
 /** The limit of rows with this heap. */
@@ -31,6 +32,8 @@ export function times<Value>(length: number, make: (n: number) => Value): Value[
 export const long = (name: string | number): string => `${name}-`.padEnd(128, 'x');
 export const names = (n: number, count = 100): string[] => times(count, (at) => long(`${n}.${at}`));
 
+const flagsFor = (heapMib: number): string[] => [`--max-old-space-size=${heapMib}`, '--trace-gc'];
+
 export class CappedNode {
   readonly #options: NodeOptions;
   #process: NodeProcess;
@@ -45,8 +48,17 @@ export class CappedNode {
   }
 
   static async start(settings: NodeOptions['settings'] = {}, heapMib = 256): Promise<CappedNode> {
-    const flags = [`--max-old-space-size=${heapMib}`, '--trace-gc'];
+    const flags = flagsFor(heapMib);
     const options = { directory: join(await temporaryFolder(), 'data'), flags, settings };
+    return new CappedNode(options, await NodeProcess.start(options));
+  }
+
+  /** On a directory of the last release: rules version 1 stays in force. */
+  static async startUpgraded(): Promise<CappedNode> {
+    const directory = join(await temporaryFolder(), 'data');
+    const released = await NodeProcess.start({ directory, project: await releasedBuild() });
+    await released.stop();
+    const options = { directory, flags: flagsFor(256) };
     return new CappedNode(options, await NodeProcess.start(options));
   }
 

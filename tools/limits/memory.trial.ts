@@ -179,6 +179,16 @@ test('refuses more errors of items that it took while they were small', async ()
   await node.startsAgain();
 });
 
+test('refuses more results under rules version 1, until finished items are purged', async () => {
+  const node = await CappedNode.startUpgraded();
+  await node.load({ step: (n) => [['add_work', { work_id: `r${n}` }]], steps: 5000 });
+  const step = (n: number): readonly Command[] => RESULTS.step(n).slice(1);
+  expect(await node.load({ step })).toMatchObject(FULL);
+  await node.startsAgain();
+  await node.do('purge_work', { queue: 'default' });
+  await expect.poll(() => node.post('/v1/work', {})).not.toHaveProperty('code');
+});
+
 test('refuses more results of workers, until their job is deleted', async () => {
   const node = await CappedNode.start();
   await node.do('create_job', { job_id: 'j' });

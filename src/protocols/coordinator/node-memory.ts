@@ -18,6 +18,7 @@ import { liveCount } from '../../projections/groups/group-table.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
 import { memoryOf } from '../../projections/machine/row-bytes.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
 import { KEYS, SESSION_WINDOW } from '../../projections/machine/sessions.ts';
 import { type Change, UNDO_LIMITS, weightOf } from '../../projections/machine/undo-ring.ts';
 import type { Answer } from './answer.ts';
@@ -37,6 +38,8 @@ const KEY_TEXT_BYTES = 200;
 const CEILING = 1.25;
 /** The queue of the log bounds the number of smaller commands, so a renewal is never refused behind large ones. */
 const SMALL_COMMAND_BYTES = 4096;
+/** A hundred thousand such results fit into the reserve of the heap. */
+const SHORT_RESULT_BYTES = 256;
 /** Long enough for a fleet to finish something. */
 const RETRY_AFTER_SECONDS = 5;
 
@@ -102,6 +105,17 @@ function isMain(machine: Machine): boolean {
 function addsRetryRow({ once }: Command, machine: Machine): boolean {
   if (once === undefined) return false;
   return 'seq' in once ? once.seq <= SESSION_WINDOW : !isMain(machine);
+}
+
+/** Rules version 1 keeps 100 000 finished rows, whatever they weigh. */
+function keepsLongResult({ data }: Command, machine: Machine): boolean {
+  if (rulesInForce(machine.tables) > 1) return false;
+  return memoryOf(data['result']) + memoryOf(data['error']) > SHORT_RESULT_BYTES;
+}
+
+function onlyFrees(command: Command, machine: Machine): boolean {
+  if (!ALWAYS_TAKEN.has(command.type)) return false;
+  return !addsRetryRow(command, machine) && !keepsLongResult(command, machine);
 }
 
 function bytesWhileAwake(machine: Machine): number {
@@ -211,8 +225,7 @@ export class NodeMemory {
 
   #isFullFor(command: Command, { grows }: CommandRule, machine: Machine): boolean {
     if (grows) return this.#isAtLimit();
-    if (!this.#isAtCeiling()) return false;
-    return !ALWAYS_TAKEN.has(command.type) || addsRetryRow(command, machine);
+    return this.#isAtCeiling() && !onlyFrees(command, machine);
   }
 
   #isAtLimit(): boolean {

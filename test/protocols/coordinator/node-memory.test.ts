@@ -97,3 +97,15 @@ test('a full heap refuses, whatever the estimate says', () => {
   expect(refusedBy(new NodeMemory(LIMIT, () => 'high'))).toEqual(['add_work']);
   expect(refusedBy(new NodeMemory(LIMIT, () => 'critical'))).toEqual(['add_work', 'acquire_lock']);
 });
+
+test.each([
+  [1, 'x', undefined],
+  [1, 'x'.repeat(300), 'refused'],
+  [2, 'x'.repeat(300), undefined],
+])('a full node takes long results only if its rules drop old ones (%#)', (version, text, kind) => {
+  const world = new World();
+  if (version > 1) world.do('raise_rules_version', { version });
+  const command = { type: 'complete_work', data: { result: { text } } };
+  const memory = new NodeMemory(LIMIT, () => 'critical');
+  expect(memory.refusal(command, world.machine, 0)?.kind).toBe(kind);
+});
