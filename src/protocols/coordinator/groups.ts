@@ -31,6 +31,7 @@ import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import type { GroupDirectory, NodeQuestions } from '../transport/router.ts';
 import type { Group } from './group.ts';
 import { HostedGroup } from './hosted-group.ts';
+import { HOSTING_TIMES, type HostingTimes, restNow } from './hosting-times.ts';
 import { ClockCorrections } from './clock-corrections.ts';
 import { Loop, type LoopStatus } from '../loop.ts';
 import { GroupRegistration } from './group-registration.ts';
@@ -42,28 +43,6 @@ import { isClosed } from './sealed-log.ts';
 
 /** Groups that are opened at once: each reads its log, and then asks for votes. */
 const OPENINGS_MAX = 4;
-
-export interface HostingTimes {
-  /** How often it is looked what may rest, and what is due. */
-  readonly round: Milliseconds;
-  /** A group that was quiet for so long leaves memory. */
-  readonly rest: Milliseconds;
-  /**
-   * How long a node that has not come to the seal of a group waits for it, once `main` has recorded it. The
-   * others end the group meanwhile, so that nobody may be left to ask. A log that is kept is copied instead,
-   * and a copy that failed is tried again after this time.
-   */
-  readonly sealTimeout: Milliseconds;
-  /** How long a request that wakes a group waits for its leader. */
-  readonly led: Milliseconds;
-}
-
-export const HOSTING_TIMES: HostingTimes = {
-  round: 1_000,
-  rest: 30_000,
-  sealTimeout: 30_000,
-  led: 3_000,
-};
 
 export interface GroupsOptions extends ReturnOptions {
   readonly main: Group;
@@ -272,17 +251,12 @@ export class Groups {
     this.wakeDue(this.#options.main.now());
     const all = [...this.#hosted.values()];
     const returning = new Set(all.filter(this.#returns.isReturning));
-    const rest = this.#restAfter();
+    const rest = restNow(this.#times, this.#options.main.memory);
     for (const hosted of all) if (!returning.has(hosted)) this.#visit(hosted, rest);
     this.#openings.resume();
     this.#sealed.look();
     await this.#telling.report(this.awake());
     await this.#returns.ask([...returning]);
-  }
-
-  #restAfter(): Milliseconds {
-    const { rest, round } = this.#times;
-    return this.#options.main.memory.isCrowdedByGroups ? Math.min(rest, round) : rest;
   }
 
   /** Until it has applied what was agreed before this node began. */

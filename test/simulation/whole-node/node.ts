@@ -10,7 +10,8 @@ import type { Projection } from '../../../src/projections/machine/projection.ts'
 import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { Group } from '../../../src/protocols/coordinator/group.ts';
 import type { StartEngine } from '../../../src/protocols/coordinator/start-engine.ts';
-import { Groups, type HostingTimes } from '../../../src/protocols/coordinator/groups.ts';
+import { Groups } from '../../../src/protocols/coordinator/groups.ts';
+import type { HostingTimes } from '../../../src/protocols/coordinator/hosting-times.ts';
 import { Loop } from '../../../src/protocols/loop.ts';
 import type { EngineSink } from '../../../src/protocols/engine.ts';
 import type { Bounds, Timing, Trace } from '../../../src/protocols/raft/core/input.ts';
