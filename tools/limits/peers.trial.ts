@@ -29,30 +29,39 @@ const finished = (n: number, result: object): Command[] => [
   ['complete_work', { work_id: `r${n}`, result }],
 ];
 
+async function trimmedTo(node: CappedNode): Promise<number> {
+  await node.post('/v1/raft/snapshot', {});
+  return (await node.get<{ oldest: number }>('/v1/log/stats')).oldest;
+}
+
 test.each([
-  ['fits', TEXT],
+  ['one byte', TEXT],
   // One such character makes a text take two bytes for each of its characters.
-  ['does not fit', { text: `€${TEXT.text}` }],
-])('a full follower takes a snapshot that %s beside its old rows', async (_, result) => {
-  const [away, ...others] = (await cappedCluster()) as [CappedNode, CappedNode, CappedNode];
-  const [asked] = others;
-  expect(await asked.load({ step: (n) => finished(n, result), steps: 600 })).toBeUndefined();
-  const refusal = await asked.load({
-    step: (n) => [['add_work', { work_id: `w${n}`, config: TEXT }]],
-  });
-  expect(refusal).toMatchObject({ status: 429, limit_bytes: LIMIT_BYTES });
-  await away.get('/v1/work/w0');
-  await away.killedDuring(async () => {
-    await expect.poll(() => asked.post('/v1/work/w0/cancel', {})).not.toHaveProperty('code');
-    await asked.load({ step: () => [['pause_queue', { queue: 'q' }]], steps: 60_000 });
-    for (const node of others) await node.post('/v1/raft/snapshot', {});
-  });
-  const applied = await asked.metric('applied_index');
-  await expect.poll(() => away.metric('applied_index')).toBeGreaterThanOrEqual(applied);
-  expect(await away.get('/v1/work/w0')).toMatchObject({ status: 'cancelled' });
-  const { oldest } = await away.get<{ oldest: number }>('/v1/log/stats');
-  expect(oldest).toBeGreaterThan(60_000);
-});
+  ['two bytes', { text: `€${TEXT.text}` }],
+])(
+  'a full follower takes the snapshot of a full leader, with %s a character',
+  async (_, result) => {
+    const [away, ...others] = (await cappedCluster()) as [CappedNode, CappedNode, CappedNode];
+    const [asked] = others;
+    expect(await asked.load({ step: (n) => finished(n, result), steps: 600 })).toBeUndefined();
+    const refusal = await asked.load({
+      step: (n) => [['add_work', { work_id: `w${n}`, config: TEXT }]],
+    });
+    expect(refusal).toMatchObject({ status: 429, limit_bytes: LIMIT_BYTES });
+    await away.get('/v1/work/w0');
+    const left = await away.metric('applied_index');
+    await away.killedDuring(async () => {
+      await expect.poll(() => asked.post('/v1/work/w0/cancel', {})).not.toHaveProperty('code');
+      await asked.load({ step: () => [['pause_queue', { queue: 'q' }]], steps: 60_000 });
+      // Only a snapshot can bring the follower up to date then.
+      for (const node of others)
+        await expect.poll(() => trimmedTo(node)).toBeGreaterThan(left + 100);
+    });
+    const applied = await asked.metric('applied_index');
+    await expect.poll(() => away.metric('applied_index')).toBeGreaterThanOrEqual(applied);
+    expect(await away.get('/v1/work/w0')).toMatchObject({ status: 'cancelled' });
+  },
+);
 
 test('16 384 questions of a peer are answered at a time, though it has given them up', async () => {
   let heard = 0;

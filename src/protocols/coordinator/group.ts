@@ -221,6 +221,7 @@ export class Group implements EngineSink {
   }
 
   async install(index: number): Promise<Milliseconds> {
+    await this.#agreement.rootChecking.abandon();
     await this.snapshots.install(index, () => new Machine(this.#options));
     this.memory.changed(this.id.incarnation, this.machine);
     for (const leapt of this.#listeners.values()) leapt(index);

@@ -56,6 +56,8 @@ export class RootChecking {
   #current: Promise<void> | undefined;
   /** Said, and not judged again before they agree: it costs to decide everything again. */
   #isUnknown = false;
+  #isAbandoned = false;
+  #isMending = false;
   #stopped = false;
 
   constructor(options: RootCheckingOptions) {
@@ -82,12 +84,20 @@ export class RootChecking {
       .catch(onError)
       .finally(() => {
         this.#current = undefined;
+        this.#isAbandoned = false;
+        this.#isMending = false;
       });
   }
 
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.settled();
+  }
+
+  /** Gives up the check in progress, which keeps its rows in memory. A mend is not waited for: it may wait for the caller's pause. */
+  async abandon(): Promise<void> {
+    this.#isAbandoned = this.#current !== undefined;
+    if (!this.#isMending) await this.settled();
   }
 
   /** Resolves when what is looked at is over. */
@@ -147,6 +157,8 @@ export class RootChecking {
   /** Snapshots above the one that leads to what was agreed are of what was wrong. */
   async #mend(difference: Difference, { from: above, machine }: DecidedAgain): Promise<void> {
     const { snapshots, engine } = this.#options;
+    if (this.#isAbandoned) return;
+    this.#isMending = true;
     let upTo: number | undefined;
     await engine().whilePaused(async () => {
       if (!this.#isOver(difference)) upTo = await this.#replaced(difference, machine);
@@ -178,7 +190,7 @@ export class RootChecking {
 
   /** Told to stop; or a snapshot of the leader has come, or all was made anew: other tables than those that differed. */
   #isOver({ tables }: Pick<Agreement, 'tables'>): boolean {
-    return this.#stopped || this.#options.machine.tables !== tables;
+    return this.#stopped || this.#isAbandoned || this.#options.machine.tables !== tables;
   }
 
   #say({ index, other, own, agreed }: Difference, verdict: Verdict, why: string): void {

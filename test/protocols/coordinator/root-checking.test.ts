@@ -129,7 +129,7 @@ function checking(
     checks.note({ entry, outcome: { kind: 'applied', facts: [] } });
     await checks.settled();
   };
-  return { said, errors, pages, froms, hears };
+  return { said, errors, pages, froms, hears, checks };
 }
 
 /** A group with a snapshot of right tables, in which a row then went wrong. */
@@ -338,4 +338,13 @@ describe('what is decided again', () => {
     expect(said).toEqual([expect.stringMatching('^wrong')]);
     expect(after - before).toBeGreaterThan(3);
   });
+});
+
+test('an abandoned check ends without a verdict, and the next root is checked again', async () => {
+  const { life, at, agreed } = await wronged();
+  const { checks, hears, said, froms } = checking(life);
+  await Promise.all([hears(at, agreed), checks.abandon()]);
+  expect([said, froms]).toEqual([[], []]);
+  await hears(at, agreed);
+  expect(said).toHaveLength(1);
 });
