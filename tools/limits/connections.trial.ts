@@ -2,8 +2,9 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
+import { WebSocket } from 'ws';
 import { loadConfig } from '../../src/config/config.ts';
 import { Node } from '../../src/node/node.ts';
 import { pino } from 'pino';
@@ -83,6 +84,77 @@ test.each([
     .poll(() => node.post('/v1/work/claim', { node_id: 'n', wait_seconds: 0.01 }))
     .toHaveProperty('claimed');
   await node.startsAgain();
+});
+
+const LIST = '/v1/work?status=pending';
+
+/** A node that is full of items of 900 kB. */
+async function fullNode(): Promise<CappedNode> {
+  const node = await CappedNode.start();
+  const config = { text: 'x'.repeat(900_000) };
+  const refusal = await node.load({ step: (n) => [['add_work', { work_id: `w${n}`, config }]] });
+  expect(refusal).toMatchObject({ status: 429 });
+  return node;
+}
+
+async function statusOf(url: string): Promise<number> {
+  const response = await fetch(url);
+  await response.body?.pipeTo(new WritableStream());
+  return response.status;
+}
+
+test('refuses more long answers while their clients do not take them', async () => {
+  const node = await fullNode();
+  const port = Number(new URL(node.url).port);
+  const deaf = times(100, () => connect(port, '127.0.0.1').on('error', () => undefined));
+  const leave = (): void => deaf.forEach((socket) => socket.destroy());
+  onTestFinished(leave);
+  for (const socket of deaf) socket.write(get(LIST).repeat(3));
+  await Promise.all(deaf.map((socket) => once(socket, 'readable')));
+  const refusals = async (): Promise<number> => {
+    const socket = connect(port, '127.0.0.1');
+    socket.write(get(LIST).repeat(19) + get(LIST, 'Connection: close\r\n'));
+    return (await buffer(socket)).toString('latin1').split('have not taken yet').length - 1;
+  };
+  expect(await refusals()).toBeGreaterThan(0);
+  await node.do('cancel_work', { work_id: 'w0' });
+  leave();
+  await expect.poll(refusals).toBe(0);
+});
+
+test('keeps long answers for websockets that do not take them', async () => {
+  const node = await fullNode();
+  for (let n = 0; n < 80; n++) {
+    const socket = new WebSocket(`${node.url}/v1/stream?after=none`);
+    onTestFinished(() => socket.terminate());
+    await once(socket, 'open');
+    socket.pause();
+    socket.send(JSON.stringify(times(5, (ref) => ({ kind: 'get', ref, path: LIST }))));
+    await node.get('/livez');
+  }
+  await node.do('cancel_work', { work_id: 'w0' });
+});
+
+test('keeps no decoded entry for subscribers that stop reading', async () => {
+  const node = await CappedNode.start();
+  const config = { rows: times(25_000, (id) => ({ id, name: `row ${id}` })) };
+  await node.load({ step: (n) => [['add_work', { work_id: `w${n}`, config }]] });
+  for (let n = 0; n < 120; n++) {
+    const socket = new WebSocket(`${node.url}/v1/stream?after=0`);
+    onTestFinished(() => socket.terminate());
+    await once(socket, 'open');
+    socket.pause();
+    // As long as the subscriber needs to fill its socket.
+    await statusOf(`${node.url}/v1/log`);
+  }
+  await node.do('cancel_work', { work_id: 'w0' });
+});
+
+test('answers many readers of long entries at once', async () => {
+  const node = await fullNode();
+  const statuses = await Promise.all(times(100, () => statusOf(`${node.url}/v1/log`)));
+  expect(statuses).toContain(200);
+  await node.do('cancel_work', { work_id: 'w0' });
 });
 
 test('takes 10 000 websockets and 12 000 connections where the heap allows it', async () => {

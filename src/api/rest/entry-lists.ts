@@ -49,7 +49,7 @@ interface Scan {
 
 /** What a scan found, and how far it came. */
 export interface Found {
-  readonly entries: readonly (string | Buffer)[];
+  readonly entries: readonly Buffer[];
   readonly covered: number;
 }
 
@@ -69,7 +69,8 @@ interface BasketOptions extends Pick<Scan, 'limit' | 'type'> {
 
 /** Gathers what matches, until it is full. */
 class Basket {
-  readonly entries: (string | Buffer)[] = [];
+  /** Outside the heap: many readers gather at once. */
+  readonly entries: Buffer[] = [];
   covered = 0;
   readonly #options: BasketOptions;
   #bytes = 0;
@@ -93,20 +94,20 @@ class Basket {
   #keep(form: string | Buffer): boolean {
     this.#bytes += Buffer.byteLength(form);
     if (this.entries.length > 0 && this.#bytes > ANSWER_BYTES_MAX) return false;
-    this.entries.push(form);
+    this.entries.push(Buffer.from(form));
     return true;
   }
 }
 
 /** The entries of a page, as texts. */
-export async function pageTexts(group: Group, first: number): Promise<readonly string[]> {
-  const texts: string[] = [];
+export async function pageTexts(group: Group, first: number): Promise<readonly Buffer[]> {
+  const texts: Buffer[] = [];
   let room = WHOLE_BYTES_MAX;
   for await (const chunk of group.history.read(first, { to: first + PAGE_ENTRIES - 1 }))
     for (const recorded of chunk) {
       const text = textWithin(Math.max(room, SHORT_BYTES_MAX), recorded, group);
       room -= Buffer.byteLength(text);
-      texts.push(text);
+      texts.push(Buffer.from(text));
     }
   return texts;
 }

@@ -25,6 +25,8 @@ import { COUNT, INDEX, LIMIT, MAIN, WAIT } from './fields.ts';
 import { OTHER_GROUPS } from './groups.ts';
 import { type Asked, longQuery, notFound, query } from './query.ts';
 
+const ITEMS = Buffer.from('{"items":[');
+const COMMA = Buffer.from(',');
 const OCTETS = 'application/octet-stream';
 /** An entry never changes, but after a restore or in a new group of the same name, its index is that of another entry. */
 const REVALIDATED = { 'cache-control': 'no-cache' };
@@ -93,14 +95,15 @@ function json(group: Group, { entries: found, covered }: Found): Reply {
 
 /** Entries are text already: an object of them would be made only to be written again. */
 function listed(items: Found['entries'], members: string, headers = {}): Reply {
-  return content(`{"items":[${items.join(',')}],${members}}`, {
+  const separated = items.flatMap((item) => [COMMA, item]).slice(1);
+  return content(Buffer.concat([ITEMS, ...separated, Buffer.from(`],${members}}`)]), {
     'content-type': JSON_TYPE,
     ...headers,
   });
 }
 
 function octets({ entries: found, covered }: Found): Reply {
-  return content(Buffer.concat(found as readonly Buffer[]), {
+  return content(Buffer.concat(found), {
     'content-type': OCTETS,
     'quorate-covered': String(covered),
   });

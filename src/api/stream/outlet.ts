@@ -13,6 +13,7 @@
  */
 import { WebSocket } from 'ws';
 import type { Clock, Milliseconds } from '../../log/time.ts';
+import { offHeap } from '../wire/off-heap.ts';
 
 const BUFFERED_HIGH = 1024 * 1024;
 const BUFFERED_LOW = 256 * 1024;
@@ -68,7 +69,7 @@ export class Outlet {
   /** Sends a whole frame of text. */
   frame(text: string | Buffer): void {
     if (!this.isOpen) return;
-    this.#socket.send(text, TEXT, this.#sent);
+    this.#socket.send(offHeap(text), TEXT, this.#sent);
     if (this.#socket.bufferedAmount >= BUFFERED_HIGH) this.#drainedAt ??= this.#clock.monotonic();
   }
 

@@ -197,16 +197,22 @@ export class Subscription {
     }
   }
 
+  /** Entries are decoded only when there is room: a client that stops reading keeps none of them in the heap. */
   async #sendAll(chunk: readonly RecordedEntry[]): Promise<void> {
-    for (const batch of batchesOf(this.#itemsOf(chunk), this.#options.filter)) {
+    for (let sent = 0; sent < chunk.length;) {
       await this.#untilRoom();
       if (this.#state === 'stopped') return;
-      this.#send(batch);
+      sent += this.#sendFirst(chunk.slice(sent));
     }
   }
 
-  *#itemsOf(chunk: readonly RecordedEntry[]): Generator<Item> {
-    for (const recorded of chunk) yield itemOf(recorded, this.#options.group.id.id);
+  /** Sends one frame. @returns how many entries it covers, one at least */
+  #sendFirst(entries: readonly RecordedEntry[]): number {
+    const { filter, group } = this.#options;
+    const gathering = new Gathering(filter);
+    const left = entries.findIndex((recorded) => !gathering.look(itemOf(recorded, group.id.id)));
+    this.#send(gathering.batch());
+    return left === -1 ? entries.length : left;
   }
 
   async #untilRoom(): Promise<void> {
@@ -240,18 +246,6 @@ export class Subscription {
     const known = snapshot === undefined ? {} : { snapshot };
     return { kind: 'compacted', requested: this.#covered, oldest, ...known };
   }
-}
-
-function* batchesOf(items: Iterable<Item>, filter: Filter): Generator<Batch> {
-  let gathering = new Gathering(filter);
-  for (const item of items) {
-    while (!gathering.look(item)) {
-      yield gathering.batch();
-      gathering = new Gathering(filter);
-    }
-  }
-  const rest = gathering.batch();
-  if (rest.covered > 0) yield rest;
 }
 
 function itemOf({ frame, outcome }: RecordedEntry, group: string): Item {

@@ -143,6 +143,8 @@ export class NodeMemory {
   readonly clients: ByteBudget;
   /** Reads that wait for an entry. Idle workers must not crowd them out. */
   readonly reads: ByteBudget;
+  /** Long answers over HTTP that their clients have not taken. They lie outside the heap. */
+  readonly answers: ByteBudget;
   readonly #heap: () => HeapLevel;
   readonly #counted = new Map<number, number>();
   /** Counted again when the sum is needed. */
@@ -159,6 +161,7 @@ export class NodeMemory {
     this.commands = new ByteBudget(limit / 4, isTight);
     this.clients = new ByteBudget(limit / 2, isTight);
     this.reads = new ByteBudget(limit / 4, isTight);
+    this.answers = new ByteBudget(4 * limit, () => false);
   }
 
   /** An estimate of the rows that count against the limit. */

@@ -1,0 +1,45 @@
+/** Long answers wait for their clients outside the heap, and within a limit. `npm run limits` tries real sockets. */
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Outlet } from '../../src/api/stream/outlet.ts';
+import { VirtualClock } from '../protocols/virtual-clock.ts';
+import { Asking } from './ask.ts';
+import { type RunningNode, startNode, until } from './running-node.ts';
+
+const config = { text: 'x'.repeat(300_000) };
+
+let node: RunningNode;
+let ask: Asking;
+beforeEach(async () => {
+  node = await startNode();
+  ask = new Asking(node.server);
+  await ask.post('/v1/work', { work_id: 'long', config });
+});
+afterEach(() => node.stop());
+
+test('a long answer counts until its client has taken it', async () => {
+  const { answers } = node.group.memory;
+  const take = vi.spyOn(answers, 'take');
+  const url = await node.server.listen({ port: 0, host: '127.0.0.1' });
+  const { length } = await (await fetch(`${url}/v1/work/long`)).text();
+  expect(take.mock.calls).toEqual([[length]]);
+  await until('it counts no more', () => answers.used === 0);
+});
+
+test('at the limit long reads are refused, while short reads and writes are answered', async () => {
+  node.group.memory.answers.take(Number.POSITIVE_INFINITY);
+  expect(await ask.get('/v1/work/long')).toMatchObject({ body: { code: 'backpressure' } });
+  expect(await ask.get('/v1/work/stats')).toMatchObject({ status: 200 });
+  const claim = await ask.post('/v1/work/claim', { node_id: 'n' });
+  expect(claim).toMatchObject({ body: { claimed: [{ config }] } });
+});
+
+test('a websocket gets a long frame as a buffer', () => {
+  const sent: (string | Buffer)[] = [];
+  const socket = {
+    readyState: 1,
+    bufferedAmount: 0,
+    send: (data: string | Buffer) => sent.push(data),
+  };
+  new Outlet(socket, new VirtualClock(), () => undefined).frame(config.text);
+  expect(sent).toEqual([Buffer.from(config.text)]);
+});
