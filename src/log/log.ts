@@ -229,6 +229,11 @@ export class Log {
     this.#writer.flushNow();
   }
 
+  /** Lets the appends that follow go into a second batch, if that costs little. */
+  splitBatch(): void {
+    this.#writer.split();
+  }
+
   /** Durable when it resolves; rides in the same batches as the entries. */
   saveHardState(group: GroupId, state: HardState): Promise<void> {
     return this.#writer.save(this.#logs.of(group), state);

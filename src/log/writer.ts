@@ -55,6 +55,10 @@ interface Begun {
 }
 
 const NOTHING = (): void => undefined;
+/** On a slower disk, a second flush costs more than applying beside it wins. */
+const QUICK_WRITE_MS = 2;
+/** By so much the estimate of a write rises with each write that took longer. */
+const RISE_MS = 0.1;
 
 export class Writer {
   readonly backpressure = new Backpressure();
@@ -72,6 +76,12 @@ export class Writer {
   #poisoned = false;
   /** Ends the turn that is waited for. */
   #endTurn = NOTHING;
+  /** A batch that takes nothing more, although it has room. */
+  #closed: Work | undefined;
+  /** Whether the queue holds only values from `put`, which nobody waits for. */
+  #onlyRiders = false;
+  /** The least of the recent writes: the others include time in which the event loop was busy. */
+  #writeMs = Number.POSITIVE_INFINITY;
 
   constructor(options: WriterOptions) {
     this.#options = options;
@@ -114,6 +124,7 @@ export class Writer {
   /** Rides in the next batch and does not cause one, until it fills one. */
   put(key: Buffer, value: Buffer): void {
     if (this.#refusal !== undefined) return;
+    if (this.#queue.length === 0) this.#onlyRiders = true;
     const batch = this.#forming(value.length);
     batch.put(key, value);
     this.backpressure.joined(0, value.length);
@@ -131,6 +142,12 @@ export class Writer {
   /** What is in the queue begins now, if the disk is idle; it would have begun at the end of this turn. */
   flushNow(): void {
     this.#endTurn();
+  }
+
+  /** If the disk is quick and idle, what is appended from now on goes into a second batch. */
+  split(): void {
+    const isIdle = this.#endTurn !== NOTHING && this.#queue.length === 1;
+    if (isIdle && this.#writeMs < QUICK_WRITE_MS) this.#closed = this.#queue.at(-1);
   }
 
   /** Resolves when everything handed over so far is on the disk. */
@@ -161,7 +178,9 @@ export class Writer {
 
   #forming(bytes: number): Batch {
     const newest = this.#queue.at(-1);
-    if (newest instanceof Batch && newest.hasRoomFor(bytes)) return newest;
+    const isOpen = newest instanceof Batch && newest !== this.#closed;
+    if (isOpen && newest.hasRoomFor(bytes)) return newest;
+    this.#closed = undefined;
     const batch = new Batch();
     this.#enqueue(batch);
     return batch;
@@ -173,6 +192,7 @@ export class Writer {
   }
 
   #wake(): void {
+    this.#onlyRiders = false;
     if (this.#writing || this.#queue.length === 0) return;
     this.#writing = true;
     void this.#drain();
@@ -193,6 +213,7 @@ export class Writer {
   }
 
   #begin(): Begun | undefined {
+    if (this.#queue.length === 1 && this.#onlyRiders) return undefined;
     const work = this.#queue.shift();
     return work === undefined ? undefined : { work, written: this.#write(work) };
   }
@@ -269,6 +290,7 @@ export class Writer {
 
   #report({ entries, bytes }: Work, milliseconds: number): void {
     const report = { number: this.#chain.number, entries, bytes, milliseconds };
+    this.#writeMs = Math.min(milliseconds, this.#writeMs + RISE_MS);
     this.tally.wrote(report);
     this.#options.onBatch(report);
   }

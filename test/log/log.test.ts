@@ -346,6 +346,15 @@ describe('outcome pages', () => {
     expect(log.usage()).toMatchObject({ bytes: 0, totals: { batches: 1 } });
   });
 
+  test('wait for the next batch also when an answer puts them', async () => {
+    const log = await openedLog(await temporaryDirectory(), { store: memoryStore(new Map()) });
+    await log.append(MAIN, frame(1), 'data').then(() => log.putOutcomePage(MAIN, 0, page));
+    for (let turn = 0; turn < 3; turn++) await setImmediate();
+    await log.append(MAIN, frame(2), 'data');
+    expect(await log.outcomePage(MAIN, 0)).toEqual(page);
+    expect(log.usage().totals.batches).toBe(2);
+  });
+
   test('can be forced, and are not lost at a clean exit', async () => {
     const directory = await temporaryDirectory();
     const log = await openedLog(directory);

@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { yieldTurn } from '../../src/node/real-clock.ts';
 import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
-import { MAIN } from '../log/fixtures.ts';
+import { MAIN, openedLog, temporaryDirectory } from '../log/fixtures.ts';
+import { memoryStore } from '../log/memory-store.ts';
 import { command, engineContract } from './engine-contract.ts';
 import { levelDisk, memoryDisk, type StartEngine, worldOn } from './engine-disk.ts';
+import { VirtualClock } from './virtual-clock.ts';
 
 const solo: StartEngine = (around) =>
   SoloEngine.start({ ...around, group: MAIN, nodeId: 'node-1', yieldTurn });
@@ -26,6 +28,24 @@ describe('agreement of one', () => {
       voters: ['node-1'],
       learners: [],
     });
+  });
+
+  test.each([
+    [0, [64, 136]],
+    [10, [200]],
+  ])('where a flush takes %i ms, a burst is committed in parts of %j', async (flush, parts) => {
+    const clock = new VirtualClock();
+    const store = memoryStore(new Map(), { beforeWrite: () => clock.advance(flush) });
+    const log = await openedLog(await temporaryDirectory(), { store, clock });
+    const sizes: number[] = [];
+    const sink = {
+      install: () => Promise.resolve(0),
+      led: () => undefined,
+      committed: (frames: readonly Buffer[]) => void sizes.push(frames.length),
+    };
+    const engine = await solo({ log, clock, sink, applied: 0, appliedAt: 0 });
+    await Promise.all(Array.from({ length: 200 }, () => engine.propose(command('one'), 'data')));
+    expect(sizes.slice(1)).toEqual(parts);
   });
 
   test('its membership is fixed: a change is refused and says what to do instead', async () => {
