@@ -189,7 +189,7 @@ export function withoutBrackets(text: string): string {
 }
 
 export function hostIn(text: string): string | undefined {
-  // What counts as loopback is compared in lower case.
+  // The check for loopback compares in lower case.
   const bare = withoutBrackets(text).replace(/^localhost$/i, 'localhost');
   const isName = HOST_NAME.test(bare) && !MISTYPED_ADDRESS.test(bare);
   return isIP(bare) !== 0 || isName ? bare : undefined;

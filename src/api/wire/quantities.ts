@@ -51,7 +51,7 @@ export function parseDuration(text: string): Milliseconds | undefined {
 /** @returns bytes; undefined where the text is no size. A bare number counts bytes. */
 export function parseSize(text: string): number | undefined {
   if (!isBare(text)) return sumOf(text, BYTES);
-  // Nobody means a fraction of a byte: the unit is missing.
+  // A fraction of a byte means that the unit is missing.
   return Number.isInteger(Number(text)) ? Number(text) : undefined;
 }
 
