@@ -4,8 +4,9 @@
  * heartbeat, a probe, a read round, or the news that something is committed.
  *
  * Two messages on their way keep a follower busy: its disk works on one while the next waits. What is appended
- * meanwhile gathers, as the disk's batches do, so that the more there is to do, the less each entry costs. And news
- * of commits ride with entries; alone they leave at once where there was none of late, and seldom under load.
+ * meanwhile gathers, as the disk's batches do, so that the more there is to do, the less each entry costs. The commit
+ * index travels with entries. A message for it alone leaves at once if none has left of late, but after a burst it waits: its
+ * callers mostly come back with more, and those entries carry it.
  *
  * A follower also learns of a commit from the answer to a command or read that it forwarded, if its log has that entry.
  *
@@ -27,6 +28,11 @@ const ORIGIN: Place = { term: 0, index: 0 };
 
 const HEARTBEAT: readonly Entry[] = [];
 
+/** So many entries committed together are a burst. */
+const BURST_ENTRIES = 16;
+/** In multiples of `timing.news`: time to apply a burst, to answer it, and for its callers to come back. */
+const BURST_WAIT = 3;
+
 interface Recipient {
   readonly to: string;
   readonly progress: Progress;
@@ -43,11 +49,22 @@ export function replicate(raft: Raft, leader: Leader): void {
 /** Alone, and not too often. */
 function tellCommit(raft: Raft, leader: Leader): void {
   const untold = [...leader.progress].filter(([, progress]) => lacksCommit(raft, progress));
+  waitAfterBurst(raft, leader, untold);
   leader.isUntold = untold.length > 0;
   if (!leader.isUntold || raft.now < leader.newsFrom) return;
   for (const [to, progress] of untold) sendEmpty(raft, leader, { to, progress });
   leader.newsFrom = raft.now + raft.options.timing.news;
   leader.isUntold = false;
+}
+
+function waitAfterBurst(
+  { commit, now, options }: Raft,
+  leader: Leader,
+  untold: readonly (readonly [string, Progress])[],
+): void {
+  const isBurst = untold.some(([, { toldCommit }]) => commit - toldCommit >= BURST_ENTRIES);
+  // Once: further commits must not put it off again.
+  if (isBurst && !leader.isUntold) leader.newsFrom = now + BURST_WAIT * options.timing.news;
 }
 
 /** Up to where all have the log to whom it is sent: none of them will ask for that. */

@@ -37,6 +37,40 @@ test('what is proposed is committed on a majority, told to the others, and settl
   for (const id of ['a', 'b', 'c']) expect(cores.status(id).commit).toBe(4);
 });
 
+/** A leader that has just committed so many entries, and has told its followers of all before. */
+function afterCommitOf(count: number): Cores {
+  const cores = new Cores({ timing: { news: 10, heartbeat: 100 } });
+  cores.elect('a');
+  cores.advance(20);
+  cores.propose('a', count);
+  cores.deliver();
+  return cores;
+}
+
+function commits(cores: Cores): number[] {
+  return cores.ids.map((id) => cores.status(id).commit);
+}
+
+test('followers hear at once that a few entries are committed', () => {
+  expect(commits(afterCommitOf(15))).toEqual([16, 16, 16]);
+});
+
+test('followers hear that a burst is committed with the next entries', () => {
+  const cores = afterCommitOf(16);
+  expect(commits(cores)).toEqual([17, 1, 1]);
+  cores.propose('a', 16);
+  cores.deliver();
+  expect(commits(cores)).toEqual([33, 17, 17]);
+});
+
+test('followers hear that a burst is committed after 30 ms if no entries follow', () => {
+  const cores = afterCommitOf(16);
+  cores.advance(29);
+  expect(commits(cores)).toEqual([17, 1, 1]);
+  cores.advance(1);
+  expect(commits(cores)).toEqual([17, 17, 17]);
+});
+
 test('what one turn proposes travels together: one message per follower, one write', () => {
   const cores = new Cores();
   cores.elect('a');
