@@ -52,11 +52,27 @@ const OPTIONAL = ['once', 'actor', 'trace', 'if_index'] as const;
 /** Standard MessagePack, for everything this service writes: readable without our code. */
 export const packr = new Packr({ useRecords: false, int64AsType: 'number', variableMapSize: true });
 
+const PACKING_BYTES = 64 * 1024;
+const PACKING_BYTES_MAX = 4 * PACKING_BYTES;
+
+/**
+ * For what is packed for every entry. msgpackr 2.1 writes value behind value into a buffer, and each new buffer is as large as
+ * the largest so far: megabytes, after one batch of work. Such a buffer is in use for so long that only a collection of the
+ * whole heap frees it. So when a short value begins a large buffer, the next ones get a small buffer.
+ */
+export function packOften(value: unknown, options?: number): Buffer {
+  const bytes = packr.pack(value, options);
+  const isShortAndFirst = bytes.byteOffset === 0 && bytes.length < PACKING_BYTES / 4;
+  if (isShortAndFirst && bytes.buffer.byteLength > PACKING_BYTES_MAX)
+    packr.useBuffer(Buffer.allocUnsafeSlow(PACKING_BYTES));
+  return bytes;
+}
+
 /** Encodes a command into an unsealed frame. Its length tells whether it is within COMMAND_BYTES_MAX. */
 export function encodeCommand(command: Command): Buffer {
   const envelope: Record<string, unknown> = { type: command.type, data: command.data };
   for (const name of OPTIONAL) if (command[name] !== undefined) envelope[name] = command[name];
-  const frame = packr.pack(envelope, BEHIND_HEAD);
+  const frame = packOften(envelope, BEHIND_HEAD);
   blankHead(frame);
   return frame;
 }
