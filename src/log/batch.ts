@@ -84,8 +84,11 @@ export class Batch implements Work {
         hardState: hardStateSum,
       });
     }
-    for (const [key, value] of this.#pages) writes.put(key, value);
     return Promise.resolve(touched);
+  }
+
+  layLast(writes: StoreBatch): void {
+    for (const [key, value] of this.#pages) writes.put(key, value);
   }
 
   settle(window: Window): void {

@@ -239,10 +239,11 @@ export class Log {
     return this.#writer.save(this.#logs.of(group), state);
   }
 
-  /** Rides in the next batch; may be lost in a crash, and is then derived again. */
+  /** Rides in the next batch; may be lost in a crash, and is then derived again. The bytes must not change any more. */
   putOutcomePage(group: GroupId, page: number, bytes: Uint8Array): void {
     const { keys } = this.#logs.of(group);
-    this.#writer.put(numbered(keys.page, page), Buffer.from(bytes));
+    const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.#writer.put(numbered(keys.page, page), value);
   }
 
   /** Resolves when every outcome page handed over so far is on the disk. */

@@ -27,7 +27,10 @@ const COUNT_AT = 4;
 const PAGE_AT = 8;
 const BEFORE_AT = 16;
 const DIGEST_AT = BEFORE_AT + DIGEST_BYTES;
-const RECORDS_AT = DIGEST_AT + DIGEST_BYTES;
+export const RECORDS_AT = DIGEST_AT + DIGEST_BYTES;
+export const RECORD_HEAD_BYTES = 4;
+/** Short outcomes are hashed faster in one piece. Long ones are not copied for it: batches of work make pages of 30 MB. */
+const COPIED_BYTES_MAX = 4096;
 
 export interface OutcomePage {
   readonly page: number;
@@ -46,15 +49,18 @@ export function firstOfPage(page: number): number {
 
 /** @returns a new buffer with the records behind `before` bytes that are left to the caller */
 function records(outcomes: readonly Uint8Array[], before = 0): Buffer {
-  const bytes = outcomes.reduce((sum, outcome) => sum + 4 + outcome.length, before);
+  const bytes = outcomes.reduce((sum, outcome) => sum + RECORD_HEAD_BYTES + outcome.length, before);
   const buffer = Buffer.allocUnsafe(bytes);
   let offset = before;
-  for (const outcome of outcomes) {
-    buffer.writeUInt32BE(outcome.length, offset);
-    buffer.set(outcome, offset + 4);
-    offset += 4 + outcome.length;
-  }
+  for (const outcome of outcomes) offset = putRecord(buffer, offset, outcome);
   return buffer;
+}
+
+/** @returns where the record ends */
+export function putRecord(buffer: Buffer, offset: number, outcome: Uint8Array): number {
+  buffer.writeUInt32BE(outcome.length, offset);
+  buffer.set(outcome, offset + RECORD_HEAD_BYTES);
+  return offset + RECORD_HEAD_BYTES + outcome.length;
 }
 
 function digestOf(previousDigest: Buffer, recorded: Buffer): Buffer {
@@ -63,15 +69,39 @@ function digestOf(previousDigest: Buffer, recorded: Buffer): Buffer {
 
 /** The digest after `outcomes`, given the one before them; an empty page leaves it as it was. */
 export function pageDigest(previousDigest: Buffer, outcomes: readonly Uint8Array[]): Buffer {
-  return outcomes.length === 0 ? previousDigest : digestOf(previousDigest, records(outcomes));
+  if (outcomes.length === 0) return previousDigest;
+  return outcomes.some(({ length }) => length > COPIED_BYTES_MAX)
+    ? digestInPlace(previousDigest, outcomes)
+    : digestOf(previousDigest, records(outcomes));
+}
+
+function digestInPlace(previousDigest: Buffer, outcomes: readonly Uint8Array[]): Buffer {
+  const hash = createHash('sha256').update(previousDigest);
+  const length = Buffer.allocUnsafe(RECORD_HEAD_BYTES);
+  for (const outcome of outcomes) {
+    length.writeUInt32BE(outcome.length);
+    hash.update(length).update(outcome);
+  }
+  return hash.digest();
 }
 
 export function encodeOutcomePage({ page, outcomes, previousDigest }: OutcomePage): Buffer {
   const bytes = records(outcomes, RECORDS_AT);
-  bytes.writeUInt32BE(outcomes.length, COUNT_AT);
+  const digest = digestOf(previousDigest, bytes.subarray(RECORDS_AT));
+  return withHead(bytes, { page, count: outcomes.length, previousDigest, digest });
+}
+
+interface Head extends Omit<OutcomePage, 'outcomes'> {
+  readonly count: number;
+  readonly digest: Buffer;
+}
+
+/** Completes a page whose records are in place. */
+export function withHead(bytes: Buffer, { page, count, previousDigest, digest }: Head): Buffer {
+  bytes.writeUInt32BE(count, COUNT_AT);
   writeUint64(bytes, page, PAGE_AT);
   bytes.set(previousDigest, BEFORE_AT);
-  bytes.set(digestOf(previousDigest, bytes.subarray(RECORDS_AT)), DIGEST_AT);
+  bytes.set(digest, DIGEST_AT);
   bytes.writeUInt32BE(checksum(bytes.subarray(COUNT_AT)), 0);
   return bytes;
 }

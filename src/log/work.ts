@@ -27,6 +27,8 @@ export interface Work {
   readonly bytes: number;
   /** Lays its changes into `writes`. @returns where the groups it touches will stand. */
   lay(writes: StoreBatch): Promise<readonly Touched[]>;
+  /** What may be long comes behind the link of the batch: LevelDB copies all it has been given when more is added. */
+  layLast?(writes: StoreBatch): void;
   /** It is on the disk: memory follows. */
   settle(window: Window): void;
   /** Ranges nobody can reach any more, cleared some time after the work is on the disk. */

@@ -277,6 +277,7 @@ export class Writer {
     const writes = store.batch();
     const link = nextLink(this.#chain, await work.lay(writes));
     writes.put(link.key, link.value);
+    work.layLast?.(writes);
     const started = clock.monotonic();
     this.slowWrites.begins();
     try {

@@ -7,6 +7,7 @@
  *
  * One hash for each page costs 0.06 µs an entry, and still names the exact index at which two nodes first differ.
  */
+import { LONG_PAGE_BYTES, LongPage } from '../../log/long-page.ts';
 import {
   digestIn,
   encodeOutcomePage,
@@ -40,6 +41,9 @@ export class OutcomeChain {
   #previousDigest: Buffer = GENESIS_DIGEST;
   /** Outcomes of the page that is being filled. */
   #current: Uint8Array[] = [];
+  #currentBytes = 0;
+  /** The page that is being filled, once it has become long. */
+  #long: LongPage | undefined;
   /** Finished pages, encoded: one buffer is kept where 256 would be. */
   #kept: FinishedPage[] = [];
   #keptBytes = 0;
@@ -56,15 +60,15 @@ export class OutcomeChain {
   /** Appends the outcome of the next entry. @returns the page that it finished, if it did */
   push(outcome: Uint8Array): FinishedPage | undefined {
     this.#index += 1;
-    this.#current.push(outcome);
+    this.#add(outcome);
     if (this.#current.length < PAGE_ENTRIES) return undefined;
     return this.#keepsPages ? this.#finishPage() : this.#hashPage();
   }
 
   /** The digest after the newest outcome, as hex. */
   digest(): string {
-    const page = this.unfinished();
-    return (page === undefined ? this.#previousDigest : digestIn(page.encoded)).toString('hex');
+    const digest = this.#long?.digest() ?? pageDigest(this.#previousDigest, this.#current);
+    return digest.toString('hex');
   }
 
   /** The encoded outcome of a recent entry, or undefined where only the store has it. */
@@ -94,10 +98,30 @@ export class OutcomeChain {
       'a chain goes on inside the page of its index',
     );
     this.#index = state.index;
-    this.#previousDigest = Buffer.from(state.previous_digest);
-    this.#current = [...state.outcomes];
+    this.#beginPage(Buffer.from(state.previous_digest));
+    for (const outcome of state.outcomes) this.#add(outcome);
     this.#kept = [];
     this.#keptBytes = 0;
+  }
+
+  #add(outcome: Uint8Array): void {
+    this.#current.push(this.#long?.add(outcome) ?? outcome);
+    this.#currentBytes += outcome.length;
+    if (this.#currentBytes > LONG_PAGE_BYTES) this.#becomeLong();
+  }
+
+  #becomeLong(): void {
+    if (this.#long !== undefined || !this.#keepsPages) return;
+    const long = new LongPage(this.#previousDigest);
+    this.#current = this.#current.map((outcome) => long.add(outcome));
+    this.#long = long;
+  }
+
+  #beginPage(previousDigest: Buffer): void {
+    this.#previousDigest = previousDigest;
+    this.#current = [];
+    this.#currentBytes = 0;
+    this.#long = undefined;
   }
 
   #keptOutcome(page: number, place: number): Uint8Array | undefined {
@@ -106,16 +130,17 @@ export class OutcomeChain {
   }
 
   #finishPage(): FinishedPage {
-    const finished = this.#encoded(pageOf(this.#index));
-    this.#previousDigest = digestIn(finished.encoded);
+    const page = pageOf(this.#index);
+    const finished =
+      this.#long === undefined ? this.#encoded(page) : { page, encoded: this.#long.finish(page) };
+    // A copy, or the digest would keep the whole page in memory.
+    this.#beginPage(Buffer.from(digestIn(finished.encoded)));
     this.#keep(finished);
-    this.#current = [];
     return finished;
   }
 
   #hashPage(): undefined {
-    this.#previousDigest = pageDigest(this.#previousDigest, this.#current);
-    this.#current = [];
+    this.#beginPage(pageDigest(this.#previousDigest, this.#current));
   }
 
   #encoded(page: number): FinishedPage {

@@ -1,7 +1,13 @@
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeOutcomePage, PAGE_ENTRIES } from '../../../src/log/outcome-page.ts';
+import {
+  decodeOutcomePage,
+  encodeOutcomePage,
+  GENESIS_DIGEST,
+  PAGE_ENTRIES,
+  pageDigest,
+} from '../../../src/log/outcome-page.ts';
 import {
   CHAIN_WINDOW_BYTES,
   OutcomeChain,
@@ -122,4 +128,29 @@ test('I8: finished pages in memory are bounded by bytes; the oldest go first', (
   expect(chain.outcome(2 * PAGE_ENTRIES)).toBeUndefined();
   expect(chain.outcome(2 * PAGE_ENTRIES + 1)).toEqual(bytes);
   expect(chain.outcome(5 * PAGE_ENTRIES)).toEqual(bytes);
+});
+
+test.each([
+  ['all long', () => 20_000],
+  ['short, then long', (at: number) => (at < 200 ? 10 : 100_000)],
+  ['one long among short ones', (at: number) => (at === 3 ? 3_000_000 : 10)],
+])('a long page is the same as one that is encoded at once: %s', (_, lengthAt) => {
+  const outcomes = Array.from({ length: PAGE_ENTRIES }, (_none, at) =>
+    Buffer.alloc(lengthAt(at), at),
+  );
+  const before = outcomes.slice(0, -1);
+  const chain = new OutcomeChain();
+  for (const each of before) chain.push(each);
+  const restored = new OutcomeChain();
+  restored.restore(chain.state());
+  const atOnce = encodeOutcomePage({ page: 0, outcomes, previousDigest: GENESIS_DIGEST });
+
+  expect(pageDigest(GENESIS_DIGEST, before).toString('hex')).toBe(documentedDigest(before));
+  for (const one of [chain, restored]) {
+    expect(one.digest()).toBe(documentedDigest(before));
+    expect(outcomes[3]?.equals(one.outcome(4) as Uint8Array)).toBe(true);
+    expect(one.push(outcomes.at(-1) as Buffer)?.encoded.equals(atOnce)).toBe(true);
+    one.push(outcome(257));
+    expect(one.digest()).toBe(documentedDigest([...outcomes, outcome(257)]));
+  }
 });
