@@ -5,6 +5,7 @@
  *  left to itself   lives 70 MB ──▶ collected at 200–300 MB     V8 trades memory for time, up to fourfold
  *  here             lives 70 MB ──▶ may grow to 118 MB          by ROOM_BYTES
  *                   lives 150 MB ─▶ may grow to 210 MB          by GROWTH_PERCENT
+ *                   lives 250 MB ─▶ may grow to 500 MB          by LARGE_GROWTH_PERCENT
  * ```
  *
  * What is young comes on top of it.
@@ -14,6 +15,9 @@
  * Where little lives it is the other way round: a bound in percent alone would collect a small heap all the
  * time, on threads that the node's callers need: 40 percent of 30 MB were five times as many collections, and
  * a quarter of the CPU of a command over HTTP.
+ *
+ * A heap is large only where much waits, and rows in use are dear to walk. With 400 000 waiting items and 40 percent, busy nodes
+ * collected every nine seconds, which took a tenth of their CPU. So a large heap may double.
  *
  * And nothing is born old, which V8 calls pretenuring: it makes what comes from one place in the code among the old at
  * once, where much of what came from there has lived long. In some runs it took the promises of answers for such: they
@@ -30,13 +34,18 @@ const MIB = 1024 * 1024;
 const ROOM_BYTES = 48 * MIB;
 /** and by this part of what lives. Below 40 hardly any memory is won any more. */
 const GROWTH_PERCENT = 40;
+/** Beyond `LARGE_BYTES` the part rises by one percent for each MiB, up to this. */
+const LARGE_GROWTH_PERCENT = 100;
+const LARGE_BYTES = 160 * MIB;
 /** No collection at all for too long would leave the first one too much to do. */
 const GROWTH_PERCENT_MAX = 400;
 
 /** By how many percent of what lives the heap may grow. */
 export function growthPercent(livingBytes: number): number {
   const room = Math.round((100 * ROOM_BYTES) / livingBytes);
-  return Math.min(Math.max(room, GROWTH_PERCENT), GROWTH_PERCENT_MAX);
+  const beyond = Math.max(0, Math.round((livingBytes - LARGE_BYTES) / MIB));
+  const part = Math.min(GROWTH_PERCENT + beyond, LARGE_GROWTH_PERCENT);
+  return Math.min(Math.max(room, part), GROWTH_PERCENT_MAX);
 }
 
 /** For the rest of this process: looked at again after every collection of the whole heap. */

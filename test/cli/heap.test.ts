@@ -9,7 +9,13 @@ test('a small heap may grow by 48 MiB, however little lives, up to five times wh
   expect(growthPercent(4 * MIB)).toBe(400);
 });
 
-test('a large heap may grow by two fifths', () => {
+test('a heap of up to 160 MiB may grow by two fifths', () => {
   expect(growthPercent(120 * MIB)).toBe(40);
-  expect(growthPercent(4096 * MIB)).toBe(40);
+  expect(growthPercent(160 * MIB)).toBe(40);
+});
+
+test('a larger heap may grow by more, up to twice what lives', () => {
+  expect(growthPercent(190 * MIB)).toBe(70);
+  expect(growthPercent(220 * MIB)).toBe(100);
+  expect(growthPercent(4096 * MIB)).toBe(100);
 });
