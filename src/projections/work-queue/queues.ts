@@ -171,7 +171,9 @@ function full(detail: string, limit: number): Refusal {
 
 /** Queues of a claim that are not paused. */
 export function openQueues(tables: ReadonlyTables, queues: readonly string[]): readonly string[] {
-  return queues.filter((queue) => !queueRow(tables, queue).paused);
+  const isOpen = (queue: string): boolean => !queueRow(tables, queue).paused;
+  // Most claims meet no paused queue, and need no second list.
+  return queues.every(isOpen) ? queues : queues.filter(isOpen);
 }
 
 /** The moment as an operator's change notes it. */

@@ -222,12 +222,11 @@ export class Groups {
   }
 
   #note({ changes }: AppliedEntry): void {
-    if (changes.some(({ table }) => table.definition.name === SEALED_LOGS.name))
-      this.#seen = undefined;
+    if (!changes.some(isOfGroups)) return;
+    this.#seen = undefined;
     const changed = changes.filter(({ table }) => table.definition.name === GROUPS.name);
     if (changed.length === 0) return;
     for (const { key } of changed) this.#changed.add(key);
-    this.#seen = undefined;
     this.#greeting.poke();
   }
 
@@ -395,4 +394,8 @@ function keyOf({ id, incarnation }: GroupId): string {
 
 function isLed(group: Group): boolean {
   return group.leader !== undefined;
+}
+
+function isOfGroups({ table: { definition } }: AppliedEntry['changes'][number]): boolean {
+  return definition.name === GROUPS.name || definition.name === SEALED_LOGS.name;
 }
