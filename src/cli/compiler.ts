@@ -1,8 +1,8 @@
 /**
  * When V8 optimizes the code of a node.
  *
- * Much of what a busy node does runs once for a batch, about a hundred times a second. Node 20 leaves such code unoptimized for
- * half a minute or more, so a node that has just taken over a load is slow when it matters most. With an eighth of the budget,
+ * Much of what a busy node does runs once for a batch, about a hundred times a second. Node 20 optimizes such code late,
+ * so a node that has just taken over a load is slower than it need be. With an eighth of the budget,
  * three nodes do about 7 % more after ten seconds. A still smaller one wins nothing.
  *
  * Later versions of Node count calls instead, and print an error for this flag.

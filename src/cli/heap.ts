@@ -16,8 +16,8 @@
  * time, on threads that the node's callers need: 40 percent of 30 MB were five times as many collections, and
  * a quarter of the CPU of a command over HTTP.
  *
- * A heap is large only where much waits, and rows in use are dear to walk. With 400 000 waiting items and 40 percent, busy nodes
- * collected every nine seconds, which took a tenth of their CPU. So a large heap may double.
+ * A heap is large only where much waits, and rows in use take long to mark. With 400 000 waiting items and 40 percent, busy nodes
+ * collected as often as every six seconds, and spent 5 to 15 percent of their CPU on it. So a large heap may double.
  *
  * And nothing is born old, which V8 calls pretenuring: it makes what comes from one place in the code among the old at
  * once, where much of what came from there has lived long. In some runs it took the promises of answers for such: they
