@@ -1,11 +1,10 @@
 /** Commands that read the directory of a stopped node leave it as it was, and nothing beside it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdir } from 'node:fs/promises';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
-import { until } from './condition.ts';
 import { temporaryFolder } from './folder.ts';
 import { NodeProcess } from './node-process.ts';
 
@@ -27,16 +26,22 @@ test('neither a reader that has seen enough nor a key that ends the command leav
   await node.stop();
 
   const words = [MAIN, 'log', 'dump', '--data-dir', directory, '-o', 'json'];
-  const clones = async (): Promise<string[]> =>
-    (await readdir(folder)).filter((name) => name.includes('clone'));
-  for (const signal of [undefined, 'SIGINT'] as const) {
-    const dump = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'ignore'] });
-    const ended = once(dump, 'exit');
-    if (signal === undefined) await once(dump.stdout, 'data');
-    else await until('it has its clone', async () => (await clones()).length === 1);
-    if (signal === undefined) dump.stdout.destroy();
-    else dump.kill(signal);
-    await ended;
-    expect(await clones()).toEqual([]);
+  const clones = (): string[] => readdirSync(folder).filter((name) => name.includes('clone'));
+  const dump = () => spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'ignore'] });
+
+  const paged = dump();
+  await once(paged.stdout, 'data');
+  paged.stdout.destroy();
+  await once(paged, 'exit');
+  expect(clones()).toEqual([]);
+
+  for (const [signal, code] of Object.entries({ SIGINT: 130, SIGTERM: 143, SIGHUP: null })) {
+    const ended = dump();
+    // Without a pause, so that the signal comes in the instant in which the clone is made.
+    const deadline = Date.now() + 60_000;
+    while (clones().length === 0) expect(Date.now()).toBeLessThan(deadline);
+    ended.kill(signal as NodeJS.Signals);
+    expect(await once(ended, 'exit')).toEqual([code, code === null ? signal : null]);
+    expect(clones()).toEqual([]);
   }
 });

@@ -2,7 +2,7 @@
  * The log of a stopped node: read from a clone of its directory, so that nothing in it changes, not even
  * what LevelDB rewrites when it is opened.
  */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { Archive } from '../../log/offline/archive.ts';
 import { cloneStopped } from '../../log/offline/clone.ts';
 import type { GroupId } from '../../log/group.ts';
@@ -12,19 +12,8 @@ import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
 import { projectionsOf } from '../../projections/registry.ts';
 import { CommandFault, EXIT } from '../exit.ts';
 import { isLiving } from '../living-node.ts';
+import { removedWithUs } from './removed-with-us.ts';
 import type { LogSource } from './source.ts';
-
-/** As a shell says it of a process that a signal ended. */
-const ENDED_BY = { SIGINT: 130, SIGTERM: 143 } as const;
-
-/** A key that ends the command, or a pager that has seen enough, leaves no clone behind. See `Leaving`. */
-export function removedWithUs(directory: string): () => void {
-  // Files may still be linked into it while this process ends.
-  const remove = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
-  const end = (signal: keyof typeof ENDED_BY): never => process.exit(ENDED_BY[signal]);
-  process.once('exit', remove).once('SIGINT', end).once('SIGTERM', end);
-  return () => void process.off('exit', remove).off('SIGINT', end).off('SIGTERM', end);
-}
 
 /** @throws CommandFault where the directory is not that of a node */
 export function assertLog(directory: string): void {

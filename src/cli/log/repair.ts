@@ -7,7 +7,8 @@ import type { Invocation } from '../invocation.ts';
 import { columns } from '../layout.ts';
 import { isLiving } from '../living-node.ts';
 import type { Report } from '../report.ts';
-import { assertLog, removedWithUs } from './offline.ts';
+import { assertLog } from './offline.ts';
+import { removedWithUs } from './removed-with-us.ts';
 import { ownCommand, quoted } from '../this-command.ts';
 
 export interface RepairCommandOptions {

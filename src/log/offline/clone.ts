@@ -28,21 +28,19 @@ export interface Clone {
 export type IsRunning = (node: RunningNode) => boolean | Promise<boolean>;
 
 /**
- * Sees to it that a directory goes with this process, should that end early: it holds on to every table of the original.
- * @returns the way to let that be
+ * Makes a directory that goes with this process, should that end early: it holds on to every table of the original.
+ * `stay` lets that be.
  */
-export type Leaving = (directory: string) => () => void;
+export type Leaving = (make: () => string) => { directory: string; stay: () => void };
 
 /** @throws LogFault `in-use`, naming process and address of the node, where it is running. */
 export async function cloneStopped(
   directory: string,
   isRunning: IsRunning,
-  leaving: Leaving = () => () => undefined,
+  leaving: Leaving = (make) => ({ directory: make(), stay: () => undefined }),
 ): Promise<Clone> {
   await assertUnserved(directory, isRunning);
-  // Both at once: a signal between them would leave the clone behind.
-  const clone = emptyBeside(directory);
-  const stay = leaving(clone);
+  const { directory: clone, stay } = leaving(() => emptyBeside(directory));
   const dispose = async (): Promise<void> => {
     await rm(clone, { recursive: true, force: true });
     stay();
