@@ -154,3 +154,11 @@ test.each([
     expect(one.digest()).toBe(documentedDigest([...outcomes, outcome(257)]));
   }
 });
+
+test('the outcomes of a long page lie in it before it is finished, so finishing copies none', () => {
+  const chain = new OutcomeChain();
+  for (let at = 1; at < PAGE_ENTRIES; at++) chain.push(Buffer.alloc(20_000, at));
+  const first = chain.outcome(1);
+  const finished = chain.push(Buffer.alloc(20_000));
+  expect(finished?.encoded.buffer === first?.buffer).toBe(true);
+});

@@ -71,6 +71,15 @@ test('followers hear that a burst is committed after 30 ms if no entries follow'
   expect(commits(cores)).toEqual([17, 17, 17]);
 });
 
+test('the message for a burst is not put off by what else the leader does meanwhile', () => {
+  const cores = afterCommitOf(16);
+  cores.advance(20);
+  cores.step('a', { kind: 'propose', proposals: [] });
+  cores.deliver();
+  cores.advance(10);
+  expect(commits(cores)).toEqual([17, 17, 17]);
+});
+
 test('what one turn proposes travels together: one message per follower, one write', () => {
   const cores = new Cores();
   cores.elect('a');
