@@ -1,6 +1,6 @@
 /**
  * Finds parts of a request that would be lost or misread: unknown fields, half a character, numbers that lose digits,
- * seconds in place of milliseconds.
+ * seconds in place of milliseconds, one amount in two units.
  *
  * Command schemas ignore unknown fields, because a command in the log may come from a newer build. A caller's
  * request is another matter: what it says and we do not know would be lost without a word.
@@ -8,7 +8,7 @@
 import type { z } from 'zod';
 import { FAULTS_MAX, type Locate, noSuchField, pointerTo, shown } from './faults.ts';
 import { ANYTHING, memberOf, type Outline, outlineOf } from './outline.ts';
-import { faultOfTime } from './times.ts';
+import { type Fault, faultOfTime } from './times.ts';
 import { isParent } from './wire/json.ts';
 import type { RequestFault } from './wire/problem.ts';
 
@@ -88,14 +88,15 @@ class Looking {
       this.#path.push(name);
       if (outline.fields === undefined) this.#alone(name);
       else if (member === ANYTHING) this.#unknown(outline, name, fields[name]);
-      else this.#known(name, fields[name]);
+      else this.#known(name, fields);
       this.at(member, fields[name]);
       this.#path.pop();
     }
   }
 
-  #known(name: string, value: unknown): void {
-    const fault = faultOfTime(name, value);
+  #known(name: string, fields: Fields): void {
+    const value = fields[name];
+    const fault = faultOfTime(name, value) ?? faultOfPower(name, fields);
     if (fault !== undefined) this.#fault(fault.code, fault.detail, value);
   }
 
@@ -121,6 +122,16 @@ class Looking {
     const pointer = this.#locate(this.#path);
     this.faults.push({ pointer, code, detail, ...shown(pointer, value) });
   }
+}
+
+/** The command would take `min_gpu_power` and drop the other. 0 thousandths are the default, and say nothing. */
+function faultOfPower(name: string, fields: Fields): Fault | undefined {
+  if (name !== 'min_gpu_power_milli') return undefined;
+  const power = fields['min_gpu_power'];
+  if (typeof power !== 'number') return undefined;
+  return [0, Math.round(power * 1000)].includes(fields[name] as number)
+    ? undefined
+    : { code: 'contradiction', detail: `min_gpu_power says ${power}; send only one of the two` };
 }
 
 function isCut(value: unknown): boolean {

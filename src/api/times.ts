@@ -1,7 +1,7 @@
 /** Times are milliseconds since 1970. Another unit, or a date as text, is refused: it would mean another year. */
 import type { RequestFault } from './wire/problem.ts';
 
-type Fault = Pick<RequestFault, 'code' | 'detail'>;
+export type Fault = Pick<RequestFault, 'code' | 'detail'>;
 
 /** The year 1973 in milliseconds, and 5138 in seconds. */
 const MILLISECONDS_MIN = 1e11;

@@ -80,6 +80,15 @@ function gripOf(held: HeldWork): HeldWork {
   return 'token' in held ? { work_id, token } : held;
 }
 
+/** Other queues call a result so. They are no fields of an item, and the service refuses them with the right name. */
+const RESULT_LIKE = ['output', 'results', 'returnValue', 'return_value', 'value', 'data'];
+
+/** What `gripOf` would drop, though it is probably what the work produced. */
+function misnamedResultOf(held: object): object {
+  const name = RESULT_LIKE.find((one) => one in held);
+  return name === undefined ? {} : { [name]: held[name as keyof object] };
+}
+
 /** Ids that mean something else in a path. */
 const PATH_WORDS: ReadonlySet<string> = new Set(['stats', '.', '..']);
 
@@ -158,7 +167,8 @@ export class WorkCalls {
     { result, ...held }: HeldWork & { readonly result?: Readonly<Record<string, unknown>> | null },
     options?: WriteOptions,
   ): Promise<Written> => {
-    return this.#say('complete', { ...gripOf(held), result: result ?? undefined }, options);
+    const said = result === undefined || result === null ? misnamedResultOf(held) : { result };
+    return this.#say('complete', { ...gripOf(held), ...said }, options);
   };
 
   /** The item is tried again while it has attempts left. */

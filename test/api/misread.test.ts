@@ -37,6 +37,15 @@ test.each([
   expect((await ask.post(`/v1/work/${id}/complete`, same)).status).toBe(200);
 });
 
+test('the power of a GPU may stand in both units only if they agree', async () => {
+  const add = (min_gpu_power_milli: number) =>
+    ask.post('/v1/work', { requires: { min_gpu_power: 0.8, min_gpu_power_milli } });
+  expect((await add(900)).body.errors).toMatchObject([
+    { pointer: '/requires/min_gpu_power_milli', code: 'contradiction', value: 900 },
+  ]);
+  for (const same of [0, 800]) expect((await add(same)).body).not.toHaveProperty('errors');
+});
+
 test('fields of items in a list are looked at, too', async () => {
   const items = [{ work_id: id, token, lease: 60 }];
   const { body } = await ask.post('/v1/work/extend', { items });

@@ -42,6 +42,15 @@ test('the service gets to refuse a token under a wrong name, a missing id and an
   await expect(proposed).rejects.toThrow('group');
 });
 
+test('a result under a wrong name is refused, not dropped with the other fields of the item', async () => {
+  const { work } = connect((await serveNode()).url);
+  await work.add({ work_id: 'w' });
+  const [item] = await work.claim({ node_id: 'n' });
+  await expect(work.complete(untyped({ ...item, output: { loss: 1 } }))).rejects.toThrow('/output');
+  await work.complete({ ...item!, result: { loss: 1 } });
+  expect(await work.get('w')).toMatchObject({ result: { loss: 1 } });
+});
+
 test('an item without an id is added once when its call is repeated with the key', async () => {
   const { work } = connect((await serveNode()).url);
   const { work_id } = await work.add({}, { key: 'once' });
