@@ -9,9 +9,12 @@ import { Proposals } from '../../src/api/stream/proposals.ts';
 import { Reads } from '../../src/api/stream/reads.ts';
 import { Replies } from '../../src/api/stream/replies.ts';
 import { Slices } from '../../src/api/stream/slices.ts';
+import { NodeMemory } from '../../src/protocols/coordinator/node-memory.ts';
 import { until } from '../end-to-end/condition.ts';
 import { hosted, memoryDisk } from '../protocols/coordinator/hosted-group.ts';
 import { Timers } from './timers.ts';
+
+const { answers: untaken } = new NodeMemory();
 
 interface Said {
   readonly kind: string;
@@ -46,11 +49,12 @@ function slowReads(length = 10) {
   const timers = new Timers();
   const looked: number[] = [];
   let turns = 0;
-  const outlet = new Outlet(client, timers.clock, () => reads.pump());
+  const outlet = new Outlet(client, { clock: timers.clock, untaken, onRoom: () => reads.pump() });
   const replies = new Replies(outlet);
   const reads = new Reads({
     outlet,
     replies,
+    untaken,
     slices: new Slices(timers.clock),
     closed: new AbortController().signal,
     askPath: () =>
@@ -98,7 +102,9 @@ test('I7: a command that nobody can answer is called unknown within two heartbea
   const { group, gate } = await hosted(await memoryDisk());
   const client = new Client();
   const timers = new Timers();
-  const replies = new Replies(new Outlet(client, timers.clock, () => undefined));
+  const replies = new Replies(
+    new Outlet(client, { clock: timers.clock, untaken, onRoom: () => undefined }),
+  );
   const proposals = new Proposals({
     caller: LOCAL_CALLER,
     group,

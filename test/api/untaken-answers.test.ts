@@ -40,6 +40,7 @@ test('a websocket gets a long frame as a buffer', () => {
     bufferedAmount: 0,
     send: (data: string | Buffer) => sent.push(data),
   };
-  new Outlet(socket, new VirtualClock(), () => undefined).frame(config.text);
+  const untaken = node.group.memory.answers;
+  new Outlet(socket, { clock: new VirtualClock(), untaken, onRoom: vi.fn() }).frame(config.text);
   expect(sent).toEqual([Buffer.from(config.text)]);
 });

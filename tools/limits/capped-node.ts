@@ -1,4 +1,5 @@
 /** A real node with a heap of 256 MiB, and the ways to fill it. */
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFailed } from 'vitest';
 import type { Problem } from '../../src/api/wire/problem.ts';
@@ -89,6 +90,12 @@ export class CappedNode {
   async metric(name: string): Promise<number> {
     const text = await (await fetch(`${this.url}/metrics`)).text();
     return Number(new RegExp(`^quorate_${name} (.+)$`, 'm').exec(text)?.[1]);
+  }
+
+  /** The most memory that the process has had, outside the heap too. */
+  async peakMib(): Promise<number> {
+    const status = await readFile(`/proc/${this.#process.pid}/status`, 'utf8');
+    return Math.round(Number(/VmHWM:\s*(\d+) kB/.exec(status)?.[1]) / 1024);
   }
 
   /** @returns the first refusal; undefined if all steps were taken */

@@ -13,6 +13,7 @@ import { temporaryFolder } from '../../test/end-to-end/folder.ts';
 import { stopNodesAfterEach, TalkingNode } from '../../test/protocols/transport/node.ts';
 import { RawPeer } from '../../test/protocols/transport/raw-peer.ts';
 import { VirtualClock } from '../../test/protocols/virtual-clock.ts';
+import { Listening } from '../../test/api/listening.ts';
 import { startNode } from '../../test/api/running-node.ts';
 import { CappedNode, names, times } from './capped-node.ts';
 
@@ -135,11 +136,11 @@ test('keeps long answers for websockets that do not take them', async () => {
   await node.do('cancel_work', { work_id: 'w0' });
 });
 
-test('keeps no decoded entry for subscribers that stop reading', async () => {
+test('bounds the memory of subscribers that stop reading, and serves one that reads', async () => {
   const node = await CappedNode.start();
   const config = { rows: times(25_000, (id) => ({ id, name: `row ${id}` })) };
   await node.load({ step: (n) => [['add_work', { work_id: `w${n}`, config }]] });
-  for (let n = 0; n < 120; n++) {
+  for (let n = 0; n < 150; n++) {
     const socket = new WebSocket(`${node.url}/v1/stream?after=0`);
     onTestFinished(() => socket.terminate());
     await once(socket, 'open');
@@ -147,6 +148,12 @@ test('keeps no decoded entry for subscribers that stop reading', async () => {
     // As long as the subscriber needs to fill its socket.
     await statusOf(`${node.url}/v1/log`);
   }
+  const reader = await Listening.connect(node.url, 'after=0&type=cancel_work');
+  onTestFinished(() => reader.socket.terminate());
+  await reader.hears('caught_up');
+  const peak = await node.peakMib();
+  console.log(`the process took ${peak} MiB at most`);
+  expect(peak).toBeLessThan(1024);
   await node.do('cancel_work', { work_id: 'w0' });
 });
 

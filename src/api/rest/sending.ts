@@ -1,14 +1,12 @@
 /** How a reply leaves: with the headers every reply has, and problems naming the request they answer. */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { type ByteBudget, inMib } from '../../protocols/coordinator/byte-budget.ts';
+import type { ByteBudget } from '../../protocols/coordinator/byte-budget.ts';
 import type { ServedNode } from '../served-node.ts';
+import { refusalOfRead } from '../untaken.ts';
 import { LONG_LENGTH, offHeap } from '../wire/off-heap.ts';
-import { problem, PROBLEM_TYPE, type Problem } from '../wire/problem.ts';
+import { PROBLEM_TYPE, type Problem } from '../wire/problem.ts';
 import { refusal, type Reply } from './endpoint.ts';
 import { historyHeader } from '../history.ts';
-
-/** Metrics and status must get through while other clients hold the node up. */
-const ALWAYS_SENT_LENGTH = 256 * 1024;
 
 /** The path of a request, without its query. */
 export function pathOf({ url }: FastifyRequest): string {
@@ -22,19 +20,12 @@ export function send(node: ServedNode, reply: Reply, to: FastifyReply): FastifyR
   const { status, headers, body } = answerAt(pathOf(to.request), reply, node);
   if (body.length < LONG_LENGTH) return to.code(status).headers(headers).send(body);
   const { answers } = node.main.memory;
-  if (isRefused(body, to, answers)) return send(node, refusal(untaken(answers)), to);
+  // The answer to a write is owed; a read can be asked again.
+  const refused = to.request.method === 'GET' ? refusalOfRead(body.length, answers) : undefined;
+  if (refused !== undefined) return send(node, refusal(refused), to);
   const bytes = offHeap(body);
   count(bytes.length, answers, to);
   return to.code(status).headers(headers).send(bytes);
-}
-
-/** The answer to a write is owed; a read can be asked again. */
-function isRefused(
-  { length }: Content['body'],
-  { request }: FastifyReply,
-  answers: ByteBudget,
-): boolean {
-  return length > ALWAYS_SENT_LENGTH && request.method === 'GET' && answers.isFull;
 }
 
 /** Until the client has taken it, or is gone. An answer behind another on its connection gets no `close` of its own then. */
@@ -49,14 +40,6 @@ function count(bytes: number, answers: ByteBudget, { raw, request }: FastifyRepl
   answers.take(bytes);
   raw.once('close', release);
   socket.setMaxListeners(0).once('close', release);
-}
-
-function untaken({ limit }: ByteBudget): Problem {
-  return problem(
-    'backpressure',
-    `the answers that clients of this node have not taken yet have reached their limit of ${inMib(limit)}; try again later, or ask another node`,
-    { limit_bytes: limit },
-  );
 }
 
 /** A reply as it leaves. It says from which state of `main` it was answered, and who leads. */

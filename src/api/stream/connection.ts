@@ -25,7 +25,7 @@ import {
   readFrameText,
   unknownMember,
 } from './messages.ts';
-import { Outlet, STALL_MS_MAX } from './outlet.ts';
+import { Outlet } from './outlet.ts';
 import { type Answers, Proposals } from './proposals.ts';
 import { Reads } from './reads.ts';
 import { Replies } from './replies.ts';
@@ -48,7 +48,10 @@ export const CLOSE = {
 /** After this a connection that does not close is cut. */
 const CLOSE_MS_MAX = 1000;
 
-interface ConnectionOptions extends Pick<SubscriptionOptions, 'hub' | 'filter' | 'oldest'> {
+interface ConnectionOptions extends Pick<
+  SubscriptionOptions,
+  'memory' | 'hub' | 'filter' | 'oldest'
+> {
   /** The index to go on behind; none: there is no subscription. */
   readonly after: number | 'none';
   /** The history that the index is of, where the client says so. */
@@ -86,16 +89,17 @@ export class Connection {
   #cancelCut: () => void = () => undefined;
 
   constructor(socket: WebSocket, options: ConnectionOptions) {
-    const { clock } = options;
+    const { clock, memory } = options;
     this.#socket = socket;
     this.#options = options;
-    this.#outlet = new Outlet(socket, clock, () => this.#hasRoom());
+    const untaken = memory.answers;
+    this.#outlet = new Outlet(socket, { clock, untaken, onRoom: () => this.#hasRoom() });
     this.#replies = new Replies(this.#outlet);
     const answering = { ...options, outlet: this.#outlet, replies: this.#replies };
     this.#proposals = new Proposals(answering);
     // As many may wait as messages may be under way.
     setMaxListeners(0, this.#closing.signal);
-    this.#reads = new Reads({ ...answering, closed: this.#closing.signal });
+    this.#reads = new Reads({ ...answering, untaken, closed: this.#closing.signal });
     this.#calls = new Calls(answering);
     this.#subscription = this.#following(options);
     this.#closed = new Promise((resolve) => {
@@ -124,6 +128,8 @@ export class Connection {
     if (!this.#options.isServed()) void this.leave();
     else if (this.#outlet.isStalled) this.#sendAway();
     else if (this.#outlet.hasRoom) this.#subscription.progress();
+    // It may hold a part of the log, and its turn with it, that others wait for by now.
+    else this.#subscription.pump();
   }
 
   /** Answers what is under way, says goodbye, and is gone after CLOSE_MS_MAX at the latest. */
@@ -149,6 +155,7 @@ export class Connection {
 
   async #gone(): Promise<void> {
     this.#cancelCut();
+    this.#outlet.gone();
     this.#closing.abort();
     this.#calls.abandonAll();
     this.#replies.stop();
@@ -229,7 +236,7 @@ export class Connection {
     this.#outlet.message({ kind: 'goaway', reason: 'no_progress', resume_after: covered });
     this.#socket.close(
       CLOSE.noProgress,
-      `the client read nothing for ${STALL_MS_MAX} ms; resume after ${covered}`,
+      `the client read nothing for ${this.#outlet.patience} ms; resume after ${covered}`,
     );
     // The farewell waits behind everything else that was not taken.
     this.#cutSoon();

@@ -10,15 +10,20 @@
  *
  * Whoever sends much asks `hasRoom` first and goes on when told of room; what is small and owed (answers,
  * heartbeats) is sent regardless, and whoever owes it stops taking on more.
+ *
+ * What waits counts against a budget of the whole node. While that is used up, an outlet is full as soon as anything waits in
+ * it, and stalls sooner.
  */
 import { WebSocket } from 'ws';
 import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { ByteBudget } from '../../protocols/coordinator/byte-budget.ts';
 import { offHeap } from '../wire/off-heap.ts';
 
 const BUFFERED_HIGH = 1024 * 1024;
 const BUFFERED_LOW = 256 * 1024;
 /** A client that takes nothing for so long is sent away; it knows where to resume. */
-export const STALL_MS_MAX: Milliseconds = 60_000;
+const STALL_MS_MAX: Milliseconds = 60_000;
+const CROWDED_STALL_MS_MAX: Milliseconds = 5_000;
 
 const TEXT = { binary: false } as const;
 
@@ -30,20 +35,32 @@ export interface Socket {
   send(data: string | Buffer, how: typeof TEXT, sent: (error?: Error | null) => void): void;
 }
 
+interface OutletOptions {
+  readonly clock: Clock;
+  /** Of all that the clients of this node have not taken. */
+  readonly untaken: ByteBudget;
+  readonly onRoom: () => void;
+}
+
 export class Outlet {
   readonly #socket: Socket;
   readonly #clock: Clock;
+  readonly #untaken: ByteBudget;
   readonly #onRoom: () => void;
   readonly #sent = (error?: Error | null): void => {
+    this.#count();
     // What a socket lets go of when it fails was taken by nobody.
     if (!(error instanceof Error)) this.#drained();
   };
   /** When something last drained, while it is full. */
   #drainedAt: Milliseconds | undefined;
+  #counted = 0;
+  #isGone = false;
 
-  constructor(socket: Socket, clock: Clock, onRoom: () => void) {
+  constructor(socket: Socket, { clock, untaken, onRoom }: OutletOptions) {
     this.#socket = socket;
     this.#clock = clock;
+    this.#untaken = untaken;
     this.#onRoom = onRoom;
   }
 
@@ -56,9 +73,13 @@ export class Outlet {
     return this.#drainedAt === undefined;
   }
 
+  get patience(): Milliseconds {
+    return this.#untaken.isFull ? CROWDED_STALL_MS_MAX : STALL_MS_MAX;
+  }
+
   get isStalled(): boolean {
     if (this.#drainedAt === undefined) return false;
-    return this.#clock.monotonic() - this.#drainedAt >= STALL_MS_MAX;
+    return this.#clock.monotonic() - this.#drainedAt >= this.patience;
   }
 
   /** Sends one message; nothing once the socket is closing. */
@@ -70,7 +91,24 @@ export class Outlet {
   frame(text: string | Buffer): void {
     if (!this.isOpen) return;
     this.#socket.send(offHeap(text), TEXT, this.#sent);
-    if (this.#socket.bufferedAmount >= BUFFERED_HIGH) this.#drainedAt ??= this.#clock.monotonic();
+    this.#count();
+    if (this.#holdsEnough) this.#drainedAt ??= this.#clock.monotonic();
+  }
+
+  /** The socket is closed, and what waited in it is dropped. */
+  gone(): void {
+    this.#isGone = true;
+    this.#count();
+  }
+
+  get #holdsEnough(): boolean {
+    return this.#counted >= BUFFERED_HIGH || (this.#counted > 0 && this.#untaken.isFull);
+  }
+
+  #count(): void {
+    this.#untaken.release(this.#counted);
+    this.#counted = this.#isGone ? 0 : this.#socket.bufferedAmount;
+    this.#untaken.take(this.#counted);
   }
 
   #drained(): void {

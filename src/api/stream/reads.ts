@@ -8,8 +8,10 @@
  *
  * They are looked up when the client can take them, and in slices: answers do not pile up, and the node does not stand still.
  */
+import type { ByteBudget } from '../../protocols/coordinator/byte-budget.ts';
 import type { Reply } from '../rest/endpoint.ts';
 import type { AskPath } from '../rest/query-router.ts';
+import { refusalOfRead } from '../untaken.ts';
 import type { Get, Ref } from './messages.ts';
 import type { Outlet } from './outlet.ts';
 import { FAILED, type Replies } from './replies.ts';
@@ -20,6 +22,7 @@ interface ReadsOptions {
   readonly outlet: Outlet;
   readonly replies: Replies;
   readonly slices: Slices;
+  readonly untaken: ByteBudget;
   /** Aborted when the connection is closed. */
   readonly closed: AbortSignal;
   /** A fault of this side, for the log. */
@@ -84,8 +87,10 @@ export class Reads {
   }
 
   #tell(ref: Ref, reply: Reply): void {
-    const { replies } = this.#options;
-    if (reply.kind === 'refusal') replies.refuse(ref, reply.problem);
+    const { replies, untaken } = this.#options;
+    if (reply.kind === 'refusal') return replies.refuse(ref, reply.problem);
+    const refused = refusalOfRead(reply.body.length, untaken);
+    if (refused !== undefined) replies.refuse(ref, refused);
     else replies.answer('got', ref, `{${standingOf(reply)},"body":${String(reply.body)}}`);
   }
 

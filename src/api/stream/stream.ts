@@ -204,6 +204,7 @@ export class Streams {
     const connection = new Connection(socket, {
       group,
       isServed: () => this.#node.group(asked.group) === group,
+      memory: this.#node.main.memory,
       hub: this.#hubOf(group),
       caller,
       isAdmitted: () => this.#access.isCurrent(caller),

@@ -12,6 +12,8 @@
  *
  * Every frame of entries names the index the frame before it ended at (`prev`), so a client sees a gap at
  * once. What a filter leaves out is covered by the next frame, or by the next `progress` (I6).
+ *
+ * Only so many subscribers of a node read the log at once. While others may wait, one without room gives up its turn.
  */
 import { Compacted } from '../../log/fault.ts';
 import { decodeEntry } from '../../log/command.ts';
@@ -19,6 +21,7 @@ import type { Clock, Milliseconds } from '../../log/time.ts';
 import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import type { RecordedEntry } from '../../protocols/coordinator/history.ts';
+import type { NodeMemory } from '../../protocols/coordinator/node-memory.ts';
 import { entryText } from '../wire/entry-text.ts';
 import { type Batch, type Filter, Gathering, type Item } from './batch.ts';
 import type { Hub } from './hub.ts';
@@ -29,9 +32,15 @@ const IMPLICIT = 1;
 const FRAME_END = Buffer.from(']}');
 /** Until the log is asked again that did not have what it will have in a moment. */
 const LOOK_AGAIN_MS: Milliseconds = 10;
+/** Until a subscriber asks again for a turn to read the log. */
+const NEXT_TURN_MS: Milliseconds = 100;
+/** An estimate for long entries: a chunk, the page of their outcomes, and what the store has read ahead. */
+const REPLAY_BYTES = 8 * 1024 * 1024;
 
 export interface SubscriptionOptions {
   readonly group: Group;
+  /** Of the whole node. */
+  readonly memory: NodeMemory;
   readonly hub: Hub;
   readonly outlet: Outlet;
   readonly clock: Clock;
@@ -128,7 +137,7 @@ export class Subscription {
     this.#room();
     if (this.#reading !== undefined || this.#state === 'stopped') return;
     if (this.#options.hub.reaches(this.#covered)) this.#fromHub();
-    else this.#reading = this.#fromLog();
+    else this.#catchUp();
   }
 
   /** Resolves when nothing of it is under way any more. */
@@ -141,9 +150,9 @@ export class Subscription {
   }
 
   #fromHub(): void {
-    const { hub, outlet, filter } = this.#options;
+    const { hub, filter } = this.#options;
     this.#becomeLive();
-    while (outlet.hasRoom && !this.#isStopped) {
+    while (this.#maySend) {
       const batch = hub.batch(this.#covered, filter);
       if (batch === undefined) return;
       this.#send(batch);
@@ -156,29 +165,41 @@ export class Subscription {
     this.#options.outlet.message({ kind: 'caught_up', id: IMPLICIT, at: this.#covered });
   }
 
-  async #fromLog(): Promise<void> {
+  #catchUp(): void {
     this.#fallBehind();
+    if (!this.#options.outlet.hasRoom) return;
+    if (this.#isCrowded) this.#lookAgain(NEXT_TURN_MS);
+    else this.#reading = this.#fromLog();
+  }
+
+  get #isCrowded(): boolean {
+    const { replays, answers } = this.#options.memory;
+    return replays.isFull || answers.isFull;
+  }
+
+  async #fromLog(): Promise<void> {
+    const { replays } = this.#options.memory;
     const before = this.#covered;
+    replays.take(REPLAY_BYTES);
     try {
       await this.#readOn();
     } catch (error) {
       this.#options.onEnd(this.#endFor(error));
       return;
     } finally {
+      replays.release(REPLAY_BYTES);
       this.#reading = undefined;
     }
-    if (this.#covered === before) this.#lookAgain();
+    // The log had nothing, though more is applied: a snapshot of a peer is being taken in, and the log goes on behind it
+    // in a moment. To ask at once, and again, would let nothing else happen, that moment included.
+    if (this.#covered === before) this.#lookAgain(LOOK_AGAIN_MS);
     else this.pump();
   }
 
-  /**
-   * The log had nothing, though more is applied: a snapshot of a peer is being taken in, and the log goes on behind it
-   * in a moment. To ask at once, and again, would let nothing else happen, that moment included.
-   */
-  #lookAgain(): void {
+  #lookAgain(delay: Milliseconds): void {
     if (this.#state === 'stopped') return;
     this.#cancelLook();
-    this.#cancelLook = this.#options.clock.after(LOOK_AGAIN_MS, () => this.pump());
+    this.#cancelLook = this.#options.clock.after(delay, () => this.pump());
   }
 
   #fallBehind(): void {
@@ -192,18 +213,26 @@ export class Subscription {
   async #readOn(): Promise<void> {
     const { group, hub } = this.#options;
     for await (const chunk of group.history.read(this.#covered + 1, {})) {
-      await this.#sendAll(chunk);
-      if (this.#state === 'stopped' || hub.reaches(this.#covered)) return;
+      const isSent = await this.#sendAll(chunk);
+      if (!isSent || hub.reaches(this.#covered)) return;
     }
   }
 
-  /** Entries are decoded only when there is room: a client that stops reading keeps none of them in the heap. */
-  async #sendAll(chunk: readonly RecordedEntry[]): Promise<void> {
+  /**
+   * Entries are decoded only when there is room: a client that stops reading keeps none of them in the heap.
+   * @returns whether to read on
+   */
+  async #sendAll(chunk: readonly RecordedEntry[]): Promise<boolean> {
     for (let sent = 0; sent < chunk.length;) {
       await this.#untilRoom();
-      if (this.#state === 'stopped') return;
+      if (!this.#maySend) return false;
       sent += this.#sendFirst(chunk.slice(sent));
     }
+    return !this.#isStopped;
+  }
+
+  get #maySend(): boolean {
+    return this.#options.outlet.hasRoom && !this.#isStopped;
   }
 
   /** Sends one frame. @returns how many entries it covers, one at least */
@@ -216,7 +245,7 @@ export class Subscription {
   }
 
   async #untilRoom(): Promise<void> {
-    while (!this.#options.outlet.hasRoom && this.#state !== 'stopped')
+    while (!this.#options.outlet.hasRoom && !this.#isStopped && !this.#isCrowded)
       await new Promise<void>((resolve) => {
         this.#room = resolve;
       });

@@ -1,4 +1,5 @@
 /** What can be asked about assignments. Rows are the answer: nothing in them depends on the moment. */
+import { countsByName } from '../machine/counts-by-name.ts';
 import type { IndexPart } from '../machine/ordered-index.ts';
 import { type Page, pageOfRows, type PageRequest, type Selection } from '../machine/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
@@ -42,19 +43,15 @@ export interface AssignmentStatistics {
 
 export function assignmentStatistics(tables: ReadonlyTables): AssignmentStatistics {
   const assignments = tables.of(ASSIGNMENTS);
-  const node_ids = [...assignments.counts('node').keys()].sort();
   return {
     total: assignments.size,
     by_status: Object.fromEntries(
       STATUSES.map((status) => [status, assignments.count('status', status)]),
     ) as Record<AssignmentStatus, number>,
     by_node: Object.fromEntries(
-      node_ids.map((node_id) => [
+      countsByName(assignments.counts('node')).map(([node_id, total]) => [
         node_id,
-        {
-          active: assignments.count('active_on_node', node_id),
-          total: assignments.count('node', node_id),
-        },
+        { active: assignments.count('active_on_node', node_id), total },
       ]),
     ),
   };

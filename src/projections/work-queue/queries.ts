@@ -2,6 +2,7 @@
  * What can be asked about work. Who holds what is as of the last entry, so that all nodes say the same of
  * it; what is left of a claim is by the clock.
  */
+import { countsByName } from '../machine/counts-by-name.ts';
 import { voidAt } from '../machine/grants.ts';
 import { type Page, pageOfRows, type PageRequest, type Selection } from '../machine/page.ts';
 import type { Reading, ReadonlyTables } from '../machine/projection.ts';
@@ -169,9 +170,7 @@ export function workStats(tables: ReadonlyTables): WorkStats {
   return {
     total: work.size,
     by_status: perStatus((status) => work.count('status', status)),
-    by_type: Object.fromEntries(
-      [...work.counts('work_type')].sort(([one], [other]) => (one < other ? -1 : 1)),
-    ),
+    by_type: Object.fromEntries(countsByName(work.counts('work_type'))),
     totals: sumOfTotals(queues),
     backpressure: pressed.map(({ queue, level, soft, hard, recovery }) => ({
       queue,

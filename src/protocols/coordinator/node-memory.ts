@@ -143,8 +143,10 @@ export class NodeMemory {
   readonly clients: ByteBudget;
   /** Reads that wait for an entry. Idle workers must not crowd them out. */
   readonly reads: ByteBudget;
-  /** Long answers over HTTP that their clients have not taken. They lie outside the heap. */
+  /** Long answers over HTTP, and frames of websockets, that their clients have not taken. They lie outside the heap. */
   readonly answers: ByteBudget;
+  /** What subscribers have read of the log and not sent yet; outside the heap, too. */
+  readonly replays: ByteBudget;
   readonly #heap: () => HeapLevel;
   readonly #counted = new Map<number, number>();
   /** Counted again when the sum is needed. */
@@ -162,6 +164,7 @@ export class NodeMemory {
     this.clients = new ByteBudget(limit / 2, isTight);
     this.reads = new ByteBudget(limit / 4, isTight);
     this.answers = new ByteBudget(4 * limit, () => false);
+    this.replays = new ByteBudget(2 * limit, () => false);
   }
 
   /** An estimate of the rows that count against the limit. */

@@ -72,8 +72,13 @@ export class Follower {
     const socket = this.#socket(attached, delay);
     const subscription: Subscription = new Subscription({
       group: main,
+      memory: main.memory,
       hub: new Hub(main, (task) => life.clock.after(0, task)),
-      outlet: new Outlet(socket, life.clock, () => subscription.pump()),
+      outlet: new Outlet(socket, {
+        clock: life.clock,
+        untaken: main.memory.answers,
+        onRoom: () => subscription.pump(),
+      }),
       clock: life.clock,
       after: this.cursor,
       filter: EVERYTHING,
