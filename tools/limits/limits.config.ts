@@ -13,7 +13,7 @@ const SUITE = {
     'api/{long-answers,parsing,glob,waiting,wire/json,access/slow-clients.deep}',
     'end-to-end/bad-input',
   ],
-  websockets: ['api/stream{,-calls,-proposals,-reads,-in-cluster}'],
+  websockets: ['api/stream{,-calls,-memory,-proposals,-reads,-in-cluster}'],
   tokens: ['api/access/{tokens,tokens-file,session}'],
   retriesAndHistories: ['projections/machine/{sessions,histories}'],
   work: [
