@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
 /**
@@ -50,7 +51,10 @@ export default defineConfig({
           include: [...DEEP, ...PROPERTIES],
           env: { TEST_RUNS: 'all' },
           ...IN_BOTH,
-          maxWorkers: '100%',
+          // These tests often wait for time-outs and elections; one worker more uses the cores meanwhile.
+          maxWorkers: availableParallelism() + 1,
+          // Vitest asks for an order where projects differ in their workers.
+          sequence: { groupOrder: 1 },
           testTimeout: 1_200_000,
           hookTimeout: 180_000,
         },

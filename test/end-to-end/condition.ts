@@ -1,7 +1,8 @@
 /** Waiting for something to become true: tests never sleep, they look again until a deadline. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-const LOOK_AGAIN_MS = 5;
+/** A long wait looks less often: each look may be a request, which takes the processor from what is waited for. */
+const LOOK_AGAIN_MS = { least: 5, most: 25, shareOfWait: 1 / 20 };
 /** What takes a second takes many on a machine that has other things to do: this is for what never comes. */
 const PATIENCE_MS = 120_000;
 
@@ -11,11 +12,13 @@ export async function until<Value>(
   look: () => Value | undefined | false | Promise<Value | undefined | false>,
   within = PATIENCE_MS,
 ): Promise<Value> {
-  const deadline = Date.now() + within;
+  const begun = Date.now();
   let seen = await look();
   while (seen === undefined || seen === false) {
-    if (Date.now() > deadline) throw new Error(`waited ${within} ms in vain: ${what}`);
-    await pause(LOOK_AGAIN_MS);
+    const waited = Date.now() - begun;
+    if (waited > within) throw new Error(`waited ${within} ms in vain: ${what}`);
+    const { least, most, shareOfWait } = LOOK_AGAIN_MS;
+    await pause(Math.min(most, Math.max(least, waited * shareOfWait)));
     seen = await look();
   }
   return seen;

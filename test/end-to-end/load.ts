@@ -22,6 +22,7 @@ export interface LoadOptions {
 }
 
 const REFUSED_MS = 20;
+const EASED_MS = 150;
 
 let items = 0;
 
@@ -32,6 +33,7 @@ export class Load {
   #proposers: readonly Proposer[] = [];
   #callers: Promise<unknown> = Promise.resolve();
   #stopping = false;
+  #isEased = false;
   #acknowledged = 0;
 
   private constructor(options: LoadOptions) {
@@ -64,6 +66,11 @@ export class Load {
     await until(`${acknowledged} answers`, () => this.#acknowledged >= acknowledged, 300_000);
   }
 
+  /** From now on each caller pauses between two items: for a test that needs writes, but not a busy machine. */
+  ease(): void {
+    this.#isEased = true;
+  }
+
   /** Asks nothing new; resolves when every question has its answer, or a broken connection. */
   async stop(): Promise<void> {
     this.#stopping = true;
@@ -73,7 +80,8 @@ export class Load {
   }
 
   async #call(proposer: Proposer): Promise<void> {
-    while (!this.#stopping && (await this.#life(proposer)));
+    while (!this.#stopping && (await this.#life(proposer)))
+      if (this.#isEased) await pause(EASED_MS);
   }
 
   /** A caller who is refused comes again, though not at once: that would keep others from answering. */

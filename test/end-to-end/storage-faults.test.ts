@@ -100,6 +100,7 @@ class Stage {
     const { url } = this.cluster.node(at);
     const load = await Load.start(url, { ledger: this.ledger, http: 2, pipelined: 2 });
     await load.reaches(200);
+    load.ease();
     await work();
     await load.stop();
   }
