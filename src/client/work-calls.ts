@@ -80,10 +80,10 @@ function gripOf(held: HeldWork): HeldWork {
   return 'token' in held ? { work_id, token } : held;
 }
 
-/** Other queues call a result so. They are no fields of an item, and the service refuses them with the right name. */
+/** Names that callers give a result by mistake. An item has no such fields. */
 const RESULT_LIKE = ['output', 'results', 'returnValue', 'return_value', 'value', 'data'];
 
-/** What `gripOf` would drop, though it is probably what the work produced. */
+/** `gripOf` would drop such a field. It is sent instead, so that the service refuses it. */
 function misnamedResultOf(held: object): object {
   const name = RESULT_LIKE.find((one) => one in held);
   return name === undefined ? {} : { [name]: held[name as keyof object] };

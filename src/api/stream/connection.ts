@@ -128,7 +128,7 @@ export class Connection {
     if (!this.#options.isServed()) void this.leave();
     else if (this.#outlet.isStalled) this.#sendAway();
     else if (this.#outlet.hasRoom) this.#subscription.progress();
-    // It may hold a part of the log, and its turn with it, that others wait for by now.
+    // Wakes a replay that waits for its client, so that it frees its memory if other replays need it.
     else this.#subscription.pump();
   }
 

@@ -11,8 +11,8 @@
  * Whoever sends much asks `hasRoom` first and goes on when told of room; what is small and owed (answers,
  * heartbeats) is sent regardless, and whoever owes it stops taking on more.
  *
- * What waits counts against a budget of the whole node. While that is used up, an outlet is full as soon as anything waits in
- * it, and stalls sooner.
+ * The node limits the unsent bytes of all its clients together. At that limit an outlet takes one frame at a time, and
+ * its connection is closed if the client reads nothing for 5 s.
  */
 import { WebSocket } from 'ws';
 import type { Clock, Milliseconds } from '../../log/time.ts';

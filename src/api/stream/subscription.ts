@@ -13,7 +13,8 @@
  * Every frame of entries names the index the frame before it ended at (`prev`), so a client sees a gap at
  * once. What a filter leaves out is covered by the next frame, or by the next `progress` (I6).
  *
- * Only so many subscribers of a node read the log at once. While others may wait, one without room gives up its turn.
+ * A node limits how many subscribers read the log at once. At that limit, one whose client is slow stops reading and
+ * starts again later.
  */
 import { Compacted } from '../../log/fault.ts';
 import { decodeEntry } from '../../log/command.ts';

@@ -5,7 +5,7 @@ import type { Leaving } from '../../log/offline/clone.ts';
 /** As a shell says it of a process that a signal ended. */
 const ENDED_BY = { SIGINT: 130, SIGTERM: 143 } as const;
 
-/** More than the files that are created once the event loop stands still: LevelDB makes about six as it opens. */
+/** Each file that another thread creates can fail one removal. LevelDB creates a few as it opens. */
 const REMOVALS_MAX = 20;
 
 export const removedWithUs: Leaving = (make) => {
