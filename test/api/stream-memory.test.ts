@@ -1,4 +1,5 @@
 /** Websockets whose clients take nothing share the limits of their node. `npm run limits` tries many of them. */
+import type { Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Asking } from './ask.ts';
 import { Listening } from './listening.ts';
@@ -53,12 +54,29 @@ test('what a subscriber does not take counts until it is gone', async () => {
 });
 
 test('a subscriber without room gives up its turn, and misses nothing when it reads on', async () => {
-  const client = await stalled();
-  const crowded = useUp('replays');
+  const { answers, replays } = node.group.memory;
+  let isWaiting = false;
+  // A replay asks this last before it waits for its client.
+  const crowded = vi.spyOn(replays, 'isFull', 'get').mockImplementation(() => {
+    isWaiting = answers.used >= 1024 * 1024;
+    return false;
+  });
+  // A paused client would not do: the kernel takes more bytes now and then, which wakes the replay.
+  const corked = new Promise<Socket>((resolve) => {
+    node.server.websocketServer.once('connection', (_, { socket }) => {
+      socket.cork();
+      resolve(socket);
+    });
+  });
+  const client = await listen();
+  await until('the replay waits for its client', () => isWaiting);
+  crowded.mockClear().mockReturnValue(true);
   timers.pass(HEARTBEAT_MS);
-  await until('its turn is free', () => node.group.memory.replays.used === 0);
+  await Promise.resolve();
+  expect(crowded, 'the heartbeat wakes it, not a later entry').toHaveBeenCalled();
+  await until('its turn is free', () => replays.used === 0);
   crowded.mockRestore();
-  client.socket.resume();
+  (await corked).uncork();
   const head = node.group.machine.position.index;
   await until('it has all', () => (timers.pass(10), client.covered === head));
   expect(client.indices).toEqual(Array.from({ length: head }, (_, n) => n + 1));
