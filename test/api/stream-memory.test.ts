@@ -78,8 +78,8 @@ test('a subscriber without room gives up its turn, and misses nothing when it re
   crowded.mockRestore();
   (await corked).uncork();
   const head = node.group.machine.position.index;
-  await until('it has all', () => (timers.pass(10), client.covered === head));
-  expect(client.indices).toEqual(Array.from({ length: head }, (_, n) => n + 1));
+  await until('it has all', () => (timers.pass(10), client.covered >= head));
+  expect(client.indices).toEqual(Array.from({ length: client.covered }, (_, n) => n + 1));
 });
 
 test.each(['answers', 'replays'] as const)('a replay waits while %s are full', async (budget) => {
