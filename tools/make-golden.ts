@@ -1,5 +1,5 @@
 /**
- * Writes the golden log of this build: `npx tsx tools/make-golden.ts test/golden/v2`. The directory must
+ * Writes the golden log of this build: `npx tsx tools/make-golden.ts test/golden/v3`. The directory must
  * not be there yet: a golden log that was released is never written again.
  */
 import { writeGolden } from '../test/golden/write-golden.ts';

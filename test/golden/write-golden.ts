@@ -16,7 +16,7 @@ import { NO_MEMBERS } from '../../src/log/members.ts';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { type Command, decodeEntry } from '../../src/log/command.ts';
+import { type Command, decodeEntry, encodeCommand } from '../../src/log/command.ts';
 import { Log } from '../../src/log/log.ts';
 import { splitFrames } from '../../src/log/split-frames.ts';
 import type { Clock } from '../../src/log/time.ts';
@@ -35,6 +35,7 @@ import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
 import { yieldTurn } from '../../src/node/real-clock.ts';
 import { anyStep, type Step } from '../projections/any-history.ts';
 import { proposed, RECIPES } from '../projections/command-table.ts';
+import { retryInSessions, retryWithKeys, type Script } from './retries.ts';
 
 export const GOLDEN_GROUP = { id: 'main', incarnation: 0 } as const;
 export const GOLDEN_NODE = 'golden-node';
@@ -90,6 +91,7 @@ interface Writing {
   readonly clock: StandingClock;
   readonly log: Log;
   readonly group: Group;
+  readonly engine: SoloEngine;
 }
 
 /** Writes into `directory`, which must not be there yet. */
@@ -137,12 +139,14 @@ async function live(
 ): Promise<void> {
   await mkdir(directory, { recursive: true });
   const log = await openLog(directory, clock);
+  let engine!: SoloEngine;
   const group = await Group.open({
     id: GOLDEN_GROUP,
     log,
     clock,
     projections: MAIN_PROJECTIONS,
-    startEngine: (start) => SoloEngine.start({ log, nodeId: GOLDEN_NODE, clock, ...start }),
+    startEngine: async (start) =>
+      (engine = await SoloEngine.start({ log, nodeId: GOLDEN_NODE, clock, ...start })),
     snapshotInterval: 60_000,
     retention: { kind: 'all' },
     historyBytes: 0,
@@ -152,7 +156,7 @@ async function live(
     },
     onLoopError: () => undefined,
   });
-  const writing = { clock, effective, log, group };
+  const writing = { clock, effective, log, group, engine };
   await raiseRules(group);
   for (let from = 0; from < steps.length; from += TOGETHER)
     await writeTogether(writing, steps.slice(from, from + TOGETHER));
@@ -161,6 +165,20 @@ async function live(
   if (group.machine.position.term === LIVES) await complete(writing);
   await group.stop();
   await log.close();
+}
+
+/** Proposes to the engine: the group would answer a known retry without writing an entry. */
+function scriptOf({ clock, group, engine }: Writing): Script {
+  return {
+    propose: async (command) => {
+      const { index } = group.machine.position;
+      await engine.propose(encodeCommand(command), 'control');
+      while (group.machine.position.index === index) await yieldTurn();
+      return group.machine.momentAt(0).token;
+    },
+    now: () => clock.now(),
+    pass: (milliseconds) => clock.pass(milliseconds),
+  };
 }
 
 /** Goes on until every type of command had an effect. */
@@ -175,6 +193,8 @@ async function complete(writing: Writing): Promise<void> {
       missing(writing.effective).map((type) => stepOf(type, from)),
     );
   }
+  await retryWithKeys(scriptOf(writing));
+  await retryInSessions(scriptOf(writing));
 }
 
 /** Some types need a state that is rare and short, so chance alone seldom draws them in time. */
