@@ -25,7 +25,7 @@ import { catchUp, CLOCK, type ClockCorrected, correctClock, foldCorrection } fro
 import type { TableDefinition } from './table.ts';
 
 /** The newest rules this build knows. `docs/upgrading.md` lists what came with each version. */
-export const RULES_VERSION = 2;
+export const RULES_VERSION = 3;
 /** Older agreed roots stay in the log; the table keeps the newest. */
 const STATE_ROOTS_MAX = 1000;
 
