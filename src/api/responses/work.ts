@@ -102,8 +102,12 @@ export type Claim = z.output<typeof Claim>;
 
 export const Claimed = Written.partial({ index: true, term: true, outcome: true })
   .extend({
-    claimed: z.array(ClaimedWork).describe('The items you now hold; empty if there was no work.'),
-    results: z.array(Claim).optional().describe('The grant of each item.'),
+    claimed: z
+      .array(ClaimedWork)
+      .describe(
+        'The items you now hold; empty if there was no work. A repeated claim leaves out those that you no longer hold.',
+      ),
+    results: z.array(Claim).optional().describe('The grant of each item, as it was made.'),
   })
   .meta({
     id: 'Claimed',

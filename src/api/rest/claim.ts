@@ -13,7 +13,7 @@ import { z } from 'zod';
 import type { Command } from '../../log/command.ts';
 import type { Claim, ClaimRequest } from '../../projections/work-queue/claiming.ts';
 import { claimable } from '../../projections/work-queue/claiming.ts';
-import { workView } from '../../projections/work-queue/queries.ts';
+import { stillHeld } from '../../projections/work-queue/queries.ts';
 import { claimerOf } from '../../projections/work-queue/shape.ts';
 import { CLAIM_FILTER } from '../../projections/work-queue/work-item.ts';
 import { inMib } from '../../protocols/coordinator/byte-budget.ts';
@@ -171,12 +171,7 @@ class Claiming {
   #reply(result: Answered): Reply {
     if (result.kind === 'problem') return replyTo(result);
     const { main } = this.#serving.node;
-    const moment = now(main);
-    const claimed = claimsIn(result).map(({ work_id, attempt }) => ({
-      ...workView(main.machine.tables, moment, work_id),
-      attempt,
-    }));
-    return replyWith(claimed, result);
+    return replyWith(stillHeld(main.machine.tables, now(main), claimsIn(result)), result);
   }
 
   #claimer(): ReturnType<typeof claimerOf> {

@@ -182,7 +182,7 @@ const LOCK_NAME = z.string().describe('The name of the lock.');
 export const LockedOld = z.object({
   acquired: z.boolean().describe('The lock is yours.'),
   lock_name: LOCK_NAME,
-  holder: z.string().describe('The holder.'),
+  holder: z.string().describe('The holder; empty: none.'),
   token: TOKEN.optional(),
   timestamp: CLOCK,
 });

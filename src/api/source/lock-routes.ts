@@ -2,10 +2,12 @@
 import { z } from 'zod';
 import { lockView } from '../../projections/locks/lock-queries.ts';
 import { ok, type Reply } from '../rest/endpoint.ts';
+import { INDEX } from '../rest/fields.ts';
 import { LOCKS } from '../rest/locks.ts';
 import { now } from '../rest/query.ts';
 import type { Problem } from '../wire/problem.ts';
 import { LockedOld, UnlockedOld } from './answers.ts';
+import { relayAsHolder } from './named-holder.ts';
 import {
   among,
   type Fields,
@@ -46,11 +48,34 @@ function unlessHeld(reply: Reply, answer: (found: Problem) => object): Reply {
 
 const HELD_BY_ANOTHER: ReadonlySet<string> = new Set(['already-claimed', 'stale-token']);
 
-/** The owner's current token: the source systems know an owner by its name alone. */
-function tokenOf(asked: Asked): number | undefined {
+/** A repeated request gets the first outcome again, and the lock may have been lost since. */
+function acquisition(asked: Asked, token: unknown): Fields {
   const { main } = asked.serving.node;
   const view = lockView(main.machine.tables, now(main), asked.sent.name);
-  return view?.state === 'held' && view.owner === ownerOf(asked) ? view.token : undefined;
+  if (view?.state !== 'held') return { acquired: false, holder: '' };
+  const holder = view.owner;
+  return view.token === token ? { acquired: true, holder, token } : { acquired: false, holder };
+}
+
+const RELEASING = {
+  ...LOCK,
+  token: INDEX.optional().describe('The fencing token. Left out: the current token of the owner.'),
+};
+
+function release(asked: Sent<typeof RELEASING>): Promise<Reply> {
+  const { name, token } = asked.sent;
+  const [params, owner] = [{ name }, ownerOf(asked)];
+  if (token !== undefined) return relay(asked, RELEASE, { params, body: { owner, token } });
+  return relayAsHolder(asked, RELEASE, {
+    params,
+    body: { owner },
+    holder: owner,
+    findToken: (tables, moment) => {
+      const view = lockView(tables, moment, name);
+      // Without a token, a lock that nobody holds is `not-found`.
+      return view?.state === 'held' ? view.token : null;
+    },
+  });
 }
 
 export const LOCK_ROUTES: readonly SourceRoute[] = [
@@ -76,7 +101,7 @@ export const LOCK_ROUTES: readonly SourceRoute[] = [
       const owner = ownerOf(asked);
       const question = { params: { name }, body: { owner, ttl_seconds } };
       const reply = saying(await relay(asked, ACQUIRE, question), ({ token }) =>
-        words(asked, { acquired: true, holder: owner, token }),
+        words(asked, acquisition(asked, token)),
       );
       return unlessHeld(reply, ({ holder }) => words(asked, { acquired: false, holder }));
     },
@@ -87,16 +112,12 @@ export const LOCK_ROUTES: readonly SourceRoute[] = [
     operation: 'releaseRaftLock',
     summary: 'Release a lock.',
     role: 'worker',
-    fields: LOCK,
+    fields: RELEASING,
     response: UnlockedOld,
     sample: { name: 'gate' },
-    problems: RELEASE.problems ?? [],
+    problems: [...(RELEASE.problems ?? []), 'behind'],
     reply: async (asked) => {
-      const { name } = asked.sent;
-      const question = { params: { name }, body: { owner: ownerOf(asked), token: tokenOf(asked) } };
-      const reply = saying(await relay(asked, RELEASE, question), () =>
-        words(asked, { released: true }),
-      );
+      const reply = saying(await release(asked), () => words(asked, { released: true }));
       return unlessHeld(reply, () => words(asked, { released: false }));
     },
   }),

@@ -173,15 +173,20 @@ interface Question {
   readonly params?: Fields;
   readonly query?: Fields;
   readonly body?: Fields;
+  /** What an idempotency key is compared with. Default: the body. */
+  readonly keyed?: Fields;
 }
+
+const EMPTY_QUESTION = { params: {}, query: {}, body: {} } as const;
 
 /** Asks an endpoint in place of the caller. An idempotency key counts for the request as it came. */
 export async function relay(
   { serving, incoming }: Pick<Sent<z.ZodRawShape>, 'serving' | 'incoming'>,
   endpoint: Endpoint,
-  { params = {}, query = {}, body = {} }: Question,
+  question: Question,
 ): Promise<Reply> {
-  const bytes = Buffer.from(JSON.stringify(body));
+  const { params, query, body, keyed = body } = { ...EMPTY_QUESTION, ...question };
+  const bytes = Buffer.from(JSON.stringify(keyed));
   return endpoint.reply(serving, {
     method: endpoint.method,
     path: incoming.path,

@@ -3,13 +3,12 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { parseList } from '../wire/quantities.ts';
 import { type WorkView, workView } from '../../projections/work-queue/queries.ts';
-import { refusal, type Reply } from '../rest/endpoint.ts';
+import { type Endpoint, refusal, type Reply } from '../rest/endpoint.ts';
 import { EMPTY_BODY } from '../rest/exact-request.ts';
-import { now } from '../rest/query.ts';
 import { WORK } from '../rest/work.ts';
-import type { ServedNode } from '../served-node.ts';
 import { invalid } from '../wire/problem.ts';
 import { BatchAddedOld, BatchClaimedOld, ClaimedOld, done, WorkAddedOld } from './answers.ts';
+import { relayAsHolder } from './named-holder.ts';
 import { oldWork } from './old-work.ts';
 import {
   among,
@@ -172,20 +171,28 @@ const HOLDER = {
     .describe('The node that claimed the item; stands for the token if that is left out.'),
 };
 
-/**
- * Workers of the source systems send no token. Their word counts while the item was claimed only once; later
- * they have to say which node they are.
- */
-function tokenOf({ serving, sent }: Sent<typeof HOLDER>): number | null {
-  const { work_id, token = null, node_id } = sent;
-  return token === null && node_id !== undefined
-    ? tokenOfHolder(serving.node, work_id, node_id)
-    : token;
-}
+/** No entry has this token, so the log refuses it and names the real holder. */
+const NEVER_GRANTED = 0;
 
-function tokenOfHolder({ main }: ServedNode, work_id: string, node_id: string): number | null {
-  const view = workView(main.machine.tables, now(main), work_id);
-  return view?.claimed_by === node_id ? view.token : null;
+/**
+ * Relays a report about an item. A `node_id` without a token stands for the token of that node. A report with neither
+ * is accepted only while the item was claimed once.
+ */
+function report({ sent, ...asked }: Sent<typeof HOLDER>, endpoint: Endpoint): Promise<Reply> {
+  const { work_id, node_id, ...body } = sent;
+  const token = sent.token ?? null;
+  const params = { work_id };
+  if (token !== null || node_id === undefined)
+    return relay(asked, endpoint, { params, body: { ...body, token } });
+  return relayAsHolder(asked, endpoint, {
+    params,
+    body,
+    holder: node_id,
+    findToken: (tables, moment) => {
+      const view = workView(tables, moment, work_id);
+      return view?.claimed_by === node_id ? view.token : NEVER_GRANTED;
+    },
+  });
 }
 
 interface Change<Shape extends z.ZodRawShape> {
@@ -209,16 +216,10 @@ function holding<const Shape extends z.ZodRawShape>(change: Change<Shape>): Sour
     fields: { ...HOLDER, ...fields },
     response: done(status),
     sample,
-    problems: endpoint.problems ?? [],
+    problems: [...(endpoint.problems ?? []), 'behind'],
     reply: async (asked) => {
-      const {
-        work_id,
-        node_id: _node,
-        ...said
-      } = asked.sent as z.output<z.ZodObject<typeof HOLDER>>;
-      const token = tokenOf(asked as unknown as Sent<typeof HOLDER>);
-      const question = { params: { work_id }, body: { ...said, token } };
-      return saying(await relay(asked, endpoint, question), () => ({ status, work_id }));
+      const held = asked as unknown as Sent<typeof HOLDER>;
+      return saying(await report(held, endpoint), () => ({ status, work_id: held.sent.work_id }));
     },
   });
 }

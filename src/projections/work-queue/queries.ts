@@ -6,6 +6,7 @@ import { countsByName } from '../machine/counts-by-name.ts';
 import { voidAt } from '../machine/grants.ts';
 import { type Page, pageOfRows, type PageRequest, type Selection } from '../machine/page.ts';
 import type { Reading, ReadonlyTables } from '../machine/projection.ts';
+import type { Claim } from './claiming.ts';
 import {
   type QueueRow,
   queueRow,
@@ -50,6 +51,22 @@ export function workView(
 ): WorkView | undefined {
   const row = tables.of(WORK).get(work_id);
   return row && viewOf(row, moment);
+}
+
+/**
+ * Returns the items that are still held under the given claims. The tables may be newer than the entry that granted a
+ * claim, so the item may have ended or gone to another holder, even one of the same name. Only the token tells.
+ */
+export function stillHeld(
+  tables: ReadonlyTables,
+  moment: Reading,
+  claims: readonly Claim[],
+): readonly (WorkView & Pick<Claim, 'attempt'>)[] {
+  return claims.flatMap(({ work_id, token, attempt }) => {
+    const row = tables.of(WORK).get(work_id);
+    const isHeld = row !== undefined && holderAt(row, moment)?.token === token;
+    return isHeld ? [Object.assign(viewOf(row, moment), { attempt })] : [];
+  });
 }
 
 function viewOf(row: WorkRow, moment: Reading): WorkView {
