@@ -21,7 +21,6 @@ import { type FaultCode, faultOf, LogFault } from '../log/fault.ts';
 import type { Node, NodeEnd } from '../node/node.ts';
 import { startRepairing } from '../node/self-repair.ts';
 import { type ConfigOptions, configured, faultLines } from './config.ts';
-import { optimizeSooner } from './compiler.ts';
 import { CommandFault, EXIT, type Exit } from './exit.ts';
 import { boundHeapGrowth } from './heap.ts';
 import type { Invocation } from './invocation.ts';
@@ -83,7 +82,6 @@ async function lives(living: Living): Promise<NodeEnd> {
 async function life(living: Living): Promise<NodeEnd> {
   const node = await started(living.config, living.logger);
   announce(living, node);
-  optimizeSooner();
   return endOf(node, living.signal);
 }
 
