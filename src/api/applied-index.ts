@@ -5,14 +5,15 @@
  */
 import type { Clock, Milliseconds } from '../log/time.ts';
 import type { Group } from '../protocols/coordinator/group.ts';
+import { type Contact, SELF_SUFFICIENT } from './group-contact.ts';
 
 /** Callers that may wait at once per group; beyond it a caller is told so at once. */
 export const WAITERS_MAX = 10_000;
 /** The memory of a request that waits, with its connection. */
 export const WAITER_BYTES = 12 * 1024;
 
-/** `crowded`: too many wait already. `stopped`: the node is going away. */
-export type Waited = 'reached' | 'late' | 'crowded' | 'stopped';
+/** `crowded`: too many wait already. `stopped`: the node is going away. `cut-off`: it has lost the majority. */
+export type Waited = 'reached' | 'late' | 'crowded' | 'stopped' | 'cut-off';
 
 interface Waiter {
   readonly index: number;
@@ -29,14 +30,17 @@ interface Wait {
 export class AppliedIndex {
   readonly #group: Group;
   readonly #clock: Clock;
+  readonly #contact: Contact;
   readonly #waiters = new Set<Waiter>();
   #soonest = Number.POSITIVE_INFINITY;
   #unlisten: () => void = () => undefined;
+  #unwatch: () => void = () => undefined;
   #stopped = false;
 
-  constructor(group: Group, clock: Clock) {
+  constructor(group: Group, clock: Clock, contact = SELF_SUFFICIENT) {
     this.#group = group;
     this.#clock = clock;
+    this.#contact = contact;
   }
 
   /** Resolves when the index has been applied, or when there is no use in waiting any longer. */
@@ -49,12 +53,20 @@ export class AppliedIndex {
   /** Everyone who waits is told to stop; nobody may wait afterwards. */
   stop(): void {
     this.#stopped = true;
-    for (const waiter of this.#waiters) waiter.settle('stopped');
+    this.#settleAll('stopped');
+  }
+
+  #settleAll(waited: Waited): void {
+    for (const waiter of this.#waiters) waiter.settle(waited);
   }
 
   #hopeless(wait: Wait): Waited | undefined {
     if (this.#stopped) return 'stopped';
-    if (isOver(wait)) return 'late';
+    return isOver(wait) ? 'late' : this.#obstacle();
+  }
+
+  #obstacle(): Waited | undefined {
+    if (this.#contact.isCutOff()) return 'cut-off';
     return this.#isCrowded() ? 'crowded' : undefined;
   }
 
@@ -81,20 +93,26 @@ export class AppliedIndex {
   }
 
   #enter(waiter: Waiter): void {
-    // An index is also reached where a snapshot leaps over it.
-    if (this.#waiters.size === 0)
-      this.#unlisten = this.#group.onApplied(
-        ({ entry }) => this.#applied(entry.index),
-        (index) => this.#applied(index),
-      );
+    if (this.#waiters.size === 0) this.#listen();
     this.#waiters.add(waiter);
     this.#group.memory.reads.take(WAITER_BYTES);
     this.#soonest = Math.min(this.#soonest, waiter.index);
   }
 
+  #listen(): void {
+    // An index is also reached where a snapshot leaps over it.
+    this.#unlisten = this.#group.onApplied(
+      ({ entry }) => this.#applied(entry.index),
+      (index) => this.#applied(index),
+    );
+    this.#unwatch = this.#contact.onCutOff(() => this.#settleAll('cut-off'));
+  }
+
   #leave(waiter: Waiter): void {
     if (this.#waiters.delete(waiter)) this.#group.memory.reads.release(WAITER_BYTES);
-    if (this.#waiters.size === 0) this.#unlisten();
+    if (this.#waiters.size > 0) return;
+    this.#unlisten();
+    this.#unwatch();
   }
 
   #applied(index: number): void {

@@ -4,6 +4,7 @@
  * ```
  *            ┌─ an item it may have became pending, or its queue was resumed ─▶ offered
  *  parked ───┼─ its time is up, or its caller is gone ─────────────────────────▶ late
+ *            ├─ the node is cut off from the majority ─────────────────────────▶ late, or stopped
  *            └─ the node stops ────────────────────────────────────────────────▶ stopped
  * ```
  *
@@ -22,6 +23,7 @@ import type { Claimer } from '../projections/work-queue/shape.ts';
 import { WORK, type WorkRow } from '../projections/work-queue/work-table.ts';
 import type { Group } from '../protocols/coordinator/group.ts';
 import { WAITER_BYTES } from './applied-index.ts';
+import { type Contact, SELF_SUFFICIENT } from './group-contact.ts';
 
 /** Claims that may be parked at once; beyond it a claim is answered at once, with `backpressure`. */
 export const PARKED_MAX = 10_000;
@@ -50,14 +52,17 @@ type Change = AppliedEntry['changes'][number];
 export class ParkedClaims {
   readonly #group: Group;
   readonly #clock: Clock;
+  readonly #contact: Contact;
   /** In the order of their coming. */
   readonly #waiters = new Set<Waiter>();
   #unlisten: () => void = () => undefined;
+  #unwatch: () => void = () => undefined;
   #stopped = false;
 
-  constructor(group: Group, clock: Clock) {
+  constructor(group: Group, clock: Clock, contact = SELF_SUFFICIENT) {
     this.#group = group;
     this.#clock = clock;
+    this.#contact = contact;
   }
 
   get size(): number {
@@ -77,11 +82,24 @@ export class ParkedClaims {
   /** Everyone who is parked is told so; nobody can park afterwards. */
   stop(): void {
     this.#stopped = true;
-    for (const waiter of this.#waiters) waiter.settle('stopped');
+    this.#settleAll('stopped');
+  }
+
+  #settleAll(parked: Parked): void {
+    for (const waiter of this.#waiters) waiter.settle(parked);
+  }
+
+  /** Without a leader, `late` is answered with `no-leader`. A learner keeps its leader, and needs another refusal. */
+  get #cutOff(): Parked {
+    return this.#group.leader === undefined ? 'late' : 'stopped';
   }
 
   #hopeless({ within }: Parking): Parked | undefined {
     if (this.#stopped) return 'stopped';
+    return this.#contact.isCutOff() ? this.#cutOff : this.#obstacle(within);
+  }
+
+  #obstacle(within: Milliseconds): Parked | undefined {
     if (within <= 0) return 'late';
     return this.#isCrowded() ? 'crowded' : undefined;
   }
@@ -113,29 +131,31 @@ export class ParkedClaims {
   }
 
   #enter(waiter: Waiter): void {
-    if (this.#waiters.size === 0)
-      this.#unlisten = this.#group.onApplied(
-        (applied) => this.#applied(applied),
-        () => this.#wakeAll(),
-      );
+    if (this.#waiters.size === 0) this.#listen();
     this.#waiters.add(waiter);
     this.#group.memory.clients.take(waiter.bytes);
   }
 
+  #listen(): void {
+    // A snapshot may bring any item. A waiter that finds nothing parks again.
+    this.#unlisten = this.#group.onApplied(
+      (applied) => this.#applied(applied),
+      () => this.#settleAll('offered'),
+    );
+    this.#unwatch = this.#contact.onCutOff(() => this.#settleAll(this.#cutOff));
+  }
+
   #leave(waiter: Waiter): void {
     if (this.#waiters.delete(waiter)) this.#group.memory.clients.release(waiter.bytes);
-    if (this.#waiters.size === 0) this.#unlisten();
+    if (this.#waiters.size > 0) return;
+    this.#unlisten();
+    this.#unwatch();
   }
 
   #applied({ changes }: AppliedEntry): void {
     const offered = changes.flatMap(offeredBy);
     if (offered.length > 0) this.#offer(offered);
     for (const queue of changes.flatMap(resumedBy)) this.#wakeAllOf(queue);
-  }
-
-  /** What a snapshot brought nobody has told apart: whoever finds nothing parks again. */
-  #wakeAll(): void {
-    for (const waiter of this.#waiters) waiter.settle('offered');
   }
 
   #offer(rows: readonly WorkRow[]): void {

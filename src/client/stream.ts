@@ -107,9 +107,11 @@ function cutWhenSilent(socket: Socket, clock: Clock): () => void {
     if (left <= 0) socket.terminate();
     else cancel = clock.after(left, look);
   };
-  socket.on('message', () => {
-    heardAt = clock.monotonic();
-  });
+  // A connection without a subscription gets only pings while it is idle.
+  for (const event of ['message', 'ping'])
+    socket.on(event, () => {
+      heardAt = clock.monotonic();
+    });
   look();
   return () => cancel();
 }

@@ -40,8 +40,10 @@ test('a cursor beyond everything that is committed is of another history, at a f
 test('a node that reaches nobody says so to a client that is ahead of it, and does not call that another history', async () => {
   const [first, second, alone] = await startCluster(3);
   for (const { node } of [first!, second!]) await node.stop();
-  const { status, body } = await alone!.ask('/v1/stream?after=1000');
-  expect([status, body['code']]).toEqual([503, 'no-leader']);
+  for (const path of ['/v1/stream?after=1000', '/v1/log?after=1000']) {
+    const { status, body } = await alone!.ask(path);
+    expect([path, status, body['code']]).toEqual([path, 503, 'no-leader']);
+  }
   // Nor does it say that there is no work, or that it handed over.
   for (const [path, asked] of [
     ['/v1/work/claim', { node_id: 'gpu-1' }],

@@ -16,6 +16,7 @@ import type { Group } from '../../protocols/coordinator/group.ts';
 import { TYPE_FILTER } from '../type-filter.ts';
 import type { ServedNode } from '../served-node.ts';
 import { Groups, LogEntry, LogPage, LogRange, LogStats } from '../responses/log.ts';
+import { CUT_OFF } from '../group-contact.ts';
 import { divergence } from '../history.ts';
 import { behind } from '../stream/ahead.ts';
 import { problem, type Problem } from '../wire/problem.ts';
@@ -78,14 +79,20 @@ async function arrived(asked: Range): Promise<Problem | undefined> {
       { index, ...particulars },
     );
   }
-  await news(asked);
-  return undefined;
+  return news(asked);
 }
 
-async function news({ serving, group, query: { after, wait }, incoming }: Range): Promise<void> {
-  if (wait === 0) return;
+async function news({
+  serving,
+  group,
+  query: range,
+  incoming,
+}: Range): Promise<Problem | undefined> {
+  const { after, wait } = range;
+  if (wait === 0) return undefined;
   const signal = incoming.gone();
-  await serving.applied(group).reaches({ index: after + 1, within: wait, signal });
+  const waited = await serving.applied(group).reaches({ index: after + 1, within: wait, signal });
+  return waited === 'cut-off' ? CUT_OFF : undefined;
 }
 
 function json(group: Group, { entries: found, covered }: Found): Reply {

@@ -240,6 +240,7 @@ const WAITS: Readonly<Record<Exclude<Waited, 'reached'>, readonly [ProblemCode, 
   late: ['behind', 'check the index, allow a longer timeout'],
   crowded: ['backpressure', 'too many reads wait already, so try again later'],
   stopped: ['shutting-down', 'this node is stopping, so try again later'],
+  'cut-off': ['no-leader', 'this node has lost contact with the majority, so try again later'],
 };
 
 export function notApplied(waited: keyof typeof WAITS, entry: string, members = {}): Problem {

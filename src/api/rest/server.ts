@@ -14,6 +14,7 @@ import { Guard } from '../access/guard.ts';
 import { permittedReads } from '../access/permitted-reads.ts';
 import { SESSION_ENDPOINTS } from '../access/session-endpoints.ts';
 import { AppliedIndex } from '../applied-index.ts';
+import { Contacts } from '../contacts.ts';
 import type { FaultLog } from '../fault-log.ts';
 import { Metrics } from '../metrics.ts';
 import { PAGE } from '../page/page.ts';
@@ -138,7 +139,8 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
   const server = listener(node, log, options.tls);
   server.server.maxConnections = SOCKETS_MAX;
   const metrics = new Metrics(node);
-  const serving = servingOf({ node, metrics, access }, server);
+  const contacts = new Contacts(node.main, node.clock);
+  const serving = servingOf({ node, metrics, access }, server, contacts);
   acceptJson(server);
   guard(server, node, access);
   measure(server, metrics);
@@ -148,6 +150,7 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
     metrics,
     log,
     applied: serving.applied,
+    contacts,
     access,
     readsOf: permittedReads(ENDPOINTS, serving),
     callsOf: callRouter(ENDPOINTS, serving),
@@ -197,12 +200,15 @@ export function useCertificate({ server }: FastifyInstance, { cert, key }: Certi
 function servingOf(
   parts: Pick<Shared, 'node' | 'metrics' | 'access'>,
   server: FastifyInstance,
+  contacts: Contacts,
 ): Shared {
   const { node } = parts;
   // A group that left memory takes its waiters' place with it: it does not leave while anybody waits.
   const waiting = new WeakMap<Group, AppliedIndex>();
-  const claims = new ParkedClaims(node.main, node.clock);
+  const claims = new ParkedClaims(node.main, node.clock, contacts.of(node.main));
+  server.server.once('listening', () => contacts.start());
   server.addHook('preClose', (done) => {
+    contacts.stop();
     claims.stop();
     for (const group of node.groups()) waiting.get(group)?.stop();
     done();
@@ -211,7 +217,7 @@ function servingOf(
     ...parts,
     claims,
     applied: (group) => {
-      const applied = waiting.get(group) ?? new AppliedIndex(group, node.clock);
+      const applied = waiting.get(group) ?? new AppliedIndex(group, node.clock, contacts.of(group));
       waiting.set(group, applied);
       return applied;
     },

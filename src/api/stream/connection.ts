@@ -3,7 +3,7 @@
  *
  * ```
  *  open ─▶ leaving: what is under way is answered ─▶ closed
- *    └──── bad frame 4400 · token gone 4401 · no progress 4408 · compacted 4410 · the client ────▲
+ *    └── bad frame 4400 · token gone 4401 · no progress 4408 · compacted 4410 · cut off 4503 · the client ──▲
  * ```
  *
  * While the client takes nothing, nothing more is read from it either, so answers cannot pile up.
@@ -15,9 +15,11 @@ import type { Group } from '../../protocols/coordinator/group.ts';
 import type { Caller } from '../access/roles.ts';
 import type { AnswerCall } from '../rest/call-router.ts';
 import type { AskPath } from '../rest/query-router.ts';
+import { type Contact, CUT_OFF } from '../group-contact.ts';
 import { type Divergence, divergence } from '../history.ts';
 import { invalid, problem, type Problem } from '../wire/problem.ts';
 import { Calls } from './calls.ts';
+import { Liveness } from './liveness.ts';
 import {
   type Asking,
   type Message,
@@ -25,7 +27,7 @@ import {
   readFrameText,
   unknownMember,
 } from './messages.ts';
-import { Outlet } from './outlet.ts';
+import { Outlet, STALL_MS_MAX } from './outlet.ts';
 import { type Answers, Proposals } from './proposals.ts';
 import { Reads } from './reads.ts';
 import { Replies } from './replies.ts';
@@ -43,6 +45,7 @@ export const CLOSE = {
   compacted: 4410,
   diverged: 4412,
   stopping: 4503,
+  cutOff: 4503,
 } as const;
 
 /** After this a connection that does not close is cut. */
@@ -58,6 +61,7 @@ interface ConnectionOptions extends Pick<
   readonly history: string | undefined;
   readonly answers: Answers;
   readonly group: Group;
+  readonly contact: Contact;
   readonly caller: Caller;
   /** Whether the token that the client came with is still accepted, with the same role. */
   readonly isAdmitted: () => boolean;
@@ -79,6 +83,7 @@ export class Connection {
   readonly #socket: WebSocket;
   readonly #options: ConnectionOptions;
   readonly #outlet: Outlet;
+  readonly #liveness: Liveness;
   readonly #subscription: Following;
   readonly #replies: Replies;
   readonly #proposals: Proposals;
@@ -87,13 +92,16 @@ export class Connection {
   readonly #closed: Promise<void>;
   readonly #closing = new AbortController();
   #cancelCut: () => void = () => undefined;
+  #unwatch: () => void = () => undefined;
 
   constructor(socket: WebSocket, options: ConnectionOptions) {
     const { clock, memory } = options;
     this.#socket = socket;
     this.#options = options;
     const untaken = memory.answers;
-    this.#outlet = new Outlet(socket, { clock, untaken, onRoom: () => this.#hasRoom() });
+    this.#liveness = new Liveness(socket);
+    const onFrame = (length: number): void => this.#liveness.sent(length);
+    this.#outlet = new Outlet(socket, { clock, untaken, onFrame, onRoom: () => this.#hasRoom() });
     this.#replies = new Replies(this.#outlet);
     const answering = { ...options, outlet: this.#outlet, replies: this.#replies };
     this.#proposals = new Proposals(answering);
@@ -111,7 +119,8 @@ export class Connection {
   }
 
   start(): void {
-    const { group, after, history } = this.#options;
+    const { group, after, history, contact } = this.#options;
+    if (after !== 'none') this.#unwatch = contact.onCutOff(() => this.#cutOff());
     const obstacle = after === 'none' ? undefined : divergence(group, { index: after, history });
     if (obstacle === undefined) this.#subscription.start();
     else this.#diverged(obstacle);
@@ -120,13 +129,22 @@ export class Connection {
   /** The heartbeat: says how far the client is, or gives up on one that takes nothing, or whose group or token is gone. */
   beat(): void {
     this.#proposals.beat();
+    this.#checkLiveness();
     if (this.#options.isAdmitted()) this.#goOn();
     else this.#turnAway();
   }
 
+  #checkLiveness(): void {
+    this.#liveness.beat();
+    // A waiting claim would be granted an item that nobody receives.
+    if (this.#liveness.isSilent) this.#calls.abandonAll();
+    // Pongs may not be read while the outlet is full. Its own limit applies then.
+    if (this.#liveness.isDead && this.#outlet.hasRoom) this.#sendAway(STALL_MS_MAX);
+  }
+
   #goOn(): void {
     if (!this.#options.isServed()) void this.leave();
-    else if (this.#outlet.isStalled) this.#sendAway();
+    else if (this.#outlet.isStalled) this.#sendAway(this.#outlet.patience);
     else if (this.#outlet.hasRoom) this.#subscription.progress();
     // Wakes a replay that waits for its client, so that it frees its memory if other replays need it.
     else this.#subscription.pump();
@@ -155,6 +173,7 @@ export class Connection {
 
   async #gone(): Promise<void> {
     this.#cancelCut();
+    this.#unwatch();
     this.#outlet.gone();
     this.#closing.abort();
     this.#calls.abandonAll();
@@ -164,6 +183,7 @@ export class Connection {
   }
 
   #hasRoom(): void {
+    this.#liveness.reset();
     if (this.#socket.isPaused) this.#socket.resume();
     // First, or entries take the room again.
     this.#reads.pump();
@@ -221,6 +241,12 @@ export class Connection {
     this.#socket.close(CLOSE.newHistory, `a new history begins; resume after ${covered}`);
   }
 
+  #cutOff(): void {
+    this.#unwatch();
+    this.#fail(CUT_OFF, CLOSE.cutOff);
+    this.#cutSoon();
+  }
+
   #turnAway(): void {
     this.#fail(TOKEN_GONE, CLOSE.tokenGone);
     this.#cutSoon();
@@ -231,12 +257,12 @@ export class Connection {
     this.#socket.close(code, found.detail.slice(0, 100));
   }
 
-  #sendAway(): void {
+  #sendAway(waited: number): void {
     const { covered } = this.#subscription;
     this.#outlet.message({ kind: 'goaway', reason: 'no_progress', resume_after: covered });
     this.#socket.close(
       CLOSE.noProgress,
-      `the client read nothing for ${this.#outlet.patience} ms; resume after ${covered}`,
+      `the client read nothing for ${waited} ms; resume after ${covered}`,
     );
     // The farewell waits behind everything else that was not taken.
     this.#cutSoon();

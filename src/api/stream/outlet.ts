@@ -22,7 +22,7 @@ import { offHeap } from '../wire/off-heap.ts';
 const BUFFERED_HIGH = 1024 * 1024;
 const BUFFERED_LOW = 256 * 1024;
 /** A client that takes nothing for so long is sent away; it knows where to resume. */
-const STALL_MS_MAX: Milliseconds = 60_000;
+export const STALL_MS_MAX: Milliseconds = 60_000;
 const CROWDED_STALL_MS_MAX: Milliseconds = 5_000;
 
 const TEXT = { binary: false } as const;
@@ -40,6 +40,8 @@ interface OutletOptions {
   /** Of all that the clients of this node have not taken. */
   readonly untaken: ByteBudget;
   readonly onRoom: () => void;
+  /** Called after each frame, with its length. */
+  readonly onFrame?: (length: number) => void;
 }
 
 export class Outlet {
@@ -47,6 +49,7 @@ export class Outlet {
   readonly #clock: Clock;
   readonly #untaken: ByteBudget;
   readonly #onRoom: () => void;
+  readonly #onFrame: (length: number) => void;
   readonly #sent = (error?: Error | null): void => {
     this.#count();
     // What a socket lets go of when it fails was taken by nobody.
@@ -57,11 +60,15 @@ export class Outlet {
   #counted = 0;
   #isGone = false;
 
-  constructor(socket: Socket, { clock, untaken, onRoom }: OutletOptions) {
+  constructor(
+    socket: Socket,
+    { clock, untaken, onRoom, onFrame = () => undefined }: OutletOptions,
+  ) {
     this.#socket = socket;
     this.#clock = clock;
     this.#untaken = untaken;
     this.#onRoom = onRoom;
+    this.#onFrame = onFrame;
   }
 
   /** Whether anybody is there to take it. */
@@ -91,6 +98,7 @@ export class Outlet {
   frame(text: string | Buffer): void {
     if (!this.isOpen) return;
     this.#socket.send(offHeap(text), TEXT, this.#sent);
+    this.#onFrame(text.length);
     this.#count();
     if (this.#holdsEnough) this.#drainedAt ??= this.#clock.monotonic();
   }

@@ -8,6 +8,7 @@
  *
  * With `after=none` there are only answers. A query that is not valid is answered over HTTP, before
  * anything is upgraded, and so is a client that is further than this node comes in time (`ahead.ts`).
+ * A node that is cut off from the majority of the group takes no subscriber.
  */
 import websocket from '@fastify/websocket';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -21,6 +22,8 @@ import type { Access } from '../access/access.ts';
 import type { ReadsOf } from '../access/permitted-reads.ts';
 import type { Caller } from '../access/roles.ts';
 import type { AppliedIndex } from '../applied-index.ts';
+import type { Contacts } from '../contacts.ts';
+import { CUT_OFF } from '../group-contact.ts';
 import { HISTORY_HEADER } from '../history.ts';
 import type { Metrics } from '../metrics.ts';
 import type { FaultLog } from '../fault-log.ts';
@@ -93,6 +96,7 @@ interface StreamsOptions {
   readonly metrics: Metrics;
   readonly log: FaultLog;
   readonly applied: (group: Group) => AppliedIndex;
+  readonly contacts: Contacts;
   readonly access: Access;
   readonly readsOf: ReadsOf;
   readonly callsOf: (caller: Caller) => AnswerCall;
@@ -103,6 +107,7 @@ export class Streams {
   readonly #metrics: Metrics;
   readonly #log: FaultLog;
   readonly #applied: (group: Group) => AppliedIndex;
+  readonly #contacts: Contacts;
   readonly #access: Access;
   readonly #readsOf: ReadsOf;
   readonly #callsOf: StreamsOptions['callsOf'];
@@ -112,11 +117,12 @@ export class Streams {
   #opened = 0;
   #cancelBeat: () => void = () => undefined;
 
-  constructor({ node, metrics, log, applied, access, readsOf, callsOf }: StreamsOptions) {
+  constructor({ node, metrics, log, applied, contacts, access, readsOf, callsOf }: StreamsOptions) {
     this.#node = node;
     this.#metrics = metrics;
     this.#log = log;
     this.#applied = applied;
+    this.#contacts = contacts;
     this.#access = access;
     this.#readsOf = readsOf;
     this.#callsOf = callsOf;
@@ -162,9 +168,13 @@ export class Streams {
   async #refusal(request: FastifyRequest): Promise<Problem | undefined> {
     const read = queryIn(request);
     if (read.kind === 'faults') return invalid(read.faults);
-    if ((await this.#node.wake(read.value.group)) === undefined)
-      return unknownGroup(read.value.group);
-    return this.#crowded();
+    const group = await this.#node.wake(read.value.group);
+    if (group === undefined) return unknownGroup(read.value.group);
+    return this.#cutOff(group, read.value) ?? this.#crowded();
+  }
+
+  #cutOff(group: Group, { after }: Asked): Problem | undefined {
+    return after !== 'none' && this.#contacts.of(group).isCutOff() ? CUT_OFF : undefined;
   }
 
   #crowded(): Problem | undefined {
@@ -203,6 +213,7 @@ export class Streams {
     socket.once('close', () => clients.release(bytes));
     const connection = new Connection(socket, {
       group,
+      contact: this.#contacts.of(group),
       isServed: () => this.#node.group(asked.group) === group,
       memory: this.#node.main.memory,
       hub: this.#hubOf(group),
