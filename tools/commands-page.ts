@@ -20,7 +20,7 @@ Every change is a command: an entry of the log. \`POST /v1/commands\` takes any 
 \`\`\`
 
 Each command names the least role that may propose it. The leader proposes *duties* by itself when time has passed, and the
-*engine* proposes what concerns agreement; clients cannot. Commands of rules version 2 need
+*engine* proposes what concerns agreement; clients cannot. Commands and fields that name a rules version need
 [the end of the upgrade](upgrading.md). \`GET /v1/commands\` answers the same as JSON Schema.
 
 This page is made of the schemas: \`npx tsx tools/make-commands-page.ts\` writes it anew.

@@ -8,8 +8,13 @@ import {
 } from './calls.ts';
 import type { DcManager, Job, Page, Written } from './types.ts';
 
+interface Led {
+  /** The fencing token of the gate that leads the job. The command is refused if that gate was replaced. */
+  readonly token?: number;
+}
+
 /** What a gate says of a job; what is left out stays as it is. */
-interface JobReport {
+interface JobReport extends Led {
   readonly status?: Job['status'];
   readonly target_dcs?: readonly string[];
   readonly submission?: Readonly<Record<string, unknown>>;
@@ -24,7 +29,7 @@ interface Leader {
   readonly leader_addr?: string;
 }
 
-interface Manager {
+interface Manager extends Led {
   readonly manager_id: string;
   readonly manager_addr?: string;
 }
@@ -47,7 +52,7 @@ interface DcReport {
   readonly rate_milli?: number;
   readonly elapsed_ms?: number;
   readonly errors?: readonly string[];
-  /** The token of the manager. The report is refused if another manager has taken over. */
+  /** The token of the manager, or of the gate that leads the job. The report is refused if its holder was replaced. */
   readonly token?: number;
 }
 
@@ -71,8 +76,10 @@ export class JobCalls {
     return this.#calls.command('PUT', path`/v1/jobs/${job_id}`, report, options);
   }
 
-  delete(job_id: string, options?: WriteOptions): Promise<Written> {
-    return this.#calls.command('DELETE', path`/v1/jobs/${job_id}`, {}, options);
+  /** Deletes a job. With `{ job_id, token }`, only while that token leads it. */
+  delete(job: string | (Led & Pick<Place, 'job_id'>), options?: WriteOptions): Promise<Written> {
+    const { job_id, ...led } = typeof job === 'string' ? { job_id: job } : job;
+    return this.#calls.command('DELETE', path`/v1/jobs/${job_id}`, led, options);
   }
 
   /** Makes a gate the leader of a job that nobody leads. @throws QuorateError `already-claimed` */

@@ -95,6 +95,24 @@ describe.each(['start', 'complete', 'fail'])('POST /work/%s', (verb) => {
   });
 });
 
+test('every door refuses the token of a gate until the upgrade is finished, and that of a replaced gate after it', async () => {
+  await node.group.propose({ type: 'raise_rules_version', data: { version: 2 } }, 'control');
+  await ask.put('/v1/jobs/j');
+  const lead = (): Promise<Said> => ask.put('/v1/jobs/j/leader', { leader_id: 'g' });
+  const { token } = (await lead()).body;
+  await lead();
+  const attempts = (): Promise<readonly Said[]> =>
+    Promise.all([
+      ask.put('/v1/jobs/j', { token, status: 'failed' }),
+      ask.send('DELETE', `/v1/jobs/j?token=${token}`),
+      ask.post('/v1/commands', { type: 'delete_job', data: { job_id: 'j', token } }),
+    ]);
+  for (const { text } of await attempts()) expect(text).toContain('needs rules version 3');
+  await node.group.propose({ type: 'raise_rules_version', data: { version: 3 } }, 'control');
+  for (const { body } of await attempts()) expect(body.code).toBe('stale-token');
+  expect((await ask.get('/v1/jobs/j')).body['status']).toBe('submitted');
+});
+
 describe('/raft/lock', () => {
   const acquire = async (owner: string, headers = {}): Promise<Said['body']> =>
     (await ask.post('/raft/lock/l', { owner }, headers)).body;

@@ -149,6 +149,19 @@ test('a datacenter of a job is claimed by one manager, and taken over with its t
   expect((await ask('jobs managers --job load')).out).toMatch(/^load +east +m2 /m);
 });
 
+test('a replaced gate neither names a manager nor deletes the job', async () => {
+  await ask('upgrade finish');
+  await ask('jobs submit fenced');
+  const lead = async (): Promise<string | undefined> =>
+    /token (\d+)/.exec((await ask('jobs lead fenced --as g1')).out)?.[1];
+  const [replaced, current] = [await lead(), await lead()];
+  for (const words of ['manage fenced east --as m1', 'delete fenced']) {
+    const refused = await ask(`jobs ${words} --gate-token ${replaced}`);
+    expect(refused).toMatchObject({ exit: 1, err: expect.stringContaining('g1 holds it') });
+    expect(await ask(`jobs ${words} --gate-token ${current}`)).toMatchObject({ exit: 0 });
+  }
+});
+
 test('the fleet is checked, and what is missing ends the command with 1', async () => {
   await fetch(`${url}/v1/upgrade`, { method: 'POST' });
   const client = connect(url);

@@ -184,6 +184,7 @@ function scriptOf({ clock, group, engine }: Writing): Script {
 /** Goes on until every type of command had an effect. */
 async function complete(writing: Writing): Promise<void> {
   const steps = hurried(fc.sample(anyStep, { seed: SEED, numRuns: MORE_STEPS_MAX }), 5_000);
+  await failDependency(writing);
   for (let from = 0; missing(writing.effective).length > 0; from += TOGETHER) {
     if (from >= steps.length)
       throw new Error(`never applied: ${missing(writing.effective).join(', ')}`);
@@ -195,6 +196,25 @@ async function complete(writing: Writing): Promise<void> {
   }
   await retryWithKeys(scriptOf(writing));
   await retryInSessions(scriptOf(writing));
+}
+
+/** Random histories use few ids of items, and may never again have a dependency that fails. */
+async function failDependency(writing: Writing): Promise<void> {
+  const [queue, work_id] = ['scripted', 'dependency'];
+  const dependent = {
+    queue,
+    work_id: 'dependent',
+    depends_on: [work_id],
+    on_dependency_failure: 'fail',
+  };
+  const intents = [
+    { type: 'add_work', data: { queue, work_id } },
+    { type: 'add_work', data: dependent },
+    { type: 'cancel_work', data: { work_id } },
+    { type: 'settle_dependents', data: { items: [{ which: 0, work_id: dependent.work_id }] } },
+  ];
+  for (const intent of intents)
+    await writeTogether(writing, [{ pause: 0, before: 'nothing', extras: {}, intent }]);
 }
 
 /** Some types need a state that is rare and short, so chance alone seldom draws them in time. */

@@ -24,6 +24,7 @@ import { GROUPS } from '../../src/projections/groups/group-table.ts';
 import { SEALED_LOGS } from '../../src/projections/groups/sealed-logs.ts';
 import { type ClaimKind, JOB_CLAIMS } from '../../src/projections/jobs/claim-table.ts';
 import { JOB_STATUSES } from '../../src/projections/jobs/job-states.ts';
+import { JOBS as JOB_ROWS } from '../../src/projections/jobs/job-table.ts';
 import { DC_STATUSES } from '../../src/projections/jobs/result-table.ts';
 import { LOCKS } from '../../src/projections/locks/lock-table.ts';
 import type { Machine } from '../../src/projections/machine/machine.ts';
@@ -216,6 +217,21 @@ function claimsOf(kind: ClaimKind, columns: readonly string[]): Target {
   };
 }
 
+const CHANGED_JOBS: Target = {
+  columns: ['job_id', 'fencing_token'],
+  rows: ({ tables }) =>
+    [...tables.of(JOB_ROWS).select('by_id', [])].map(({ job_id, changed_index }) => ({
+      job_id,
+      fencing_token: changed_index,
+    })),
+};
+
+/** Sent by the gate that leads a job, with its token where the rules take one. */
+function byLeader(machine: Machine, data: Data): Data {
+  const columns = rulesInForce(machine.tables) < 3 ? ['job_id'] : ['job_id', 'token'];
+  return at(claimsOf('gate_leader', columns))(machine, data);
+}
+
 function dcJobs(isMeant: (row: DcJobRow) => boolean): Target {
   return {
     columns: ['job_id', 'dc_id'],
@@ -301,7 +317,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   no_op: recipe({ leader_id: node }),
   configuration: recipe({ voters: members, outgoing: members, learners: members }),
   correct_clock: recipe({ ahead: fc.integer({ min: -60_000, max: 60_000 }) }),
-  raise_rules_version: recipe({ version: fc.constantFrom(2, 2, 2, 3, 4) }),
+  raise_rules_version: recipe({ version: fc.constantFrom(2, 2, 3, 3, 5) }),
   state_root: recipe({
     at_index: fc.nat(60),
     digest: HASH,
@@ -495,7 +511,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   delete_job: recipe({ job_id: job }),
   set_target_dcs: recipe({ job_id: job, target_dcs: fc.array(datacenter, { maxLength: 3 }) }),
   add_target_dc: recipe({ job_id: job, dc_id: datacenter }),
-  set_callback: recipe({ job_id: job, callback_addr: fc.constant('10.0.0.9:80') }),
+  set_callback: recipe({ which, job_id: job, callback_addr: fc.constant('10.0.0.9:80') }, byLeader),
   remove_callback: recipe({ job_id: job }),
   set_job_submission: recipe({ job_id: job, submission: json }),
   cleanup_old_jobs: recipe({ max_age_seconds: fc.constantFrom(0, 60, 86_400) }),
@@ -530,7 +546,10 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
     { which, job_id: job, token },
     at(claimsOf('gate_leader', ['job_id', 'token'])),
   ),
-  process_leadership_claim: recipe({ job_id: job, claimer_id: node, fencing_token: token }),
+  process_leadership_claim: recipe(
+    { which, job_id: job, claimer_id: node, fencing_token: token },
+    at(CHANGED_JOBS),
+  ),
   update_dc_manager: recipe(
     {
       which,

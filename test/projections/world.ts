@@ -12,6 +12,7 @@ import type {
   Reading,
   ReadonlyTables,
 } from '../../src/projections/machine/projection.ts';
+import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 
 export interface WorldOptions {
@@ -45,6 +46,13 @@ export class World {
   /** Of a question that is asked now. */
   get reading(): Reading {
     return this.machine.readingAt(this.now);
+  }
+
+  /** Puts each rules version in force, up to the given one. */
+  raiseRules(to = RULES_VERSION): this {
+    for (let version = this.moment.rules + 1; version <= to; version += 1)
+      this.do('raise_rules_version', { version });
+    return this;
   }
 
   /** Turns the clock. */

@@ -146,8 +146,6 @@ const PROBLEMS = [
   'conflict',
 ] as const;
 
-const RELEASES = new Set(['release_gate_leadership', 'release_lease']);
-
 function write([type, [method, path]]: readonly [string, readonly [Method, string]]): Endpoint {
   return command({
     method,
@@ -155,7 +153,7 @@ function write([type, [method, path]]: readonly [string, readonly [Method, strin
     type,
     inAnyGroup: true,
     // Some clients drop the body of a DELETE.
-    ...(RELEASES.has(type) && { query: { token: INDEX.optional() } }),
+    ...(method === 'DELETE' && { query: { token: INDEX.optional() } }),
     problems: PROBLEMS,
   });
 }

@@ -74,11 +74,27 @@ function submit(jobs: Command, surroundings: Surroundings): void {
       ),
     );
   acts(command, surroundings, submitJob);
-  const remove = writes(jobs.command('delete'))
+  const remove = writes(fenced(jobs.command('delete')))
     .description('delete a job with its claims and results')
     .argument('<job-id>')
     .addHelpText('after', examples('quorate jobs delete load-test-7'));
   acts(remove, surroundings, deleteJob);
+}
+
+function fenced(command: Command): Command {
+  return command.option(
+    '--gate-token <fencing-token>',
+    'the token that `jobs lead` printed; refused if that gate was replaced',
+    wholeNumber,
+  );
+}
+
+interface Fenced {
+  readonly gateToken?: number;
+}
+
+function tokenIn({ gateToken }: Fenced): { readonly token?: number } {
+  return gateToken === undefined ? {} : { token: gateToken };
 }
 
 /** Who claims, and in whose place. */
@@ -99,7 +115,7 @@ function claim(jobs: Command, surroundings: Surroundings): void {
     .addHelpText('after', examples('quorate jobs lead load-test-7 --as gate-1'));
   acts(lead, surroundings, leadJob);
   const manage = claims(
-    jobs.command('manage').argument('<job-id>').argument('<datacenter>'),
+    fenced(jobs.command('manage')).argument('<job-id>').argument('<datacenter>'),
     'manager',
   )
     .description('claim a datacenter of a job for a manager, and print its fencing token')
@@ -226,11 +242,13 @@ async function submitJob(service: Service, submitting: Submitting, id: string): 
 
 async function deleteJob(
   service: Service,
-  writing: Writing & InGroup,
+  writing: Writing & InGroup & Fenced,
   id: string,
 ): Promise<Report> {
   return written(
-    await service.client.jobs.in(writing.group).delete(id, writeCall(service, writing)),
+    await service.client.jobs
+      .in(writing.group)
+      .delete({ job_id: id, ...tokenIn(writing) }, writeCall(service, writing)),
     `${id} is deleted`,
   );
 }
@@ -255,13 +273,14 @@ async function leadJob(service: Service, claiming: Claiming, id: string): Promis
 
 async function manageJob(
   service: Service,
-  claiming: Claiming,
+  claiming: Claiming & Fenced,
   job_id: string,
   dc_id: string,
 ): Promise<Report> {
   const { as: manager_id, address, takeOver } = claiming;
   const manager = {
     manager_id,
+    ...tokenIn(claiming),
     ...(address !== undefined && { manager_addr: address }),
     ...(takeOver !== undefined && { seen_token: takeOver }),
   };

@@ -1,8 +1,8 @@
 /** What the commands of managers have in common: they name a job in a datacenter, and ask states and tokens first. */
 import { z } from 'zod';
 import type { Traffic } from '../../log/traffic.ts';
-import { type ClaimPlace, heldClaim, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
-import { stale } from '../jobs/claims.ts';
+import { type ClaimPlace, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
+import { checkToken } from '../jobs/claims.ts';
 import { illegal } from '../jobs/job-states.ts';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import type { Refusal } from '../machine/outcome.ts';
@@ -96,8 +96,7 @@ function deposed(
   data: DcJobPlace & { readonly token?: number | null },
 ): Refusal | undefined {
   if (typeof data.token !== 'number') return undefined;
-  const row = heldClaim(ruling.tables, dcJobLeader(data), ruling);
-  return row?.token === data.token ? undefined : stale(row);
+  return checkToken(ruling, dcJobLeader(data), data.token);
 }
 
 /** The last change of the job itself, or of who leads it. */

@@ -1,11 +1,11 @@
 /** Who leads a job, who manages it in each datacenter, and which gate has a lease there. */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import type { Refusal } from '../machine/outcome.ts';
 import type { Decision, Ruling } from '../machine/projection.ts';
-import { claimKey, type ClaimPlace, type ClaimRow, heldClaim, JOB_CLAIMS } from './claim-table.ts';
-import { claim, emitRelease, release, stale, ungranted } from './claims.ts';
-import { ADDRESS, JOB, jobCommand } from './job-command.ts';
+import { claimKey, gateLeader, JOB_CLAIMS } from './claim-table.ts';
+import { claim, emitRelease, release } from './claims.ts';
+import { ADDRESS, gateCommand, JOB, jobCommand } from './job-command.ts';
+import { LEADERSHIP_CLAIM, processLeadershipClaim } from './leadership-claim.ts';
 
 const LEASE_SECONDS_MAX = 24 * 60 * 60;
 const LEASE_SECONDS = 30;
@@ -19,10 +19,6 @@ const LEADING = JOB.extend({
   leader_addr: ADDRESS,
 });
 
-function gateLeader(job_id: string): ClaimPlace {
-  return { kind: 'gate_leader', job_id, dc_id: null };
-}
-
 interface Leading {
   readonly job_id: string;
   readonly leader_id: string;
@@ -33,32 +29,6 @@ interface Leading {
 function lead(ruling: Ruling, { job_id, leader_id, leader_addr, seen_token }: Leading): Decision {
   const place = { ...gateLeader(job_id), seen_token: seen_token ?? null, lease_ms: null };
   return claim(ruling, { ...place, holder: leader_id, address: leader_addr });
-}
-
-const HEARD = JOB.extend({ claimer_id: IDENTIFIER, claimer_addr: ADDRESS, fencing_token: TOKEN });
-type Heard = z.output<typeof HEARD>;
-
-/**
- * A claim that was heard of wins against none and against an older one. One that is repeated changes nothing.
- * The log grants the token, so a claimer cannot name one that shuts out everybody after it.
- */
-function hear(ruling: Ruling, heard: Heard): Decision {
-  const { job_id, claimer_id: holder, claimer_addr: address, fencing_token } = heard;
-  const place = gateLeader(job_id);
-  const row = heldClaim(ruling.tables, place, ruling);
-  if (row !== undefined && row.token >= fencing_token) return outdated(row, holder);
-  return (
-    ungranted(ruling, fencing_token) ??
-    claim(ruling, { ...place, holder, address, ...seen(row), lease_ms: null })
-  );
-}
-
-function outdated(row: ClaimRow, claimer: string): Refusal | undefined {
-  return row.holder === claimer ? undefined : stale(row);
-}
-
-function seen(row: ClaimRow | undefined): { readonly seen_token: number | null } {
-  return { seen_token: row === undefined ? null : row.token };
 }
 
 /** The whole map of a job. */
@@ -89,12 +59,12 @@ export const CLAIM_COMMANDS = {
   }),
   process_leadership_claim: jobCommand('process_leadership_claim', {
     summary:
-      'Make a gate the leader of a job if the job has no leader, or a leader with an older token.',
+      'Confirm the leader of a job, or make a gate the leader of a job that has none. The token must be a current one of this job.',
     traffic: 'control',
-    schema: HEARD,
-    decide: hear,
+    schema: LEADERSHIP_CLAIM,
+    decide: processLeadershipClaim,
   }),
-  update_dc_manager: jobCommand('update_dc_manager', {
+  update_dc_manager: gateCommand('update_dc_manager', {
     summary: 'Make a manager responsible for a job in a datacenter.',
     traffic: 'control',
     schema: DATACENTER.extend({
@@ -110,13 +80,13 @@ export const CLAIM_COMMANDS = {
       return claim(ruling, { ...place, holder, address });
     },
   }),
-  release_dc_managers: jobCommand('release_dc_managers', {
+  release_dc_managers: gateCommand('release_dc_managers', {
     summary: 'Release the claims of all managers of a job.',
     traffic: 'control',
     schema: JOB,
     decide: (ruling, { job_id }) => releaseManagers(ruling, job_id),
   }),
-  create_lease: jobCommand('create_lease', {
+  create_lease: gateCommand('create_lease', {
     summary: 'Grant a gate the lease of one datacenter of a job, unless another gate holds it.',
     traffic: 'control',
     schema: DATACENTER.extend({

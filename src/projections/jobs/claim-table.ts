@@ -35,6 +35,10 @@ export interface ClaimRow extends ClaimPlace {
   readonly changed_index: number;
 }
 
+export function gateLeader(job_id: string): ClaimPlace {
+  return { kind: 'gate_leader', job_id, dc_id: null };
+}
+
 export function claimKey({ kind, job_id, dc_id }: ClaimPlace): string {
   return `${kind}/${job_id}/${dc_id ?? ''}`;
 }

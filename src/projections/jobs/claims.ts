@@ -85,6 +85,12 @@ export function stale(row: ClaimRow | undefined): Refusal {
   return refuse('stale-token', `${holder} holds it with token ${token}`, { holder, token });
 }
 
+/** Refuses a token that is not the one under which the place is held now. */
+export function checkToken(ruling: Ruling, place: ClaimPlace, token: number): Refusal | undefined {
+  const row = heldClaim(ruling.tables, place, ruling);
+  return row?.token === token ? undefined : stale(row);
+}
+
 /** @returns the refusal of a token that is newer than the log */
 export function ungranted(ruling: Ruling, token: number): Refusal | undefined {
   if (token <= ruling.token) return undefined;
@@ -103,7 +109,9 @@ function crowded({ tables }: Ruling, wanted: Wanted): Refusal | undefined {
 /** Gives a claim back, if `token` is the one it was granted with. @returns why not, if so */
 export function release(ruling: Ruling, place: ClaimPlace, token: number): Refusal | undefined {
   const key = claimKey(place);
-  const row = ruling.tables.of(JOB_CLAIMS).get(key);
+  // Rules version 2 also takes the token of a claim that is fenced off or has expired.
+  const { tables, rules } = ruling;
+  const row = rules < 3 ? tables.of(JOB_CLAIMS).get(key) : heldClaim(tables, place, ruling);
   if (row?.token !== token) return stale(row);
   emitRelease(ruling, key);
   return undefined;

@@ -1,7 +1,7 @@
 /** What the commands of jobs have in common: they name a job, and ask its state first. */
 import { z } from 'zod';
 import type { Traffic } from '../../log/traffic.ts';
-import { IDENTIFIER } from '../machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import type { Refusal } from '../machine/outcome.ts';
 import {
   command,
@@ -12,6 +12,8 @@ import {
   type Ruling,
 } from '../machine/projection.ts';
 import { JSON_OBJECT, TEXT } from '../work-queue/work-item.ts';
+import { gateLeader } from './claim-table.ts';
+import { checkToken } from './claims.ts';
 import { illegal, JOB_CELLS, type JobCommand, type JobStatus, type State } from './job-states.ts';
 import { JOBS } from './job-table.ts';
 
@@ -57,6 +59,47 @@ export function jobCommand<Schema extends z.ZodType<Named>>(
     changed: (tables, { job_id }) => tables.of(JOBS).get(job_id)?.changed_index ?? 0,
     decide: (ruling, data) => obstacleTo(ruling.tables, data.job_id, name) ?? decide(ruling, data),
   });
+}
+
+const GATE_TOKEN = TOKEN.nullable()
+  .optional()
+  .describe(
+    'The token of the gate that leads the job. The command is refused if that gate was replaced. Needs rules version 3.',
+  );
+
+/** Nodes of rules version 2 would apply the command without checking the token. */
+const NO_TOKEN_YET = z
+  .never({
+    error: 'needs rules version 3; finish the upgrade of all nodes: `quorate upgrade finish`',
+  })
+  .optional();
+
+/** Returns a schema with an optional `token`, and the schema of rules version 2, which refuses it. */
+export function withToken<Shape extends z.ZodRawShape>(
+  schema: z.ZodObject<Shape>,
+  token: typeof GATE_TOKEN,
+) {
+  const former = [{ until: 3, schema: schema.extend({ token: NO_TOKEN_YET }) }];
+  return { schema: schema.extend({ token }), former };
+}
+
+/** A command of the gate that leads a job. With a `token`, it is refused unless that gate still leads. */
+export function gateCommand<Schema extends z.ZodObject & z.ZodType<Named>>(
+  name: JobCommand,
+  spec: Spec<Schema>,
+): CommandRule {
+  const rule = jobCommand(name, {
+    ...spec,
+    decide: (ruling, data) => replacedGate(ruling, data) ?? spec.decide(ruling, data),
+  });
+  return { ...rule, ...withToken(spec.schema, GATE_TOKEN) };
+}
+
+function replacedGate(
+  ruling: Ruling,
+  { job_id, token }: Named & { readonly token?: number | null },
+): Refusal | undefined {
+  return typeof token === 'number' ? checkToken(ruling, gateLeader(job_id), token) : undefined;
 }
 
 function obstacleTo(tables: ReadonlyTables, job_id: string, name: JobCommand): Refusal | undefined {

@@ -19,7 +19,7 @@ export const SET_JOB = JOB.extend({
   target_dcs: DATACENTERS.optional(),
   submission: BOUNDED_JSON.optional(),
 });
-export type SetJob = z.output<typeof SET_JOB>;
+export type SetJob = z.output<typeof SET_JOB> & { readonly token?: number | null };
 
 /** The commands that say the same alone: what is said along with a job needs the state that they need. */
 const ALONE = { target_dcs: 'set_target_dcs', submission: 'set_job_submission' } as const;
@@ -56,7 +56,7 @@ const NEW = {
 
 /** Totals never fall: what a gate says late is older. */
 export function asSet(before: JobRow | undefined, data: SetJob, { at, token }: Moment): JobRow {
-  const { target_dcs: _target_dcs, ...said } = data;
+  const { target_dcs: _target_dcs, token: _token, ...said } = data;
   const known = before ?? { ...NEW, job_id: data.job_id, created_at: at, changed_index: token };
   // Nothing in it is undefined: the log has no such value.
   const row = { ...known, ...(said as Partial<JobRow>) };

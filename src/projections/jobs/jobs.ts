@@ -7,16 +7,22 @@
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
-import { type Decision, type FoldsOf, projection, type Ruling } from '../machine/projection.ts';
+import {
+  type Decision,
+  type FoldsOf,
+  projection,
+  type Ruling,
+  type WritableTables,
+} from '../machine/projection.ts';
 import type { WritableTable } from '../machine/table.ts';
 import { CLAIM_COMMANDS } from './claim-commands.ts';
-import { fenceOf, JOB_CLAIMS } from './claim-table.ts';
+import { claimKey, fenceOf, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
 import { GATE_COMMANDS, GATE_FOLDS, type GateFacts } from './gates.ts';
 import { GATES } from './gate-table.ts';
 import { DC_RESULTS, WORKFLOW_DC_RESULTS } from './result-table.ts';
 import { conclude, RESULT_COMMANDS, RESULT_FOLDS, type ResultFacts } from './results.ts';
 import { CLAIM_FOLDS, type ClaimGranted, type ClaimReleased, ungranted } from './claims.ts';
-import { BOUNDED_JSON, JOB, jobCommand } from './job-command.ts';
+import { BOUNDED_JSON, JOB, gateCommand } from './job-command.ts';
 import { asSet, DATACENTERS, obstacleIn, SET_JOB, type SetJob } from './job-setting.ts';
 import { changeJob, DATACENTERS_MAX, type JobRow, JOBS, JOBS_MAX } from './job-table.ts';
 
@@ -112,6 +118,13 @@ function removeOf<Row>(table: WritableTable<Row>, job: readonly string[]): void 
   for (const key of keys) table.remove(key);
 }
 
+/** Leaders inside datacenters outlive the job and its fence. Those that are fenced off must not come back. */
+function removeFencedClaims(tables: WritableTables, job_id: string): void {
+  const claims = tables.of(JOB_CLAIMS);
+  const fenced = [...claims.select('by_job', [job_id])].filter((row) => isFencedOff(tables, row));
+  for (const row of fenced) claims.remove(claimKey(row));
+}
+
 const folds: FoldsOf<Facts> = {
   ...CLAIM_FOLDS,
   ...GATE_FOLDS,
@@ -131,7 +144,8 @@ const folds: FoldsOf<Facts> = {
     const { submission } = moment.data as Pick<JobRow, 'submission'>;
     changeJob(tables, job_id, { columns: { submission }, moment });
   },
-  job_deleted: (tables, { job_id }) => {
+  job_deleted: (tables, { job_id }, { rules }) => {
+    if (rules >= 3) removeFencedClaims(tables, job_id);
     for (const kind of ['gate_leader', 'dc_manager', 'dc_lease'])
       removeOf(tables.of(JOB_CLAIMS), [job_id, kind]);
     removeOf(tables.of(DC_RESULTS), [job_id]);
@@ -148,13 +162,13 @@ export const jobs = projection<Facts>({
     ...CLAIM_COMMANDS,
     ...RESULT_COMMANDS,
     ...GATE_COMMANDS,
-    set_job: jobCommand('set_job', {
+    set_job: gateCommand('set_job', {
       summary: 'Add a job, or update its progress.',
       traffic: 'dispatch',
       schema: SET_JOB,
       decide: setJob,
     }),
-    delete_job: jobCommand('delete_job', {
+    delete_job: gateCommand('delete_job', {
       summary: 'Delete a job and its claims.',
       traffic: 'control',
       schema: JOB,
@@ -163,39 +177,39 @@ export const jobs = projection<Facts>({
         return undefined;
       },
     }),
-    set_target_dcs: jobCommand('set_target_dcs', {
+    set_target_dcs: gateCommand('set_target_dcs', {
       summary: 'Set the datacenters in which a job is to run.',
       traffic: 'dispatch',
       schema: JOB.extend({ target_dcs: DATACENTERS }),
       decide: (ruling, { job_id, target_dcs }) => setTargets(ruling, job_id, target_dcs),
     }),
-    add_target_dc: jobCommand('add_target_dc', {
+    add_target_dc: gateCommand('add_target_dc', {
       summary: 'Add one datacenter to those in which a job is to run.',
       traffic: 'dispatch',
       schema: JOB.extend({ dc_id: IDENTIFIER }),
       decide: (ruling, { job_id, dc_id }) =>
         setTargets(ruling, job_id, [...targetsOf(ruling, job_id), dc_id]),
     }),
-    set_fence_token: jobCommand('set_fence_token', {
+    set_fence_token: gateCommand('set_fence_token', {
       summary:
         'End the claims of a job whose token is older than the given one. By default, end all of them.',
       traffic: 'control',
       schema: JOB.extend({ fence_token: TOKEN.nullable().default(null) }),
       decide: fence,
     }),
-    set_callback: jobCommand('set_callback', {
+    set_callback: gateCommand('set_callback', {
       summary: 'Set the address to notify when a job ends.',
       traffic: 'control',
       schema: JOB.extend({ callback_addr: z.string().min(1).max(255) }),
       decide: (ruling, { job_id, callback_addr }) => callBack(ruling, job_id, callback_addr),
     }),
-    remove_callback: jobCommand('remove_callback', {
+    remove_callback: gateCommand('remove_callback', {
       summary: 'Remove the address to notify when a job ends.',
       traffic: 'control',
       schema: JOB,
       decide: (ruling, { job_id }) => callBack(ruling, job_id, null),
     }),
-    set_job_submission: jobCommand('set_job_submission', {
+    set_job_submission: gateCommand('set_job_submission', {
       summary: 'Replace the submission of a job before the job is dispatched.',
       traffic: 'dispatch',
       schema: JOB.extend({ submission: BOUNDED_JSON }),

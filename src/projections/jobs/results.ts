@@ -3,9 +3,9 @@ import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, Moment, Ruling, WritableTables } from '../machine/projection.ts';
-import { heldClaim } from './claim-table.ts';
-import { stale } from './claims.ts';
-import { BOUNDED_JSON, COUNT, ERRORS, JOB, jobCommand } from './job-command.ts';
+import { gateLeader } from './claim-table.ts';
+import { checkToken } from './claims.ts';
+import { BOUNDED_JSON, COUNT, ERRORS, JOB, jobCommand, withToken } from './job-command.ts';
 import { isEnd, type JobStatus } from './job-states.ts';
 import { changeJob, DATACENTERS_MAX, type JobRow, JOBS } from './job-table.ts';
 import {
@@ -20,6 +20,9 @@ import {
   WORKFLOWS_MAX,
 } from './result-table.ts';
 
+const REPORTER_TOKEN =
+  'The token of the manager of the datacenter, or of the gate that leads the job. The report is refused if its holder was replaced.';
+
 const RESULT = JOB.extend({
   dc_id: IDENTIFIER,
   status: z.enum(DC_STATUSES),
@@ -28,11 +31,7 @@ const RESULT = JOB.extend({
   rate_milli: COUNT,
   elapsed_ms: COUNT,
   errors: ERRORS.default([]),
-  token: TOKEN.nullable()
-    .default(null)
-    .describe(
-      'The token of the manager that reports. The report is refused if another manager took over.',
-    ),
+  token: TOKEN.nullable().default(null).describe(REPORTER_TOKEN),
 });
 type Result = z.output<typeof RESULT>;
 
@@ -41,7 +40,13 @@ const WORKFLOW = JOB.extend({
   workflow_id: IDENTIFIER,
   result: BOUNDED_JSON,
 });
-type WorkflowResult = z.output<typeof WORKFLOW>;
+type WorkflowResult = z.output<typeof WORKFLOW> & Reporter;
+
+interface Reporter {
+  readonly job_id: string;
+  readonly dc_id: string;
+  readonly token?: number | null;
+}
 
 /** What was reported is in the command. */
 interface ResultSet {
@@ -85,11 +90,14 @@ function reported({ tables }: Ruling, result: Result): Refusal | undefined {
   return refuse('conflict', 'the job has too many datacenters', { limit: DATACENTERS_MAX });
 }
 
-/** A manager whose datacenter was taken over no longer speaks for it. */
-function deposed(ruling: Ruling, { job_id, dc_id, token }: Result): Refusal | undefined {
-  if (token === null) return undefined;
-  const row = heldClaim(ruling.tables, { kind: 'dc_manager', job_id, dc_id }, ruling);
-  return row?.token === token ? undefined : stale(row);
+/** A token must be that of the manager of the datacenter, or, since rules version 3, of the gate that leads the job. */
+function deposed(ruling: Ruling, { job_id, dc_id, token }: Reporter): Refusal | undefined {
+  if (typeof token !== 'number' || isOfLeader(ruling, job_id, token)) return undefined;
+  return checkToken(ruling, { kind: 'dc_manager', job_id, dc_id }, token);
+}
+
+function isOfLeader(ruling: Ruling, job_id: string, token: number): boolean {
+  return ruling.rules >= 3 && checkToken(ruling, gateLeader(job_id), token) === undefined;
 }
 
 /** Ends a job whose last datacenter has reported. */
@@ -116,7 +124,7 @@ function afterAll(job: JobRow, status: DcStatus): DcStatus {
 
 function reportWorkflow(ruling: Ruling, result: WorkflowResult): Decision {
   const { job_id, dc_id, workflow_id } = result;
-  const refusal = crowded(ruling, result);
+  const refusal = deposed(ruling, result) ?? crowded(ruling, result);
   if (refusal === undefined)
     ruling.emit<ResultFacts>({ type: 'workflow_dc_result_set', job_id, dc_id, workflow_id });
   return refusal;
@@ -138,12 +146,18 @@ export const RESULT_COMMANDS = {
     schema: RESULT,
     decide: report,
   }),
-  set_workflow_dc_result: jobCommand('set_workflow_dc_result', {
-    summary: 'Report the result of one workflow of a job in a datacenter.',
-    traffic: 'data',
-    schema: WORKFLOW,
-    decide: reportWorkflow,
-  }),
+  set_workflow_dc_result: {
+    ...jobCommand('set_workflow_dc_result', {
+      summary: 'Report the result of one workflow of a job in a datacenter.',
+      traffic: 'data',
+      schema: WORKFLOW,
+      decide: reportWorkflow,
+    }),
+    ...withToken(
+      WORKFLOW,
+      TOKEN.nullable().optional().describe(`${REPORTER_TOKEN} Needs rules version 3.`),
+    ),
+  },
 };
 
 export const RESULT_FOLDS = {
@@ -159,7 +173,7 @@ export const RESULT_FOLDS = {
     { job_id }: WorkflowResultSet,
     moment: Moment,
   ): void => {
-    const result = moment.data as WorkflowResult;
+    const { token: _token, ...result } = moment.data as WorkflowResult;
     tables.of(WORKFLOW_DC_RESULTS).put({ ...result, changed_index: moment.token });
     changeJob(tables, job_id, { columns: {}, moment });
   },

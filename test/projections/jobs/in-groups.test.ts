@@ -29,7 +29,7 @@ test.each([
 /** `m1` has claims of an open job and of one that is over; `m2` has one of the open job. */
 function claimed(group: string): World {
   const world = new World({ projections: projectionsOf(group) });
-  world.do('raise_rules_version', { version: 2 });
+  world.raiseRules();
   for (const job_id of ['open', 'over']) {
     world.do('set_job', { job_id });
     world.do('update_dc_manager', { job_id, dc_id: 'east', manager_id: 'm1' });

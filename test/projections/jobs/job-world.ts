@@ -3,9 +3,9 @@ import { dcManager, type JobView, jobView } from '../../../src/projections/jobs/
 import { World } from '../world.ts';
 
 export class JobWorld extends World {
-  constructor() {
+  constructor(rules?: number) {
     super();
-    this.do('raise_rules_version', { version: 2 });
+    this.raiseRules(rules);
   }
 
   job(job_id = 'j'): JobView {

@@ -94,8 +94,9 @@ describe('the leadership of a job', () => {
     expect(world.job().leader).toBeNull();
   });
 
-  test('follows a claim that was heard of only if its token is newer', () => {
-    const world = withJob();
+  test('follows any claim with a newer token under rules version 2', () => {
+    const world = new JobWorld(2);
+    world.do('set_job', { job_id: 'j' });
     const hear = (claimer_id: string, fencing_token: number): object => ({
       job_id: 'j',
       claimer_id,
@@ -323,7 +324,7 @@ const COMMANDS: Readonly<Record<JobCommand, (world: JobWorld) => object>> = {
   assume_gate_leadership: () => ({ leader_id: 'g' }),
   takeover_gate_leadership: (world) => ({ leader_id: 'h', seen_token: tokenIn(world, 'g') }),
   release_gate_leadership: (world) => ({ token: tokenIn(world, 'g') }),
-  process_leadership_claim: () => ({ claimer_id: 'g', fencing_token: 0 }),
+  process_leadership_claim: (world) => ({ claimer_id: 'g', fencing_token: tokenIn(world, 'g') }),
   update_dc_manager: () => ({ dc_id: 'east', manager_id: 'm' }),
   release_dc_managers: () => ({}),
   create_lease: () => ({ dc_id: 'east', lease_holder: 'l' }),

@@ -70,12 +70,12 @@ export class Gate {
     const { leader } = job;
     // Its submission has not come to an end: the submitter will repeat it.
     if (leader === null) return;
-    if (leader.leader_id === this.#party.name) await this.#lead(job);
+    if (leader.leader_id === this.#party.name) await this.#lead(job, leader.token);
     else if (gone.has(leader.leader_id)) await this.#replace(job, leader.token);
   }
 
-  #lead(job: Job): Promise<void> {
-    return OVER.has(job.status) ? this.#callBack(job) : this.#dispatch(job);
+  #lead(job: Job, token: number): Promise<void> {
+    return OVER.has(job.status) ? this.#callBack(job) : this.#dispatch(job, token);
   }
 
   /** Nobody can lead a job that is over, but its submitter may not know yet. */
@@ -85,26 +85,27 @@ export class Gate {
     await this.#quorate.jobs.takeOverLead(job.job_id, { ...leader, seen_token });
   }
 
-  async #dispatch(job: Job): Promise<void> {
+  /** Each command carries the token of this gate, so it is refused once another gate has taken over. */
+  async #dispatch(job: Job, token: number): Promise<void> {
     const { job_id, status, target_dcs, leases } = job;
-    if (target_dcs.length === 0) return this.#choose(job);
+    if (target_dcs.length === 0) return this.#choose(job, token);
     const ours = leases.filter(({ lease_holder }) => lease_holder === this.#party.name);
     const leased = new Set(ours.map(({ dc_id }) => dc_id));
     const lease = { job_id, lease_holder: this.#party.name, lease_seconds: LEASE_SECONDS };
     for (const dc_id of target_dcs.filter((dc) => !leased.has(dc)))
-      await this.#quorate.propose('create_lease', { ...lease, dc_id });
-    if (status !== 'running') await this.#quorate.jobs.set(job_id, { status: 'running' });
+      await this.#quorate.propose('create_lease', { ...lease, dc_id, token });
+    if (status !== 'running') await this.#quorate.jobs.set(job_id, { status: 'running', token });
   }
 
   /** Every datacenter that has managers and workers. */
-  async #choose({ job_id }: Job): Promise<void> {
+  async #choose({ job_id }: Job, token: number): Promise<void> {
     const { items } = await this.#quorate.request<Datacenters>({
       method: 'GET',
       path: '/v1/datacenters',
     });
     const able = items.filter(({ health }) => health !== 'unhealthy');
     const target_dcs = able.map(({ dc_id }) => dc_id);
-    if (target_dcs.length > 0) await this.#quorate.jobs.set(job_id, { target_dcs });
+    if (target_dcs.length > 0) await this.#quorate.jobs.set(job_id, { target_dcs, token });
   }
 
   /**
