@@ -123,7 +123,7 @@ test('a cluster notices that a majority of its directories was put back', async 
   // Histories came with that version.
   await until('rules version 2 is in force', async () => {
     const { rules_version } = await connect(url()).cluster.status();
-    return rules_version === 2;
+    return rules_version >= 2;
   });
   const copied = await known(url(), 'copied');
   await cluster.agreed();

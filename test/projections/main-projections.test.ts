@@ -5,6 +5,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Machine } from '../../src/projections/machine/machine.ts';
+import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import {
   cutSnapshot,
@@ -102,7 +103,9 @@ function isTaken(machine: Machine, { type, data }: AnyCommand): boolean {
 /** A machine that decides by the newest rules, or by those of the first release until they are raised. */
 function begun(isNewest: boolean): Timeline {
   const time = new Timeline(OPTIONS);
-  if (isNewest) time.apply('raise_rules_version', { version: 2 });
+  const rules = isNewest ? RULES_VERSION : 1;
+  for (let version = 2; version <= rules; version += 1)
+    time.apply('raise_rules_version', { version });
   return time;
 }
 

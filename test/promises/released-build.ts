@@ -1,5 +1,5 @@
 /**
- * The last release, built from this repository's own history: what upgrades begin with, and what wrote the
+ * A release, built from this repository's own history: what upgrades begin with, and what wrote the
  * recordings here. It is built once and kept below `node_modules/.cache`.
  */
 import { execFile } from 'node:child_process';
@@ -8,7 +8,10 @@ import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+/** Release 0.1.0, with rules version 1. */
 export const RELEASED = '2c2a2da';
+/** Release 0.2.0, with rules version 2. */
+export const SECOND_RELEASE = 'ce48743';
 
 const PROJECT = join(import.meta.dirname, '..', '..');
 const CACHE = join(PROJECT, 'node_modules', '.cache', 'quorate');
@@ -16,25 +19,25 @@ const CACHE = join(PROJECT, 'node_modules', '.cache', 'quorate');
 const run = promisify(execFile);
 
 /** @returns a project folder with `dist` in it, as `npm run build` leaves it */
-export async function releasedBuild(): Promise<string> {
-  const built = join(CACHE, RELEASED);
+export async function releasedBuild(commit = RELEASED): Promise<string> {
+  const built = join(CACHE, commit);
   if (existsSync(built)) return built;
   await mkdir(CACHE, { recursive: true });
   const folder = await mkdtemp(join(CACHE, 'building-'));
-  await unpack(folder);
+  await unpack(folder, commit);
   await symlink(join(PROJECT, 'node_modules'), join(folder, 'node_modules'));
   await run('npx', ['tsc', '-p', 'tsconfig.build.json'], { cwd: folder });
   await moved(folder, built);
   return built;
 }
 
-async function unpack(folder: string): Promise<void> {
+async function unpack(folder: string, commit: string): Promise<void> {
   const archive = join(folder, 'release.tar');
   try {
-    await run('git', ['archive', '--output', archive, RELEASED], { cwd: PROJECT });
+    await run('git', ['archive', '--output', archive, commit], { cwd: PROJECT });
   } catch (error) {
     throw new Error(
-      `commit ${RELEASED} is not in this clone; fetch the whole history: git fetch --unshallow`,
+      `commit ${commit} is not in this clone; fetch the whole history: git fetch --unshallow`,
       { cause: error },
     );
   }

@@ -1,16 +1,18 @@
-/** Three nodes of the last release become nodes of today's build, one by one, while clients write. */
+/** Three nodes of each earlier release become nodes of today's build, one by one, while clients write. */
 import { expect, test } from 'vitest';
 import { freePorts } from '../end-to-end/free-ports.ts';
 import { connect } from '../../src/client/client.ts';
+import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
 import { ClusterProcesses } from '../end-to-end/cluster-processes.ts';
 import { until } from '../end-to-end/condition.ts';
 import { NodeProcess } from '../end-to-end/node-process.ts';
 import { quorate } from '../end-to-end/quorate-command.ts';
-import { releasedBuild } from '../promises/released-build.ts';
+import { RELEASED, releasedBuild, SECOND_RELEASE } from '../promises/released-build.ts';
 import { Writers } from './writers.ts';
 
 const IDS = ['a', 'b', 'c'] as const;
 const CLIENTS = 3;
+const GROUP = 'job/j';
 
 type Build = 'released' | 'today';
 
@@ -27,8 +29,8 @@ class Upgraded {
     this.#ports = ports;
   }
 
-  static async found(): Promise<Upgraded> {
-    const [cluster, released] = [await ClusterProcesses.none(), await releasedBuild()];
+  static async found(commit: string): Promise<Upgraded> {
+    const [cluster, released] = [await ClusterProcesses.none(), await releasedBuild(commit)];
     const upgraded = new Upgraded(cluster, released, await freePorts(IDS.length));
     await Promise.all(IDS.map((id) => upgraded.start(id, 'released')));
     return upgraded;
@@ -75,73 +77,115 @@ function newFieldAt(url: string): Promise<object> {
   return connect(url).work.add({ on_dependency_failure: 'fail' });
 }
 
-test('nodes are replaced one by one while clients write, one goes back, and then the upgrade is finished', async () => {
-  const upgraded = await Upgraded.found();
-  const { cluster } = upgraded;
-  const writers = new Writers(CLIENTS, () => upgraded.urls);
+/** Leads a job in a group and reports on it with the gate's token, which came with rules version 3. */
+async function gateTokenAt(url: string): Promise<object> {
+  const jobs = connect(url).jobs.in(GROUP);
+  await jobs.set('j');
+  const { token } = await jobs.lead('j', { leader_id: 'gate' });
+  return jobs.set('j', { token });
+}
 
-  await upgraded.replace('a', 'today');
-  await cluster.change('a', '/v1/raft/transfer', { to: 'a' });
-  await until('a leads', async () => (await cluster.leader()) === 'a');
-  const { url } = cluster.node('a');
-  const client = connect(url);
-  await client.cluster.snapshot();
+const RELEASES = [
+  {
+    commit: RELEASED,
+    rules: 1,
+    tooNew: newFieldAt,
+    tooOld: /rules version 2 is in force|a table this build does not know/,
+  },
+  {
+    commit: SECOND_RELEASE,
+    rules: 2,
+    tooNew: gateTokenAt,
+    tooOld: /install Quorate 0\.3\.\d+ or newer/,
+  },
+];
 
-  // A node of the last release begins with the snapshot of a newer leader.
-  await upgraded.join('d', 'released', 'a');
-  await until('d votes', async () => (await cluster.members('a')).voters.includes('d'));
+test.each(RELEASES)(
+  'nodes of rules version $rules are replaced one by one while clients write, one goes back, and then the upgrade is finished',
+  async ({ commit, rules, tooNew, tooOld }) => {
+    const upgraded = await Upgraded.found(commit);
+    const { cluster } = upgraded;
+    const founder = connect(cluster.node('a').url);
+    await until(
+      'the rules of the release are in force',
+      async () => (await founder.cluster.status()).rules_version === rules,
+    );
+    await founder.groups.create({ id: GROUP, kind: 'job' });
+    const writers = new Writers(CLIENTS, () => upgraded.urls);
 
-  await upgraded.replace('b', 'today');
-  await upgraded.replace('b', 'released');
-  await upgraded.replace('b', 'today');
-  await upgraded.replace('c', 'today');
+    await upgraded.replace('a', 'today');
+    await cluster.change('a', '/v1/raft/transfer', { to: 'a' });
+    await until('a leads', async () => (await cluster.leader()) === 'a');
+    const { url } = cluster.node('a');
+    const client = connect(url);
+    await client.cluster.snapshot();
 
-  expect(await client.cluster.upgrade()).toMatchObject({
-    rules_version: 1,
-    supported: 1,
-    behind: ['d'],
-  });
-  await expect(client.cluster.finishUpgrade({ retry: false })).rejects.toMatchObject({
-    status: 503,
-    problem: { behind: ['d'] },
-  });
+    // A node of the last release begins with the snapshot of a newer leader.
+    await upgraded.join('d', 'released', 'a');
+    await until('d votes', async () => (await cluster.members('a')).voters.includes('d'));
 
-  await expect(newFieldAt(url)).rejects.toMatchObject({ status: 400 });
-  await upgraded.stop('d');
-  await upgraded.join('d', 'today', 'a');
-  expect(await client.cluster.upgrade()).toMatchObject({
-    rules_version: 1,
-    supported: 2,
-    behind: [],
-  });
-  const finished = await quorate('upgrade', 'finish', '--url', url, '-o', 'json');
-  expect([finished.code, JSON.parse(finished.stdout)]).toMatchObject([0, { rules_version: 2 }]);
+    await upgraded.replace('b', 'today');
+    await upgraded.replace('b', 'released');
+    await upgraded.replace('b', 'today');
+    await upgraded.replace('c', 'today');
 
-  for (const at of upgraded.urls) await newFieldAt(at);
-  await writers.stop();
-  const { written } = writers;
-  await cluster.agreed();
-  for (const id of cluster.ids) {
-    const status = await connect(cluster.node(id).url).cluster.status();
-    expect(status).toMatchObject({ rules_version: 2, set_aside: [], unknown_entries: 0 });
-  }
-  const replayed = await quorate('log', 'replay', '--redecide', '--url', url, '-o', 'json');
-  expect([replayed.code, JSON.parse(replayed.stdout)]).toMatchObject([0, { stop: null }]);
-  const { total } = await client.work.stats();
-  expect([written.length > 0, total]).toEqual([true, written.length + cluster.ids.length]);
-  for (const work_id of written) expect(await cluster.reads('b', work_id)).toBe(200);
+    expect(await client.cluster.upgrade()).toMatchObject({
+      rules_version: rules,
+      supported: rules,
+      behind: ['d'],
+    });
+    await expect(client.cluster.finishUpgrade({ retry: false })).rejects.toMatchObject({
+      status: 503,
+      problem: { behind: ['d'] },
+    });
 
-  // The last release refuses what it cannot decide by any more, and leaves the store whole.
-  await upgraded.stop('c');
-  const old = NodeProcess.launch({
-    directory: cluster.directory('c'),
-    nodeId: 'c',
-    project: await releasedBuild(),
-    settings: { RAFT_PORT: '0', JOIN: url },
-  });
-  expect((await old.ended()).code).not.toBe(0);
-  // It meets either the entry that raised the version or a snapshot of later.
-  expect(old.output).toMatch(/rules version 2 is in force|a table this build does not know/);
-  await upgraded.start('c', 'today');
-  await cluster.agreed();
-});
+    await expect(tooNew(url)).rejects.toMatchObject({ status: 400 });
+    await upgraded.stop('d');
+    await upgraded.join('d', 'today', 'a');
+    expect(await client.cluster.upgrade()).toMatchObject({
+      rules_version: rules,
+      supported: RULES_VERSION,
+      behind: [],
+    });
+    const finished = await quorate('upgrade', 'finish', '--url', url, '-o', 'json');
+    expect([finished.code, JSON.parse(finished.stdout)]).toMatchObject([
+      0,
+      { rules_version: RULES_VERSION },
+    ]);
+
+    for (const at of upgraded.urls) {
+      await newFieldAt(at);
+      await gateTokenAt(at);
+    }
+    await writers.stop();
+    const { written } = writers;
+    await cluster.agreed();
+    for (const id of cluster.ids) {
+      const status = await connect(cluster.node(id).url).cluster.status();
+      expect(status).toMatchObject({
+        rules_version: RULES_VERSION,
+        set_aside: [],
+        unknown_entries: 0,
+      });
+    }
+    const replayed = await quorate('log', 'replay', '--redecide', '--url', url, '-o', 'json');
+    expect([replayed.code, JSON.parse(replayed.stdout)]).toMatchObject([0, { stop: null }]);
+    const { total } = await client.work.stats();
+    expect([written.length > 0, total]).toEqual([true, written.length + cluster.ids.length]);
+    for (const work_id of written) expect(await cluster.reads('b', work_id)).toBe(200);
+
+    // The last release refuses what it cannot decide by any more, and leaves the store whole.
+    await upgraded.stop('c');
+    const old = NodeProcess.launch({
+      directory: cluster.directory('c'),
+      nodeId: 'c',
+      project: await releasedBuild(commit),
+      settings: { RAFT_PORT: '0', JOIN: url },
+    });
+    expect((await old.ended()).code).not.toBe(0);
+    // It meets either the entry that raised the version or a snapshot of later.
+    expect(old.output).toMatch(tooOld);
+    await upgraded.start('c', 'today');
+    await cluster.agreed();
+  },
+);

@@ -31,7 +31,7 @@ import { names, times } from './capped-node.ts';
 
 function newWorld(): QueueWorld {
   const world = new QueueWorld();
-  world.do('raise_rules_version', { version: 2 });
+  world.raiseRules();
   return world;
 }
 

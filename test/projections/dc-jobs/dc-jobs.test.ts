@@ -29,7 +29,7 @@ const PART = { ...FLOW, worker_id: 'x' };
 class Manager extends World {
   constructor(job: object = {}) {
     super();
-    this.do('raise_rules_version', { version: 2 });
+    this.raiseRules();
     this.do('create_job', { ...JOB, ...job });
   }
 

@@ -10,7 +10,7 @@ import { QueueWorld } from '../work-queue/queue-world.ts';
 class Fleet extends QueueWorld {
   constructor(...ids: readonly string[]) {
     super();
-    this.do('raise_rules_version', { version: 2 });
+    this.raiseRules();
     for (const node_id of ids) this.do('register_node', { node_id, gpu_count: 8 });
   }
 

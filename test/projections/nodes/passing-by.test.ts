@@ -10,7 +10,7 @@ const WORKER = { worker: {}, reports: true, cpu_milli: 8000, memory_mib: 8000 };
 class Fleet extends QueueWorld {
   constructor(nodes: Readonly<Record<string, object>>) {
     super();
-    this.do('raise_rules_version', { version: 2 });
+    this.raiseRules();
     for (const [node_id, has] of Object.entries(nodes))
       this.do('register_node', { node_id, ...WORKER, ...has });
   }

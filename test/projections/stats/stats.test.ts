@@ -13,7 +13,7 @@ class Measured extends World {
 
   constructor() {
     super();
-    this.do('raise_rules_version', { version: 2 });
+    this.raiseRules();
   }
 
   /** A collector of this world: its clock is turned by the test. */

@@ -14,7 +14,7 @@ const config = 'hex8';
 class Trainer extends World {
   constructor() {
     super();
-    this.do('raise_rules_version', { version: 2 });
+    this.raiseRules();
   }
 
   get view() {

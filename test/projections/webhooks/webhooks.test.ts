@@ -14,7 +14,7 @@ const url = 'https://hooks.example';
 
 function worldWith(...ids: readonly string[]): World {
   const world = new World();
-  world.do('raise_rules_version', { version: 2 });
+  world.raiseRules();
   for (const id of ids) world.do('put_webhook', { id, url });
   return world;
 }

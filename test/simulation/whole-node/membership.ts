@@ -141,9 +141,10 @@ export class WatchedWorld {
     });
     const reporter = this.#reporter(id, () => side);
     const run = async (): Promise<void> => {
-      if (rulesInForce(main.machine.tables) < RULES_VERSION)
+      const version = rulesInForce(main.machine.tables) + 1;
+      if (version <= RULES_VERSION)
         await main.propose(
-          { type: 'raise_rules_version', data: { version: RULES_VERSION }, actor: 'duty' },
+          { type: 'raise_rules_version', data: { version }, actor: 'duty' },
           'control',
         );
       await reporter.beat();
