@@ -10,6 +10,8 @@
  */
 import type { Logger } from 'pino';
 import { KnownPeers } from './known-peers.ts';
+import { createJoining } from './node-joining.ts';
+import { OneCluster } from './one-cluster.ts';
 import { startNetwork } from './cluster-network.ts';
 import { type ClusterConfig, contactsOf } from '../config/cluster.ts';
 import type { Config } from '../config/config.ts';
@@ -24,7 +26,7 @@ import { BOUNDS, GROUP_BOUNDS } from '../protocols/raft/bounds.ts';
 import type { Trace } from '../protocols/raft/core/input.ts';
 import type { Exchange } from '../protocols/raft/exchange.ts';
 import { startFounded } from '../protocols/raft/founding.ts';
-import { Joining } from '../protocols/membership/joining.ts';
+import type { Joining } from '../protocols/membership/joining.ts';
 import { type Check, loopOf } from '../protocols/membership/checks.ts';
 import { LeaderReason } from '../protocols/membership/leader-reason.ts';
 import { PeerClocks } from '../protocols/membership/peer-clocks.ts';
@@ -95,28 +97,12 @@ export class ClusterSide {
       onTurned: (report) =>
         options.logger.warn(report, report.is_off ? 'clock_off' : 'clock_right'),
     });
-    const handover = new ClockSkewHandover({
-      engine: () => this.#engineOfMain,
-      clocks: this.#clocks,
-      clock: realClock,
-      onHandOver: (to) => options.logger.warn({ to }, 'handing_over_for_wrong_clock'),
-    });
     this.#removalCheck = this.#removalCheckWith(exchange);
     this.#leaderReason = new LeaderReason({
       nodeId: options.config.nodeId,
       exchange,
       leadership: () => this.#engineOfMain.status(),
       own: () => this.#engineOfMain.report()['last_election'] as ElectionReport | null,
-    });
-    const addressUpdate = new AddressUpdate({
-      exchange,
-      engine: () => this.#engineOfMain,
-      self: () => this.#self(),
-    });
-    const knownPeers = new KnownPeers({
-      directory: options.config.dataDir,
-      nodeId: options.config.nodeId,
-      members: () => this.#committedMembers.at(-1)?.configuration ?? NO_MEMBERS,
     });
     this.upgrade = upgradeTogether({
       nodeId: options.config.nodeId,
@@ -125,7 +111,7 @@ export class ClusterSide {
       exchange,
       group: () => this.#main,
     });
-    const checks = [this.#removalCheck, this.#leaderReason, handover, addressUpdate, knownPeers];
+    const checks = [this.#removalCheck, this.#leaderReason, ...this.#backgroundChecks()];
     this.#checks = loopOf([...checks, this.upgrade, ...options.checks], realClock);
   }
 
@@ -204,23 +190,12 @@ export class ClusterSide {
 
   /** Founds the cluster or joins it, where the store is empty; `main` is open. */
   takePart(): void {
-    const { config, cluster, log, logger } = this.#options;
-    const engine = this.#engineOfMain;
-    const self = this.#self();
-    this.#joining = new Joining({
-      self,
-      voters: this.#votersToBe(self),
-      join: cluster.join,
-      engine,
+    this.#joining = createJoining({
+      ...this.#options,
+      self: this.#self(),
+      engine: this.#engineOfMain,
       exchange: this.#exchange,
-      clock: realClock,
-      clusterId: () => log.identity.clusterId,
-      belong: (clusterId) => log.belongTo(config.clusterId ?? clusterId),
-      isJoining: () => log.identity.isJoining === true,
-      isTaken: () => log.identity.isTaken === true,
-      taken: () => log.taken(),
-      arrived: () => log.arrived(),
-      onProgress: (what) => logger.info({ what }, 'joining'),
+      links: () => this.links(),
     });
     this.#joining.start();
     this.#clocks.start();
@@ -298,6 +273,27 @@ export class ClusterSide {
       this.#options.logger.warn(config, 'voters_of_settings_differ_from_log');
   }
 
+  #backgroundChecks(): readonly Check[] {
+    const { config, logger } = this.#options;
+    const exchange = this.#exchange;
+    const engine = (): RaftEngine => this.#engineOfMain;
+    return [
+      new ClockSkewHandover({
+        engine,
+        clocks: this.#clocks,
+        clock: realClock,
+        onHandOver: (to) => logger.warn({ to }, 'handing_over_for_wrong_clock'),
+      }),
+      new AddressUpdate({ exchange, engine, self: () => this.#self() }),
+      new KnownPeers({
+        directory: config.dataDir,
+        nodeId: config.nodeId,
+        members: () => this.#committedMembers.at(-1)?.configuration ?? NO_MEMBERS,
+      }),
+      new OneCluster({ ...this.#options, exchange, engine, links: () => this.links() }),
+    ];
+  }
+
   #removalCheckWith(exchange: Exchange): RemovalCheck {
     const { config, cluster, log, logger } = this.#options;
     return new RemovalCheck({
@@ -322,11 +318,6 @@ export class ClusterSide {
     const own = endpoint(cluster.advertiseHost, this.#network.port);
     const addresses = cluster.advertised.length > 0 ? cluster.advertised : [own];
     return { id: config.nodeId, store: log.identity.storeId, addresses };
-  }
-
-  #votersToBe(self: Member): readonly Omit<Member, 'store'>[] {
-    const { peers, voters } = this.#options.cluster;
-    return [self, ...peers].filter(({ id }) => voters.includes(id));
   }
 
   /** There may be thousands of groups: only what somebody has to do something about is told. */

@@ -6,6 +6,8 @@
  *  takes part ──────────▶ {"addresses":["10.0.0.2:4321","10.0.0.3:4321"]}
  *  its store goes aside ─▶ {"addresses":[…],"must_join":true}       until it takes part again: it founds nothing
  * ```
+ *
+ * `must_join` is also set when members of an existing cluster reach a node with an empty store.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -58,9 +60,9 @@ export async function repairsFromOthers(place: Place): Promise<boolean> {
   return place.cluster?.repairsFromPeers === true && (await addressesOfOthers(place)).length > 0;
 }
 
-/** From now on an empty store joins those who are known, whatever it began as. */
-export async function mustJoin(directory: string): Promise<void> {
-  const { addresses } = await remembered(directory);
+/** From now on an empty store joins the remembered nodes and those at `more`, and founds no cluster. */
+export async function mustJoin(directory: string, more: readonly string[] = []): Promise<void> {
+  const addresses = [...new Set([...(await remembered(directory)).addresses, ...more])];
   await remember(directory, `${JSON.stringify({ addresses, must_join: true })}\n`);
 }
 
@@ -89,16 +91,18 @@ export class KnownPeers {
   async look(): Promise<void> {
     const members = this.#options.members();
     if (members === NO_MEMBERS) return;
-    const text = `${JSON.stringify({ addresses: this.#addressesOf(members) })}\n`;
+    const text = `${JSON.stringify({ addresses: addressesOf(members, this.#options.nodeId) })}\n`;
     if (text === this.#written) return;
     await remember(this.#options.directory, text);
     this.#written = text;
   }
+}
 
-  #addressesOf({ voters, outgoing, learners }: Members): readonly string[] {
-    const others = [...voters, ...outgoing, ...learners].filter(
-      ({ id }) => id !== this.#options.nodeId,
-    );
-    return [...new Set(others.flatMap(({ addresses }) => addresses))];
-  }
+/** The addresses of all members except `nodeId`. */
+export function addressesOf(
+  { voters, outgoing, learners }: Members,
+  nodeId: string,
+): readonly string[] {
+  const others = [...voters, ...outgoing, ...learners].filter(({ id }) => id !== nodeId);
+  return [...new Set(others.flatMap(({ addresses }) => addresses))];
 }

@@ -19,6 +19,7 @@ import { Unanswered } from '../api/rest/unanswered.ts';
 import type { ServedNode } from '../api/served-node.ts';
 import { type ClientAccess, openClientAccess } from './client-access.ts';
 import { ClusterSide } from './cluster-side.ts';
+import { assertNoConflict } from './conflict-marker.ts';
 import type { Config } from '../config/config.ts';
 import { Feed } from './feed.ts';
 import { FleetSide } from './fleet-side.ts';
@@ -103,6 +104,7 @@ export class Node {
     const unlisten = faults.listen((fault) => early.push(fault));
     await madeDirectory(config.dataDir);
     const log = await openLog({ config, logger, faults, batches });
+    await assertNoConflict(config.dataDir, log.identity.storeId).catch(closing(log));
     const clients = await openClientAccess(config, logger).catch(closing(log));
     const histories = await NewHistories.examine({ config, logger, log });
     const parts = { config, logger, log, faults, histories };

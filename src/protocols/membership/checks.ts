@@ -7,6 +7,7 @@
  * | `removal-check.ts` | am I still a member? | no leader has been heard for a while |
  * | `leader-reason.ts` | why do you lead? | a leader is new |
  * | `address-update.ts` | write down my new address | the log holds another one |
+ * | `second-cluster.ts` | did you begin a second cluster? | a foreign store runs at the address of a member |
  * | `clock-skew-handover.ts` | | this node leads with a wrong clock |
  */
 import type { Clock, Milliseconds } from '../../log/time.ts';

@@ -11,6 +11,10 @@
  *
  * A node that is not among the voters of a new cluster waits until they have founded it, and stays a learner.
  *
+ * The first node of a grown cluster has settings that name no other voter, so on an empty store it cannot tell from
+ * them whether its cluster exists. The members of such a cluster keep dialling it. The only voter of a new cluster
+ * therefore listens for a while before it founds, and every node also asks the nodes that are connected to it.
+ *
  * An empty store has no vote at first, even under the id of a voter: it joins as a learner and replaces the voter's
  * former store once it holds the whole state.
  *
@@ -22,12 +26,10 @@ import { isIn, type Member, type Members, NO_MEMBERS } from '../../log/members.t
 import type { Clock, Milliseconds } from '../../log/time.ts';
 import { type MemberEngine, VOTERS_MAX } from '../engine.ts';
 import { Loop, type LoopStatus } from '../loop.ts';
-import type { Fields } from '../transport/fields.ts';
 import type { NodeOrAddress, NodeQuestions } from '../transport/router.ts';
 import { Admitting, JOIN_TOPIC, objectionToAlive } from './admitting.ts';
 import { answerConfirm } from './confirming.ts';
-
-const HELLO_TOPIC = 'hello';
+import { askStoreState, HELLO_TOPIC, type MemberState, type StoreState } from './store-state.ts';
 
 const ATTEMPT_MS: Milliseconds = 250;
 
@@ -37,6 +39,12 @@ export interface JoiningOptions {
   readonly voters: readonly Omit<Member, 'store'>[];
   /** Addresses of members of a cluster to join instead. */
   readonly join: readonly string[];
+  /** How long the only voter of a new cluster listens for an existing cluster before it founds. */
+  readonly listenFor: Milliseconds;
+  /** The ids of the nodes whose links are up, whichever side dialled. */
+  readonly connected: () => readonly string[];
+  /** Records the members of an existing cluster, so that a restart joins them. Durable when it resolves. */
+  readonly mustJoin: (members: Members) => Promise<void>;
   readonly engine: MemberEngine;
   readonly exchange: NodeQuestions;
   readonly clock: Clock;
@@ -55,11 +63,6 @@ export interface JoiningOptions {
   readonly onProgress: (what: string) => void;
 }
 
-/** The answer of another node to `hello`. */
-type Hello =
-  | { readonly kind: 'empty'; readonly store: string }
-  | { readonly kind: 'member'; readonly clusterId: string; readonly members: Members };
-
 type Goal = 'member' | 'reached';
 
 export class Joining {
@@ -68,6 +71,10 @@ export class Joining {
   #wantsVote: boolean;
   #goal: Goal;
   #reported = '';
+  /** Counted in attempts, so time in which the process did not run is not taken for silence. */
+  #listened: Milliseconds = 0;
+  /** Whether a node outside the configured voters has reported an existing cluster. */
+  #wasFound = false;
 
   constructor(options: JoiningOptions) {
     this.#options = options;
@@ -100,6 +107,12 @@ export class Joining {
     return this.#loop.status();
   }
 
+  /** What this node waits for; undefined once it has members. */
+  get progress(): string | undefined {
+    const isWaiting = this.#options.engine.members() === NO_MEMBERS && this.#reported !== '';
+    return isWaiting ? this.#reported : undefined;
+  }
+
   stop(): Promise<void> {
     return this.#loop.stop();
   }
@@ -122,7 +135,7 @@ export class Joining {
 
   #continue(): Promise<void> {
     const { engine, join } = this.#options;
-    const isKnownSomewhere = engine.members() !== NO_MEMBERS || join.length > 0;
+    const isKnownSomewhere = engine.members() !== NO_MEMBERS || join.length > 0 || this.#wasFound;
     return isKnownSomewhere ? this.#askToJoin() : this.#foundOrFollow();
   }
 
@@ -130,29 +143,67 @@ export class Joining {
   #hello(): readonly unknown[] {
     const { engine, self, clusterId } = this.#options;
     const members = engine.members(engine.status().commit_index);
-    return members === NO_MEMBERS ? ['empty', self.store] : ['member', clusterId(), members];
+    if (members !== NO_MEMBERS) return ['member', clusterId(), members];
+    return this.#foundsAlone() ? ['listening'] : ['empty', self.store];
   }
 
-  /** Founds a cluster if every voter is empty; otherwise follows one that has founded it. */
-  async #foundOrFollow(): Promise<void> {
+  #foundsAlone(): boolean {
+    return this.#options.join.length === 0 && this.#otherVoters().length === 0;
+  }
+
+  #otherVoters(): JoiningOptions['voters'] {
     const { self, voters } = this.#options;
-    const others = voters.filter(({ id }) => id !== self.id);
-    const hellos = await Promise.all(others.map(({ id }) => this.#helloOf({ nodeId: id })));
-    const founded = hellos.find((hello) => hello?.kind === 'member');
-    if (founded?.kind === 'member') return this.#takePart(founded);
-    const awaited = others.filter((_, place) => !this.#wantsVote || hellos[place] === undefined);
+    return voters.filter(({ id }) => id !== self.id);
+  }
+
+  /** The connected nodes that the settings do not name as voters. */
+  #callers(): readonly string[] {
+    const { connected, voters } = this.#options;
+    return connected().filter((caller) => voters.every(({ id }) => id !== caller));
+  }
+
+  /** Founds a cluster if no node knows of one and every voter is empty; otherwise follows the existing cluster. */
+  async #foundOrFollow(): Promise<void> {
+    const ask = (id: string): Promise<StoreState> => askStoreState(this.#options.exchange, id);
+    const [ofVoters, ofCallers] = await Promise.all([
+      Promise.all(this.#otherVoters().map(({ id }) => ask(id))),
+      Promise.all(this.#callers().map(ask)),
+    ]);
+    const founded = ofVoters.find(isMember);
+    if (founded !== undefined) return this.#takePart(founded);
+    const existing = ofCallers.find(isMember);
+    if (existing !== undefined) return this.#rejoin(existing);
+    return this.#mustListen(ofCallers) ? this.#listen() : this.#foundWith(ofVoters);
+  }
+
+  #mustListen(ofCallers: readonly StoreState[]): boolean {
+    if (ofCallers.some(({ kind }) => kind === 'unreachable')) return true;
+    return this.#foundsAlone() && this.#listened < this.#options.listenFor;
+  }
+
+  #listen(): void {
+    this.#listened += ATTEMPT_MS;
+    this.#report('listening for members of an existing cluster before founding a new one');
+  }
+
+  async #rejoin(existing: MemberState): Promise<void> {
+    const { self, mustJoin } = this.#options;
+    if (!isIn(existing.members.voters, self)) {
+      this.#wasFound = true;
+      await mustJoin(existing.members);
+    }
+    await this.#takePart(existing);
+  }
+
+  async #foundWith(states: readonly StoreState[]): Promise<void> {
+    const others = this.#otherVoters().map((other, at) => ({
+      ...other,
+      store: storeOf(states[at]),
+    }));
+    const awaited = others.filter(({ store }) => !this.#wantsVote || store === '');
     if (awaited.length > 0)
       return this.#report(`waiting for ${names(awaited)} to found the cluster`);
-    return this.#found(others.map((other, place) => ({ ...other, store: storeOf(hellos[place]) })));
-  }
-
-  async #helloOf(to: NodeOrAddress): Promise<Hello | undefined> {
-    try {
-      return helloIn(await this.#options.exchange.askNode(to, HELLO_TOPIC, []));
-    } catch {
-      // It does not answer: the next attempt asks again.
-      return undefined;
-    }
+    return this.#found(others);
   }
 
   /** Every voter derives the same members and the same cluster id from the same answers. */
@@ -166,7 +217,7 @@ export class Joining {
     await engine.found({ voters, outgoing: [], learners: [] });
   }
 
-  async #takePart({ clusterId, members }: Extract<Hello, { kind: 'member' }>): Promise<void> {
+  async #takePart({ clusterId, members }: MemberState): Promise<void> {
     const { self, engine, belong } = this.#options;
     await belong(clusterId);
     if (isIn(members.voters, self)) await engine.found(members);
@@ -194,11 +245,12 @@ export class Joining {
     removed: () => this.#arrive(),
   };
 
-  /** The leader if it is known, otherwise the voters from the settings; and the addresses from the settings. */
+  /** The leader if it is known, otherwise the configured voters and the callers; and the addresses from the settings. */
   #targets(): readonly NodeOrAddress[] {
     const { self, voters, join, engine } = this.#options;
     const { leader } = engine;
-    const known = leader === undefined ? voters.map(({ id }) => id) : [leader];
+    const known =
+      leader === undefined ? [...voters.map(({ id }) => id), ...this.#callers()] : [leader];
     const nodes = known.filter((id) => id !== self.id).map((nodeId) => ({ nodeId }));
     return [...nodes, ...join.map((address) => ({ address }))];
   }
@@ -262,15 +314,13 @@ function names(members: readonly { readonly id: string }[]): string {
   return members.map(({ id }) => id).join(', ');
 }
 
-function helloIn(answer: Fields): Hello | undefined {
-  const kind = answer.text();
-  if (kind === 'empty') return { kind, store: answer.text() };
-  if (kind === 'member') return { kind, clusterId: answer.text(), members: answer.members() };
-  return undefined;
+function isMember(state: StoreState): state is MemberState {
+  return state.kind === 'member';
 }
 
-function storeOf(hello: Hello | undefined): string {
-  return hello?.kind === 'empty' ? hello.store : '';
+/** Empty unless the store may take part in founding. */
+function storeOf(state: StoreState | undefined): string {
+  return state?.kind === 'empty' ? state.store : '';
 }
 
 /** In the form of a UUID, derived from the founding stores alone. */

@@ -14,6 +14,7 @@ async function founding(count: number): Promise<{ readonly told: string[]; found
     self: { id: 'n1', store: 's1', addresses: [] },
     voters,
     join: [],
+    connected: () => [],
     engine: {
       members: () => NO_MEMBERS,
       found: () => {

@@ -1,0 +1,68 @@
+/**
+ * `second-cluster.json` in a data directory records that its store began a second cluster
+ * (`protocols/membership/second-cluster.ts`). The node does not start on that store again, even if no member of the
+ * first cluster is running.
+ */
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { isAbsence, syncDirectory } from '../log/directory.ts';
+import { faultOf, LogFault } from '../log/fault.ts';
+
+const FILE_NAME = 'second-cluster.json';
+
+const CONFLICT = z.object({
+  /** The store that must not serve. */
+  store_id: z.string(),
+  /** The first cluster, the member that reported the conflict, and the addresses of that member. */
+  cluster_id: z.string(),
+  reported_by: z.string(),
+  addresses: z.array(z.string()),
+});
+export type Conflict = z.output<typeof CONFLICT>;
+
+/** Durable when it resolves. */
+export async function markConflict(directory: string, conflict: Conflict): Promise<void> {
+  const path = join(directory, FILE_NAME);
+  await writeFile(`${path}.new`, `${JSON.stringify(conflict)}\n`, { flush: true });
+  await rename(`${path}.new`, path);
+  await syncDirectory(directory);
+}
+
+/** @throws LogFault `foreign-store` if the store is marked, or the marker cannot be parsed */
+export async function assertNoConflict(directory: string, storeId: string): Promise<void> {
+  const text = await readMarker(directory);
+  if (text === undefined) return;
+  const conflict = parseMarker(text);
+  if (conflict.store_id === storeId) throw conflictError(conflict);
+}
+
+export function conflictError({ cluster_id, reported_by, addresses }: Conflict): LogFault {
+  const [address = 'ADDRESS'] = addresses;
+  return new LogFault(
+    'foreign-store',
+    `this node began a second cluster: ${reported_by} lists it as a member of the older cluster ${cluster_id}; ` +
+      `to rejoin, move the data directory away and start with --join ${address}; ` +
+      `to keep this cluster instead, stop every node of the older one and delete ${FILE_NAME}`,
+  );
+}
+
+async function readMarker(directory: string): Promise<string | undefined> {
+  try {
+    return await readFile(join(directory, FILE_NAME), 'utf8');
+  } catch (error) {
+    if (isAbsence(error)) return undefined;
+    throw faultOf(error);
+  }
+}
+
+function parseMarker(text: string): Conflict {
+  try {
+    return CONFLICT.parse(JSON.parse(text));
+  } catch {
+    throw new LogFault(
+      'foreign-store',
+      `${FILE_NAME} is damaged; it marks a node that began a second cluster; move the data directory away and start with --join`,
+    );
+  }
+}

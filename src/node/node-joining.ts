@@ -1,0 +1,48 @@
+/** Builds `Joining` from the settings, the store and the network of a real node. */
+import type { Logger } from 'pino';
+import type { ClusterConfig } from '../config/cluster.ts';
+import type { Config } from '../config/config.ts';
+import type { Log } from '../log/log.ts';
+import type { Milliseconds } from '../log/time.ts';
+import { Joining, type JoiningOptions } from '../protocols/membership/joining.ts';
+import type { LinkStatus } from '../protocols/transport/network.ts';
+import { addressesOf, mustJoin } from './known-peers.ts';
+import { realClock } from './real-clock.ts';
+
+/** Members of every release dial a lost member at least every 2 s. The third second is for the handshake. */
+const LISTEN_MS: Milliseconds = 3_000;
+
+interface JoiningParts extends Pick<JoiningOptions, 'self' | 'engine' | 'exchange'> {
+  readonly config: Config;
+  readonly cluster: ClusterConfig;
+  readonly log: Log;
+  readonly logger: Logger;
+  readonly links: () => readonly LinkStatus[];
+}
+
+export function createJoining(parts: JoiningParts): Joining {
+  const { config, cluster, log, logger, self, engine, exchange, links } = parts;
+  return new Joining({
+    self,
+    voters: [self, ...cluster.peers].filter(({ id }) => cluster.voters.includes(id)),
+    join: cluster.join,
+    listenFor: isFindable(cluster) ? LISTEN_MS : 0,
+    connected: () => links().flatMap(({ node_id, state }) => (state === 'up' ? [node_id] : [])),
+    mustJoin: (members) => mustJoin(config.dataDir, addressesOf(members, self.id)),
+    engine,
+    exchange,
+    clock: realClock,
+    clusterId: () => log.identity.clusterId,
+    belong: (clusterId) => log.belongTo(config.clusterId ?? clusterId),
+    isJoining: () => log.identity.isJoining === true,
+    isTaken: () => log.identity.isTaken === true,
+    taken: () => log.taken(),
+    arrived: () => log.arrived(),
+    onProgress: (what) => logger.info({ what }, 'joining'),
+  });
+}
+
+/** Whether a link to an existing cluster can come up. No member knows a port that the system has just chosen. */
+function isFindable({ port, advertised, peers }: ClusterConfig): boolean {
+  return port !== 0 || advertised.length > 0 || peers.length > 0;
+}

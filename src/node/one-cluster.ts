@@ -1,0 +1,98 @@
+/** Connects the defences against a second cluster to the settings, the data directory and the network of a node. */
+import type { Logger } from 'pino';
+import type { ClusterConfig } from '../config/cluster.ts';
+import type { Config } from '../config/config.ts';
+import type { Log } from '../log/log.ts';
+import { membersById } from '../log/members.ts';
+import type { Check } from '../protocols/membership/checks.ts';
+import {
+  type Claim,
+  CLAIM_TOPIC,
+  SecondClusterCheck,
+  type SecondClusterOptions,
+} from '../protocols/membership/second-cluster.ts';
+import { startNetwork } from './cluster-network.ts';
+import { conflictError, markConflict } from './conflict-marker.ts';
+import { realClock } from './real-clock.ts';
+
+export interface OneClusterOptions extends Pick<
+  SecondClusterOptions,
+  'engine' | 'exchange' | 'links'
+> {
+  readonly config: Config;
+  readonly cluster: ClusterConfig;
+  readonly log: Pick<Log, 'identity'>;
+  readonly logger: Logger;
+  readonly onFault: (fault: Error) => void;
+}
+
+export class OneCluster implements Check {
+  readonly #options: OneClusterOptions;
+  readonly #secondCluster: SecondClusterCheck;
+  #stopping: Promise<void> | undefined;
+  #hasWarned = false;
+
+  constructor(options: OneClusterOptions) {
+    this.#options = options;
+    this.#secondCluster = new SecondClusterCheck({
+      ...options,
+      identity: () => options.log.identity,
+      configuredClusterId: options.config.clusterId,
+      clock: realClock,
+      sendClaim: (addresses, values) => this.#sendClaim(addresses, values),
+      onConflict: (claim) => (this.#stopping ??= this.#stopServing(claim)),
+    });
+  }
+
+  look(): Promise<void> {
+    this.#warnOfSettings();
+    return this.#secondCluster.look();
+  }
+
+  /** Warns once if this node has other members, but would found a cluster alone on an empty directory. */
+  #warnOfSettings(): void {
+    const { engine, logger } = this.#options;
+    if (this.#hasWarned || !this.#foundsAlone() || membersById(engine().members()).size < 2) return;
+    this.#hasWarned = true;
+    const remedy =
+      'on an empty directory this node would begin a second cluster if no member reached it; set JOIN to the addresses of the other members';
+    logger.warn({ remedy }, 'settings_name_no_other_voter');
+  }
+
+  #foundsAlone(): boolean {
+    const { cluster, config } = this.#options;
+    return cluster.join.length === 0 && cluster.voters.every((id) => id === config.nodeId);
+  }
+
+  async #sendClaim(addresses: readonly string[], values: readonly unknown[]): Promise<void> {
+    const { cluster, log, logger } = this.#options;
+    const { nodeId, storeId } = log.identity;
+    const { exchange, network } = await startNetwork({
+      nodeId,
+      storeId,
+      clusterId: () => undefined,
+      cluster,
+      listen: { host: '127.0.0.1', port: 0 },
+      logger,
+    });
+    // A claim that does not arrive is repeated in the next round.
+    await Promise.allSettled(
+      addresses.map((address) => exchange.askNode({ address }, CLAIM_TOPIC, values)),
+    );
+    await network.stop();
+  }
+
+  async #stopServing({ from, clusterId, members }: Claim): Promise<void> {
+    const { config, log, logger, onFault } = this.#options;
+    const conflict = {
+      store_id: log.identity.storeId,
+      cluster_id: clusterId,
+      reported_by: from.nodeId,
+      addresses: [...(membersById(members).get(from.nodeId)?.addresses ?? [])],
+    };
+    await markConflict(config.dataDir, conflict).catch((err: unknown) =>
+      logger.error({ err }, 'conflict_marker_not_written'),
+    );
+    onFault(conflictError(conflict));
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * What a node with an empty store asks other nodes before it founds a cluster.
+ *
+ *   request   ["hello"]
+ *   response  ["member", cluster id, committed members] | ["empty", store id] | ["listening"]
+ *
+ * "listening" comes from a node that may found a cluster alone. No other node may count its store as a founder.
+ */
+import type { Members } from '../../log/members.ts';
+import type { Fields } from '../transport/fields.ts';
+import type { NodeQuestions } from '../transport/router.ts';
+
+export const HELLO_TOPIC = 'hello';
+
+export interface MemberState {
+  readonly kind: 'member';
+  readonly clusterId: string;
+  readonly members: Members;
+}
+
+export type StoreState =
+  | MemberState
+  | { readonly kind: 'empty'; readonly store: string }
+  | { readonly kind: 'listening' }
+  | { readonly kind: 'unreachable' };
+
+export async function askStoreState(exchange: NodeQuestions, nodeId: string): Promise<StoreState> {
+  try {
+    return decodeState(await exchange.askNode({ nodeId }, HELLO_TOPIC, []));
+  } catch {
+    return { kind: 'unreachable' };
+  }
+}
+
+function decodeState(response: Fields): StoreState {
+  const kind = response.text();
+  if (kind === 'empty') return { kind, store: response.text() };
+  if (kind === 'member') return { kind, clusterId: response.text(), members: response.members() };
+  return { kind: kind === 'listening' ? kind : 'unreachable' };
+}
