@@ -120,7 +120,7 @@ export class NodeProcess {
   }
 
   async #ready(): Promise<boolean> {
-    const response = await fetch(`${this.#url}/readyz`).catch(() => undefined);
+    const response = await fetch(`${this.#url}/readyz?ignore=space`).catch(() => undefined);
     await response?.arrayBuffer();
     return response?.ok === true;
   }

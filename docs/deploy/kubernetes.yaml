@@ -91,7 +91,7 @@ spec:
                   [
                     node,
                     -e,
-                    "fetch('http://127.0.0.1:8770/readyz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))",
+                    "fetch('http://127.0.0.1:8770/readyz?ignore=space').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))",
                   ],
               }
             periodSeconds: 5

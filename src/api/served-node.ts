@@ -9,6 +9,7 @@ import type { GroupRow } from '../projections/groups/group-table.ts';
 import type { Group } from '../protocols/coordinator/group.ts';
 import type { HostingStatus } from '../protocols/coordinator/groups.ts';
 import type { Fleet } from '../protocols/membership/heartbeat/fleet.ts';
+import type { Intake } from '../protocols/membership/leader-intake.ts';
 import type { Gossip } from '../protocols/membership/swim/gossip.ts';
 import type { Invitation } from '../protocols/membership/swim/invitation.ts';
 import type { LoopStatus } from '../protocols/loop.ts';
@@ -40,6 +41,8 @@ export interface Peering {
   /** The voters of the settings beside those of the log; undefined where either names none. */
   readonly voterConfig: VoterConfig | undefined;
   readonly upgrade: Upgrading;
+  /** Asks the leader of `main` whether it takes commands. Undefined: no leader answers. */
+  leaderIntake(): Promise<Intake | undefined>;
   /** Takes in a node that comes by a websocket; undefined: none may. */
   readonly accept: ((websocket: Websocket, remoteAddress: string) => void) | undefined;
 }

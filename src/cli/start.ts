@@ -27,7 +27,7 @@ import type { Invocation } from './invocation.ts';
 import { isLiving } from './living-node.ts';
 import { LogOutput } from './log-output.ts';
 import type { Screen } from './screen.ts';
-import { ownCommand } from './this-command.ts';
+import { welcome } from './welcome.ts';
 
 export async function start(invocation: Invocation, options: ConfigOptions): Promise<Exit> {
   boundHeapGrowth();
@@ -81,7 +81,7 @@ async function lives(living: Living): Promise<NodeEnd> {
 
 async function life(living: Living): Promise<NodeEnd> {
   const node = await started(living.config, living.logger);
-  announce(living, node);
+  welcome(living, node).catch((err: unknown) => living.logger.warn({ err }, 'welcome_failed'));
   return endOf(node, living.signal);
 }
 
@@ -237,32 +237,3 @@ function listenForSignal(logger: Logger): Signalled {
 }
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
-
-function announce({ invocation, config, logger }: Living, { url, nodeId }: Node): void {
-  const { screen, env } = invocation;
-  logger.info({ url }, 'listening');
-  const asksForToken = config.http.tokensFile !== undefined;
-  const tips = tipsFor({ url, command: ownCommand(env), asksForToken });
-  const title = screen.paint('bold', `Quorate, node ${nodeId}`);
-  const place = `${screen.paint('cyan', url)}, where a browser finds the dashboard`;
-  const lines = ['', `${title}, listening at ${place}`, '', ...tips, ''];
-  // To stderr: stdout carries the log lines, which may be JSON for machines.
-  for (const line of [...lines, screen.paint('dim', 'Ctrl-C stops it.'), '']) screen.tell(line);
-}
-
-interface Started {
-  readonly url: string;
-  readonly command: string;
-  readonly asksForToken: boolean;
-}
-
-function tipsFor({ url, command, asksForToken }: Started): readonly string[] {
-  const token = asksForToken ? ' -H "authorization: Bearer $QUORATE_TOKEN"' : '';
-  const item = '{"work_id":"w1","work_type":"training"}';
-  return [
-    `Three things to try from another terminal${asksForToken ? ', with a token in QUORATE_TOKEN' : ''}:`,
-    `  ${command} status --url ${url}`,
-    `  curl ${url}/v1/work${token} -H 'content-type: application/json' -d '${item}'`,
-    `  ${command} log replay --url ${url}`,
-  ];
-}

@@ -28,6 +28,7 @@ import type { Exchange } from '../protocols/raft/exchange.ts';
 import { startFounded } from '../protocols/raft/founding.ts';
 import type { Joining } from '../protocols/membership/joining.ts';
 import { type Check, loopOf } from '../protocols/membership/checks.ts';
+import { type Intake, LeaderIntake } from '../protocols/membership/leader-intake.ts';
 import { LeaderReason } from '../protocols/membership/leader-reason.ts';
 import { PeerClocks } from '../protocols/membership/peer-clocks.ts';
 import { RaftEngine } from '../protocols/raft/raft-engine.ts';
@@ -37,7 +38,7 @@ import { RemovalCheck } from '../protocols/membership/removal-check.ts';
 import { ClockSkewHandover } from '../protocols/membership/clock-skew-handover.ts';
 import { AddressUpdate } from '../protocols/membership/address-update.ts';
 import { endpoint } from '../protocols/transport/address.ts';
-import type { LinkStatus, Peer } from '../protocols/transport/network.ts';
+import type { LinkStatus } from '../protocols/transport/network.ts';
 import type { TcpNetwork } from '../protocols/transport/tcp-network.ts';
 import type { GroupDirectory, NodeQuestions } from '../protocols/transport/router.ts';
 import type { Websocket } from '../protocols/transport/websocket-stream.ts';
@@ -78,6 +79,7 @@ export class ClusterSide {
   /** Whether this node still takes part in `main`. */
   readonly #removalCheck: RemovalCheck;
   readonly #leaderReason: LeaderReason;
+  readonly #leaderIntake: LeaderIntake;
   /** Which rules versions the nodes can decide by, and the next one put in force. */
   readonly upgrade: Upgrade;
   /** Asks the others what only they know, and tells them what they have to know. */
@@ -110,6 +112,15 @@ export class ClusterSide {
       clock: realClock,
       exchange,
       group: () => this.#main,
+    });
+    this.#leaderIntake = new LeaderIntake({
+      nodeId: options.config.nodeId,
+      exchange,
+      leader: () => this.#engine?.leader,
+      own: async () => ({
+        rulesDue: await this.upgrade.rulesDue(),
+        isDiskFull: options.log.usage().disk_level === 'reject',
+      }),
     });
     const checks = [this.#removalCheck, this.#leaderReason, ...this.#backgroundChecks()];
     this.#checks = loopOf([...checks, this.upgrade, ...options.checks], realClock);
@@ -238,6 +249,10 @@ export class ClusterSide {
     return this.#heldAgainst(this.#committedMembers.at(-1)?.configuration ?? NO_MEMBERS);
   }
 
+  leaderIntake(): Promise<Intake | undefined> {
+    return this.#leaderIntake.ask();
+  }
+
   links(): readonly LinkStatus[] {
     return this.#network.links();
   }
@@ -341,11 +356,7 @@ export class ClusterSide {
       known.set(id, new Set([...(known.get(id) ?? []), ...addresses]));
     const peers = [...known].map(([nodeId, addresses]) => ({ nodeId, addresses: [...addresses] }));
     this.#network.connect(
-      peers.filter(({ nodeId }) => nodeId !== config.nodeId).filter(isReachable),
+      peers.filter(({ nodeId, addresses }) => nodeId !== config.nodeId && addresses.length > 0),
     );
   }
-}
-
-function isReachable({ addresses }: Peer): boolean {
-  return addresses.length > 0;
 }

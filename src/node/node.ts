@@ -14,6 +14,7 @@ import { randomUUID } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
 import type { Logger } from 'pino';
 import { repairsFromOthers } from './known-peers.ts';
+import { unreadiness } from '../api/rest/readiness.ts';
 import { buildServer, useCertificate } from '../api/rest/server.ts';
 import { Unanswered } from '../api/rest/unanswered.ts';
 import type { ServedNode } from '../api/served-node.ts';
@@ -45,6 +46,8 @@ import { WebhookSide } from './webhook-side.ts';
 export type NodeEnd =
   { readonly kind: 'clean' } | { readonly kind: 'fault'; readonly fault: Error };
 
+type Prepare = (node: Node) => Promise<void>;
+
 interface Parts {
   readonly config: Config;
   readonly logger: Logger;
@@ -63,6 +66,7 @@ export class Node {
   /** Resolves once, when nothing of the node is left. */
   readonly ended: Promise<NodeEnd>;
   readonly #parts: Parts;
+  readonly #servedNode: ServedNode;
   readonly #server: FastifyInstance;
   readonly #unanswered: Unanswered;
   readonly #fleetSide: FleetSide;
@@ -84,7 +88,8 @@ export class Node {
     this.#fleetSide = new FleetSide({ ...parts, exchange, url: () => this.#url });
     this.#webhooks = new WebhookSide(parts);
     this.#thresholds = thresholdsLoop(parts.main, parts.config.training);
-    this.#server = buildServer(this.#served(), {
+    this.#servedNode = this.#served();
+    this.#server = buildServer(this.#servedNode, {
       logger: httpLogger(parts.logger),
       access: parts.clients.access,
       tls: parts.clients.certificate?.current,
@@ -95,9 +100,10 @@ export class Node {
 
   /**
    * Starts a node: resolves when it serves.
+   * @param prepare runs before the node listens; it must not reject
    * @throws LogFault and others with one clear line; nothing is left open then
    */
-  static async start(config: Config, logger: Logger): Promise<Node> {
+  static async start(config: Config, logger: Logger, prepare?: Prepare): Promise<Node> {
     const faults = new Feed<Error>();
     const batches = new Feed<BatchReport>();
     const early: Error[] = [];
@@ -116,7 +122,7 @@ export class Node {
       unlisten();
       faults.listen((fault) => node.#fail(fault));
       await node.#assertWell(early);
-      await node.#serve();
+      await node.#serve(prepare);
       return node;
     } catch (fault) {
       clients.stop();
@@ -134,9 +140,10 @@ export class Node {
   }
 
   /** Alone it leads at once; with others it first has to take part. */
-  async #serve(): Promise<void> {
+  async #serve(prepare: Prepare | undefined): Promise<void> {
     const { cluster, main, groups, config } = this.#parts;
     if (cluster === undefined) await putQueueLimits(main, config);
+    await prepare?.(this);
     await this.#listen();
     cluster?.takePart();
     groups.start();
@@ -152,6 +159,15 @@ export class Node {
 
   get log(): Log {
     return this.#parts.log;
+  }
+
+  get isStopping(): boolean {
+    return this.#stopping !== undefined;
+  }
+
+  /** Returns why `/readyz` answers 503, or undefined if it answers 200. */
+  unreadiness(): Promise<string | undefined> {
+    return unreadiness(this.#servedNode);
   }
 
   /** Refuses what is new, finishes what is under way, lets go of everything. Idempotent. */
@@ -212,7 +228,7 @@ export class Node {
 
   #served(): ServedNode {
     const { log, main, groups, batches, cluster } = this.#parts;
-    const isStopping = (): boolean => this.#stopping !== undefined;
+    const isStopping = (): boolean => this.isStopping;
     return {
       nodeId: this.nodeId,
       version: VERSION,

@@ -38,10 +38,11 @@ const UPGRADE_LOOK_MS: Milliseconds = 60_000;
 
 /** @throws as `Node.start`; LogFault `damaged` where the store stays in its place */
 export async function startRepairing(config: Config, logger: Logger): Promise<Node> {
-  const node = await startedOrRepaired(config, logger);
-  // One of a cluster asks the others whether they can (`cluster-side.ts`).
-  if (config.cluster === undefined) await keepRulesNew(node, logger);
-  return node;
+  const { cluster } = config;
+  // A node of a cluster has to ask the others for their rules versions (`cluster-side.ts`).
+  if (cluster === undefined)
+    return Node.start(config, logger, (node) => keepRulesNew(node, logger));
+  return startOrRepair({ config, cluster, logger });
 }
 
 /** A node alone has the newest rules at once on a new log, and after a day on one that an older build wrote. */
@@ -61,10 +62,8 @@ async function keepRulesNew(node: Node, logger: Logger): Promise<void> {
   void node.ended.then(() => loop.stop());
 }
 
-async function startedOrRepaired(config: Config, logger: Logger): Promise<Node> {
-  const { cluster } = config;
-  const repairs = await repairsFromOthers(config);
-  if (cluster === undefined || !repairs) return Node.start(await joining(config), logger);
+async function startOrRepair({ config, cluster, logger }: Repairing): Promise<Node> {
+  if (!(await repairsFromOthers(config))) return Node.start(await joining(config), logger);
   try {
     await assertUnmarked(config, logger);
     return await Node.start(await joining(config), logger);

@@ -166,6 +166,24 @@ describe('an upgrade', () => {
     await beginning;
   });
 
+  test('the newest rules are due in a new cluster, also while a node does not answer', async () => {
+    const cluster = new Cluster(0);
+    cluster.support.set('b', undefined);
+    expect([await cluster.looksAfter(0), await cluster.upgrade.rulesDue()]).toEqual([1, 3]);
+  });
+
+  test('no rules are due that a member of a new cluster does not know', async () => {
+    const cluster = new Cluster(0);
+    cluster.support.set('b', RELEASE);
+    expect([await cluster.looksAfter(0), await cluster.upgrade.rulesDue()]).toEqual([1, 1]);
+  });
+
+  test('no newer rules are due in an older cluster, so its nodes are ready during an upgrade', async () => {
+    const cluster = new Cluster(HOUR_MS);
+    cluster.time.apply('no_op', { leader_id: 'a' });
+    expect([await cluster.looksAfter(0), await cluster.upgrade.rulesDue()]).toEqual([1, 1]);
+  });
+
   test('a new leader of an older group leaves the upgrade to its operator', async () => {
     const cluster = new Cluster(HOUR_MS);
     cluster.time.apply('no_op', { leader_id: 'a' });

@@ -143,5 +143,5 @@ export const Ready = z
     leader_id: z.string(),
     history: History,
   })
-  .meta({ id: 'Ready', description: 'The node has read its log and knows a leader.' });
+  .meta({ id: 'Ready', description: 'The node takes every command.' });
 export type Ready = z.output<typeof Ready>;

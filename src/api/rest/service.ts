@@ -4,12 +4,14 @@
  * `/health` and `/livez` touch neither the disk nor agreement and answer in constant time, however slow
  * `/status` is: a supervisor that restarts a node must ask only them.
  */
+import { z } from 'zod';
 import { Ready } from '../responses/log.ts';
 import { Alive, Health, Status } from '../responses/service.ts';
 import { problem } from '../wire/problem.ts';
-import { type Endpoint, ok, refusal, type Reply, type Serving } from './endpoint.ts';
+import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
 import { partOf } from './part-taken.ts';
-import { gatherStatus, leaderOf, unreadiness, uptimeSeconds } from './status.ts';
+import { unreadiness } from './readiness.ts';
+import { gatherStatus, leaderOf, uptimeSeconds } from './status.ts';
 
 function health({ node }: Serving): Reply {
   return ok({
@@ -23,8 +25,19 @@ function health({ node }: Serving): Reply {
   });
 }
 
-function ready({ node }: Serving): Reply {
-  const reason = unreadiness(node);
+const READY_QUERY = z.object({
+  ignore: z
+    .enum(['space'])
+    .optional()
+    .describe(
+      'With `space`, a node whose disk or memory is full is ready: it still finishes work.',
+    ),
+});
+
+async function ready({ node }: Serving, { query }: Incoming): Promise<Reply> {
+  // Balancers add parameters of their own, so a query that does not parse is ignored.
+  const ignoresSpace = READY_QUERY.safeParse(query).data?.ignore === 'space';
+  const reason = await unreadiness(node, { ignoresSpace });
   if (reason !== undefined) return refusal(problem('recovering', `not ready: ${reason}`));
   return ok({
     ready: true,
@@ -57,7 +70,8 @@ export const SERVICE: readonly Endpoint[] = [
     method: 'GET',
     path: '/readyz',
     operation: 'getReadiness',
-    summary: 'Check that the node has read its log and knows a leader.',
+    summary: 'Check that the node takes every command.',
+    query: READY_QUERY,
     response: Ready,
     role: null,
     problems: ['recovering'],

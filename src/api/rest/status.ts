@@ -10,7 +10,7 @@ import type { ServedNode } from '../served-node.ts';
 import { alivePeers, hasQuorum, quorumOf } from '../source/alive.ts';
 import { swimRaftOf } from '../source/swim-raft.ts';
 import { answeredWithin } from './deadline.ts';
-import { partOf, removalOf, wordsOfRemoval } from './part-taken.ts';
+import { partOf, removalOf } from './part-taken.ts';
 
 /** How long one part is waited for. */
 const PART_MS_MAX = 2000;
@@ -94,27 +94,6 @@ async function gather(part: Part, node: ServedNode): Promise<unknown> {
     return { error: String(error) };
   }
 }
-
-/** Why the node cannot serve yet, if it cannot. */
-export function unreadiness(node: ServedNode): string | undefined {
-  return REASONS.map((reason) => reason(node)).find((reason) => reason !== undefined);
-}
-
-/** The first that holds is given: who was removed may still know a leader, or none. */
-const REASONS: readonly ((node: ServedNode) => string | undefined)[] = [
-  ({ isStopping }) => (isStopping ? 'it is stopping' : undefined),
-  ({ main }) =>
-    main.fault === undefined
-      ? undefined
-      : 'it no longer applies entries; GET /status has the cause',
-  (node) => {
-    const removal = removalOf(node);
-    return removal === null ? undefined : wordsOfRemoval(removal);
-  },
-  ({ log }) => (log.usage().disk_is_silent ? 'its disk does not answer' : undefined),
-  ({ main }) => (leaderOf(main) === undefined ? 'no leader is known' : undefined),
-  ({ main }) => (Number.isFinite(main.status().age_ms) ? undefined : 'its log is not replayed yet'),
-];
 
 export function leaderOf(group: Group): string | undefined {
   return group.leader;

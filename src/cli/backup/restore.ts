@@ -53,7 +53,7 @@ export async function restore(
     `${dataDir} holds main up to entry ${grouped(data.last)}, as the cluster ${data.cluster_id}`,
     ...unhostedLines(data.unhosted, nodeId),
     `start it alone:                     ${start}`,
-    `or as the first node of a cluster:  ${start} --raft-port 4321`,
+    `or as the first node of a cluster:  ${start} --peers ${quoted(nodeId)}@HOST,NODE-2@HOST,NODE-3@HOST`,
   ];
   return { exit: EXIT.fine, data, lines };
 }

@@ -2,7 +2,7 @@
  * Several nodes on this machine, as one thing that starts and stops.
  *
  * ```
- *  starting ── everybody knows a leader ──▶ running ── stop ──▶ stopping ─▶ ended
+ *  starting ── every node is ready ───────▶ running ── stop ──▶ stopping ─▶ ended
  *     └── a node ends, or it takes too long: stopping ──────────────▲
  * ```
  *
@@ -15,7 +15,7 @@ import type { Screen } from '../screen.ts';
 import { LocalNode, type LocalNodeOptions, type NodeEnding } from './local-node.ts';
 import { newsIn } from './node-line.ts';
 
-/** From the launch to a leader that everybody knows. */
+/** From the launch until every node is ready. */
 const READY_MS_MAX = 60_000;
 const LOOK_MS = 50;
 
@@ -43,15 +43,17 @@ export class LocalCluster {
   }
 
   /**
-   * Waits until every node is ready.
+   * Waits until every node is ready. A node whose disk or memory is full is reported and not waited for: it has to run
+   * for its work to be completed or purged.
    * @returns false when it was told to stop meanwhile
    * @throws CommandFault when a node ended, or it took too long; nothing is left running then
    */
   async ready(): Promise<boolean> {
     const deadline = performance.now() + READY_MS_MAX;
     while (this.#phase === 'starting') {
-      if (await this.#areReady()) this.#phase = 'running';
-      else await this.#waitOn(deadline);
+      const [reason] = await this.#reasons({ ignore: 'space' });
+      if (reason === undefined) await this.#run();
+      else await this.#waitOn(deadline, reason);
     }
     return this.#phase === 'running';
   }
@@ -65,14 +67,24 @@ export class LocalCluster {
     return this.#stopping;
   }
 
-  async #areReady(): Promise<boolean> {
-    const ready = await Promise.all(this.nodes.map((node) => node.asked('/readyz')));
-    return ready.every((answer) => answer !== undefined);
+  /** One line for each node that is not ready. */
+  async #reasons(query?: Readonly<Record<string, string>>): Promise<readonly string[]> {
+    const reasons = await Promise.all(this.nodes.map((node) => node.unreadiness(query)));
+    return this.nodes.flatMap(({ id }, at) =>
+      reasons[at] === undefined ? [] : [`${id}: ${reasons[at]}`],
+    );
   }
 
-  async #waitOn(deadline: number): Promise<void> {
+  async #run(): Promise<void> {
+    for (const reason of await this.#reasons())
+      this.#screen.tell(this.#screen.paint('red', reason));
+    if (this.#phase === 'starting') this.#phase = 'running';
+  }
+
+  async #waitOn(deadline: number, reason: string): Promise<void> {
     if (this.#failed !== undefined) await this.#giveUp(`${this.#failed.id} did not start`);
-    if (performance.now() > deadline) await this.#giveUp('the nodes elected no leader in time');
+    if (performance.now() > deadline)
+      await this.#giveUp(`the nodes were not ready in time (${reason})`);
     await pause(LOOK_MS);
   }
 

@@ -11,7 +11,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { connect } from '../../client/client.ts';
+import { connect, QuorateError } from '../../client/client.ts';
 import { ownCommand, quoted } from '../this-command.ts';
 
 /** Lines kept of what it said last. */
@@ -96,6 +96,17 @@ export class LocalNode {
       return await client.request({ method: 'GET', path }, { retry: false });
     } catch {
       return undefined;
+    }
+  }
+
+  /** Returns the node's reason for not being ready, or undefined if it is ready. */
+  async unreadiness(query: Readonly<Record<string, string>> = {}): Promise<string | undefined> {
+    try {
+      const client = connect(this.url, { timeoutMs: ANSWER_MS_MAX });
+      await client.request({ method: 'GET', path: '/readyz', query }, { retry: false });
+      return undefined;
+    } catch (error) {
+      return error instanceof QuorateError ? error.message : 'it does not answer';
     }
   }
 

@@ -107,12 +107,6 @@ export class Joining {
     return this.#loop.status();
   }
 
-  /** What this node waits for; undefined once it has members. */
-  get progress(): string | undefined {
-    const isWaiting = this.#options.engine.members() === NO_MEMBERS && this.#reported !== '';
-    return isWaiting ? this.#reported : undefined;
-  }
-
   stop(): Promise<void> {
     return this.#loop.stop();
   }

@@ -76,10 +76,13 @@ export class Upgrade implements Check {
   #askedAt = Number.NEGATIVE_INFINITY;
   /** Since when every node was seen to know a newer version, by the monotonic clock. */
   #readySince: Milliseconds | undefined;
+  /** The lowest version that any member has reported as its newest since this node started. */
+  #lowestReported: number;
 
   constructor(options: UpgradeOptions) {
     this.#options = options;
     this.#newest = options.newest ?? RULES_VERSION;
+    this.#lowestReported = this.#newest;
     this.#startedAt = options.clock.now() - options.clock.monotonic();
   }
 
@@ -89,9 +92,20 @@ export class Upgrade implements Check {
     const main = group();
     if (main === undefined) throw new Error('the group main is still opening');
     const nodes = await this.#nodes(main.members());
+    const reported = nodes.flatMap(({ rules_version }) => rules_version ?? []);
+    this.#lowestReported = Math.min(this.#lowestReported, ...reported);
     const status = this.#statusOf(rulesInForce(main.machine.tables), nodes);
     LAST_BEHIND.set(main.machine, status.behind);
     return status;
+  }
+
+  /** The version in force; in a new cluster, the version that its leader puts in force as soon as all members answer. */
+  async rulesDue(): Promise<number> {
+    const main = this.#options.group();
+    if (main === undefined) return this.#newest;
+    const inForce = rulesInForce(main.machine.tables);
+    const isRising = inForce < this.#lowestReported && (await this.#mayBeNew(main));
+    return isRising ? this.#lowestReported : inForce;
   }
 
   /** Puts the newest version in force that every node knows. */

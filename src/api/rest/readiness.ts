@@ -1,0 +1,79 @@
+/**
+ * A node is ready when it takes every command. Two things are not counted: short bursts of backpressure, and the commands
+ * that wait for an operator to finish an upgrade, because a rolling upgrade waits for each node to be ready.
+ */
+import { rulesInForce } from '../../projections/machine/rules.ts';
+import type { Intake } from '../../protocols/membership/leader-intake.ts';
+import type { ServedNode } from '../served-node.ts';
+import { removalOf, wordsOfRemoval } from './part-taken.ts';
+
+export interface ReadinessOptions {
+  /** Counts a node as ready although a full disk or full memory makes it refuse new work. */
+  readonly ignoresSpace?: boolean;
+}
+
+type Reason = (node: ServedNode, leader: Intake) => string | undefined;
+
+/** A node that runs alone has no leader to ask, and raises its rules before it listens. */
+const ALONE: Intake = { rulesDue: 1, isDiskFull: false };
+
+/** Returns why the node is not ready, or undefined if it is. */
+export async function unreadiness(
+  node: ServedNode,
+  { ignoresSpace }: ReadinessOptions = {},
+): Promise<string | undefined> {
+  const reason = firstReason(OF_NODE, node, ALONE);
+  if (reason !== undefined) return reason;
+  const reasons = [...OF_NODE, ...OF_RULES, ...(ignoresSpace === true ? [] : OF_SPACE)];
+  return reasonWithLeader(reasons, node);
+}
+
+async function reasonWithLeader(
+  reasons: readonly Reason[],
+  node: ServedNode,
+): Promise<string | undefined> {
+  const leader = node.peering === undefined ? ALONE : await node.peering.leaderIntake();
+  return leader === undefined ? 'its leader does not answer' : firstReason(reasons, node, leader);
+}
+
+function firstReason(reasons: readonly Reason[], node: ServedNode, leader: Intake) {
+  return reasons.map((reason) => reason(node, leader)).find((reason) => reason !== undefined);
+}
+
+/** The order matters: a removed node may still know a leader, or none. */
+const OF_NODE: readonly Reason[] = [
+  ({ isStopping }) => (isStopping ? 'it is stopping' : undefined),
+  ({ main }) =>
+    main.fault === undefined
+      ? undefined
+      : 'it no longer applies entries; GET /status has the cause',
+  (node) => {
+    const removal = removalOf(node);
+    return removal === null ? undefined : wordsOfRemoval(removal);
+  },
+  ({ log }) => (log.usage().disk_is_silent ? 'its disk does not answer' : undefined),
+  ({ main }) => (main.leader === undefined ? 'no leader is known' : undefined),
+  ({ main }) => (Number.isFinite(main.status().age_ms) ? undefined : 'its log is not replayed yet'),
+];
+
+const OF_RULES: readonly Reason[] = [
+  ({ main }, { rulesDue }) =>
+    rulesInForce(main.machine.tables) < rulesDue
+      ? `rules version ${rulesDue} is not in force here yet; a new cluster gets it when all its members answer`
+      : undefined,
+];
+
+const OF_SPACE: readonly Reason[] = [
+  ({ log }) =>
+    log.usage().disk_level === 'reject'
+      ? 'its disk is fuller than DISK_REJECT allows; free space, or set LOG_RETENTION'
+      : undefined,
+  (_, { isDiskFull }) =>
+    isDiskFull
+      ? 'the disk of its leader is fuller than DISK_REJECT allows; free space there, or set LOG_RETENTION'
+      : undefined,
+  ({ main: { memory } }) =>
+    memory.used >= memory.limit || memory.isHeapFull
+      ? 'its memory is full; complete or purge work, or start the node with a larger --max-old-space-size'
+      : undefined,
+];
