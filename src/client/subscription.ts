@@ -3,7 +3,7 @@
  *
  * ```
  *  position ─▶ a node's stream ─▶ entries ─▶ the caller       every frame names where the one before it ended
- *     ▲                └──────▶ broken, silent, behind … ─▶ the next node, from the position
+ *     ▲                └──────▶ broken, silent, cut off… ─▶ the next node, from the position
  *     └──────────────────────────────────────────────────────────┘
  * ```
  */
@@ -31,6 +31,8 @@ export interface SubscribeOptions {
   readonly signal?: AbortSignal | undefined;
   /** How long it looks for a node that serves it before it gives up; 10 minutes. */
   readonly timeoutMs?: Milliseconds | undefined;
+  /** Called when a node fails or refuses the subscription, before the next address is tried. */
+  readonly onRetry?: ((error: QuorateError, url: string) => void) | undefined;
 }
 
 const OPTIONS = [
@@ -40,6 +42,7 @@ const OPTIONS = [
   'group',
   'signal',
   'timeoutMs',
+  'onRetry',
 ] satisfies (keyof SubscribeOptions)[];
 
 export interface SubscriptionParts extends Pick<
@@ -64,7 +67,7 @@ export async function* subscription(
     const address = { url, path: position.path, headers, signal };
     try {
       yield* entriesFrom(parts.messages(address), { position, reconnects });
-      reconnects.failed(url, ended(url));
+      throw ended(url);
     } catch (error) {
       reconnects.failed(url, error);
     }
@@ -84,6 +87,8 @@ async function* entriesFrom(
   for await (const message of messages) {
     reconnects.served();
     yield* position.take(message);
+    // The node may close the connection while the caller is busy. That time is no outage.
+    reconnects.served();
   }
 }
 
@@ -199,17 +204,19 @@ function failureIn(message: Message): QuorateError | undefined {
 class Reconnects {
   readonly #parts: SubscriptionParts;
   readonly #timeoutMs: Milliseconds;
+  readonly #onRetry: NonNullable<SubscribeOptions['onRetry']>;
   readonly #backoff: Backoff;
   #servedAt: Milliseconds;
   pauseMs: Milliseconds = 0;
 
   constructor(
     parts: SubscriptionParts,
-    { timeoutMs = UNSERVED_MS_MAX }: Pick<SubscribeOptions, 'timeoutMs'>,
+    { timeoutMs = UNSERVED_MS_MAX, onRetry = () => undefined }: SubscribeOptions,
   ) {
     const { environment, addresses } = parts;
     this.#parts = parts;
     this.#timeoutMs = timeoutMs;
+    this.#onRetry = onRetry;
     this.#backoff = new Backoff(environment, addresses.count);
     this.#servedAt = environment.clock.monotonic();
   }
@@ -224,6 +231,7 @@ class Reconnects {
     if (!isPassingError(error)) throw error;
     const unserved = this.#parts.environment.clock.monotonic() - this.#servedAt;
     if (unserved >= this.#timeoutMs) throw error;
+    this.#onRetry(error, url);
     this.#parts.addresses.leave(url);
     this.pauseMs = this.#backoff.next(error);
   }

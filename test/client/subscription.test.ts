@@ -92,6 +92,27 @@ describe('subscribe', () => {
     expect(connections).toBe(1);
   });
 
+  it('reports a retry, and does not count the time of a slow caller as an outage', async () => {
+    const { url } = await serveNode();
+    const cables = new Cables();
+    let busyMs = 0;
+    const clock = { ...hurried, monotonic: () => hurried.monotonic() + busyMs };
+    const retries: string[] = [];
+    await connect(url).work.add({ work_id: 'first' });
+    const entries = connect(url, { environment: { dial: cables.dial, clock } }).subscribe({
+      after: 0,
+      types: ['add_work'],
+      onRetry: ({ code }, at) => void retries.push(`${code} ${at}`),
+    });
+    await entries.next();
+    cables.cut();
+    busyMs = 3_600_000;
+    await connect(url).work.add({ work_id: 'second' });
+    expect((await entries.next()).value.subject).toBe('second');
+    expect(retries).toEqual([`unreachable ${url}`]);
+    await entries.return(undefined as never);
+  });
+
   it('ends with the reason of its signal', async () => {
     const quorate = connect((await serveNode()).url);
     const controller = new AbortController();

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
+import { ClusterProcesses } from '../end-to-end/cluster-processes.ts';
 import { until } from '../end-to-end/condition.ts';
 import { temporaryFolder } from '../end-to-end/folder.ts';
 import { NodeProcess } from '../end-to-end/node-process.ts';
@@ -191,6 +192,22 @@ test('an item that does not exist is not shown with the fields of the one before
   await show(page, 'work/missing');
   await page.getByRole('alert').waitFor();
   expect(await page.locator('main').innerText()).not.toContain('w1');
+});
+
+test('the log of a node that is cut off shows the reason, and the entries that the node has', async () => {
+  const cluster = await ClusterProcesses.found('a', 'b');
+  const work_id = await cluster.write('a');
+  const { page } = await visit(await browser(), cluster.node('a').url);
+  await show(page, 'log');
+  await page.getByText(work_id).waitFor();
+  await cluster.kill('b');
+  const reason = page.getByText('lost contact with the majority');
+  await reason.waitFor();
+  await page.reload();
+  await reason.waitFor();
+  expect(await page.getByText(work_id).count()).toBe(1);
+  await cluster.start('b');
+  await page.getByText('Not connected').waitFor({ state: 'detached' });
 });
 
 test('the page has less than 150 KB when it is compressed', async () => {

@@ -3,7 +3,7 @@
  * at another node if need be. With a bookmark, the next run goes on where this one ended.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import type { LogEntry, SubscribeOptions } from '../../client/client.ts';
+import type { LogEntry, QuorateError, SubscribeOptions } from '../../client/client.ts';
 import { CommandFault, EXIT, type Exit } from '../exit.ts';
 import type { Asking, Reporting } from '../family.ts';
 import type { Invocation } from '../invocation.ts';
@@ -48,8 +48,17 @@ async function follow(
   await client.log.stats(group === undefined ? {} : { group }, call);
   const bookmark = await Bookmark.open(options);
   const lineOf = options.output === 'table' ? tableLine : jsonLine;
+  // The addresses that were reported since the last entry.
+  const reported = new Set<string>();
+  const onRetry = ({ code, detail }: QuorateError, url: string): void => {
+    if (code !== 'no-leader' || reported.has(url)) return;
+    reported.add(url);
+    screen.tell(`${url}: ${harmless(detail)}. Trying again.`);
+  };
+  const entries = client.subscribe({ ...bookmark.cursor, types, group, signal, onRetry });
   try {
-    for await (const entry of client.subscribe({ ...bookmark.cursor, types, group, signal })) {
+    for await (const entry of entries) {
+      reported.clear();
       await screen.write(`${lineOf(entry, screen)}\n`);
       await bookmark.move(entry);
     }

@@ -1,10 +1,11 @@
 /**
  * Committed entries as they happen, over the stream. After a lost connection it resumes with the last index
- * it has; the view says while it is not connected.
+ * it has. A node that is cut off from the majority refuses the stream: then its entries are read over HTTP, and the
+ * view shows the reason.
  */
 import { useEffect, useState } from 'preact/hooks';
 import type { Entry } from './answers.ts';
-import { withQuery } from './api.ts';
+import { get, withQuery } from './api.ts';
 
 /** Older ones leave the page; the log has them. */
 export const LIVE_ENTRIES_MAX = 200;
@@ -14,13 +15,21 @@ type Frame =
   | { readonly kind: 'entries'; readonly last: number; readonly items: readonly Entry[] }
   | { readonly kind: 'subscribed' | 'progress' | 'caught_up' };
 
+export interface LogPage {
+  readonly items: readonly Entry[];
+  readonly covered: number;
+  readonly head: number;
+}
+
 export interface Live {
   /** Newest first. */
   readonly entries: readonly Entry[];
-  readonly isConnected: boolean;
+  /** Why new entries may be missing; undefined while the stream is open. */
+  readonly error: string | undefined;
 }
 
-const NOTHING: Live = { entries: [], isConnected: false };
+const NOT_CONNECTED = 'Not connected. Trying again…';
+const NOTHING: Live = { entries: [], error: NOT_CONNECTED };
 
 /** @param after the entry to begin behind; undefined: not yet known, so nothing is asked */
 export function useLive(after: number | undefined, type: string): Live {
@@ -42,6 +51,7 @@ interface SubscriptionOptions {
 
 class Subscription {
   readonly #options: SubscriptionOptions;
+  readonly #stopped = new AbortController();
   #after: number;
   #socket: WebSocket | undefined;
   #retry: ReturnType<typeof setTimeout> | undefined;
@@ -53,6 +63,7 @@ class Subscription {
   }
 
   stop(): void {
+    this.#stopped.abort();
     clearTimeout(this.#retry);
     this.#socket?.removeEventListener('close', this.#lost);
     this.#socket?.close();
@@ -61,28 +72,47 @@ class Subscription {
   #connect(): void {
     const path = withQuery('/v1/stream', { after: this.#after, type: this.#options.type });
     const socket = new WebSocket(path);
-    socket.addEventListener('open', () => this.#say(true));
+    socket.addEventListener('open', () => this.#show(undefined));
     socket.addEventListener('message', ({ data }) => this.#take(JSON.parse(String(data)) as Frame));
     socket.addEventListener('close', this.#lost);
     this.#socket = socket;
   }
 
   readonly #lost = (): void => {
-    this.#say(false);
-    this.#retry = setTimeout(() => this.#connect(), RETRY_MS);
+    this.#options.change((before) => ({ ...before, error: before.error ?? NOT_CONNECTED }));
+    void this.#poll().then((error) => {
+      if (this.#stopped.signal.aborted) return;
+      this.#show(error);
+      this.#retry = setTimeout(() => this.#connect(), RETRY_MS);
+    });
   };
 
-  #say(isConnected: boolean): void {
-    this.#options.change((before) => ({ ...before, isConnected }));
+  /** A browser hides why a websocket was refused. A long poll gets the same refusal. @returns the text to show */
+  async #poll(): Promise<string> {
+    const path = withQuery('/v1/log', { after: this.#after, type: this.#options.type, wait: '1s' });
+    try {
+      const { items, covered } = await get<LogPage>(path, this.#stopped.signal);
+      this.#add(items, covered);
+      return NOT_CONNECTED;
+    } catch (error) {
+      return `${NOT_CONNECTED}\n${(error as Error).message}`;
+    }
+  }
+
+  #show(error: string | undefined): void {
+    this.#options.change((before) => ({ ...before, error }));
   }
 
   #take(frame: Frame): void {
-    if (frame.kind !== 'entries') return;
-    this.#after = frame.last;
-    const newest = frame.items.toReversed();
-    this.#options.change(({ entries, isConnected }) => ({
+    if (frame.kind === 'entries') this.#add(frame.items, frame.last);
+  }
+
+  #add(items: readonly Entry[], last: number): void {
+    this.#after = last;
+    const newest = items.toReversed();
+    this.#options.change(({ entries, error }) => ({
       entries: [...newest, ...entries].slice(0, LIVE_ENTRIES_MAX),
-      isConnected,
+      error,
     }));
   }
 }

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { Agreement, Entry } from '../answers.ts';
 import { withQuery } from '../api.ts';
 import { useAnswer } from '../hooks.ts';
-import { useLive } from '../live.ts';
+import { type LogPage, useLive } from '../live.ts';
 import { Answered, Badge, Json, TextFilter, Trouble } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
 import { moment, timeOfDay } from '../words.ts';
@@ -59,23 +59,17 @@ export function LiveEntries({ type }: { readonly type: string }): JSX.Element {
   const start = useAnswer<Agreement>('/v1/raft', NEVER_MS);
   const head = start.data?.applied_index;
   const after = head === undefined ? undefined : Math.max(0, head - RECENT);
-  const { entries, isConnected } = useLive(after, type);
+  const { entries, error } = useLive(after, type);
   return (
     <Answered of={start}>
       {() => (
         <>
-          {!isConnected && <Trouble>Not connected. Trying again…</Trouble>}
+          {error !== undefined && <Trouble>{error}</Trouble>}
           <Entries entries={entries} />
         </>
       )}
     </Answered>
   );
-}
-
-interface LogPage {
-  readonly items: readonly Entry[];
-  readonly covered: number;
-  readonly head: number;
 }
 
 function OlderEntries({
