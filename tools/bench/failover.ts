@@ -3,10 +3,13 @@
  * again and again, while clients write to all nodes; what is measured ends with the first acknowledged write
  * that was sent afterwards and that another leader took. At the end every acknowledged write of ours is
  * looked up on each node.
+ *
+ * Each round starts a new cluster, and the rounds share `--times`. The first result of each round is also a figure of its own.
  */
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../../test/end-to-end/condition.ts';
 import { figure } from '../table.ts';
 import type { Benchmark, Settings } from './benchmark.ts';
 import { type Cluster, type Founding, type Member, settled, withCluster } from './cluster.ts';
@@ -25,8 +28,8 @@ import { hear, startLoad } from './under-load.ts';
  * caught up with. Near what they can take, clients that give up and ask again would be measured instead.
  */
 const RATE = 400;
-/** One cluster is struck so often; then it is the next one's turn. */
-const STRIKES_PER_ROUND = 10;
+/** The limit for the first loss of a leader in a new cluster, whose code is not optimized yet. */
+const FIRST_MS_MAX = 1_000;
 /** The cluster has settled, and clients have found it again. */
 const CALM_MS = 500;
 const RECOVERED_MS_MAX = 30_000;
@@ -143,11 +146,7 @@ async function once(cluster: Cluster, load: ChildProcess, blow: Blow) {
   await pause(CALM_MS);
   const recovered = hear(load, 'recovered');
   tell(load, { kind: 'strike', strike: blow.strike(leader) });
-  const late = pause(RECOVERED_MS_MAX).then(() => {
-    throw new Error(`nobody could write for ${RECOVERED_MS_MAX} ms`);
-  });
-  late.catch(() => undefined);
-  const news = await Promise.race([recovered, late]);
+  const news = await within('a write is acknowledged', recovered, RECOVERED_MS_MAX);
   await blow.undo(leader);
   return news;
 }
@@ -155,6 +154,18 @@ async function once(cluster: Cluster, load: ChildProcess, blow: Blow) {
 function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN;
+}
+
+function firstFigureOf({ label, isOurs }: Pick<Side, 'label' | 'isOurs'>, all: Struck[]): Figure {
+  const firsts = series(all.flatMap(({ ms }) => ms.slice(0, 1)));
+  const first: Figure = { label: `${label}, first in a new cluster`, unit: 'ms', series: firsts };
+  return isOurs ? { ...first, must: FIRST_MS_MAX, best: 'low' } : first;
+}
+
+/** Returns the number of strikes in each round. */
+function strikesOf({ times, rounds }: Settings): readonly number[] {
+  const length = Math.ceil(Math.min(times, rounds));
+  return Array.from({ length }, (_, round) => Math.ceil((times - round) / length));
 }
 
 function figuresOf(
@@ -169,19 +180,21 @@ function figuresOf(
   return [
     isOurs ? { ...half, must, goal, best: 'low' } : half,
     isOurs && goalOfMost !== undefined ? { ...most, goal: goalOfMost, best: 'low' } : most,
+    firstFigureOf({ label, isOurs }, all),
     { label: `${label}, longest time without an acknowledgement`, unit: 'ms', series: gaps },
   ];
 }
 
 function trial(one: Trial): Benchmark {
-  const { number, name, title, blow, theirs } = one;
-  const sides = [OURS, ...theirs];
+  const { number, name, title, blow } = one;
   const run = async (settings: Settings): Promise<Report> => {
+    const theirs = one.theirs.filter(({ label }) => label.includes(settings.against ?? ''));
+    const sides = [OURS, ...theirs];
     const peers = theirs.length > 0 ? [etcdVersion()] : [];
     const all = new Map<Side, Struck[]>(sides.map((side) => [side, []]));
-    for (let left = settings.times; left > 0; left -= STRIKES_PER_ROUND)
+    for (const count of strikesOf(settings))
       for (const side of sides) {
-        const round = await struck(side, blow, Math.min(left, STRIKES_PER_ROUND), settings);
+        const round = await struck(side, blow, count, settings);
         all.get(side)?.push(round);
         settings.say(`${side.label}: ${round.ms.map((value) => Math.round(value)).join(', ')} ms`);
       }
