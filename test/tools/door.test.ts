@@ -28,16 +28,20 @@ function doorTo(...urls: readonly string[]): { readonly door: Door; readonly led
   const ledger = new Ledger();
   const stopping = new AbortController();
   onTestFinished(() => stopping.abort());
-  return { door: new Door({ urls, tokens: TOKENS, ledger, signal: stopping.signal }), ledger };
+  // These servers speak HTTP only.
+  const options = { urls, tokens: TOKENS, ledger, signal: stopping.signal, environment: { fetch } };
+  return { door: new Door(options), ledger };
 }
 
-const ASK = { path: '/v1/work', type: 'add_work', body: { work_id: 'w' } };
+const ASK = { type: 'add_work', body: { work_id: 'w' } };
 
-test('a command that a node hung up on counts as sent again', async () => {
+test('a command that a node hung up on is in flight until the next node answers', async () => {
   const dying = await served((_request, response) => void response.destroy());
   const { door, ledger } = doorTo(dying, await served(APPLIED));
-  expect(await door.command(ASK)).toMatchObject({ isRefused: false, body: { index: 7 } });
-  expect([door.retries, ledger.size]).toEqual([1, 1]);
+  const answer = door.command(ASK);
+  expect(door.inFlight).toBe(1);
+  expect(await answer).toMatchObject({ isRefused: false, body: { index: 7 } });
+  expect([door.inFlight, ledger.size]).toEqual([0, 1]);
 });
 
 test('commands begin at each node in turn, each party with its own token', async () => {
@@ -53,6 +57,18 @@ test('commands begin at each node in turn, each party with its own token', async
   await door.command(ASK);
   const { workers, feeder } = TOKENS;
   expect(asked).toEqual([`a Bearer ${workers}`, `b Bearer ${feeder}`, `a Bearer ${workers}`]);
+});
+
+test('a command is proposed by its name, unless it has a route of its own', async () => {
+  const paths: unknown[] = [];
+  const url = await served((request, response) => {
+    paths.push(request.url);
+    APPLIED(request, response);
+  });
+  const { door } = doorTo(url);
+  await door.command(ASK);
+  await door.command({ ...ASK, path: '/v1/work/claim' });
+  expect(paths).toEqual(['/v1/commands', '/v1/work/claim']);
 });
 
 test('a refusal is an answer', async () => {

@@ -36,7 +36,7 @@ const RUN: RunFigures = {
   vanished: 0,
   expired: 0,
   entries: 90,
-  retries: 1,
+  inFlight: 1,
   refused: 0,
   leaders: 2,
   killed: 'node-1',

@@ -176,9 +176,13 @@ export class Crew {
     else await this.#say(door, grant, 'complete', { result: { ran_seconds: task.ran } });
   }
 
-  /** Runs to its end even while the crew leaves; only a stopped demo cuts it short. */
+  /**
+   * Runs to its end even while the crew leaves. The timer does not listen to the signal: thousands of tasks run at once, and
+   * adding a listener takes time in proportion to their number. The timer does not keep a stopped demo alive.
+   */
   async #runFor(ms: number): Promise<void> {
-    await pause(ms, undefined, { signal: this.#options.signal });
+    await pause(ms, undefined, { ref: false });
+    this.#options.signal.throwIfAborted();
   }
 
   /** Most failures are for good; tasks of best effort are tried again at once until they are dead. */
@@ -191,9 +195,8 @@ export class Crew {
   /** @returns false when the grant was no longer ours */
   async #say(door: Door, { work_id, token }: Grant, verb: Verb, about?: Json): Promise<boolean> {
     const answer: Answer = await door.command({
-      path: `/v1/work/${work_id}/${verb}`,
       type: `${verb}_work`,
-      body: { token, ...about },
+      body: { work_id, token, ...about },
     });
     if (!answer.isRefused) return true;
     if (!GONE.has(String(answer.body['code'])))
@@ -215,7 +218,7 @@ export class Crew {
 
   async #extend(items: readonly Grant[]): Promise<void> {
     const { door } = this.#options;
-    await door.command({ path: '/v1/work/extend', type: 'extend_work', body: { items } });
+    await door.command({ type: 'extend_work', body: { items } });
   }
 
   #drop({ work_id, token }: Grant): void {

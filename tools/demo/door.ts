@@ -8,7 +8,12 @@
  * ```
  */
 import { randomUUID } from 'node:crypto';
-import { type Client, connect, QuorateError } from '../../src/client/client.ts';
+import {
+  type Client,
+  connect,
+  type ConnectOptions,
+  QuorateError,
+} from '../../src/client/client.ts';
 import type { Ledger } from './ledger.ts';
 import type { Party, Tokens } from './tokens.ts';
 
@@ -21,10 +26,11 @@ export interface Answer {
 }
 
 export interface Ask {
-  readonly path: string;
-  readonly body: Json;
-  /** The command this becomes in the log. */
+  /** The name of the command. */
   readonly type: string;
+  readonly body: Json;
+  /** The route of a request that does more than propose the command, such as a claim that waits. */
+  readonly path?: string;
   /** Whose token is shown; that of the workers unless it is said. */
   readonly by?: Party;
 }
@@ -43,35 +49,39 @@ export interface DoorOptions {
   readonly tokens: Tokens;
   readonly ledger: Ledger;
   readonly signal: AbortSignal;
+  /** For tests. The demo uses the defaults of the client. */
+  readonly environment?: ConnectOptions['environment'];
 }
 
 export class Door {
   readonly #options: DoorOptions;
   readonly #clients = new Map<string, Client>();
-  #requests = 0;
   #commands = 0;
+  #answered = 0;
   #watch: Watch | undefined;
 
   constructor(options: DoorOptions) {
     this.#options = options;
   }
 
-  /** How often a command was sent again. */
-  get retries(): number {
-    return this.#requests - this.#commands;
+  /** The number of commands that wait for their answer. */
+  get inFlight(): number {
+    return this.#commands - this.#answered;
   }
 
   /** Sends a command until it is answered, and enters the answer in the ledger. */
-  async command({ path, body, type, by = 'workers' }: Ask): Promise<Answer> {
+  async command(ask: Ask): Promise<Answer> {
+    const { type, by = 'workers' } = ask;
     const { urls, ledger, signal } = this.#options;
     const client = this.#clientOf(by, this.#commands % urls.length);
     this.#commands += 1;
     const key = randomUUID();
-    const call = { method: 'POST', path, body, headers: { 'idempotency-key': key } } as const;
     const began = performance.now();
-    const answer = await client
-      .request<Json>(call, { signal })
-      .then((applied) => ({ isRefused: false, body: applied }), refusalIn);
+    const answer = await send(client, ask, { key, signal }).then(
+      (applied) => ({ isRefused: false, body: applied }),
+      refusalIn,
+    );
+    this.#answered += 1;
     ledger.acknowledged({ key, type }, answer);
     return this.#noted(began, answer);
   }
@@ -87,19 +97,14 @@ export class Door {
     const name = `${by} ${first}`;
     const found = this.#clients.get(name);
     if (found !== undefined) return found;
-    const { urls, tokens } = this.#options;
+    const { urls, tokens, environment } = this.#options;
     const client = connect([...urls.slice(first), ...urls.slice(0, first)], {
       token: tokens[by],
       timeoutMs: ANSWER_MS_MAX,
-      environment: { fetch: this.#counted.bind(this) },
+      environment,
     });
     this.#clients.set(name, client);
     return client;
-  }
-
-  #counted(...request: Parameters<typeof fetch>): Promise<Response> {
-    this.#requests += 1;
-    return fetch(...request);
   }
 
   #noted(began: number, answer: Answer): Answer {
@@ -109,6 +114,20 @@ export class Door {
     this.#watch = undefined;
     return answer;
   }
+}
+
+/**
+ * `propose` shares the client's websocket. With one `fetch` for each command, a real trace saturates the demo's own process,
+ * and the failover that it measures is mostly the delay of its own event loop.
+ */
+async function send(
+  client: Client,
+  { type, body, path }: Ask,
+  { key, signal }: { readonly key: string; readonly signal: AbortSignal },
+): Promise<Json> {
+  if (path === undefined) return { ...(await client.propose(type, body, { key, signal })) };
+  const headers = { 'idempotency-key': key };
+  return client.request<Json>({ method: 'POST', path, body, headers }, { signal });
 }
 
 /** @throws what is no decision of the service */

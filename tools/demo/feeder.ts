@@ -50,12 +50,6 @@ export async function feed(
 
 async function add(door: Door, due: readonly Paced[]): Promise<void> {
   const items = due.map(({ task }) => workItemOf(task));
-  const body = { type: 'add_work_batch', data: { items } };
-  const answer = await door.command({
-    path: '/v1/commands',
-    type: 'add_work_batch',
-    body,
-    by: 'feeder',
-  });
+  const answer = await door.command({ type: 'add_work_batch', body: { items }, by: 'feeder' });
   if (answer.isRefused) throw new Error(`add_work_batch: ${JSON.stringify(answer.body)}`);
 }

@@ -25,6 +25,8 @@ export interface Kill {
   readonly failoverMs: number;
   /** From the kill until it was ready again. */
   readonly outageMs: number;
+  /** Commands that waited for their answer at the kill. */
+  readonly inFlight: number;
 }
 
 interface Goal {
@@ -89,6 +91,7 @@ export class Stage {
     const { nodes, door, screen } = this;
     const killed = await nodes.leader();
     const { pid } = killed.process;
+    const { inFlight } = door;
     const at = performance.now();
     await killed.process.kill();
     const applied = door.appliedAfter(performance.now());
@@ -99,7 +102,7 @@ export class Stage {
     await killed.process.start();
     const outageMs = performance.now() - at;
     screen.say(`${killed.id} is ready on the same directory after ${Math.round(outageMs)} ms`);
-    return { killed, successor, failoverMs: (await applied) - at, outageMs };
+    return { killed, successor, failoverMs: (await applied) - at, outageMs, inFlight };
   }
 
   async #successor(applied: Promise<number>, killedAt: number): Promise<DemoNode> {

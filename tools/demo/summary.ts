@@ -21,7 +21,7 @@ export interface RunFigures {
   readonly vanished: number;
   readonly expired: number;
   readonly entries: number;
-  readonly retries: number;
+  readonly inFlight: number;
   readonly refused: number;
   readonly leaders: number;
   readonly killed: string;
@@ -202,7 +202,7 @@ function doneRows(run: RunFigures, audits: readonly Audit[]): readonly (readonly
     [
       'killed and back',
       seconds(run.outageMs),
-      `SIGKILL half-way; ${figure(run.retries)} requests retried`,
+      `SIGKILL half-way, with ${figure(run.inFlight)} commands in flight`,
     ],
     ['refused', figure(run.refused), 'by a rule, such as a lease that had ended'],
     [

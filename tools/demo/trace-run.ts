@@ -4,8 +4,8 @@
  *
  * ```
  *  trace ─▶ feeder ─┐           ┌─▶ node-1 ◀─┐            ┌─▶ subscriber (every entry, once; loses its node, goes on
- *                   ├─ HTTP, in ┼─▶ node-2 ◀─┼─ one, ws ──┘                at the next)
- *  fleet ─▶ crew ───┘   turn    └─▶ node-3 ◀─┘
+ *                   ├─ client ──┼─▶ node-2 ◀─┼─ one, ws ──┘                at the next)
+ *  fleet ─▶ crew ───┘           └─▶ node-3 ◀─┘
  *                                   ╳ the one that leads: SIGKILL, again on the same directory
  *                                   ▼ SIGTERM to all
  *                                 audit of each: replay, decide again, verify, look up every acknowledgement
@@ -154,7 +154,7 @@ interface Ending extends Course {
 }
 
 function figuresOf(stage: Stage, play: Play, ending: Ending): RunFigures {
-  const { tally, door, subscriber, ledger } = stage;
+  const { tally, subscriber, ledger } = stage;
   const { crew, kill, elapsedMs, standings, exitCodes } = ending;
   return {
     tasks: play.tasks.length,
@@ -173,7 +173,7 @@ function figuresOf(stage: Stage, play: Play, ending: Ending): RunFigures {
     vanished: crew.vanished,
     expired: tally.expired,
     entries: tally.entries,
-    retries: door.retries,
+    inFlight: kill.inFlight,
     refused: ledger.refused,
     leaders: tally.leaders,
     killed: kill.killed.id,
@@ -192,11 +192,9 @@ function figuresOf(stage: Stage, play: Play, ending: Ending): RunFigures {
 async function cancelAll({ door }: Stage, tasks: readonly Task[]): Promise<void> {
   for (const { name } of tasks) {
     const reason = 'no machine of this fleet has what it requires';
-    const path = `/v1/work/${name}/cancel`;
     const { isRefused, body } = await door.command({
-      path,
       type: 'cancel_work',
-      body: { reason },
+      body: { work_id: name, reason },
       by: 'feeder',
     });
     if (isRefused) throw new Error(`cancel ${name}: ${JSON.stringify(body)}`);
