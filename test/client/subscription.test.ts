@@ -105,6 +105,9 @@ describe('subscribe', () => {
       onRetry: ({ code }, at) => void retries.push(`${code} ${at}`),
     });
     await entries.next();
+    // Unlike a replayed entry, a live one is the last message of its connection.
+    await connect(url).work.add({ work_id: 'live' });
+    await entries.next();
     cables.cut();
     busyMs = 3_600_000;
     await connect(url).work.add({ work_id: 'second' });
