@@ -153,10 +153,9 @@ test.each(RELEASES)(
       { rules_version: RULES_VERSION },
     ]);
 
-    for (const at of upgraded.urls) {
-      await newFieldAt(at);
-      await gateTokenAt(at);
-    }
+    for (const at of upgraded.urls) await newFieldAt(at);
+    // The group was founded before d joined.
+    for (const id of IDS) await gateTokenAt(cluster.node(id).url);
     await writers.stop();
     const { written } = writers;
     await cluster.agreed();
