@@ -2,6 +2,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
 import { type RunningNode, startNode } from '../api/running-node.ts';
 import { asked, quorate } from './command.ts';
 import { listening, start } from './started-node.ts';
@@ -39,7 +40,7 @@ test('what was restored comes to the digest of the old cluster, under a new name
   expect(again).toMatchObject({ exit: 2, err: expect.stringMatching(/is not empty/) });
 });
 
-test('a restored directory leads at its first start, also as a node that others may join', async () => {
+test('a restored directory leads with the newest rules at its first start, also as a node that others may join', async () => {
   const file = await backedUp();
   const directory = join(await temporaryDirectory(), 'data');
   // The root of a new volume.
@@ -50,6 +51,9 @@ test('a restored directory leads at its first start, also as a node that others 
   expect(await asked(['work', 'show', 'w50', '--url', restored])).toMatchObject({ exit: 0 });
   const { headers } = await fetch(`${restored}/v1/work/w50`);
   expect(headers.get('quorate-history')).toBe(history);
+  expect(node.group.machine.momentAt(0).rules).toBeLessThan(RULES_VERSION);
+  const status = await (await fetch(`${restored}/status`)).json();
+  expect(status).toMatchObject({ rules_version: RULES_VERSION });
 });
 
 test.each([

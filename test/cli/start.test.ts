@@ -4,6 +4,7 @@ import { access, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
 import { until } from '../end-to-end/condition.ts';
 import { lacks } from '../end-to-end/machine-permits.ts';
 import { smallDisk } from '../end-to-end/tmpfs.ts';
@@ -96,6 +97,25 @@ test('a node with a certificate of an own authority is known to run, and command
   const status = run('status', '--url', url);
   expect(await status.ended).toBe(3);
   expect(status.err()).toMatch(/certificate of https:.* is not trusted.* NODE_EXTRA_CA_CERTS/);
+});
+
+test('a new node has the newest rules when it begins to listen', async () => {
+  const node = start(await temporaryDirectory());
+  const url = await listening(node);
+  expect(await (await fetch(`${url}/status`)).json()).toMatchObject({
+    rules_version: RULES_VERSION,
+  });
+  await until('it says that it is ready', () => /^Ready\.$/m.test(node.err()));
+});
+
+test('a node that waits for its cluster does not say that it is ready', async () => {
+  const node = start(await temporaryDirectory(), ...WAITING);
+  await until('it names the reason', () =>
+    node.err().includes('Not ready yet: no leader is known'),
+  );
+  node.child.kill('SIGTERM');
+  expect(await node.ended).toBe(0);
+  expect(node.err() + node.out()).not.toMatch(/Ready\.|"msg":"ready"/);
 });
 
 test('a node that was killed starts again on its directory', async () => {

@@ -17,7 +17,7 @@ export async function unlessRefused<Value>(
   }
 }
 
-/** Whether a node has read its log and knows a leader. */
+/** Whether a node takes every command. */
 export async function isReady(node: { readonly url: string }): Promise<boolean> {
   return (await unlessRefused(connect(node.url).cluster.ready(), [503])) !== undefined;
 }

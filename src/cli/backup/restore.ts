@@ -10,6 +10,7 @@
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { encodeCommand } from '../../log/command.ts';
 import { contentsOf } from '../../log/directory.ts';
 import { sealFrame, stampOf } from '../../log/frame.ts';
 import type { GroupId } from '../../log/group.ts';
@@ -17,9 +18,11 @@ import type { HardState } from '../../log/hard-state.ts';
 import { Log } from '../../log/log.ts';
 import { markPlace } from '../../log/place-mark.ts';
 import { realClock } from '../../node/real-clock.ts';
+import { VERSION } from '../../node/version.ts';
 import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
 import { baseHistory, historyOfGroupIn } from '../../projections/machine/histories.ts';
 import { historyFrames } from '../../projections/machine/new-history.ts';
+import { RULES_VERSION } from '../../projections/machine/rules.ts';
 import { sealedLog } from '../../projections/groups/sealed-logs.ts';
 import { readManifest } from '../../projections/machine/snapshot.ts';
 import { CLOSED } from '../../protocols/coordinator/sealed-log.ts';
@@ -212,10 +215,23 @@ class GroupRestoring {
     const { log } = this.#options;
     const { last, lastTerm } = log.bounds(this.#group);
     const at = Math.max(this.#at, realClock.now());
-    const frames = historyFrames(wanted, last);
+    const frames = [...historyFrames(wanted, last), ...this.#rulesFrames()];
     for (const [place, frame] of frames.entries())
       sealFrame(frame, { term: Math.max(1, lastTerm), index: last + 1 + place, at });
     await log.appendAll(this.#group, frames, 'control');
+  }
+
+  /** A restored cluster is a new one, so `main` gets the newest rules. Other groups follow `main` by themselves. */
+  #rulesFrames(): readonly Buffer[] {
+    if (this.#group.incarnation !== 0) return [];
+    // The frames of the new history have put version 2 in force.
+    const inForce = Math.max(2, this.#options.section.rules);
+    return Array.from({ length: RULES_VERSION - inForce }, (_, at) =>
+      encodeCommand({
+        type: 'raise_rules_version',
+        data: { version: inForce + 1 + at, build: VERSION },
+      }),
+    );
   }
 
   /** The old members are in the log, but this store is none of them. It leads alone until others join. */
