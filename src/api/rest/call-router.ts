@@ -38,10 +38,10 @@ export interface Called {
   readonly body?: string | undefined;
 }
 
-/** Answers calls of one client. `gone` is aborted when nobody waits for the answer any more. */
+/** Answers calls of one client. `gone` returns a signal that is aborted when nobody waits for the answer any more. */
 export type AnswerCall = (
   called: Called,
-  gone: AbortSignal,
+  gone: () => AbortSignal,
 ) => Promise<ReturnType<typeof answerAt>>;
 
 export const STOPPING = problem(
@@ -60,22 +60,31 @@ const UNREADABLE = problem(
 type Router = ReturnType<typeof createRouter>;
 type Found = NonNullable<ReturnType<Router['find']>>;
 
+interface Route {
+  readonly endpoint: Endpoint;
+  readonly pattern: string;
+}
+
 export function callRouter(
   endpoints: readonly Endpoint[],
   shared: Shared,
 ): (caller: Caller) => AnswerCall {
   const router = routerOf(endpoints);
   const { node, metrics } = shared;
-  return (caller) => async (called, gone) => {
+  const answer = async (serving: Serving, called: Called, gone: () => AbortSignal) => {
     const started = node.clock.monotonic();
     const { method, path } = called;
     const found = router.find(method, path);
-    const asked = { called, gone, serving: { ...shared, caller } };
+    const asked = { called, gone, serving };
     const reply = found === null ? refusal(NOT_FOUND) : await replyOf(found, asked);
-    const answer = answerAt(bare(path), reply, node);
-    const labels = { method, route: routeOf(found), status: answer.status };
+    const content = answerAt(bare(path), reply, node);
+    const labels = { method, route: routeOf(found), status: content.status };
     metrics.answered(labels, node.clock.monotonic() - started);
-    return answer;
+    return content;
+  };
+  return (caller) => {
+    const serving = { ...shared, caller };
+    return (called, gone) => answer(serving, called, gone);
   };
 }
 
@@ -87,31 +96,33 @@ function routerOf(endpoints: readonly Endpoint[]): Router {
     onMaxParamLength: () => undefined,
   });
   for (const endpoint of endpoints)
-    if (endpoint.method !== 'GET' && endpoint.role !== null)
-      router.on(endpoint.method, routePattern(endpoint.path), () => undefined, endpoint);
+    if (endpoint.method !== 'GET' && endpoint.role !== null) {
+      const route: Route = { endpoint, pattern: routePattern(endpoint.path) };
+      router.on(endpoint.method, route.pattern, () => undefined, route);
+    }
   return router;
 }
 
 /** Undefined where the router found no endpoint, but a path that is not valid, or a part of it too long. */
-function endpointOf(found: Found | null): Endpoint | undefined {
-  return (found?.store ?? undefined) as Endpoint | undefined;
+function routeIn(found: Found | null): Route | undefined {
+  return (found?.store ?? undefined) as Route | undefined;
 }
 
 /** As the metrics of HTTP name it. */
 function routeOf(found: Found | null): string {
-  const endpoint = endpointOf(found);
-  return endpoint === undefined ? 'unknown' : routePattern(endpoint.path);
+  return routeIn(found)?.pattern ?? 'unknown';
 }
 
 interface Asked {
   readonly called: Called;
-  readonly gone: AbortSignal;
+  readonly gone: () => AbortSignal;
   readonly serving: Serving;
 }
 
-async function replyOf(found: Found, { called, gone, serving }: Asked): Promise<Reply> {
-  const endpoint = endpointOf(found);
-  if (endpoint === undefined) return refusal(UNREADABLE);
+function replyOf(found: Found, { called, gone, serving }: Asked): Reply | Promise<Reply> {
+  const route = routeIn(found);
+  if (route === undefined) return refusal(UNREADABLE);
+  const { endpoint } = route;
   const obstacle = obstacleTo(endpoint, serving);
   if (obstacle !== undefined) return refusal(obstacle);
   const { params, searchParams: query } = found;
@@ -123,7 +134,7 @@ async function replyOf(found: Found, { called, gone, serving }: Asked): Promise<
     query,
     headers,
     body: bodyOf(Buffer.from(body)),
-    gone: () => gone,
+    gone,
     caller: serving.caller,
   });
 }

@@ -25,7 +25,7 @@ interface CallsOptions {
 
 export class Calls {
   readonly #options: CallsOptions;
-  readonly #underWay = new Map<Ref, AbortController>();
+  readonly #underWay = new Map<Ref, LazyAbort>();
 
   constructor(options: CallsOptions) {
     this.#options = options;
@@ -50,10 +50,10 @@ export class Calls {
   async #answer(call: Call): Promise<void> {
     const { answerCall, replies, onFault } = this.#options;
     const { ref } = call;
-    const gone = new AbortController();
+    const gone = new LazyAbort();
     this.#underWay.set(ref, gone);
     try {
-      const { status, headers, body } = await answerCall(call, gone.signal);
+      const { status, headers, body } = await answerCall(call, () => gone.signal);
       // Whatever changes something is answered with JSON.
       const text = `{"status":${status},"headers":${JSON.stringify(headers)},"body":${String(body)}}`;
       replies.answer('answered', ref, text);
@@ -63,6 +63,23 @@ export class Calls {
     } finally {
       this.#underWay.delete(ref);
     }
+  }
+}
+
+/** Creates its AbortController on first use. Most calls never wait, and a controller costs several microseconds. */
+class LazyAbort {
+  #controller: AbortController | undefined;
+
+  get signal(): AbortSignal {
+    return this.#created().signal;
+  }
+
+  abort(): void {
+    this.#created().abort();
+  }
+
+  #created(): AbortController {
+    return (this.#controller ??= new AbortController());
   }
 }
 

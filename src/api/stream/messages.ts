@@ -22,6 +22,8 @@ const FRAME_MESSAGES_MAX = 1000;
 const REF_LENGTH_MAX = 128;
 const TYPE_LENGTH_MAX = 128;
 const KEY = /^[\x21-\x7e]{1,128}$/;
+const HEADER_NAME = /^[a-z0-9-]+$/;
+const WELL_FORMED = /^[^\ud800-\udfff]*$/u;
 
 const PATH_LENGTH_MAX = 4096;
 
@@ -60,11 +62,11 @@ const CALL = z.looseObject({
   /** With its query. */
   path: z.string().max(PATH_LENGTH_MAX),
   /** Their names are in lower case, so that no header can be there twice. */
-  headers: z.record(z.string().regex(/^[a-z0-9-]+$/), z.string()).default({}),
+  headers: z.record(z.string().regex(HEADER_NAME), z.string()).default({}),
   /** As text: a key is recognised by these bytes, whichever way its command comes. */
   body: z
     .string()
-    .regex(/^[^\ud800-\udfff]*$/u, 'the text holds half a character; cut it between characters')
+    .regex(WELL_FORMED, 'the text holds half a character; cut it between characters')
     .optional(),
 });
 
@@ -77,7 +79,6 @@ export type Propose = z.output<typeof PROPOSE>;
 export type Get = z.output<typeof GET>;
 export type Call = z.output<typeof CALL>;
 export type Message = Propose | Get | Call | z.output<typeof ABANDON>;
-type Frequent = Propose | Get;
 
 /** A message that is answered. */
 export type Asking = Propose | Get | Call;
@@ -121,8 +122,13 @@ type Passes = (message: Readonly<Record<string, unknown>>) => boolean;
 const hasRef: Passes = ({ ref }) =>
   Number.isSafeInteger(ref) || (typeof ref === 'string' && ref.length <= REF_LENGTH_MAX);
 
+const hasPath: Passes = ({ path }) => typeof path === 'string' && path.length <= PATH_LENGTH_MAX;
+
+const areHeaders: Passes = (headers) =>
+  Object.keys(headers).every((name) => HEADER_NAME.test(name) && typeof headers[name] === 'string');
+
 /** Fields of plain messages. Whatever does not pass here is for the schema to judge. */
-const PLAIN: Readonly<Record<Frequent['kind'], readonly Passes[]>> = {
+const PLAIN: Readonly<Record<Asking['kind'], readonly Passes[]>> = {
   propose: [
     hasRef,
     ({ type }) => typeof type === 'string' && type.length <= TYPE_LENGTH_MAX,
@@ -130,20 +136,27 @@ const PLAIN: Readonly<Record<Frequent['kind'], readonly Passes[]>> = {
     ({ key }) => key === undefined || (typeof key === 'string' && KEY.test(key)),
     ({ session, seq }) => session === undefined && seq === undefined,
   ],
-  get: [hasRef, ({ path }) => typeof path === 'string' && path.length <= PATH_LENGTH_MAX],
+  get: [hasRef, hasPath],
+  call: [
+    hasRef,
+    hasPath,
+    ({ method }) => (CALL_METHODS as readonly unknown[]).includes(method),
+    ({ headers }) => isObject(headers) && !Array.isArray(headers) && areHeaders(headers),
+    ({ body }) => typeof body === 'string' && WELL_FORMED.test(body),
+  ],
 };
 
 /** Tells by a few comparisons what the schema would take ten times as long for. */
-function isPlain(value: unknown): value is Frequent {
+function isPlain(value: unknown): value is Asking {
   return (
     isObject(value) &&
-    isFrequent(value['kind']) &&
+    isAsking(value['kind']) &&
     PLAIN[value['kind']].every((passes) => passes(value))
   );
 }
 
-function isFrequent(kind: unknown): kind is Frequent['kind'] {
-  return kind === 'propose' || kind === 'get';
+function isAsking(kind: unknown): kind is Asking['kind'] {
+  return kind === 'propose' || kind === 'get' || kind === 'call';
 }
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {

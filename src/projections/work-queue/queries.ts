@@ -69,16 +69,59 @@ export function stillHeld(
   });
 }
 
+/** Column by column: a row that is copied with rest and spread becomes a dictionary in V8, which is slow to build and encode. */
 function viewOf(row: WorkRow, moment: Reading): WorkView {
-  const { requires, shape: _shape, on_dependency_failure, ...columns } = row;
-  const { min_gpu_power_milli, ...amounts } = requires;
   const holder = holderAt(row, moment);
-  const later = moment.rules < 2 ? {} : { on_dependency_failure };
-  return Object.assign({}, columns, later, {
-    requires: { min_gpu_power: min_gpu_power_milli / 1000, ...amounts },
+  const view: WorkView = {
+    work_id: row.work_id,
+    work_type: row.work_type,
+    queue: row.queue,
+    status: row.status,
+    priority: row.priority,
+    config: row.config,
+    excluded_nodes: row.excluded_nodes,
+    target_node: row.target_node,
+    unique_key: row.unique_key,
+    group_key: row.group_key,
+    depends_on: row.depends_on,
+    waiting_on: row.waiting_on,
+    dependents: row.dependents,
+    max_attempts: row.max_attempts,
+    attempts: row.attempts,
+    timeout_seconds: row.timeout_seconds,
+    not_before: row.not_before,
+    added_index: row.added_index,
+    added_at: row.added_at,
+    position: row.position,
+    claimed_by: row.claimed_by,
+    token: row.token,
+    claim_count: row.claim_count,
+    claimed_at: row.claimed_at,
+    started_at: row.started_at,
     deadline_at: holder === undefined ? null : voidAt(holder, moment),
+    lease_ms: row.lease_ms,
+    directive: row.directive,
+    ended_at: row.ended_at,
+    result: row.result,
+    error: row.error,
+    changed_index: row.changed_index,
+    requires: viewOfRequirements(row.requires),
     expires_in: holder === undefined ? null : secondsLeft(holder, moment, moment.now),
-  });
+  };
+  const { on_dependency_failure } = row;
+  return moment.rules < 2 ? view : Object.assign(view, { on_dependency_failure });
+}
+
+function viewOfRequirements(requires: Requirements): WorkView['requires'] {
+  return {
+    min_gpu_power: requires.min_gpu_power_milli / 1000,
+    capabilities: requires.capabilities,
+    gpu_models: requires.gpu_models,
+    min_gpus: requires.min_gpus,
+    min_gpu_milli: requires.min_gpu_milli,
+    cpu_milli: requires.cpu_milli,
+    memory_mib: requires.memory_mib,
+  };
 }
 
 export interface WorkQuery extends PageRequest {
