@@ -5,6 +5,7 @@
 import type { Fact, Outcome } from '../projections/machine/outcome.ts';
 import type { CommandRule } from '../projections/machine/projection.ts';
 import { rulesInForce } from '../projections/machine/rules.ts';
+import { isKeysFull } from '../projections/machine/sessions.ts';
 import type { Answer } from '../protocols/coordinator/answer.ts';
 import { nodesBehind } from '../protocols/upgrade/upgrade.ts';
 import type { Group } from '../protocols/coordinator/group.ts';
@@ -13,7 +14,7 @@ import type { Caller } from './access/roles.ts';
 import type { Locate } from './faults.ts';
 import { misreadIn } from './misread.ts';
 import { type Bounds, parse } from './parsing.ts';
-import { explained, explainedResults } from './remedies.ts';
+import { explained, explainedResults, namedFields } from './remedies.ts';
 import { sealed } from './sealing.ts';
 import { type OutcomeJson, outcomeJson } from './wire/entry.ts';
 import { invalid, problem, type Problem, type ProblemCode } from './wire/problem.ts';
@@ -141,8 +142,8 @@ type Said<Kind extends Answer['kind']> = Extract<Answer, { readonly kind: Kind }
 const ANSWERS: {
   readonly [Kind in Answer['kind']]: (answer: Said<Kind>, data?: Data) => Answered;
 } = {
-  answered: ({ outcome, index, term, replayed }, data) =>
-    ledTo(outcome, { index, term, replayed, data }),
+  answered: ({ outcome, index, term, replayed, first }, data) =>
+    ledTo(outcome, { index, term, replayed, data: namedFields(outcome, data, first) }),
   refused: ({ kind: _kind, code, detail = REASONS[code], ...members }) =>
     failed(problem(code, detail, members)),
   unknown: () => failed(commitUnknown()),
@@ -212,8 +213,10 @@ const LEADING: { readonly [Kind in Outcome['kind']]: Leading<Kind> } = {
   },
   refused: (refusal, { index, replayed, data }) => {
     const { code, about } = refusal;
-    const detail = explained(refusal, data);
-    return { kind: 'problem', problem: problem(code, detail, { index, ...about }), replayed };
+    // Clients take a refusal with an index as final, and wait after one without.
+    const members = isKeysFull(refusal) ? { reason: 'keys-full' } : { index };
+    const found = problem(code, explained(refusal, data), { ...members, ...about });
+    return { kind: 'problem', problem: found, replayed };
   },
   skipped: ({ type }, { replayed }) => {
     return {

@@ -10,7 +10,7 @@
  * any time.
  */
 import type { Command } from '../log/command.ts';
-import type { Refusal, RefusalCode } from '../projections/machine/outcome.ts';
+import type { Outcome, Refusal, RefusalCode } from '../projections/machine/outcome.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 type Refused = Pick<Refusal, 'code' | 'detail' | 'about'>;
@@ -76,6 +76,10 @@ export const BY_CAUSE: readonly (readonly [words: string, remedy: string])[] = [
   ['was not registered', 'stop a node that is no longer needed'],
   ['the newest event of', 'send at most this number as through'],
   ['too many idempotency keys', 'wait until older keys expire, or use a session'],
+  [
+    'the client session is not open',
+    'check whether the command took effect, and continue in a new session (open_client_session)',
+  ],
   ['too many open sessions', 'close some with close_session'],
   ['no such session', 'open a new one with open_session'],
   [
@@ -98,6 +102,19 @@ export function fieldsOf({ data, if_index, once }: Command): Fields {
   const { key } = { ...once } as Fields;
   // Index 0 stands for If-None-Match.
   return { ...data, 'If-Match': if_index === 0 ? undefined : if_index, 'Idempotency-Key': key };
+}
+
+/**
+ * The fields that a refusal may name. A retry can carry an id that the node generated for this attempt only, so its refusal
+ * names the fields of the first attempt, or none.
+ */
+export function namedFields(outcome: Outcome, data?: Fields, first?: Fields): Fields | undefined {
+  if (first === undefined && !isAboutKey(outcome)) return data;
+  return { ...first, 'Idempotency-Key': data?.['Idempotency-Key'] };
+}
+
+function isAboutKey(outcome: Outcome): boolean {
+  return outcome.kind === 'refused' && HEADERS[outcome.code] === 'Idempotency-Key';
 }
 
 /** @param data of the refused command */

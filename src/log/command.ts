@@ -4,11 +4,11 @@
  * as MessagePack integers, larger ones (times, large tokens) as float64, which holds all up to 2^53.
  *
  * ```
- * { type, data, once?: { key, print } | { session, seq }, actor?, trace?, if_index? }
+ * { type, data, once?: { key, print } | { session, seq } | { client, nonce, slot, seq }, actor?, trace?, if_index? }
  * ```
  *
  * `once` makes a retry recognisable: an idempotency key with the fingerprint of the request's raw body,
- * or a session and its sequence number; `actor` says who asked; `trace` is a W3C traceparent; `if_index`
+ * a session and its sequence number, or a slot of a client session (from rules version 3 on); `actor` says who asked; `trace` is a W3C traceparent; `if_index`
  * makes the command conditional on the index of the last change of what it names (0: it must not exist).
  */
 import { Packr, RESERVE_START_SPACE } from 'msgpackr';
@@ -23,7 +23,15 @@ import {
 } from './frame.ts';
 import { unpack } from './message-pack.ts';
 
+export interface SlotMark {
+  readonly client: number;
+  readonly nonce: number;
+  readonly slot: number;
+  readonly seq: number;
+}
+
 export type RetryMark =
+  | SlotMark
   | { readonly key: string; readonly print: string }
   | { readonly session: number; readonly seq: number };
 

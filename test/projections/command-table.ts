@@ -331,6 +331,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   }),
 
   open_session: recipe({}),
+  open_client_session: recipe({ nonce: fc.nat(3) }),
   close_session: recipe({ which, session }, at(OPEN_SESSIONS)),
   close_idle_sessions: recipe(
     { sessions: several(fc.record({ which, session })) },

@@ -10,6 +10,7 @@ import type { Caller } from '../access/roles.ts';
 import { below, FAULTS_MAX, pointerTo } from '../faults.ts';
 import { type Answered, type Prepared, prepareNamed } from '../proposal.ts';
 import { invalid, type Problem, type RequestFault } from '../wire/problem.ts';
+import { parseSessionKey } from '../wire/session-key.ts';
 import {
   type Body,
   type Endpoint,
@@ -45,6 +46,15 @@ const ONE = PROPOSAL.extend(MEANT);
 const MANY = z.strictObject({ ...MEANT, commands: z.array(PROPOSAL).min(1).max(BATCH_MAX) });
 const OPTIONS = z.strictObject(WRITE);
 const BATCH_OPTIONS = z.strictObject({ forward: WRITE.forward, timeout: WRITE.timeout });
+
+/** A slot holds one command, so all but the first of a batch would count as its retries. */
+const BATCH_HEADERS = WRITE_HEADERS.refine(
+  ({ 'idempotency-key': key = '' }) => parseSessionKey(key) === undefined,
+  {
+    path: ['idempotency-key'],
+    error: 'a key of a client session names one command; send an ordinary key with a batch',
+  },
+);
 
 type Proposal = z.output<typeof PROPOSAL>;
 
@@ -85,7 +95,7 @@ async function one(serving: Serving, incoming: Incoming): Promise<Reply> {
 async function many(serving: Serving, incoming: Incoming): Promise<Reply> {
   const request = together({
     query: readPart('query', BATCH_OPTIONS, incoming),
-    headers: readPart('headers', WRITE_HEADERS, incoming),
+    headers: readPart('headers', BATCH_HEADERS, incoming),
     body: readBody(MANY, incoming.body),
   });
   if (request.kind === 'problem') return refusal(request.problem);

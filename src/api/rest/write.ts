@@ -18,12 +18,14 @@ import type { Milliseconds } from '../../log/time.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
 import { fieldsOf } from '../remedies.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
+import type { Answer } from '../../protocols/coordinator/answer.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
 import { type Locate, pointerTo } from '../faults.ts';
 import { fingerprint } from '../fingerprint.ts';
 import { answered, type Answered, commitUnknown, ledTo, prepare } from '../proposal.ts';
 import { problem, type ProblemCode } from '../wire/problem.ts';
+import { parseSessionKey } from '../wire/session-key.ts';
 import { answeredWithin } from './deadline.ts';
 import {
   type Body,
@@ -172,14 +174,12 @@ async function written(declared: Declared, serving: Serving, incoming: Incoming)
   });
   if (request.kind === 'problem') return refusal(request.problem);
   const { headers, body, query } = request.values;
-  const { dry_run, forward, timeout, group: _group, incarnation: _incarnation, ...inQuery } = query;
-  const options = { dry_run, forward, timeout } as WriteOptions;
+  const { options, named, inQuery } = partsOf(query);
   const { type, wrapping, revise } = declared;
-  const named = { group: MAIN, ...query };
   const meant = await meantGroup(serving, named, { timeout: options.timeout, incoming });
   if (meant.kind === 'problem') return refusal(meant.problem);
   const { group } = meant;
-  const fields = { ...filled(declared), ...inQuery, ...body, ...inPath(declared, incoming) };
+  const fields = inPath(declared, incoming, Object.assign(filled(declared), inQuery, body));
   const places = { type: '', data: locate(declared, Object.keys(inQuery)) };
   const proposal = { type, data: wrapping.data(fields) };
   const prepared = prepare(group, proposal, places, serving.caller);
@@ -189,12 +189,40 @@ async function written(declared: Declared, serving: Serving, incoming: Incoming)
   return replyTo(wrapping.answer(await propose(serving, group, write)));
 }
 
-function inPath({ named }: Declared, { params }: Incoming): Fields {
-  return Object.fromEntries(named.map((name) => [name, (params as Fields)[name]]));
+interface QueryParts {
+  readonly options: WriteOptions;
+  readonly named: Parameters<typeof meantGroup>[1];
+  /** Fields of the command. */
+  readonly inQuery: Fields;
 }
 
-function filled({ fills }: Declared): Fields {
-  return Object.fromEntries(fills.map(([name, draw]) => [name, draw()]));
+/** All requests without a query share one parsed query, which is split only once. */
+const QUERY_PARTS = new WeakMap<Fields, QueryParts>();
+
+function partsOf(query: Fields): QueryParts {
+  const known = QUERY_PARTS.get(query);
+  if (known !== undefined) return known;
+  const { dry_run, forward, timeout, group = MAIN, incarnation, ...inQuery } = query;
+  const options = { dry_run, forward, timeout };
+  const parts = { options, named: { group, incarnation }, inQuery } as QueryParts;
+  QUERY_PARTS.set(query, parts);
+  return parts;
+}
+
+/** Adds the fields of the path. */
+function inPath(
+  { named }: Declared,
+  { params }: Incoming,
+  fields: Record<string, unknown>,
+): Fields {
+  for (const name of named) fields[name] = (params as Fields)[name];
+  return fields;
+}
+
+function filled({ fills }: Declared): Record<string, unknown> {
+  const fields: Record<string, unknown> = {};
+  for (const [name, generate] of fills) fields[name] = generate();
+  return fields;
 }
 
 /** Fields of the command stand in the path, in the query, or else in the body. */
@@ -231,8 +259,15 @@ export async function settled(
     otherwise: undefined,
   });
   metrics.committed(node.clock.monotonic() - started);
-  if (answer !== undefined) return answered(answer, fieldsOf(asked));
+  if (answer !== undefined) return answered(answer, fieldsIfRefused(answer, asked));
   return { kind: 'problem', problem: commitUnknown(), replayed: false };
+}
+
+/** Only a refusal names the fields of its command. */
+function fieldsIfRefused(answer: Answer, asked: Command): Fields | undefined {
+  return answer.kind === 'answered' && answer.outcome.kind === 'refused'
+    ? fieldsOf(asked)
+    : undefined;
 }
 
 /**
@@ -297,7 +332,8 @@ export function commandOf({ type, data, headers, incoming }: Omit<Write, 'option
 
 function retryMark(headers: WriteHeaders, incoming: Incoming): RetryMark | undefined {
   const key = headers['idempotency-key'];
-  return key === undefined ? undefined : { key, print: printOf(incoming) };
+  if (key === undefined) return undefined;
+  return parseSessionKey(key) ?? { key, print: printOf(incoming) };
 }
 
 function printOf({ method, path, query, body }: Incoming): string {

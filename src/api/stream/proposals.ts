@@ -27,6 +27,7 @@ import {
   type Written,
 } from '../proposal.ts';
 import type { Problem } from '../wire/problem.ts';
+import { parseSessionKey } from '../wire/session-key.ts';
 import type { Propose, Ref } from './messages.ts';
 import { FAILED, type Replies } from './replies.ts';
 
@@ -138,7 +139,11 @@ export class Proposals {
   }
 }
 
+function keyMark(key: string, request: unknown): RetryMark {
+  return parseSessionKey(key) ?? { key, print: fingerprint(JSON.stringify(request)) };
+}
+
 function retryMark({ type, data, key, session, seq }: Propose): RetryMark | undefined {
-  if (key !== undefined) return { key, print: fingerprint(JSON.stringify([type, data])) };
+  if (key !== undefined) return keyMark(key, [type, data]);
   return session === undefined || seq === undefined ? undefined : { session, seq };
 }

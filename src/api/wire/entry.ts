@@ -11,6 +11,7 @@
 import type { Entry } from '../../log/command.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
 import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
+import { sessionKey } from './session-key.ts';
 
 /** An outcome as members of an object on the wire. */
 export interface OutcomeJson {
@@ -92,7 +93,8 @@ function subjectOf(data: Readonly<Record<string, unknown>>): string | undefined 
 }
 
 function keyOf({ once }: Entry): string | undefined {
-  return once !== undefined && 'key' in once ? once.key : undefined;
+  if (once === undefined || 'session' in once) return undefined;
+  return 'key' in once ? once.key : sessionKey(once);
 }
 
 /** Absent rather than undefined, as JSON would have it. */

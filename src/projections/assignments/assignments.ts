@@ -261,6 +261,7 @@ export const assignments = projection<Facts>({
     start_job: command({
       summary: 'Mark an assigned job as running.',
       traffic: 'control',
+      fenced: true,
       schema: heldSchema,
       changed: assignmentChanged,
       decide: start,
@@ -268,6 +269,7 @@ export const assignments = projection<Facts>({
     complete_job_assignment: command({
       summary: 'Complete a job.',
       traffic: 'control',
+      fenced: true,
       schema: completeSchema,
       changed: assignmentChanged,
       decide: complete,
@@ -275,6 +277,7 @@ export const assignments = projection<Facts>({
     fail_job_assignment: command({
       summary: 'Report that a job failed.',
       traffic: 'control',
+      fenced: true,
       schema: failSchema,
       changed: assignmentChanged,
       decide: fail,

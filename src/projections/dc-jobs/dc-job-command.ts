@@ -44,6 +44,7 @@ export const WORKFLOW = DC_JOB.extend({ workflow_id: IDENTIFIER });
 interface Spec<Schema extends z.ZodType<DcJobPlace>> {
   readonly summary: string;
   readonly traffic: Traffic;
+  readonly fenced?: boolean;
   readonly schema: Schema;
   readonly decide: (ruling: Ruling, data: z.output<Schema>) => Decision;
 }

@@ -262,6 +262,7 @@ export const dcJobs = projection<Facts>({
     complete_job: dcJobCommand('complete_job', {
       summary: 'Mark a job as completed. The job can be read for another day.',
       traffic: 'control',
+      fenced: true,
       schema: DC_JOB,
       decide: (ruling, data) => moveJob(ruling, data, 'completed'),
     }),
@@ -292,6 +293,7 @@ export const dcJobs = projection<Facts>({
     release_job_leadership: dcJobCommand('release_job_leadership', {
       summary: 'Release the leadership of a job in a datacenter.',
       traffic: 'control',
+      fenced: true,
       schema: PLACE.extend({ token: TOKEN }),
       decide: (ruling, data) => release(ruling, dcJobLeader(data), data.token),
     }),

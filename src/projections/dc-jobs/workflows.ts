@@ -197,12 +197,14 @@ export const WORKFLOW_RULES = {
   mark_workflow_completed: workflowCommand('mark_workflow_completed', {
     summary: 'Mark a workflow as completed.',
     traffic: 'control',
+    fenced: true,
     schema: WORKFLOW,
     decide: (ruling, data) => move(ruling, data, 'completed'),
   }),
   mark_workflow_failed: workflowCommand('mark_workflow_failed', {
     summary: 'Mark a workflow as failed.',
     traffic: 'control',
+    fenced: true,
     schema: WORKFLOW.extend({ error: TEXT }),
     decide: (ruling, data) => move(ruling, data, 'failed', data.error),
   }),

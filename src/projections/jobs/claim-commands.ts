@@ -54,6 +54,7 @@ export const CLAIM_COMMANDS = {
   release_gate_leadership: jobCommand('release_gate_leadership', {
     summary: 'Release the leadership of a job.',
     traffic: 'control',
+    fenced: true,
     schema: JOB.extend({ token: TOKEN }),
     decide: (ruling, { job_id, token }) => release(ruling, gateLeader(job_id), token),
   }),
@@ -107,6 +108,7 @@ export const CLAIM_COMMANDS = {
   release_lease: jobCommand('release_lease', {
     summary: 'Release the lease of one datacenter of a job.',
     traffic: 'control',
+    fenced: true,
     schema: DATACENTER.extend({ token: TOKEN }),
     decide: (ruling, { job_id, dc_id, token }) =>
       release(ruling, { kind: 'dc_lease', job_id, dc_id }, token),

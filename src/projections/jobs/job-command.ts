@@ -43,6 +43,7 @@ interface Spec<Schema extends z.ZodType<Named>> {
   readonly summary: string;
   readonly traffic: Traffic;
   readonly role?: Role;
+  readonly fenced?: boolean;
   readonly schema: Schema;
   readonly decide: (ruling: Ruling, data: z.output<Schema>) => Decision;
 }

@@ -241,6 +241,7 @@ export const locks = projection<Facts>({
     renew_lock: command({
       summary: 'Renew the lease of a held lock.',
       traffic: 'control',
+      fenced: true,
       schema: held,
       changed: lockChanged,
       decide: renew,
@@ -248,6 +249,7 @@ export const locks = projection<Facts>({
     release_lock: command({
       summary: 'Release a held lock. Without a token, this works only if it was acquired once.',
       traffic: 'control',
+      fenced: true,
       schema: released,
       changed: lockChanged,
       decide: release,

@@ -90,6 +90,11 @@ export interface CommandRule {
   readonly former: readonly FormerSchema[];
   /** Whether it brings rows that stay until others end them: refused while the rows of a node take too much memory. */
   readonly grows: boolean;
+  /**
+   * Whether it renews or ends a grant of its caller. The fencing token makes a repetition harmless, so the command is taken
+   * without its idempotency key while the table of keys is full.
+   */
+  readonly fenced: boolean;
   /** One line for the documentation. */
   readonly summary: string;
   /** The index of the last change of what the command names (0: absent), for conditional commands. */
@@ -156,6 +161,7 @@ interface CommandSpec<Schema extends z.ZodType> {
   readonly since?: number;
   readonly former?: readonly FormerSchema[];
   readonly grows?: boolean;
+  readonly fenced?: boolean;
   readonly summary: string;
   readonly changed?: (tables: ReadonlyTables, data: z.output<Schema>) => number;
   readonly decide: (ruling: Ruling, data: z.output<Schema>) => Decision;
@@ -169,6 +175,7 @@ export function command<Schema extends z.ZodType>(spec: CommandSpec<Schema>): Co
     since: 1,
     former: [],
     grows: false,
+    fenced: false,
     changed: () => 0,
     ...spec,
   };

@@ -15,10 +15,21 @@
  * older than the window, remembered or not.
  *
  * A session is opened by an entry and named by that entry's token. Its sequence numbers are remembered
- * for the newest SESSION_WINDOW; at or below that, a number is refused as expired.
+ * for the newest SESSION_WINDOW; at or below that, a number is refused as expired. Its commands must arrive in order.
+ * The client that we ship uses the sessions of `client-sessions.ts` instead.
  */
 import { z } from 'zod';
 import type { Command, Entry, RetryMark } from '../../log/command.ts';
+import {
+  CLIENT_SESSIONS,
+  type ClientSessionOpened,
+  foldClientSession,
+  oldestSlotIndex,
+  openClientSession,
+  recogniseSlot,
+  rememberSlot,
+  SLOTS,
+} from './client-sessions.ts';
 import { type Outcome, refuse } from './outcome.ts';
 import {
   command,
@@ -104,8 +115,25 @@ export function recognise(
   moment: Moment,
 ): Outcome | undefined {
   if (once === undefined) return undefined;
+  return recogniseMark(tables, once, actor, moment);
+}
+
+function recogniseMark(
+  tables: ReadonlyTables,
+  once: RetryMark,
+  actor: string,
+  moment: Moment,
+): Outcome | undefined {
+  if ('client' in once) return recogniseSlot(tables, once, actor);
   if ('session' in once) return recogniseSequence(tables, once, actor);
   return recogniseKey(tables, identified(once, actor), moment);
+}
+
+const KEYS_FULL = 'too many idempotency keys in the window';
+
+/** Whether a command was refused only because the table of keys is full. */
+export function isKeysFull(outcome: Outcome): boolean {
+  return outcome.kind === 'refused' && outcome.detail === KEYS_FULL;
 }
 
 /** The identity of a key: the actor's, so that two clients never share one by accident. */
@@ -133,7 +161,7 @@ function recogniseKey(
       window_seconds: KEY_WINDOW_MS / 1000,
     });
   return isFullOfLiveKeys(tables, moment)
-    ? refuse('backpressure', 'too many idempotency keys in the window', { limit: KEYS_MAX })
+    ? refuse('backpressure', KEYS_FULL, { limit: KEYS_MAX })
     : undefined;
 }
 
@@ -188,7 +216,17 @@ export function remember(
   moment: Moment,
 ): void {
   if (once === undefined || leavesNoMemory(outcome)) return;
-  if ('session' in once) rememberSequence(tables, once, moment);
+  rememberMark(tables, once, actor, moment);
+}
+
+function rememberMark(
+  tables: WritableTables,
+  once: RetryMark,
+  actor: string | undefined,
+  moment: Moment,
+): void {
+  if ('client' in once) rememberSlot(tables, once, moment);
+  else if ('session' in once) rememberSequence(tables, once, moment);
   else rememberKey(tables, identified(once, actor), moment);
 }
 
@@ -228,6 +266,7 @@ function forgetSequences(tables: WritableTables, session: number, upTo: number):
 }
 
 type Facts =
+  | ClientSessionOpened
   | { readonly type: 'session_opened'; readonly session: number; readonly actor: string }
   | { readonly type: 'session_closed'; readonly session: number };
 
@@ -249,23 +288,23 @@ function idleSessions(tables: ReadonlyTables, moment: Moment): Due['duties'] {
 }
 
 /**
- * A retry with the oldest key in its window is answered with what its entry led to. Sessions hold nothing: a quiet one would
- * hold the log for an hour. Where it was trimmed, their retries are told that they were applied.
+ * The log keeps the outcomes of keys and slots for the length of the window. Ordered sessions hold nothing: if the outcome was
+ * trimmed, their retries are told that they were applied.
  */
 function held(tables: ReadonlyTables, moment: Moment): number | undefined {
-  const oldest = tables
-    .of(KEYS)
-    .index('by_age')
-    .next([moment.at - KEY_WINDOW_MS, 0, ''], []);
-  return oldest?.[1] as number | undefined;
+  const since = moment.at - KEY_WINDOW_MS;
+  const key = tables.of(KEYS).index('by_age').next([since, 0, ''], []);
+  const oldest = Math.min(Number(key?.[1] ?? Infinity), oldestSlotIndex(tables, since));
+  return Number.isFinite(oldest) ? oldest : undefined;
 }
 
 export const sessions = projection<Facts>({
   name: 'sessions',
   summary: 'Idempotency keys and client sessions, by which a repeated command is applied once.',
-  tables: [KEYS, SESSIONS, SEQUENCES],
+  tables: [KEYS, SESSIONS, SEQUENCES, CLIENT_SESSIONS, SLOTS],
   held,
   commands: {
+    open_client_session: openClientSession,
     open_session: command({
       summary: 'Open a session. Its name is the token of this entry.',
       traffic: 'dispatch',
@@ -307,6 +346,7 @@ export const sessions = projection<Facts>({
     }),
   },
   folds: {
+    client_session_opened: foldClientSession,
     session_opened: (tables, { session, actor }, moment) =>
       tables.of(SESSIONS).put({ session, actor, last_seq: 0, last_at: moment.at }),
     session_closed: (tables, { session }) => {

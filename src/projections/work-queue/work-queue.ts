@@ -118,6 +118,7 @@ const holding = {
   start_work: command({
     summary: 'Mark a claimed item as running.',
     traffic: 'control',
+    fenced: true,
     schema: SAID_TO_BE_HELD,
     changed: workChanged,
     decide: startWork,
@@ -125,6 +126,7 @@ const holding = {
   extend_work: command({
     summary: 'Extend the leases of up to 1 000 held items. The answer can tell the holder to stop.',
     traffic: 'control',
+    fenced: true,
     schema: z.object({
       items: z
         .array(HELD.extend({ lease_seconds: LEASE_SECONDS.nullable().default(null) }))
@@ -136,6 +138,7 @@ const holding = {
   complete_work: command({
     summary: 'Complete a held item with its result.',
     traffic: 'control',
+    fenced: true,
     schema: SAID_TO_BE_HELD.extend({ result: JSON_OBJECT.default({}) }),
     changed: workChanged,
     decide: completeWork,
@@ -143,6 +146,7 @@ const holding = {
   fail_work: command({
     summary: 'Report that an attempt failed. The item is tried again while it has attempts left.',
     traffic: 'control',
+    fenced: true,
     schema: SAID_TO_BE_HELD.extend({
       error: TEXT.default(''),
       retryable: z.boolean().default(true),
@@ -154,6 +158,7 @@ const holding = {
   release_work: command({
     summary: 'Give a held item back. The attempt is not counted.',
     traffic: 'control',
+    fenced: true,
     schema: HELD,
     changed: workChanged,
     decide: releaseWork,

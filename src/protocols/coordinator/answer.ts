@@ -12,6 +12,8 @@ export type Answer =
       readonly outcome: Exclude<Outcome, Replayed>;
       /** True when the command had been applied before and this is that answer. */
       readonly replayed: boolean;
+      /** Of a refused retry: the data of the first command with its key, if that is still in the log. */
+      readonly first?: Readonly<Record<string, unknown>> | undefined;
     }
   /** Not taken: nothing was appended, nothing will be applied. */
   | {

@@ -11,12 +11,14 @@
  * A command that the engine refused was not appended, so it may be proposed again. A command that may have been appended
  * is proposed again only if it has an idempotency key or a session: then the log recognizes the duplicate.
  */
-import { type Command, encodeCommand } from '../../log/command.ts';
+import { type Command, decodeEntry, encodeCommand } from '../../log/command.ts';
 import { Compacted } from '../../log/fault.ts';
 import type { Clock, Milliseconds } from '../../log/time.ts';
 import type { Traffic } from '../../log/traffic.ts';
+import { isUnknownSession } from '../../projections/machine/client-sessions.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import { type Outcome, refuse, type Replayed } from '../../projections/machine/outcome.ts';
+import { isKeysFull } from '../../projections/machine/sessions.ts';
 import type { Engine, EngineRefusal, Proposed, ReadPoint } from '../engine.ts';
 import type { Answer } from './answer.ts';
 import type { History } from './history.ts';
@@ -95,7 +97,21 @@ export class Answering {
   propose(command: Command, traffic: Traffic, timeout: Milliseconds): Promise<Answer> {
     const until = this.#options.clock.monotonic() + timeout;
     const asked = { command, traffic, until, bytes: commandBytes(command) };
-    return command.once === undefined ? this.#proposeOnce(asked) : this.#proposeMarked(asked);
+    if (command.once === undefined) return this.#proposeOnce(asked);
+    return this.#mayDropKey(command) ? this.#proposeFenced(asked) : this.#proposeMarked(asked);
+  }
+
+  /** Some of these commands may leave their token out. Then only the key protects them. */
+  #mayDropKey({ type, once, data }: Command): boolean {
+    if (!('key' in Object(once)) || !carriesToken(data)) return false;
+    return this.#options.machine.command(type)?.fenced === true;
+  }
+
+  /** The keys of other callers must not cost a holder its grant. */
+  async #proposeFenced(asked: Asked): Promise<Answer> {
+    const answer = await this.#proposeMarked(asked);
+    if (answer.kind !== 'answered' || !isKeysFull(answer.outcome)) return answer;
+    return this.#proposeOnce({ ...asked, command: { ...asked.command, once: undefined } });
   }
 
   /** The index from which a local read is linearizable. @param timeout how long the next leader is waited for */
@@ -143,12 +159,19 @@ export class Answering {
     try {
       const certain = await this.#certain(asked.command, known);
       return certain === undefined
-        ? this.#proposeNew(asked)
+        ? this.#proposeDoubted(asked)
         : this.#answerFrom(this.#options.machine.position, certain);
     } finally {
       // It is proposed by now.
       goOn();
     }
+  }
+
+  /** A slot mark enters the log only after its session was seen there: builds before rules version 3 would misread it. */
+  #proposeDoubted(asked: Asked): Answer | Promise<Answer> {
+    const { command } = asked;
+    const isUnconfirmed = 'client' in Object(command.once) && this.#recognised(command);
+    return isUnconfirmed ? { kind: 'refused', code: 'no-leader' } : this.#proposeNew(asked);
   }
 
   /** @returns the way to let those behind it go on */
@@ -208,14 +231,14 @@ export class Answering {
 
   /** Until its timeout. */
   async #attemptAgain(asked: Asked, first: Proposed): Promise<Answer> {
-    let proposed = first;
+    let [previous, proposed] = [first, first];
     try {
       while (mayRepeat(asked.command, proposed) && (await this.#leader.again(asked.until)))
-        proposed = following(proposed, await this.#attempt(asked));
+        [previous, proposed] = [proposed, following(proposed, await this.#attempt(asked))];
     } finally {
       this.#end(asked);
     }
-    return this.#answerTo(proposed);
+    return settling(previous, await this.#answerTo(proposed));
   }
 
   #answerTo(proposed: Proposed): Answer | Promise<Answer> {
@@ -260,9 +283,16 @@ export class Answering {
   }
 
   #answerFrom({ index, term }: Place, outcome: Outcome): Answer | Promise<Answer> {
-    return outcome.kind === 'replayed'
-      ? this.#firstAnswer(outcome, term)
-      : { kind: 'answered', index, term, outcome, replayed: false };
+    if (outcome.kind === 'replayed') return this.#firstAnswer(outcome, term);
+    const answer = { kind: 'answered', index, term, outcome, replayed: false } as const;
+    const first = firstUseOfKey(outcome);
+    return first === undefined ? answer : this.#withFirst(answer, first);
+  }
+
+  /** A node generates missing ids for each attempt, so a refusal must name those of the first one. */
+  async #withFirst(answer: Extract<Answer, { kind: 'answered' }>, index: number): Promise<Answer> {
+    const entry = await this.#options.history.entry(index).catch(() => undefined);
+    return { ...answer, first: entry && decodeEntry(entry.frame).data };
   }
 
   /** What the command led to when it was applied, as long as that is kept here. */
@@ -273,7 +303,8 @@ export class Answering {
         if (error instanceof Compacted) return gone(index);
         throw error;
       });
-    return { kind: 'answered', index, term, outcome, replayed: true };
+    const answer = { kind: 'answered', index, term, outcome, replayed: true } as const;
+    return outcome.kind === 'refused' ? this.#withFirst(answer, index) : answer;
   }
 }
 
@@ -293,6 +324,23 @@ function firstOf(outcome: Outcome): First {
 function gone(index: number): First {
   const detail = `the command was applied as entry ${index}, but this node no longer has its outcome`;
   return refuse('idempotency-expired', detail, { index });
+}
+
+/** Each of `items` has to have a token. */
+function carriesToken({ token, items }: Command['data']): boolean {
+  return typeof token === 'number' || items !== undefined;
+}
+
+/** The entry that first used the key of a refused retry, if the refusal names it. */
+function firstUseOfKey(outcome: Outcome): number | undefined {
+  if (outcome.kind !== 'refused' || !outcome.code.startsWith('idempotency-')) return undefined;
+  return outcome.about?.['index'] as number | undefined;
+}
+
+/** A session may be evicted between two attempts. Its refusal then says nothing about the attempt before. */
+function settling(previous: Proposed, answer: Answer): Answer {
+  const isRefused = answer.kind === 'answered' && isUnknownSession(answer.outcome);
+  return isRefused && previous.kind === 'unknown' ? previous : answer;
 }
 
 /** Whether the next leader may be asked the same without doing it twice. */

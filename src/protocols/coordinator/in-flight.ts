@@ -2,7 +2,7 @@
  * The idempotency keys and session numbers of commands in flight. If a retry arrives before its first attempt is decided,
  * it has to wait, and is not proposed twice. Bounded by the number of commands in flight.
  */
-import type { Command } from '../../log/command.ts';
+import type { Command, RetryMark } from '../../log/command.ts';
 
 export class InFlight {
   readonly #marks = new Set<string>();
@@ -23,6 +23,10 @@ export class InFlight {
 }
 
 function markOf({ once, actor = '' }: Command): string | undefined {
-  if (once === undefined) return undefined;
+  return once === undefined ? undefined : textOf(once, actor);
+}
+
+function textOf(once: RetryMark, actor: string): string {
+  if ('client' in once) return `${once.client}/${once.slot}/${once.seq}`;
   return 'session' in once ? `${once.session}/${once.seq}` : `${actor}\u0000${once.key}`;
 }

@@ -101,10 +101,10 @@ function isMain(machine: Machine): boolean {
   return machine.command('create_group') !== undefined;
 }
 
-/** Sessions, and keys in many groups, can add millions of rows. The keys of `main` fit into any heap. */
+/** Sessions, and keys in many groups, can add millions of rows. The keys and slots of `main` fit into any heap. */
 function addsRetryRow({ once }: Command, machine: Machine): boolean {
   if (once === undefined) return false;
-  return 'seq' in once ? once.seq <= SESSION_WINDOW : !isMain(machine);
+  return 'session' in once ? once.seq <= SESSION_WINDOW : !isMain(machine);
 }
 
 /** Rules version 1 keeps 100 000 finished rows, whatever they weigh. */

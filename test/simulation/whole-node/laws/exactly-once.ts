@@ -31,5 +31,5 @@ export function exactlyOnce(_observed: unknown, broken: (how: string) => void): 
 }
 
 function markOf(actor = '', once: RetryMark): string {
-  return `${actor} ${'key' in once ? once.key : `${once.session}/${once.seq}`}`;
+  return `${actor} ${'key' in once ? once.key : Object.values(once).join('/')}`;
 }

@@ -1,0 +1,176 @@
+/**
+ * Client sessions apply a command at most once without a row for each command. They follow the slot tables of NFS 4.1
+ * (RFC 8881, section 2.10.6).
+ *
+ * A client sends each command in a slot that has no other command in progress, with the next sequence number of that
+ * slot. The log stores only the newest command of each slot:
+ *
+ * ```
+ *  seq above that of the slot      decide it, and store it in the slot
+ *  seq equal                       replay the recorded outcome
+ *  seq below, or unknown session   refuse it with idempotency-expired
+ * ```
+ *
+ * Memory therefore depends on the number of concurrent commands, not on their rate. Commands may arrive in any order.
+ * A session may be evicted at any time, because all its commands are refused from then on.
+ */
+import { z } from 'zod';
+import type { SlotMark } from '../../log/command.ts';
+import { type Outcome, refuse } from './outcome.ts';
+import { command, type Moment, type ReadonlyTables, type WritableTables } from './projection.ts';
+import type { TableDefinition } from './table.ts';
+
+const SINCE = 3;
+
+/** Beyond either limit, the least recently used session is evicted. */
+export const CLIENT_SESSIONS_MAX = 20_000;
+export const SLOT_ROWS_MAX = 100_000;
+/** Opening a session evicts sessions that were unused for this long. No timer does, so that groups can rest. */
+export const CLIENT_IDLE_MS = 60 * 60 * 1000;
+/** Bounds the work of one entry. */
+const EVICTED_AT_ONCE = 8;
+/** `last_at` is updated at most this often, to keep its index out of the cost of a command. */
+const TOUCH_MS = 10_000;
+
+interface ClientSessionRow {
+  /** The token of the entry that opened the session. */
+  readonly client: number;
+  /** Tells the session from one with the same token in an earlier group of the same name, or in a replaced cluster. */
+  readonly nonce: number;
+  readonly actor: string;
+  /** One more than the highest slot that was used. */
+  readonly slots: number;
+  readonly last_at: number;
+}
+
+interface SlotRow {
+  readonly client: number;
+  readonly slot: number;
+  readonly seq: number;
+  readonly index: number;
+  readonly at: number;
+}
+
+export const CLIENT_SESSIONS: TableDefinition<ClientSessionRow> = {
+  name: 'client_sessions',
+  key: (row) => String(row.client),
+  columns: ['client', 'nonce', 'actor', 'slots', 'last_at'],
+  indexes: { by_use: ['last_at', 'client'] },
+  since: SINCE,
+};
+
+export const SLOTS: TableDefinition<SlotRow> = {
+  name: 'client_slots',
+  key: slotKey,
+  columns: ['client', 'slot', 'seq', 'index', 'at'],
+  since: SINCE,
+};
+
+function slotKey({ client, slot }: Pick<SlotRow, 'client' | 'slot'>): string {
+  return `${client}/${slot}`;
+}
+
+const UNKNOWN_SESSION = refuse('idempotency-expired', 'the client session is not open', {
+  reason: 'unknown-session',
+});
+
+export function isUnknownSession(outcome: Outcome): boolean {
+  return outcome.kind === 'refused' && outcome.detail === UNKNOWN_SESSION.detail;
+}
+
+/** Returns the outcome of a retry, or undefined if the command is new. */
+export function recogniseSlot(
+  tables: ReadonlyTables,
+  mark: SlotMark,
+  actor: string,
+): Outcome | undefined {
+  if (!isSessionOf(tables.of(CLIENT_SESSIONS).get(String(mark.client)), mark, actor))
+    return UNKNOWN_SESSION;
+  const last = tables.of(SLOTS).get(slotKey(mark));
+  return last === undefined || mark.seq > last.seq ? undefined : repeated(last, mark);
+}
+
+function isSessionOf(row: ClientSessionRow | undefined, mark: SlotMark, actor: string): boolean {
+  return row !== undefined && row.nonce === mark.nonce && row.actor === actor;
+}
+
+function repeated(last: SlotRow, { seq }: SlotMark): Outcome {
+  return seq === last.seq
+    ? { kind: 'replayed', of: last.index }
+    : refuse('idempotency-expired', 'a later command has used the slot of this key');
+}
+
+/** Stores a decided command in its slot. */
+export function rememberSlot(tables: WritableTables, mark: SlotMark, { index, at }: Moment): void {
+  const { client, slot, seq } = mark;
+  const session = tables.of(CLIENT_SESSIONS).get(String(client));
+  if (session === undefined) return;
+  tables.of(SLOTS).put({ client, slot, seq, index, at });
+  touch(tables, session, { slot, at });
+  if (tables.of(SLOTS).size > SLOT_ROWS_MAX) evictWhile(tables, () => isOverfull(tables));
+}
+
+function touch(
+  tables: WritableTables,
+  session: ClientSessionRow,
+  { slot, at }: Pick<SlotRow, 'slot' | 'at'>,
+): void {
+  if (slot < session.slots && at - session.last_at < TOUCH_MS) return;
+  const slots = Math.max(session.slots, slot + 1);
+  tables.of(CLIENT_SESSIONS).put({ ...session, slots, last_at: at });
+}
+
+function isOverfull(tables: ReadonlyTables): boolean {
+  return (
+    tables.of(SLOTS).size > SLOT_ROWS_MAX || tables.of(CLIENT_SESSIONS).size > CLIENT_SESSIONS_MAX
+  );
+}
+
+function evictWhile(tables: WritableTables, isDue: (oldest: ClientSessionRow) => boolean): void {
+  for (let left = EVICTED_AT_ONCE; left > 0; left--) {
+    const [oldest] = tables.of(CLIENT_SESSIONS).select('by_use', []);
+    if (oldest === undefined || !isDue(oldest)) return;
+    evict(tables, oldest);
+  }
+}
+
+function evict(tables: WritableTables, { client, slots }: ClientSessionRow): void {
+  for (let slot = 0; slot < slots; slot++) tables.of(SLOTS).remove(slotKey({ client, slot }));
+  tables.of(CLIENT_SESSIONS).remove(String(client));
+}
+
+/** The oldest entry that a slot has stored since `since`, or infinity. The log keeps its outcome for a retry. */
+export function oldestSlotIndex(tables: ReadonlyTables, since: number): number {
+  let oldest = Number.POSITIVE_INFINITY;
+  for (const { index, at } of tables.of(SLOTS).rows())
+    if (at >= since) oldest = Math.min(oldest, index);
+  return oldest;
+}
+
+export interface ClientSessionOpened extends Pick<ClientSessionRow, 'client' | 'nonce' | 'actor'> {
+  readonly type: 'client_session_opened';
+}
+
+export const openClientSession = command({
+  summary: 'Open a client session, whose commands need no row in the table of idempotency keys.',
+  traffic: 'control',
+  since: SINCE,
+  grows: true,
+  schema: z.object({
+    nonce: z.int().min(0).describe('A random number. Each key of the session repeats it.'),
+  }),
+  decide: (ruling, { nonce }) => {
+    const { token: client, actor } = ruling;
+    ruling.emit<ClientSessionOpened>({ type: 'client_session_opened', client, nonce, actor });
+    return undefined;
+  },
+});
+
+export function foldClientSession(
+  tables: WritableTables,
+  { client, nonce, actor }: ClientSessionOpened,
+  { at }: Moment,
+): void {
+  tables.of(CLIENT_SESSIONS).put({ client, nonce, actor, slots: 0, last_at: at });
+  evictWhile(tables, ({ last_at }) => isOverfull(tables) || at - last_at >= CLIENT_IDLE_MS);
+}
