@@ -1,11 +1,11 @@
 /** The forms that typed calls have in common: commands, reads, lists, and their options. */
 import { checkOptions } from './checks.ts';
-import type { Call, CallOptions, Requests } from './requests.ts';
+import type { Call, CallOptions, CommandCall, Requests } from './requests.ts';
 import { QuorateError } from './errors.ts';
 import type { Page, Written } from './types.ts';
 
 export interface WriteOptions extends CallOptions {
-  /** The idempotency key; left out, the client draws one for each call. Say one to go on where another process ended. */
+  /** The idempotency key; by default the client generates one. Pass one to repeat a call, also that of another process. */
   readonly key?: string | undefined;
   /** Only if it has not changed since this index; `absent`: only if it does not exist. */
   readonly ifMatch?: number | 'absent' | undefined;
@@ -26,6 +26,12 @@ export interface ListOptions extends ReadOptions {
   /** The `cursor` of the page before. */
   readonly cursor?: string | undefined;
 }
+
+/** Options of the client's own calls. */
+export type CommandOptions = WriteOptions & Pick<CommandCall, 'waitMs' | 'onUnknown'>;
+
+/** Every release reads these tables over a websocket. */
+const STREAMED_READS = /^\/v1\/(?:work|queues|locks|assignments)(?:\/|$)/;
 
 type Query = NonNullable<Call['query']>;
 
@@ -62,22 +68,35 @@ export class Calls {
     method: 'PUT' | 'POST' | 'DELETE',
     path: string,
     body: object,
-    { key, ifMatch, dryRun, waitMs = 0, ...options }: WriteOptions & Pick<Call, 'waitMs'> = {},
+    { key, ifMatch, dryRun, waitMs, onUnknown, ...options }: CommandOptions = {},
   ): Promise<Answer> {
     checkOptions(options, OPTIONS);
-    const query = { group: this.#group, dry_run: dryRun === true ? true : undefined };
+    const query = { group: this.#group, dry_run: trueOrNothing(dryRun) };
     const headers = { ...keyHeader(key), ...conditionOf(ifMatch) };
-    return this.#requests.json({ method, path, query, body, headers, waitMs }, options);
+    const group = groupOf(path, body, this.#group);
+    const call = { method, path, query, body, headers, waitMs, group, onUnknown };
+    return key === undefined && query.dry_run === undefined
+      ? this.#requests.command(call, options)
+      : this.#requests.streamed(call, options);
+  }
+
+  /** Sends a request that writes no entry, and so needs no session. */
+  async post<Answer>(path: string, body: object, options: CallOptions = {}): Promise<Answer> {
+    checkOptions(options, OPTIONS);
+    return this.#requests.json({ method: 'POST', path, body }, options);
   }
 
   async read<Answer>(
     path: string,
-    { consistency, minIndex, waitMs = 0, ...options }: ReadOptions & Pick<Call, 'waitMs'> = {},
+    { consistency, minIndex, waitMs, ...options }: ReadOptions & Pick<Call, 'waitMs'> = {},
     query: Query = {},
   ): Promise<Answer> {
     checkOptions(options, OPTIONS);
     const asked = { group: this.#group, ...query, consistency, min_index: minIndex };
-    return this.#requests.json({ method: 'GET', path, query: asked, waitMs }, options);
+    const call = { method: 'GET', path, query: asked, waitMs } as const;
+    return STREAMED_READS.test(path)
+      ? this.#requests.streamed(call, options)
+      : this.#requests.json(call, options);
   }
 
   /** What a path has besides JSON. */
@@ -120,6 +139,15 @@ export class Calls {
       ({ cursor } = page);
     } while (cursor !== null);
   }
+}
+
+function trueOrNothing(flag: boolean | undefined): true | undefined {
+  return flag === true ? true : undefined;
+}
+
+/** A command by name has its group in the body. */
+function groupOf(path: string, body: object, group: string | undefined): string | undefined {
+  return path === '/v1/commands' ? (body as { readonly group?: string }).group : group;
 }
 
 function keyHeader(key: string | undefined): Readonly<Record<string, string>> {

@@ -38,12 +38,12 @@ export class Capacity {
     this.#memoryMib = memory_mib;
   }
 
-  /** The filter for the next claim. One item at a time: what is left for another shows only then. */
-  get free(): ClaimFilter {
+  /** The filter for a claim of up to `max` items. The service deducts each item from the free resources before it chooses the next. */
+  free(max: number): ClaimFilter {
     const { gpu, resources, ...filter } = this.#filter;
     return {
       ...filter,
-      max: 1,
+      max,
       ...(gpu && { gpu: { ...gpu, ...this.#freeGpus() } }),
       ...(resources && {
         resources: { cpu_milli: this.#cpuMilli, memory_mib: this.#memoryMib },

@@ -43,12 +43,16 @@ export function jsonOf(body: unknown): string {
 function checkValue(value: unknown, path: string[]): void {
   const detail = path.length > JSON_DEPTH_MAX ? TOO_DEEP : lossOf(value);
   if (detail !== undefined)
-    throw invalid({ pointer: ['', ...path].join('/'), code: 'invalid-type', detail });
+    throw invalid({ pointer: pointerTo(path), code: 'invalid-type', detail });
   for (const [name, member] of membersOf(value)) {
-    path.push(name.replaceAll('~', '~0').replaceAll('/', '~1'));
+    path.push(name);
     checkValue(member, path);
     path.pop();
   }
+}
+
+function pointerTo(path: readonly string[]): string {
+  return path.map((name) => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
 }
 
 const TOO_DEEP = `it contains itself, or is nested deeper than ${JSON_DEPTH_MAX} levels; flatten it`;

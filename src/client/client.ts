@@ -7,14 +7,15 @@
  * for await (const entry of quorate.subscribe({ after: 0, types: ['*_work'] })) console.log(entry);
  * ```
  *
- * Nothing is opened before it is needed. Every call goes to one node until that fails, and then to the next.
+ * Nothing is opened before it is needed. Calls share one websocket to one node until that fails, and then use the next.
  */
+import { Recent } from '../api/access/recent.ts';
 import type { Milliseconds } from '../log/time.ts';
 import { Addresses } from './addresses.ts';
 import { AssignmentCalls, GroupCalls, LockCalls, LogCalls } from './area-calls.ts';
 import type { WorkFilter } from './capacity.ts';
 import { Calls, type WriteOptions } from './calls.ts';
-import { Channel } from './channel.ts';
+import { channel } from './channel.ts';
 import { checkHeaders, checkOptions } from './checks.ts';
 import { ClusterCalls } from './cluster-calls.ts';
 import { type Environment, realEnvironment } from './environment.ts';
@@ -24,6 +25,8 @@ import type { WorkHandler } from './reporting.ts';
 import {
   type Call,
   type CallOptions,
+  type Link,
+  linkOver,
   type Reply,
   Requests,
   type RequestsOptions,
@@ -31,8 +34,10 @@ import {
 import { NodeCalls } from './node-calls.ts';
 import { messagesFrom, type StreamAddress } from './stream.ts';
 import { type SubscribeOptions, subscription } from './subscription.ts';
+import { jsonOverHttp } from './transport.ts';
 import type { FollowedEntry, Written } from './types.ts';
 import { QueueCalls, WorkCalls } from './work-calls.ts';
+import { WorkerChannel } from './worker-channel.ts';
 import { Working, type WorkingParts, type WorkOptions } from './working.ts';
 import { TrainingCalls } from './training-calls.ts';
 import { WebhookCalls } from './webhook-calls.ts';
@@ -49,6 +54,23 @@ export interface ConnectOptions {
 }
 
 const CONNECT_OPTIONS = ['token', 'timeoutMs', 'environment'] satisfies (keyof ConnectOptions)[];
+
+/** Clients of one cluster share a link, so that a program may call `connect` for each of its requests. */
+const LINKS = new Recent<Link>(100);
+
+function linkFor(parts: RequestsOptions, replaced: ConnectOptions['environment']): Link {
+  if (replaced !== undefined)
+    return linkOver(usesOwnHttp(replaced) ? jsonOverHttp(parts) : channel(parts));
+  const name = JSON.stringify([String(parts.addresses), parts.headers]);
+  const link = LINKS.get(name) ?? linkOver(channel(parts));
+  LINKS.set(name, link);
+  return link;
+}
+
+/** A program that brings its own `fetch`, as for a proxy, expects its calls to go through it. */
+function usesOwnHttp({ fetch, dial }: Partial<Environment>): boolean {
+  return fetch !== undefined && dial === undefined;
+}
 
 export class Client {
   /** Commands and reads of single items; called itself, it is a worker. */
@@ -78,7 +100,7 @@ export class Client {
     checkHeaders(headers);
     const addresses = new Addresses(urls);
     this.#parts = { environment, addresses, headers, timeoutMs };
-    this.#requests = new Requests(this.#parts);
+    this.#requests = new Requests(this.#parts, linkFor(this.#parts, options.environment));
     this.#calls = new Calls(this.#requests);
     this.work = this.#workWith(new WorkCalls(this.#calls, environment.newKey));
     this.queues = new QueueCalls(this.#calls);
@@ -104,17 +126,18 @@ export class Client {
     return Object.assign(run, calls);
   }
 
-  /** A worker says and hears everything over a websocket of its own. */
+  /** A worker has its own websocket and session, so that other calls cannot delay its leases. */
   #workingParts({ onEvent = () => undefined }: WorkOptions): WorkingParts {
     const { environment } = this.#parts;
     const parts = { ...this.#parts, addresses: this.#parts.addresses.copy() };
-    const channel = new Channel({ ...parts, onEvent });
-    const calls = new Calls(new Requests({ ...parts, transport: channel.transport }));
-    const messages = (address: StreamAddress) => channel.messages(address);
+    const own = new WorkerChannel({ ...parts, onEvent });
+    const calls = new Calls(new Requests(parts, linkOver(own.transport)));
+    const messages = (address: StreamAddress) => own.messages(address);
     return {
       environment,
       calls: new WorkCalls(calls, environment.newKey),
       subscribe: (options) => subscription({ ...parts, messages }, options),
+      close: () => own.close(),
     };
   }
 

@@ -28,6 +28,8 @@ export interface Environment {
   readonly newKey: () => string;
   readonly fetch: typeof fetch;
   readonly dial: (url: string, options: DialOptions) => Socket;
+  /** Runs a task after a delay, unless the process has ended by then. The timer does not keep the process alive. */
+  readonly inBackground: (delay: Milliseconds, task: () => void) => void;
   /** Calls a task at each request to end this process. @returns a function that removes the task */
   readonly onTerminate: (task: () => void) => () => void;
   readonly hostName: () => string;
@@ -39,6 +41,7 @@ export const realEnvironment: Environment = {
   newKey: randomUUID,
   fetch: (...request) => fetch(...request),
   dial: (url, options) => new WebSocket(url, { ...options, perMessageDeflate: false }),
+  inBackground: (delay, task) => void setTimeout(task, delay).unref(),
   onTerminate: (task) => {
     process.on('SIGTERM', task);
     return () => process.off('SIGTERM', task);

@@ -11,7 +11,6 @@
 import type { Clock, Milliseconds } from '../log/time.ts';
 import { QuorateError } from './errors.ts';
 import type { ClaimedWork } from './types.ts';
-import { passed } from './waiting.ts';
 import type { WorkCalls } from './work-calls.ts';
 
 /** Why a handler is told to stop: the reason of its signal. */
@@ -45,8 +44,12 @@ const LOOK_AGAIN_MS: Milliseconds = 1000;
 export class Lease {
   readonly item: ClaimedWork;
   readonly #parts: LeaseParts;
-  readonly #stop = new AbortController();
-  readonly #ended = new AbortController();
+  /** Controllers are created on demand, because they cost more than the rest of a short job. */
+  #stop: AbortController | undefined;
+  #extension: AbortController | undefined;
+  #stopped: WorkStopped | undefined;
+  #cancelTimer: () => void;
+  #isEnded = false;
   #until: Milliseconds;
   /** When the time-out of the item passes, at the latest. */
   readonly #timeoutAt: Milliseconds;
@@ -60,16 +63,30 @@ export class Lease {
     // Items without a time-out have 0.
     this.#timeoutAt = parts.clock.monotonic() + (item.timeout_seconds * 1000 || Infinity);
     this.#obey(item.directive);
-    void this.#keep();
+    this.#cancelTimer = this.#extendAfter(Math.min((parts.leaseSeconds * 1000) / 3, left / 2));
   }
 
   /** Aborted with a `WorkStopped` when the work is to stop. */
   get signal(): AbortSignal {
+    this.#stop ??= new AbortController();
+    if (this.#stopped !== undefined) this.#stop.abort(this.#stopped);
     return this.#stop.signal;
   }
 
+  /** The reason for which the handler was told to stop, if it was. */
+  get stopped(): WorkStopped | undefined {
+    return this.#stopped;
+  }
+
+  /** Whether the lease is still being extended. */
+  get isHeld(): boolean {
+    return !this.#isEnded;
+  }
+
   stop(why: WorkStopped['why'], message: string): void {
-    if (!this.#isHandled) this.#stop.abort(new WorkStopped(why, message));
+    if (this.#isHandled) return;
+    this.#stopped ??= new WorkStopped(why, message);
+    this.#stop?.abort(this.#stopped);
   }
 
   /** The handler has ended, so there is nothing left to stop. The item stays held until this is reported. */
@@ -79,21 +96,26 @@ export class Lease {
 
   /** Extends it no longer. */
   end(): void {
-    this.#ended.abort();
+    this.#isEnded = true;
+    this.#cancelTimer();
+    this.#extension?.abort();
   }
 
   get #left(): Milliseconds {
     return this.#until - this.#parts.clock.monotonic();
   }
 
+  #extendAfter(delay: Milliseconds): () => void {
+    return this.#parts.clock.after(
+      Math.max(0, this.#beforeTimeout(delay)),
+      () => void this.#keep(),
+    );
+  }
+
   /** Never rejects. A stopped handler may need a while to end: the item stays held until then. */
   async #keep(): Promise<void> {
-    const { clock, leaseSeconds } = this.#parts;
-    let delay = Math.min((leaseSeconds * 1000) / 3, this.#left / 2);
-    while (await passed(clock, this.#beforeTimeout(delay), this.#ended.signal)) {
-      const isExtended = await this.#extend();
-      delay = isExtended ? (leaseSeconds * 1000) / 3 : LOOK_AGAIN_MS;
-    }
+    const delay = (await this.#extend()) ? (this.#parts.leaseSeconds * 1000) / 3 : LOOK_AGAIN_MS;
+    if (!this.#isEnded) this.#cancelTimer = this.#extendAfter(delay);
   }
 
   /** The service decides on the time-out. Asking it at that moment stops the handler before another attempt gets far. */
@@ -105,7 +127,8 @@ export class Lease {
   async #extend(): Promise<boolean> {
     const { work, clock, leaseSeconds } = this.#parts;
     const asked = { work_id: this.item.work_id, token: this.item.token };
-    const options = { signal: this.#ended.signal, timeoutMs: Math.max(1, this.#left) };
+    this.#extension = new AbortController();
+    const options = { signal: this.#extension.signal, timeoutMs: Math.max(1, this.#left) };
     // The lease begins when the service decides, which is not before it is asked.
     const sentAt = clock.monotonic();
     try {
@@ -124,7 +147,7 @@ export class Lease {
   }
 
   #failed(error: unknown): void {
-    if (this.#ended.signal.aborted) return;
+    if (this.#isEnded) return;
     if (!isLoss(error) && this.#left > 0) return;
     this.stop('lease-lost', this.#causeOf(error));
     this.end();

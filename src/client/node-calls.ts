@@ -36,7 +36,7 @@ export class NodeCalls {
 
   /** Says that a registered node is alive, and how loaded it is. The answer says when to report again. */
   report(node_id: string, report: NodeReport, options?: CallOptions): Promise<HeardReport> {
-    return this.#calls.command('POST', path`/v1/nodes/${node_id}/heartbeat`, report, options);
+    return this.#calls.post(path`/v1/nodes/${node_id}/heartbeat`, report, options);
   }
 
   /** Gives the node no new work; its holders are told to finish what they have. */

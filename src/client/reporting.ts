@@ -1,9 +1,9 @@
 /** Reports to the service how a handler ended. */
-import type { Milliseconds } from '../log/time.ts';
+import type { CommandOptions } from './calls.ts';
 import { QuorateError } from './errors.ts';
 import type { Lease, WorkStopped } from './lease.ts';
 import type { ClaimedWork } from './types.ts';
-import type { Failure, WorkCalls } from './work-calls.ts';
+import type { Failure, HeldWork, WorkCalls } from './work-calls.ts';
 
 type Result = Readonly<Record<string, unknown>>;
 
@@ -69,64 +69,64 @@ function textOf(error: unknown): string {
   return text.slice(0, ERROR_LENGTH_MAX).replaceAll(/[\ud800-\udfff]/gu, '\ufffd');
 }
 
+/** Sends one command of a holder, and repeats it for as long as that can succeed. */
+export type Insist = (send: (options: CommandOptions) => Promise<unknown>) => Promise<unknown>;
+
 interface Reporting {
-  readonly report: Report;
-  readonly timeoutMs: Milliseconds;
+  readonly calls: WorkCalls;
+  readonly insist: Insist;
 }
 
-/** Tells the service how it went. Never rejects. @returns what became of the item */
+/** Reports how the handler ended, and returns what became of the item. Never rejects. */
 export async function reported(
-  calls: WorkCalls,
-  lease: Lease,
+  { item, stopped }: Lease,
+  report: Report,
   reporting: Reporting,
 ): Promise<WorkEvent> {
+  const held = { work_id: item.work_id, token: item.token };
   try {
-    return lease.signal.aborted
-      ? await givenBack(calls, lease, reporting)
-      : await tell(calls, lease.item, reporting);
+    return await (stopped === undefined
+      ? handIn(held, report, reporting)
+      : giveBack(held, stopped, reporting));
   } catch (error) {
-    return { kind: 'lost', work_id: lease.item.work_id, detail: String(error) };
+    return { kind: 'lost', work_id: held.work_id, detail: String(error) };
   }
 }
 
 /** A stopped handler has not finished the work, whatever it returned. */
-async function givenBack(
-  calls: WorkCalls,
-  { item, signal }: Lease,
-  { timeoutMs }: Reporting,
+async function giveBack(
+  held: HeldWork,
+  { why, message }: WorkStopped,
+  { calls, insist }: Reporting,
 ): Promise<WorkEvent> {
-  const { why, message } = signal.reason as WorkStopped;
-  const event = { work_id: item.work_id, detail: message };
+  const event = { work_id: held.work_id, detail: message };
   if (why === 'lease-lost') return { kind: 'lost', ...event };
   // An item that was cancelled ends with this; any other is offered again.
-  await calls.release(item, { timeoutMs });
+  await insist((options) => calls.release(held, options));
   return { kind: why === 'cancelled' ? 'cancelled' : 'released', ...event };
 }
 
-async function tell(
-  calls: WorkCalls,
-  item: ClaimedWork,
-  { report, timeoutMs }: Reporting,
-): Promise<WorkEvent> {
-  if (report.kind === 'failed') return failed(calls, item, { ...report, timeoutMs });
+async function handIn(held: HeldWork, report: Report, reporting: Reporting): Promise<WorkEvent> {
+  if (report.kind === 'failed') return fail(held, report.failure, reporting);
+  const { work_id, token } = held;
+  const { calls, insist } = reporting;
   try {
-    await calls.complete({ ...item, result: report.result }, { timeoutMs });
-    return { kind: 'completed', work_id: item.work_id };
+    await insist((options) => calls.complete({ work_id, token, result: report.result }, options));
+    return { kind: 'completed', work_id };
   } catch (error) {
     if (!isRefusedResult(error)) throw error;
     // Another attempt would come to the same.
-    const failure = { error: textOf(error), retryable: false };
-    return failed(calls, item, { failure, timeoutMs });
+    return fail(held, { error: textOf(error), retryable: false }, reporting);
   }
 }
 
-async function failed(
-  calls: WorkCalls,
-  { work_id, token }: ClaimedWork,
-  { failure, timeoutMs }: { readonly failure: Failure; readonly timeoutMs: Milliseconds },
+async function fail(
+  held: HeldWork,
+  failure: Failure,
+  { calls, insist }: Reporting,
 ): Promise<WorkEvent> {
-  await calls.fail({ work_id, token, ...failure }, { timeoutMs });
-  return { kind: 'failed', work_id, detail: failure.error ?? '' };
+  await insist((options) => calls.fail({ ...held, ...failure }, options));
+  return { kind: 'failed', work_id: held.work_id, detail: failure.error ?? '' };
 }
 
 function isRefusedResult(error: unknown): boolean {

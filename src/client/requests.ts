@@ -1,28 +1,40 @@
 /**
- * Requests that are repeated until they are answered.
+ * Sends requests, and retries them until they are answered.
  *
  * ```
- *  request ─▶ address ─▶ answer, or a refusal that was decided ──────────────▶ the caller
+ *  request ─▶ address ─▶ response, or a refusal that was decided ────────────▶ the caller
  *               ▲  └──▶ no connection, no leader, commit-unknown … ─┐
  *               └────── the next address, the same key ◀────────────┘        until the time is up
  * ```
  *
- * Every write carries an idempotency key, and every repetition carries the same one: it is applied once, however often
- * it is sent. Where the time is up and one of the attempts may have been applied, the caller is told `commit-unknown`.
+ * Every write carries an idempotency key, so it is applied once however often it is sent. A write changes its key only if
+ * the key itself was refused and no attempt can have been applied. If the time is up and an attempt may have been applied,
+ * the caller gets `commit-unknown`.
  */
-import type { Clock, Milliseconds } from '../log/time.ts';
+import { Recent } from '../api/access/recent.ts';
+import type { Milliseconds } from '../log/time.ts';
 import type { Addresses } from './addresses.ts';
-import { checkHeaders, jsonOf } from './checks.ts';
-import type { Environment } from './environment.ts';
 import { QuorateError } from './errors.ts';
-import { failureAt, isNeverSent, notUnderstood, parsed, reasonOf, refusalOf } from './failures.ts';
-import { Backoff, isPassing } from './retrying.ts';
-import { limited, pause } from './waiting.ts';
+import { failureAt } from './failures.ts';
+import { isPassing } from './retrying.ts';
+import { Session, type Ticket, type TicketRequest } from './session.ts';
+import {
+  jsonOverHttp,
+  type Method,
+  type Reply,
+  replyOverHttp,
+  type Transport,
+  type TransportOptions,
+} from './transport.ts';
+import { Trial } from './trial.ts';
+import { pause, TooLate } from './waiting.ts';
 
-/** How long one node may take. It gives up itself after five seconds, and its answer says more than our silence. */
-const ATTEMPT_MS: Milliseconds = 7_000;
-/** Keys are kept for ten minutes: whatever is repeated later would be refused. */
-export const TIMEOUT_MS_MAX: Milliseconds = 9 * 60_000;
+export type { Reply };
+
+/** Groups whose sessions are remembered. A forgotten session is replaced by a new one. */
+const GROUPS_MAX = 1000;
+/** Commands wait while a session is opened, and use ordinary keys if that takes longer. */
+const OPEN_MS: Milliseconds = 5_000;
 
 /** How a call is treated. */
 export interface CallOptions {
@@ -40,99 +52,126 @@ export interface CallOptions {
 type QueryValue = string | number | boolean | undefined;
 
 export interface Call {
-  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  readonly method: Method;
   readonly path: string;
   readonly query?: Readonly<Record<string, QueryValue>>;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   /** How long the node is asked to wait for news before it answers. */
-  readonly waitMs?: Milliseconds;
+  readonly waitMs?: Milliseconds | undefined;
   /** The node takes no idempotency key for it, so it is not repeated once it may have been applied. */
   readonly isKeyless?: boolean;
 }
 
-export interface Reply {
-  readonly headers: Headers;
-  readonly body: Uint8Array;
+/** A call that proposes exactly one command. */
+export interface CommandCall extends Call {
+  /** Undefined: `main`. */
+  readonly group: string | undefined;
+  /** Receives the key to repeat the call with, if the call ends while its outcome is unknown. */
+  readonly onUnknown?: ((key: string) => void) | undefined;
 }
 
-export interface RequestsOptions {
-  readonly environment: Environment;
+export interface RequestsOptions extends TransportOptions {
   readonly addresses: Addresses;
-  readonly headers: Readonly<Record<string, string>>;
   readonly timeoutMs: Milliseconds;
-  /** How a request gets to a node; over HTTP, unless it is said. */
-  readonly transport?: Transport;
 }
 
-/** One attempt at one node. */
-export interface Attempt {
-  readonly url: string;
-  readonly method: Call['method'];
-  /** With its query. */
-  readonly path: string;
-  readonly headers: Readonly<Record<string, string>>;
-  /** JSON. */
-  readonly body?: string;
+/** The state that clients of one cluster can share. */
+export interface Link {
+  /** Carries commands and reads of tables. */
+  readonly transport: Transport<unknown>;
+  /** By group. */
+  readonly sessions: Recent<Session>;
 }
 
-/** Rejects where there is no answer, or when the signal is aborted. */
-export type Transport = (attempt: Attempt, signal: AbortSignal) => Promise<Response>;
-
-export function overHttp({
-  environment,
-  headers: own,
-}: Pick<RequestsOptions, 'environment' | 'headers'>): Transport {
-  return ({ url, path, headers, body, method }, signal) => {
-    const type = body === undefined ? {} : { 'content-type': 'application/json' };
-    return environment.fetch(`${url}${path}`, {
-      method,
-      signal,
-      headers: { accept: 'application/json', ...type, ...own, ...headers },
-      // A redirect would turn a write into a read, and show the token to another host.
-      redirect: 'error',
-      ...(body === undefined ? {} : { body }),
-    });
-  };
+export function linkOver(transport: Transport<unknown>): Link {
+  return { transport, sessions: new Recent(GROUPS_MAX) };
 }
 
 export class Requests {
   readonly #options: RequestsOptions;
-  readonly #transport: Transport;
+  readonly #link: Link;
+  readonly #jsonOverHttp: Transport<unknown>;
+  readonly #replyOverHttp: Transport<Reply>;
 
-  constructor(options: RequestsOptions) {
+  constructor(options: RequestsOptions, link: Link) {
     this.#options = options;
-    this.#transport = options.transport ?? overHttp(options);
+    this.#link = link;
+    this.#jsonOverHttp = jsonOverHttp(options);
+    this.#replyOverHttp = replyOverHttp(options);
   }
 
-  /** The JSON of the answer. */
-  async json<Answer>(call: Call, options?: CallOptions): Promise<Answer> {
-    const { body } = await this.reply(call, options);
-    const answer = parsed(Buffer.from(body).toString());
-    if (answer === undefined) throw notUnderstood(this.#options.addresses.current, 200);
-    return answer as Answer;
-  }
-
-  /** Asks until there is an answer. @throws QuorateError when it is a refusal, or when the time is up */
+  /** Sends any request over HTTP. @throws QuorateError for a refusal, or when the time is up */
   async reply(call: Call, options: CallOptions = {}): Promise<Reply> {
+    return this.#run(new Trial(call, options, this.#options), this.#replyOverHttp);
+  }
+
+  /** As `reply`, but returns the JSON of the response. */
+  async json<Answer>(call: Call, options: CallOptions = {}): Promise<Answer> {
+    return this.#run(new Trial(call, options, this.#options), this.#jsonOverHttp) as Answer;
+  }
+
+  /** As `json`, but prefers the websocket. */
+  async streamed<Answer>(call: Call, options: CallOptions): Promise<Answer> {
+    return this.#run(new Trial(call, options, this.#options), this.#link.transport) as Answer;
+  }
+
+  /** As `streamed`, with a key from the session of the command's group. */
+  async command<Answer>(call: CommandCall, options: CallOptions): Promise<Answer> {
     const trial = new Trial(call, options, this.#options);
+    const session = this.#sessionOf(call.group);
+    const request: TicketRequest = {
+      isLongPoll: trial.isLongPoll,
+      open: (nonce) => this.#open(call.group, nonce),
+    };
     for (;;) {
-      const found = await this.#attempt(trial);
-      if (!(found instanceof QuorateError)) return found;
-      await pause(this.#options.environment.clock, trial.pauseAfter(found), trial.signal);
+      const ticket = session.take(request) ?? (await waitFor(session, request, trial));
+      const answer = await this.#runWith(ticket, trial, call);
+      if (!(answer instanceof QuorateError)) return answer as Answer;
+      await this.#pause(trial.pauseBeforeNewKey(answer), trial);
     }
   }
 
-  async #attempt(trial: Trial): Promise<Reply | QuorateError> {
-    const { environment, addresses } = this.#options;
-    const url = addresses.current;
-    const limits = { clock: environment.clock, within: trial.attemptMs, signal: trial.signal };
+  #sessionOf(group = 'main'): Session {
+    const { sessions } = this.#link;
+    if (!sessions.has(group)) sessions.set(group, new Session(this.#options.environment));
+    return sessions.get(group) as Session;
+  }
+
+  /** Sent without a key, because the table of keys may be full. A duplicate only opens a session that nobody uses. */
+  async #open(group: string | undefined, nonce: number): Promise<number> {
+    const body = { group, type: 'open_client_session', data: { nonce } };
+    const call = { method: 'POST', path: '/v1/commands', body } as const;
+    const trial = new Trial(call, { timeoutMs: OPEN_MS, retry: false }, this.#options);
+    trial.useKey(undefined);
+    return clientIn(await this.#run(trial, this.#link.transport));
+  }
+
+  /** Returns the refusal, instead of throwing it, if the command may be sent again with another key. */
+  async #runWith(ticket: Ticket, trial: Trial, { onUnknown }: CommandCall): Promise<unknown> {
+    trial.useKey(ticket.key, ticket.isRefusedBy);
     try {
-      return await limited(limits, (signal) => this.#sent(url, trial, signal));
+      const answer = await this.#run(trial, this.#link.transport);
+      ticket.end(false);
+      return answer;
     } catch (error) {
-      // The caller gave up, so the node did not fail.
-      trial.signal?.throwIfAborted();
-      return this.#failed(url, error);
+      const isUnknown = trial.isUnknownAfter(error);
+      ticket.end(isUnknown);
+      if (isUnknown) onUnknown?.(ticket.key);
+      return trial.refusalOfKey(error);
+    }
+  }
+
+  async #run<Result>(trial: Trial, transport: Transport<Result>): Promise<Result> {
+    for (;;) {
+      const attempt = trial.attemptAt(this.#options.addresses.current);
+      try {
+        return await transport(attempt);
+      } catch (error) {
+        // The caller gave up, so the node did not fail.
+        trial.signal?.throwIfAborted();
+        await this.#pause(trial.pauseAfter(this.#failed(attempt.url, error)), trial);
+      }
     }
   }
 
@@ -142,113 +181,23 @@ export class Requests {
     return found;
   }
 
-  async #sent(url: string, { request }: Trial, signal: AbortSignal): Promise<Reply> {
-    const response = await this.#transport({ url, ...request }, signal);
-    const answer = new Uint8Array(await response.arrayBuffer());
-    if (response.ok) return { headers: response.headers, body: answer };
-    throw refusalOf(url, response.status, Buffer.from(answer).toString());
+  #pause(delay: Milliseconds, { signal }: Trial): Promise<void> {
+    return pause(this.#options.environment.clock, delay, signal);
   }
 }
 
-function requestOf(call: Call, key: string): Omit<Attempt, 'url'> {
-  const { method, path, query = {}, body, headers } = call;
-  checkHeaders({ ...headers });
-  return {
-    method,
-    path: `${path}${queryOf(query)}`,
-    headers: { ...(method === 'GET' ? {} : { 'idempotency-key': key }), ...headers },
-    ...(body === undefined ? {} : { body: jsonOf(body) }),
-  };
-}
-
-/** One call with all its attempts. */
-class Trial {
-  readonly call: Call;
-  readonly key: string;
-  /** Made once: every attempt has to send the same bytes. */
-  readonly request: Omit<Attempt, 'url'>;
-  readonly signal: AbortSignal | undefined;
-  readonly #clock: Clock;
-  readonly #until: Milliseconds;
-  readonly #backoff: Backoff;
-  readonly #retries: boolean;
-  /** Whether an attempt may have been applied without an answer. */
-  #isUnknown = false;
-
-  constructor(call: Call, { signal, timeoutMs, retry }: CallOptions, options: RequestsOptions) {
-    const { environment, addresses } = options;
-    this.call = call;
-    this.signal = signal;
-    this.key = call.headers?.['idempotency-key'] ?? environment.newKey();
-    this.request = requestOf(call, this.key);
-    this.#clock = environment.clock;
-    const within = timeoutMs ?? options.timeoutMs + waitOf(call);
-    this.#until = this.#clock.monotonic() + Math.min(within, TIMEOUT_MS_MAX);
-    this.#backoff = new Backoff(environment, addresses.count);
-    this.#retries = retry !== false;
-  }
-
-  /** How long the next attempt may take. */
-  get attemptMs(): Milliseconds {
-    const left = this.#until - this.#clock.monotonic();
-    return this.#retries ? Math.min(left, ATTEMPT_MS + waitOf(this.call)) : left;
-  }
-
-  /** How long to wait before the next attempt. @throws QuorateError where there is none */
-  pauseAfter(error: QuorateError): Milliseconds {
-    this.#isUnknown ||= mayBeApplied(error);
-    const delay = this.#backoff.next(error);
-    if (this.#isRepeatable(error) && this.#hasTimeFor(delay)) return delay;
-    throw this.#conclusion(error);
-  }
-
-  #hasTimeFor(delay: Milliseconds): boolean {
-    return !this.#backoff.isUsedUp && this.#clock.monotonic() + delay < this.#until;
-  }
-
-  #isRepeatable(error: QuorateError): boolean {
-    const isSafe = this.call.isKeyless !== true || !mayBeApplied(error);
-    return isSafe && (this.#retries ? isPassing(error) : this.#mayAskNext(error));
-  }
-
-  #mayAskNext({ code }: QuorateError): boolean {
-    return code === 'unreachable' && !this.#backoff.isRoundOver;
-  }
-
-  #conclusion(last: QuorateError): QuorateError {
-    if (this.call.method === 'GET' || !this.#isUnsure(last)) return last;
-    return new QuorateError({
-      code: 'commit-unknown',
-      detail: `the command may have been applied; ${this.#remedy()} (last: ${last.message})`,
-      cause: last,
-    });
-  }
-
-  /** The last failure tells nothing of the attempts before it. */
-  #isUnsure(last: QuorateError): boolean {
-    return this.#isUnknown && (this.#retries ? isPassing(last) : last.code === 'unreachable');
-  }
-
-  #remedy(): string {
-    return this.call.isKeyless === true
-      ? 'check whether it was before you repeat it'
-      : `repeat it with the idempotency key ${this.key} to find out`;
+async function waitFor(session: Session, request: TicketRequest, trial: Trial): Promise<Ticket> {
+  try {
+    return await session.wait(request, { within: trial.leftMs, signal: trial.signal });
+  } catch (error) {
+    if (!(error instanceof TooLate)) throw error;
+    const detail =
+      'the command was not sent, because earlier requests of this client were not answered in time; check the nodes, send fewer at once, or raise timeoutMs';
+    throw new QuorateError({ code: 'backpressure', detail });
   }
 }
 
-function waitOf({ waitMs = 0 }: Call): Milliseconds {
-  return waitMs;
-}
-
-function mayBeApplied({ code, cause }: QuorateError): boolean {
-  if (code === 'unreachable') return !isNeverSent(reasonOf(cause));
-  return code === 'commit-unknown' || code === 'idempotency-in-flight' || code === 'internal';
-}
-
-/** `?name=value&…`; nothing where nothing is said. */
-export function queryOf(query: Readonly<Record<string, QueryValue>>): string {
-  const said = Object.entries(query).filter(([, value]) => value !== undefined);
-  if (said.length === 0) return '';
-  const texts = Object.fromEntries(said.map(([name, value]) => [name, String(value)]));
-  return `?${new URLSearchParams(texts).toString()}`;
+function clientIn(answer: unknown): number {
+  const { facts } = answer as { readonly facts: readonly [{ readonly client: number }] };
+  return facts[0].client;
 }

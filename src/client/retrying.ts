@@ -47,6 +47,11 @@ export function isPassingError(error: unknown): error is QuorateError {
   return error instanceof QuorateError && isPassing(error);
 }
 
+/** Whether a worker waits after this error. Unlike other callers, it also waits out backpressure that a rule decided. */
+export function isWorthWaiting(error: unknown): error is QuorateError {
+  return error instanceof QuorateError && (PASSING.has(error.code) || CROWDED.has(error.code));
+}
+
 /** The pause that a refusal asks for; 0 where it asks for none. */
 function askedPause(error: QuorateError): Milliseconds {
   const seconds = error.problem['retry_after_seconds'];

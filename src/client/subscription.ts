@@ -10,9 +10,10 @@
 import type { Milliseconds } from '../log/time.ts';
 import { checkOptions } from './checks.ts';
 import { errorOfProblem, QuorateError } from './errors.ts';
-import { queryOf, type RequestsOptions } from './requests.ts';
+import type { RequestsOptions } from './requests.ts';
 import { Backoff, isPassingError } from './retrying.ts';
 import type { Message, StreamAddress } from './stream.ts';
+import { queryOf } from './trial.ts';
 import type { FollowedEntry, LogEntry } from './types.ts';
 import { pause } from './waiting.ts';
 

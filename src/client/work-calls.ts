@@ -59,7 +59,7 @@ interface Claimed {
   readonly results?: readonly Pick<ClaimedWork, 'token'>[];
 }
 
-interface Grant {
+export interface Grant {
   /** 0: there was no work. */
   readonly index: number;
   readonly items: readonly ClaimedWork[];

@@ -2,26 +2,28 @@
  * A worker: claims items, hands each to a handler, and says how it went.
  *
  * ```
- *  a free slot ─▶ claim, waiting for work ─▶ handler ─▶ returns ─▶ complete
+ *  free slots ──▶ claim, waiting for work ─▶ handler ─▶ returns ─▶ complete
  *     ▲                                         ├─────▶ throws ──▶ fail
  *     │        told to stop, or the lease lost ─┴─────▶ ends ────▶ release
  *     └────────────────────────────────────────────────────────────┘
  *  draining: no more claims; handlers that take too long are stopped
  * ```
+ *
+ * A slot is free as soon as its handler has ended. So one frame carries the results of a turn and one claim for all free slots.
  */
 import { Recent } from '../api/access/recent.ts';
 import type { Milliseconds } from '../log/time.ts';
 import { Capacity, type WorkFilter } from './capacity.ts';
 import { checkOptions } from './checks.ts';
+import { Claims, NO_GRANT } from './claims.ts';
 import type { Environment } from './environment.ts';
 import { Lease } from './lease.ts';
-import { reported, reportOf, type WorkEvent, type WorkHandler } from './reporting.ts';
-import { TIMEOUT_MS_MAX } from './requests.ts';
-import { isPassingError } from './retrying.ts';
+import { type Insist, reported, reportOf, type WorkEvent, type WorkHandler } from './reporting.ts';
+import { isWorthWaiting } from './retrying.ts';
 import type { SubscribeOptions } from './subscription.ts';
 import type { ClaimedWork, LogEntry } from './types.ts';
 import { passed } from './waiting.ts';
-import type { ClaimRequest, WorkCalls } from './work-calls.ts';
+import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
 
 export interface WorkOptions {
   /** The name that items are claimed under: that of the machine, unless it is said. */
@@ -56,6 +58,7 @@ export interface WorkingParts {
   readonly environment: Environment;
   readonly calls: WorkCalls;
   readonly subscribe: (options: SubscribeOptions) => AsyncGenerator<LogEntry, never>;
+  readonly close: () => void;
 }
 
 const LEASE_SECONDS = 60;
@@ -64,7 +67,8 @@ const DRAIN_MS: Milliseconds = 20_000;
 const WAIT_SECONDS = 30;
 const SIZED_WAIT_SECONDS = 2;
 const UNSERVED_PAUSE_MS: Milliseconds = 2_000;
-const TAKE_BACK_MS: Milliseconds = 300;
+/** The most items that the service grants in one claim. */
+const CLAIM_MAX = 100;
 const REPORT_MS_MIN: Milliseconds = 30_000;
 
 interface WorkingOrder {
@@ -89,19 +93,6 @@ interface Early {
   readonly reason: string;
 }
 
-/** An item, and the entry that granted it. */
-interface Granted {
-  readonly index: number;
-  readonly item: ClaimedWork;
-}
-
-/** A claim, kept until it is answered: it may have been granted. */
-interface Asked {
-  readonly request: ClaimRequest;
-  readonly key: string;
-  readonly at: Milliseconds;
-}
-
 export class Working {
   readonly #parts: WorkingParts;
   readonly #handler: WorkHandler;
@@ -110,9 +101,15 @@ export class Working {
   readonly #held = new Map<string, Lease>();
   /** By the id of the item: the claim under way may have been granted it. */
   readonly #early = new Recent<Early>(EARLY_MAX);
-  readonly #running = new Set<Promise<void>>();
+  readonly #claims: Claims;
   readonly #draining = new AbortController();
-  #asked: Asked | undefined;
+  /** Aborted when the time for draining is over. */
+  readonly #stopping = new AbortController();
+  /** Handlers that have not ended. */
+  #running = 0;
+  /** Items that have not been reported, those of running handlers included. */
+  #unreported = 0;
+  #wake = (): void => undefined;
   #cancelStop = (): void => undefined;
 
   constructor(parts: WorkingParts, { filter, handler, options }: WorkingOrder) {
@@ -120,6 +117,7 @@ export class Working {
     this.#handler = handler;
     this.#options = options;
     this.#capacity = new Capacity(filter);
+    this.#claims = new Claims(parts.calls, parts.environment.clock);
   }
 
   /** Resolves when it has drained. @throws QuorateError where the service refuses its claims */
@@ -130,13 +128,14 @@ export class Working {
     const watching = this.#watchCancellations(ended.signal);
     try {
       while (!this.#draining.signal.aborted) await this.#claimNext();
-      await this.#takeBackClaim();
+      await this.#claims.takeBack();
     } finally {
-      await Promise.all(this.#running);
+      while (this.#unreported > 0) await this.#changed();
       this.#cancelStop();
       stopListening();
       ended.abort();
       await watching;
+      this.#parts.close();
     }
   }
 
@@ -159,51 +158,57 @@ export class Working {
     const within = this.#draining.signal.aborted ? 0 : drainMs;
     this.#cancelStop = this.#parts.environment.clock.after(within, () => this.#stopAll());
     this.#draining.abort();
+    this.#wake();
   }
 
   #stopAll(): void {
+    this.#stopping.abort();
     for (const lease of this.#held.values()) lease.stop('draining', 'this worker is stopping');
   }
 
-  async #claimNext(): Promise<void> {
-    const { slots = 1 } = this.#options;
-    if (this.#running.size >= slots) return Promise.race(this.#running);
-    const granted = await this.#claimed();
-    if (granted !== undefined) this.#start(granted);
+  /** Resolves when a handler has ended, an item was reported, or draining begins. */
+  #changed(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
   }
 
-  /** @returns undefined if there is no work or no node answers */
-  async #claimed(): Promise<Granted | undefined> {
-    const { environment, calls } = this.#parts;
+  /** While results are not accepted, the worker holds at most twice its slots. */
+  get #freeSlots(): number {
+    const { slots = 1 } = this.#options;
+    return Math.min(
+      Math.ceil(slots) - this.#running,
+      2 * Math.ceil(slots) - this.#unreported,
+      CLAIM_MAX,
+    );
+  }
+
+  async #claimNext(): Promise<void> {
+    if (this.#freeSlots <= 0) return this.#changed();
+    const process = await this.#options.process?.();
+    await endOfTurn();
+    const { index, items } = await this.#claim(process);
+    for (const item of items) this.#start(item, index);
+  }
+
+  /** Returns no items if there is no work, or if no node takes the claim. */
+  async #claim(process: number | undefined): Promise<Grant> {
     const { signal } = this.#draining;
-    const { request, key } = await this.#claim();
     try {
-      const { index, items } = await calls.grant(request, { key, signal });
-      this.#asked = undefined;
-      return items.map((item) => ({ index, item }))[0];
+      return await this.#claims.next({ ...this.#request(), process }, signal);
     } catch (error) {
-      if (signal.aborted) return undefined;
-      if (!isPassingError(error)) throw error;
+      if (signal.aborted) return NO_GRANT;
+      if (!isWorthWaiting(error)) throw error;
       this.#tell({ kind: 'unreachable', detail: error.message });
-      await passed(environment.clock, UNSERVED_PAUSE_MS, signal);
-      return undefined;
+      await passed(this.#parts.environment.clock, UNSERVED_PAUSE_MS, signal);
+      return NO_GRANT;
     }
   }
 
-  /** An unanswered claim is repeated with its key for as long as the service keeps keys. */
-  async #claim(): Promise<Asked> {
-    const { clock, newKey } = this.#parts.environment;
-    const process = await this.#options.process?.();
-    const now = clock.monotonic();
-    if (this.#asked !== undefined && now - this.#asked.at < TIMEOUT_MS_MAX) return this.#asked;
-    this.#asked = { request: { ...this.#request(), process }, key: newKey(), at: now };
-    return this.#asked;
-  }
-
   #request(): ClaimRequest {
-    const filter = this.#capacity.free;
+    const filter = this.#capacity.free(this.#freeSlots);
     // When an item ends, more is free than this claim says. So it waits only briefly.
-    const isSized = Boolean(filter.gpu ?? filter.resources) && this.#running.size > 0;
+    const isSized = Boolean(filter.gpu ?? filter.resources) && this.#running > 0;
     return {
       node_id: this.#nodeId,
       filter,
@@ -220,43 +225,63 @@ export class Working {
     return this.#options.lease_seconds ?? LEASE_SECONDS;
   }
 
-  /** The claim that draining interrupted may have been granted. Repeating it with its key tells. */
-  async #takeBackClaim(): Promise<void> {
-    if (this.#asked === undefined) return;
-    const { request, key } = this.#asked;
-    try {
-      const claimed = await this.#parts.calls.claim(request, { key, timeoutMs: TAKE_BACK_MS });
-      for (const item of claimed) await this.#parts.calls.release(item);
-    } catch {
-      // No node answered. If an item was granted, its lease runs out.
-    }
-  }
-
-  #start({ index, item }: Granted): void {
+  #start(item: ClaimedWork, grantedIn: number): void {
     const { environment, calls: work } = this.#parts;
     const parts = { work, clock: environment.clock, leaseSeconds: this.#leaseSeconds };
     const lease = new Lease(item, parts);
-    const { gpus, giveBack } = this.#capacity.take(item);
     this.#held.set(item.work_id, lease);
-    this.#stopEarly(lease, index);
+    this.#stopEarly(lease, grantedIn);
     this.#tell({ kind: 'claimed', work_id: item.work_id });
-    const running = this.#handle(lease, gpus).finally(() => {
-      lease.end();
-      giveBack();
-      // It may hold the item anew by now, after it lost this lease.
-      if (this.#held.get(item.work_id) === lease) this.#held.delete(item.work_id);
-      this.#running.delete(running);
-    });
-    this.#running.add(running);
+    this.#unreported += 1;
+    void this.#handle(lease).finally(() => this.#finish(lease));
   }
 
-  /** Never rejects. */
-  async #handle(lease: Lease, gpus: readonly number[]): Promise<void> {
-    const { signal, item } = lease;
-    const report = await reportOf(() => this.#handler(item, { signal, gpus }));
+  async #handle(lease: Lease): Promise<void> {
+    const { gpus, giveBack } = this.#capacity.take(lease.item);
+    const context = {
+      gpus,
+      get signal() {
+        return lease.signal;
+      },
+    };
+    this.#running += 1;
+    const report = await reportOf(() => this.#handler(lease.item, context));
     lease.handled();
+    giveBack();
+    this.#running -= 1;
+    this.#wake();
+    const insist: Insist = (send) => this.#insist(lease, send);
+    this.#tell(await reported(lease, report, { calls: this.#parts.calls, insist }));
+  }
+
+  #finish(lease: Lease): void {
+    const { work_id } = lease.item;
+    lease.end();
+    // It may hold the item anew by now, after it lost this lease.
+    if (this.#held.get(work_id) === lease) this.#held.delete(work_id);
+    this.#unreported -= 1;
+    this.#wake();
+  }
+
+  /** Repeats a report until it is decided, the lease is lost, or the time for draining is over. */
+  async #insist(lease: Lease, send: Parameters<Insist>[0]): Promise<unknown> {
     const timeoutMs = Math.max(this.#leaseSeconds * 1000, REPORT_MS_MIN);
-    this.#tell(await reported(this.#parts.calls, lease, { report, timeoutMs }));
+    let key: string | undefined;
+    const onUnknown = (unknown: string): void => void (key = unknown);
+    for (;;) {
+      try {
+        return await send({ timeoutMs, key, onUnknown });
+      } catch (error) {
+        await this.#waitOut(error, lease);
+      }
+    }
+  }
+
+  /** Pauses before a report is repeated. @throws the error if it is not repeated */
+  async #waitOut(error: unknown, lease: Lease): Promise<void> {
+    if (!isWorthWaiting(error) || !lease.isHeld) throw error;
+    const { clock } = this.#parts.environment;
+    if (!(await passed(clock, UNSERVED_PAUSE_MS, this.#stopping.signal))) throw error;
   }
 
   /** Cancellations are in the log at once; extending a lease reports them only later. */
@@ -296,4 +321,9 @@ export class Working {
   #tell(event: WorkEvent): void {
     this.#options.onEvent?.(event);
   }
+}
+
+/** Resolves after all promises that are ready, so that the handlers that end together have all freed their slots. */
+function endOfTurn(): Promise<void> {
+  return new Promise((resolve) => process.nextTick(resolve));
 }

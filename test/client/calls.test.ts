@@ -8,7 +8,7 @@ import { failing, type Fate, hurried, serveNode } from './served.ts';
 
 /** A server that answers as it is told, for what no healthy node says. */
 async function serve(listener: RequestListener): Promise<string> {
-  const server = createServer(listener);
+  const server = createServer(listener).on('upgrade', (_request, socket) => socket.destroy());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
   onTestFinished(() => server.closeAllConnections());
@@ -150,7 +150,7 @@ describe('failover and repetition', () => {
       if (delay !== 7_000 && delay !== 500_000) waits.push(delay);
       return realClock.after(waits.at(-1) === delay ? 0 : delay, task);
     };
-    const environment = { clock: { ...realClock, after } };
+    const environment = { clock: { ...realClock, after }, fetch };
     const { total } = await connect(url, { environment, timeoutMs: 500_000 }).work.stats();
     expect([total, waits]).toEqual([0, [3_000, 60_000]]);
   });

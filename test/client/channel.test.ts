@@ -1,189 +1,167 @@
-/** A worker says and hears everything over one websocket. */
-import { expect, onTestFinished, test } from 'vitest';
-import { type Client, connect, type WorkEvent, type WorkHandler } from '../../src/client/client.ts';
+/** The calls of a client share one websocket, and use HTTP where there is none. */
+import type { Duplex } from 'node:stream';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { connect } from '../../src/client/client.ts';
 import { type Environment, realEnvironment, type Socket } from '../../src/client/environment.ts';
-import { Asking } from '../api/ask.ts';
+import { realClock } from '../../src/node/real-clock.ts';
 import { until } from '../api/running-node.ts';
-import { hurried, type Served, serveNode } from './served.ts';
+import {
+  entriesOf,
+  meddledWith,
+  noFetch,
+  type Served,
+  serveNode,
+  serveUpgradedNode,
+  startWorker,
+} from './served.ts';
 
-/** Changes what a worker sends, or does something when it is sent. */
-type Meddling = (text: string, socket: Socket) => string;
-
-function meddledWith(meddling: Meddling): Environment['dial'] {
-  return (...address) => {
-    const socket = realEnvironment.dial(...address);
-    const send = socket.send.bind(socket);
-    socket.send = (text) => send(meddling(text, socket));
-    return socket;
-  };
+function times<Value>(count: number, make: (number: number) => Value): Value[] {
+  return Array.from({ length: count }, (_, number) => make(number));
 }
 
-const noFetch: typeof fetch = () => {
-  throw new Error('a worker needs no request of HTTP');
-};
-
-/** A worker that ends with the test. @returns what it tells */
-function startWorker(
-  quorate: Client,
-  handler: WorkHandler,
-  lease_seconds = 60,
-): readonly WorkEvent[] {
-  const events: WorkEvent[] = [];
-  const controller = new AbortController();
-  const { signal } = controller;
-  const onEvent = (event: WorkEvent): void => void events.push(event);
-  const ended = quorate.work({}, handler, { node_id: 'n7', signal, onEvent, lease_seconds });
-  onTestFinished(() => {
-    controller.abort();
-    return ended;
+/** Records the paths of the messages in each frame that a client sends. */
+function recordFrames(): { frames: string[][]; environment: Partial<Environment> } {
+  const frames: string[][] = [];
+  const dial = meddledWith((text) => {
+    frames.push((JSON.parse(text) as { path: string }[]).map(({ path }) => path));
+    return text;
   });
-  return events;
+  return { frames, environment: { dial, fetch: noFetch } };
 }
 
-async function ends({ server }: Served, work_id: string, status: string): Promise<object> {
-  const ask = new Asking(server);
-  await until(`${work_id} is ${status}`, async () => {
-    const { body } = await ask.get(`/v1/work/${work_id}`);
-    return body['status'] === status;
-  });
-  return (await ask.get(`/v1/work/${work_id}`)).body;
-}
+test('commands and reads of one turn share a frame', async () => {
+  const { frames, environment } = recordFrames();
+  const quorate = connect((await serveNode()).url, { environment });
+  const [added, lock, missing] = await Promise.all([
+    quorate.work.add({ work_id: 'w1' }),
+    quorate.locks.acquire('door', { owner: 'ann' }),
+    quorate.work.get('nothing'),
+  ]);
+  expect(frames).toEqual([['/v1/work', '/v1/locks/door', '/v1/work/nothing']]);
+  expect([lock.token, missing]).toEqual([added.index + 1, undefined]);
+});
 
-function add({ server }: Served, work_id: string, config: object = {}): Promise<unknown> {
-  return new Asking(server).post('/v1/work', { work_id, config });
-}
-
-test('a worker that claims, extends, completes and is cancelled opens one connection', async () => {
+test('a program that connects for each call opens one connection', async () => {
   const node = await serveNode();
-  const ask = new Asking(node.server);
   let connections = 0;
   node.server.server.on('connection', () => (connections += 1));
-  const types: string[] = [];
-  node.group.onApplied(({ entry }) => void types.push(entry.type));
-  const handler: WorkHandler = async ({ work_id }, { signal }) => {
-    if (work_id === 'long') await until('it is extended', () => types.includes('extend_work'));
-    else await until('it is cancelled', () => signal.aborted);
-    return { work_id };
-  };
-  startWorker(connect(node.url, { environment: { fetch: noFetch } }), handler, 6);
-  await add(node, 'long');
-  expect(await ends(node, 'long', 'completed')).toMatchObject({ result: { work_id: 'long' } });
-  await add(node, 'wrong');
-  await ends(node, 'wrong', 'claimed');
-  await ask.post('/v1/work/wrong/cancel', { reason: 'wrong data' });
-  await ends(node, 'wrong', 'cancelled');
-  expect(types).toEqual(expect.arrayContaining(['claim_work', 'extend_work', 'complete_work']));
+  for (const work_id of ['a', 'b', 'c']) await connect(node.url).work.add({ work_id });
   expect(connections).toBe(1);
 });
 
-test('an item is stopped whose cancellation comes together with its claim', async () => {
-  const node = await serveNode();
-  let worker: Socket | undefined;
-  const dial: Environment['dial'] = (...address) => (worker = realEnvironment.dial(...address));
-  const steps: Readonly<Record<string, () => void>> = {
-    claim_work: () => {
-      worker?.pause();
-      // In a turn of its own, so that the claim is answered before.
-      setTimeout(() => void new Asking(node.server).post('/v1/work/w1/cancel', {}), 20);
-    },
-    cancel_work: () => void setTimeout(() => worker?.resume(), 20),
-  };
-  node.group.onApplied(({ entry }) => steps[entry.type]?.());
-  const handler: WorkHandler = async (_item, { signal }) => {
-    await until('it is stopped', () => signal.aborted);
-  };
-  startWorker(connect(node.url, { environment: { fetch: noFetch, dial } }), handler, 3600);
-  await add(node, 'w1');
-  await ends(node, 'w1', 'cancelled');
+test('more calls than a connection takes wait for their turn, and keep their order', async () => {
+  const node = await serveUpgradedNode();
+  const entries = entriesOf(node);
+  const quorate = connect(node.url, { environment: recordFrames().environment });
+  const ids = times(2500, (number) => `w${number}`);
+  const config = { text: 'ü'.repeat(1500) };
+  await Promise.all(ids.map((work_id) => quorate.work.add({ work_id, config })));
+  const added = entries.filter(({ type }) => type === 'add_work');
+  expect(added.map(({ data }) => data['work_id'])).toEqual(ids);
 });
 
-test('what is lost with its connection is sent again, and done once', async () => {
+test('a claim that is given up stops waiting at the node', async () => {
   const node = await serveNode();
-  const cutAfter = new Set(['claim', 'complete']);
+  const { frames, environment } = recordFrames();
+  const quorate = connect(node.url, { environment });
+  const controller = new AbortController();
+  const claim = quorate.work.claim(
+    { node_id: 'n7', wait_seconds: 60 },
+    { signal: controller.signal },
+  );
+  await until('the claim is sent', () => frames.length === 1);
+  controller.abort(new Error('enough'));
+  await expect(claim).rejects.toThrow('enough');
+  await quorate.work.add({ work_id: 'w1' });
+  expect(await quorate.work.claim({ node_id: 'n8' })).toHaveLength(1);
+});
+
+test('an idle websocket is closed, and the next call opens another', async () => {
+  const sockets: Socket[] = [];
+  const tasks: (() => void)[] = [];
+  const environment: Partial<Environment> = {
+    dial: (...address) => sockets[sockets.push(realEnvironment.dial(...address)) - 1]!,
+    inBackground: (_delay, task) => void tasks.push(task),
+  };
+  const quorate = connect((await serveNode()).url, { environment });
+  await quorate.work.stats();
+  tasks.shift()?.();
+  await quorate.work.stats();
+  expect(sockets).toHaveLength(1);
+  while (tasks.length > 0) tasks.shift()?.();
+  await quorate.work.stats();
+  expect(sockets).toHaveLength(2);
+});
+
+test('a connection that has gone silent is replaced', async () => {
+  let isSilent = false;
+  let timeOut = (): void => undefined;
+  const after: typeof realClock.after = (delay, task) => {
+    if (delay === 7_000) timeOut = task;
+    return realClock.after(delay, task);
+  };
   const dial = meddledWith((text, socket) => {
-    const [, command = ''] = /\/(claim|complete)"/.exec(text) ?? [];
-    // The node has it, and its answer finds nobody.
-    if (cutAfter.delete(command)) setTimeout(() => socket.terminate(), 50);
+    if (isSilent) return text;
+    isSilent = true;
+    socket.pause();
+    setImmediate(() => timeOut());
     return text;
   });
-  await add(node, 'w1');
-  let runs = 0;
-  const environment = { dial, fetch: noFetch, clock: hurried };
-  const events = startWorker(connect(node.url, { environment }), async () => ({ run: ++runs }));
-  expect(await ends(node, 'w1', 'completed')).toMatchObject({ result: { run: 1 }, attempts: 1 });
-  await until('it is told', () => events.some(({ kind }) => kind === 'completed'));
-  expect(cutAfter.size).toBe(0);
+  const environment = { dial, fetch: noFetch, clock: { ...realClock, after } };
+  const quorate = connect((await serveNode()).url, { environment });
+  await quorate.work.add({});
+  expect((await quorate.work.stats()).total).toBe(1);
 });
 
-test('a worker goes on at the next node when its own one stops', async () => {
-  const [first, second] = [await serveNode(), await serveNode()];
-  const environment = { fetch: noFetch };
-  startWorker(connect([first.url, second.url], { environment }), async () => ({ done: true }));
-  await add(first, 'w1');
-  await ends(first, 'w1', 'completed');
-  first.node.isStopping = true;
-  await first.server.close();
-  await add(second, 'w2');
-  await ends(second, 'w2', 'completed');
+describe.each(['refuses', 'never answers'])('behind a proxy that %s an upgrade', (kind) => {
+  async function behindProxy(): Promise<Served> {
+    const node = await serveUpgradedNode();
+    const sockets: Duplex[] = [];
+    onTestFinished(() => sockets.forEach((socket) => socket.destroy()));
+    node.server.server.removeAllListeners('upgrade').on('upgrade', (_request, socket) => {
+      sockets.push(socket.on('error', () => undefined));
+      if (kind === 'refuses') socket.end('HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\n\r\n');
+    });
+    return node;
+  }
+
+  test('calls and workers use HTTP', async () => {
+    const quorate = connect((await behindProxy()).url);
+    const { events } = startWorker(quorate, async () => ({}), { slots: 8 });
+    await Promise.all(times(40, () => quorate.work.add({})));
+    await until('all are done', () => events.filter(isCompletion).length === 40);
+    expect((await quorate.work.stats()).totals).toMatchObject({ added: 40, completed: 40 });
+  });
 });
 
-test('a node of the first release, which knows no calls, is asked over HTTP', async () => {
-  const node = await serveNode();
-  let calls = 0;
+function isCompletion({ kind }: { readonly kind: string }): boolean {
+  return kind === 'completed';
+}
+
+test('a node of the first release, which knows no calls, gets them over HTTP', async () => {
+  let frames = 0;
   const dial = meddledWith((text) => {
-    calls += 1;
+    frames += 1;
     return text.replace('"kind":"call"', '"kind":"unknown"');
   });
-  const events = startWorker(
-    connect(node.url, { environment: { dial } }),
-    async ({ work_id }, { signal }) => {
-      if (work_id === 'wrong') await until('it is cancelled', () => signal.aborted);
-    },
-    3600,
-  );
-  await add(node, 'w1');
-  await ends(node, 'w1', 'completed');
-  await add(node, 'wrong');
-  await ends(node, 'wrong', 'claimed');
-  await new Asking(node.server).post('/v1/work/wrong/cancel', {});
-  await ends(node, 'wrong', 'cancelled');
-  expect(calls).toBe(1);
-  expect(events.map(({ kind }) => kind)).not.toContain('unreachable');
+  const quorate = connect((await serveNode()).url, { environment: { dial } });
+  for (let number = 0; number < 20; number++) await quorate.work.add({});
+  expect([(await quorate.work.stats()).total, frames]).toEqual([20, 1]);
 });
 
-test('a worker says where it is connected, and once that no node answers', async () => {
-  const node = await serveNode();
-  let isDown = true;
-  const dial: Environment['dial'] = (url, options) =>
-    // Nothing listens on port 1.
-    realEnvironment.dial(isDown ? 'ws://127.0.0.1:1' : url, options);
-  const quorate = connect([node.url, node.url.replace('127.0.0.1', 'localhost')], {
-    environment: { dial, clock: hurried },
+test('a worker claims for all its free slots, in the frame of its results and after them', async () => {
+  const node = await serveUpgradedNode();
+  await connect(node.url).work.addAll(times(12, (number) => ({ work_id: `w${number}` })));
+  const entries = entriesOf(node);
+  const { frames, environment } = recordFrames();
+  const { events } = startWorker(connect(node.url, { environment }), async () => ({}), {
+    slots: 4,
   });
-  const events = startWorker(quorate, async () => undefined);
-  await until('it says so', () => events.length > 0);
-  isDown = false;
-  await until('it is connected', () => events.some(({ kind }) => kind === 'connected'));
-  expect(events).toEqual([
-    { kind: 'unreachable', detail: expect.stringContaining('ECONNREFUSED') as unknown },
-    { kind: 'connected', detail: expect.stringContaining('http://') as unknown },
-  ]);
-});
-
-test.each([
-  ['fits into a frame goes over the websocket', 'x'.repeat(600_000), 0],
-  // Each of these characters takes four in a frame, and two in a body.
-  ['does not fit goes over HTTP', '"'.repeat(400_000), 1],
-])('a large result that %s', async (_what, text, expected) => {
-  const node = await serveNode();
-  let requests = 0;
-  const counted: typeof fetch = (...request) => {
-    requests += 1;
-    return fetch(...request);
-  };
-  const quorate = connect(node.url, { environment: { fetch: counted } });
-  startWorker(quorate, async () => ({ text }));
-  await add(node, 'w1');
-  expect(await ends(node, 'w1', 'completed')).toMatchObject({ result: { text } });
-  expect(requests).toBe(expected);
+  await until('all are done', () => events.filter(isCompletion).length === 12);
+  const verbs = frames.map((paths) => paths.map((path) => path.split('/').at(-1)).join(' '));
+  const round = 'complete complete complete complete claim';
+  expect(verbs).toEqual(['claim', round, round, round]);
+  expect(entries.map(({ type }) => type.replace('_work', '')).join(' ')).toBe(
+    `claim ${round} ${round} complete complete complete complete`,
+  );
 });

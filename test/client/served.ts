@@ -1,7 +1,18 @@
 /** A node on a port of this machine, for clients under test, and a network between them that fails when it is told to. */
 import { onTestFinished } from 'vitest';
+import type {
+  Client,
+  WorkEvent,
+  WorkFilter,
+  WorkHandler,
+  WorkOptions,
+} from '../../src/client/client.ts';
+import { type Environment, realEnvironment, type Socket } from '../../src/client/environment.ts';
+import type { Entry } from '../../src/log/command.ts';
 import type { Clock } from '../../src/log/time.ts';
 import { realClock } from '../../src/node/real-clock.ts';
+import { type KeyRow, KEYS, KEYS_MAX } from '../../src/projections/machine/sessions.ts';
+import type { Table } from '../../src/projections/machine/table.ts';
 import { type NodeChanges, type RunningNode, startNode } from '../api/running-node.ts';
 
 export interface Served extends RunningNode {
@@ -17,6 +28,64 @@ export async function serveNode(changes?: NodeChanges): Promise<Served> {
   });
   const url = await running.server.listen({ host: '127.0.0.1', port: 0 });
   return { ...running, url };
+}
+
+/** As `serveNode`, with the rules version that has client sessions. */
+export async function serveUpgradedNode(): Promise<Served> {
+  const node = await serveNode();
+  for (const version of [2, 3])
+    await node.group.propose({ type: 'raise_rules_version', data: { version } }, 'control');
+  return node;
+}
+
+/** Fills the table of keys as other callers would, without the time that their commands would take. */
+export function fillKeys({ group }: Pick<Served, 'group'>): void {
+  const keys = group.machine.tables.of(KEYS) as Table<KeyRow>;
+  const { index, at } = group.machine.position;
+  while (keys.size < KEYS_MAX) {
+    const id = `other\u0000${keys.size}`;
+    keys.restore(id, { id, index, print: '', at });
+  }
+}
+
+/** Collects the entries that a node applies from now on. */
+export function entriesOf({ group }: Served): readonly Entry[] {
+  const entries: Entry[] = [];
+  group.onApplied(({ entry }) => void entries.push(entry));
+  return entries;
+}
+
+/** A `dial` that passes each frame of the client through `meddle` before it is sent. */
+export function meddledWith(meddle: (text: string, socket: Socket) => string): Environment['dial'] {
+  return (...address) => {
+    const socket = realEnvironment.dial(...address);
+    const send = socket.send.bind(socket);
+    socket.send = (text) => send(meddle(text, socket));
+    return socket;
+  };
+}
+
+export const noFetch: typeof fetch = () => {
+  throw new Error('this client needs no HTTP request');
+};
+
+/** A worker that ends with the test. */
+export function startWorker(
+  quorate: Client,
+  handler: WorkHandler,
+  { filter = {}, ...options }: WorkOptions & { readonly filter?: WorkFilter } = {},
+): { readonly events: WorkEvent[]; readonly stop: () => Promise<void> } {
+  const events: WorkEvent[] = [];
+  const controller = new AbortController();
+  const { signal } = controller;
+  const onEvent = (event: WorkEvent) => void events.push(event);
+  const running = quorate.work(filter, handler, { node_id: 'n7', signal, onEvent, ...options });
+  const stop = (): Promise<void> => {
+    controller.abort();
+    return running;
+  };
+  onTestFinished(stop);
+  return { events, stop };
 }
 
 /** Longer waits are time-outs, which must not pass sooner. */

@@ -1,38 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import {
   type Client,
   connect,
-  type WorkEvent,
   WorkFailure,
   type WorkHandler,
-  type WorkOptions,
   WorkStopped,
 } from '../../src/client/client.ts';
 import { until } from '../api/running-node.ts';
-import { serveNode } from './served.ts';
-
-/** A worker that ends with the test, and what it tells. */
-function startWorker(
-  quorate: Client,
-  handler: WorkHandler,
-  {
-    filter = {},
-    ...options
-  }: WorkOptions & { readonly filter?: Parameters<Client['work']>[0] } = {},
-): { readonly events: WorkEvent[]; readonly stop: () => Promise<void> } {
-  const events: WorkEvent[] = [];
-  const controller = new AbortController();
-  const signal = controller.signal;
-  const onEvent = (event: WorkEvent) => void events.push(event);
-  const running = quorate.work(filter, handler, { node_id: 'n7', signal, onEvent, ...options });
-  const stop = (): Promise<void> => {
-    controller.abort();
-    return running;
-  };
-  onTestFinished(stop);
-  return { events, stop };
-}
+import { serveNode, startWorker } from './served.ts';
 
 /** Resolves when its signal is aborted, with the reason of that. */
 function stopped(signal: AbortSignal): Promise<WorkStopped> {

@@ -1,0 +1,68 @@
+/** The claims of a worker. A claim with an unknown outcome is repeated with its key, because it may have been granted. */
+import type { Clock, Milliseconds } from '../log/time.ts';
+import type { CommandOptions } from './calls.ts';
+import { QuorateError } from './errors.ts';
+import { TIMEOUT_MS_MAX } from './trial.ts';
+import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
+
+const TAKE_BACK_MS: Milliseconds = 300;
+
+export const NO_GRANT: Grant = { index: 0, items: [] };
+
+interface Unanswered {
+  readonly request: ClaimRequest;
+  readonly key: string;
+  /** The service may forget the key after this time. */
+  readonly until: Milliseconds;
+}
+
+export class Claims {
+  readonly #calls: WorkCalls;
+  readonly #clock: Clock;
+  #unanswered: Unanswered | undefined;
+
+  constructor(calls: WorkCalls, clock: Clock) {
+    this.#calls = calls;
+    this.#clock = clock;
+  }
+
+  /** Repeats the unanswered claim if there is one, and otherwise sends `request`. */
+  next(request: ClaimRequest, signal: AbortSignal): Promise<Grant> {
+    const now = this.#clock.monotonic();
+    if (this.#unanswered !== undefined && now < this.#unanswered.until)
+      return this.#send(this.#unanswered.request, { key: this.#unanswered.key, signal });
+    this.#unanswered = undefined;
+    const onUnknown = (key: string): void => {
+      this.#unanswered = { request, key, until: now + TIMEOUT_MS_MAX };
+    };
+    return this.#send(request, { signal, onUnknown });
+  }
+
+  /** Releases the items of a claim that draining interrupted. Never rejects. */
+  async takeBack(): Promise<void> {
+    if (this.#unanswered === undefined) return;
+    const { request, key } = this.#unanswered;
+    try {
+      const claimed = await this.#calls.claim(request, { key, timeoutMs: TAKE_BACK_MS });
+      await Promise.all(claimed.map((item) => this.#calls.release(item)));
+    } catch {
+      // No node answered. If items were granted, their leases run out.
+    }
+  }
+
+  async #send(request: ClaimRequest, options: CommandOptions): Promise<Grant> {
+    let grant = NO_GRANT;
+    try {
+      grant = await this.#calls.grant(request, options);
+    } catch (error) {
+      if (!isForgotten(error)) throw error;
+    }
+    this.#unanswered = undefined;
+    return grant;
+  }
+}
+
+/** The outcome can no longer be learned. If items were granted, their leases run out. */
+function isForgotten(error: unknown): boolean {
+  return error instanceof QuorateError && error.code === 'idempotency-expired';
+}

@@ -1,0 +1,127 @@
+/**
+ * The one websocket of a worker. It carries the worker's requests and its subscription to cancellations.
+ *
+ * The subscription dials, and dials again. When a request fails over to the next node, the websocket follows it. While no
+ * node gives a websocket, requests use HTTP.
+ */
+import type { Milliseconds } from '../log/time.ts';
+import type { Addresses } from './addresses.ts';
+import { type Fallback, OLDER_NODE_MS, sendOver } from './channel.ts';
+import type { Environment, Socket } from './environment.ts';
+import { Line } from './line.ts';
+import type { WorkEvent } from './reporting.ts';
+import { isPassingError } from './retrying.ts';
+import { type Message, messagesFrom, type StreamAddress } from './stream.ts';
+import { ended } from './subscription.ts';
+import { jsonOverHttp, type Transport, type TransportOptions } from './transport.ts';
+
+interface WorkerChannelOptions extends TransportOptions {
+  readonly addresses: Addresses;
+  /** Called when the worker has a connection, and when no node gives one. */
+  readonly onEvent: (event: WorkEvent) => void;
+}
+
+export class WorkerChannel {
+  readonly #options: WorkerChannelOptions;
+  readonly #fallback: Fallback;
+  /** The line to the node in use. Requests may create it before the subscription dials. */
+  #line: Line | undefined;
+  /** Failed dials since the last one that succeeded. */
+  #failures = 0;
+  #usesHttp = false;
+  /** Nodes of the first release, and until when requests to them use HTTP. */
+  readonly #older = new Map<string, Milliseconds>();
+
+  constructor(options: WorkerChannelOptions) {
+    this.#options = options;
+    const overHttp = jsonOverHttp(options);
+    const http: Transport<unknown> = async (attempt) => {
+      const json = await overHttp(attempt);
+      this.#answeredOverHttp(attempt.url);
+      return json;
+    };
+    this.#fallback = { environment: options.environment, http };
+  }
+
+  readonly transport: Transport<unknown> = (attempt) => {
+    const isUsable = !this.#hasNoWebsocket && !this.#isOlder(attempt.url);
+    return sendOver(isUsable ? this.#lineTo(attempt.url) : undefined, attempt, this.#fallback);
+  };
+
+  /** Opens the websocket, and yields the messages of the subscription. */
+  async *messages(address: StreamAddress): AsyncGenerator<Message> {
+    const { clock } = this.#options.environment;
+    const line = this.#lineTo(address.url);
+    let failure: unknown = ended(address.url);
+    try {
+      yield* unclaimed(line, messagesFrom({ clock, dial: this.#dialFor(line) }, address));
+    } catch (error) {
+      failure = error;
+      throw error;
+    } finally {
+      this.#closed(line, failure);
+    }
+  }
+
+  /** Ends a line that was never dialled, whose timer would keep the process alive. */
+  close(): void {
+    this.#line?.end(ended(this.#line.url));
+  }
+
+  get #hasNoWebsocket(): boolean {
+    return this.#failures >= this.#options.addresses.count;
+  }
+
+  #lineTo(url: string): Line {
+    if (this.#line?.url === url) return this.#line;
+    this.close();
+    this.#line = new Line(url, this.#options.environment.clock);
+    return this.#line;
+  }
+
+  #dialFor(line: Line): Environment['dial'] {
+    return (...address) => {
+      const socket = this.#options.environment.dial(...address);
+      socket.once('open', () => this.#opened(line, socket));
+      return socket;
+    };
+  }
+
+  #opened(line: Line, socket: Socket): void {
+    // Requests have moved to another node during the dial.
+    if (line !== this.#line) return socket.terminate();
+    line.open(socket);
+    this.#failures = 0;
+    this.#usesHttp = false;
+    this.#options.onEvent({ kind: 'connected', detail: line.url });
+  }
+
+  #closed(line: Line, failure: unknown): void {
+    const { clock } = this.#options.environment;
+    if (line.isRejected) this.#older.set(line.url, clock.monotonic() + OLDER_NODE_MS);
+    if (this.#line === line) this.#line = undefined;
+    line.end(failure);
+    if (!line.wasOpen) this.#dialFailed(failure);
+  }
+
+  #dialFailed(failure: unknown): void {
+    this.#failures += 1;
+    const { addresses, onEvent } = this.#options;
+    if (this.#failures === addresses.count && isPassingError(failure))
+      onEvent({ kind: 'unreachable', detail: failure.detail });
+  }
+
+  #answeredOverHttp(url: string): void {
+    if (this.#usesHttp || !this.#hasNoWebsocket) return;
+    this.#usesHttp = true;
+    this.#options.onEvent({ kind: 'connected', detail: `${url} over HTTP` });
+  }
+
+  #isOlder(url: string): boolean {
+    return this.#options.environment.clock.monotonic() < (this.#older.get(url) ?? -Infinity);
+  }
+}
+
+async function* unclaimed(line: Line, frames: AsyncIterable<Message>): AsyncGenerator<Message> {
+  for await (const frame of frames) if (!line.receive(frame)) yield frame;
+}
