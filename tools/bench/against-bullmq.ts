@@ -1,7 +1,6 @@
 /**
- * P12: workers that claim jobs and complete them, against BullMQ on Redis. All jobs wait before the round begins. Either side
- * has one process with all workers in it: ours over one websocket, BullMQ's as its `Worker` with so much concurrency. Both
- * send what a worker has done together with its wish for the next job.
+ * P12: the work queue through each product's own client with its defaults, against BullMQ on Redis. Either side has one process
+ * of load: a worker with 64 slots, for which all jobs wait before the round begins, or 64 calls in flight that add a job each.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Queue } from 'bullmq';
@@ -14,7 +13,7 @@ import type { Side } from './cluster-load.ts';
 import { against } from './contest.ts';
 import { quorate, quorateAlone } from './quorate.ts';
 import { redis, redisVersion } from './redis.ts';
-import { BENCH_QUEUE, OPENING } from './workload.ts';
+import { BENCH_QUEUE, jobId, OPENING } from './workload.ts';
 
 const WORKERS = 64;
 const WARM_UP_MS = 8_000;
@@ -45,7 +44,7 @@ async function addToQuorate({ url }: Member, count: number, cluster: Cluster): P
   await post(`${url}/v1/commands`, OPENING);
   await addJobs(count, (numbers) =>
     post(`${url}/v1/work/batch?timeout=30s`, {
-      items: numbers.map((number) => ({ work_id: `job-${number}`, queue: BENCH_QUEUE })),
+      items: numbers.map((number) => ({ work_id: jobId(number + 1), queue: BENCH_QUEUE })),
     }),
   );
   // The snapshot of the added jobs is a cost of adding. Snapshots that the workers cause are part of the round.
@@ -82,7 +81,7 @@ async function addToBullmq({ url }: Member, count: number): Promise<void> {
 const OURS: Side = {
   found: quorate,
   isOurs: true,
-  program: 'queue-load',
+  program: 'client-load',
   workload: 'complete_work',
   connections: 1,
   spread: 'leader',
@@ -110,17 +109,31 @@ export const AGAINST_BULLMQ: readonly Benchmark[] = [
   against({
     ...USUAL,
     name: 'workers',
-    title: 'jobs claimed and completed per second, one node, 64 workers, against BullMQ',
+    title: 'jobs claimed and completed per second, one node, 64 slots, against BullMQ',
     ours: { ...OURS, found: quorateAlone },
     must: 1,
-    goal: 1.5,
+    goal: 2,
   }),
   against({
     ...USUAL,
     name: 'workers-3',
-    title: 'jobs claimed and completed per second, 3 nodes, 64 workers, against BullMQ on one',
+    title: 'jobs claimed and completed per second, 3 nodes, 64 slots, against BullMQ on one',
     ours: OURS,
     must: 0.5,
+    goal: 1.2,
+  }),
+  against({
+    ...USUAL,
+    name: 'adding',
+    title: 'jobs added per second, one node, 64 calls in flight, against BullMQ',
+    ours: {
+      ...OURS,
+      found: quorateAlone,
+      workload: 'add_work',
+      jobs: ({ url }) => post(`${url}/v1/commands`, OPENING),
+    },
+    theirs: { BullMQ: { ...BULLMQ, workload: 'add_work', jobs: () => Promise.resolve() } },
+    must: 0.7,
     goal: 1,
   }),
 ];

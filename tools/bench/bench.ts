@@ -19,6 +19,7 @@ import { type Benchmark, DEFAULT_DIRECTORY, type Settings } from './benchmark.ts
 import { claims } from './claims.ts';
 import { core } from './core.ts';
 import { elections } from './elections.ts';
+import { endurance } from './endurance.ts';
 import { FAILOVER } from './failover.ts';
 import { GOSSIP } from './gossip.ts';
 import { idle } from './idle.ts';
@@ -43,6 +44,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   snapshot,
   ...AGAINST_ETCD,
   ...AGAINST_BULLMQ,
+  endurance,
   claims,
   stats,
   ...FAILOVER,
@@ -101,7 +103,7 @@ const program = new Command('bench')
     1,
   )
   .option('--times <n>', 'how often a leader is lost or handed over', positive, 30)
-  .option('--minutes <m>', 'how long elections are waited for', positive, 30)
+  .option('--minutes <m>', 'how long `elections` and `endurance` run', positive, 30)
   .option('--against <peer>', 'only peers with this in their name; none: ours alone')
   .option('--program <file>', 'the built command to measure, of this checkout or another', PROGRAM)
   .option('--directory <path>', 'where data directories are made', DEFAULT_DIRECTORY)

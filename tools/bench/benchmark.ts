@@ -20,7 +20,7 @@ export interface Settings {
   readonly millions: number;
   /** How often a leader is lost or handed over, where that is measured. */
   readonly times: number;
-  /** How long elections are waited for, minutes. */
+  /** How long `elections` and `endurance` run, minutes. */
   readonly minutes: number;
   readonly against: string | undefined;
   /** The built `quorate` that is measured. */

@@ -23,8 +23,8 @@ import {
 import type { Orders } from './load.ts';
 import { OthersLoad, quiet } from './quiet.ts';
 import { type Counters, type Rates, ratesOf } from './rates.ts';
-import { hear, type LoadProgram, lostOf, startLoad } from './under-load.ts';
-import { RENEWED } from './workload.ts';
+import { hear, type LoadProgram, lostJobsOf, lostOf, startLoad } from './under-load.ts';
+import { jobId, RENEWED } from './workload.ts';
 
 /**
  * A node that has just started runs code that is not compiled yet, and compiles it beside its work: at 5 000 commands a
@@ -119,6 +119,7 @@ async function ordersFor({ side, pressure, cluster, directory, settings }: Runni
     from: 0,
     commands: null,
     acknowledgements: join(directory, 'acknowledged'),
+    lastJob: jobId(settings.jobs),
   };
   return { orders, leader };
 }
@@ -164,7 +165,8 @@ async function lost({ side, cluster }: Running, orders: Orders, victim: Member):
   if (!side.isOurs || side.before !== undefined) return [];
   await victim.start();
   await rested(cluster);
-  return lostOf(orders, victim.directory, victim.id);
+  const lookUp = orders.workload === 'complete_work' ? lostJobsOf : lostOf;
+  return lookUp(orders, victim.directory, victim.id);
 }
 
 /** Ends a cluster of ours. @returns what was acknowledged and is not in the log of every node */

@@ -27,6 +27,8 @@ export interface Orders {
   /** Stops by itself after so many commands; null: only when the node is gone. */
   readonly commands: number | null;
   readonly acknowledgements: string;
+  /** The id of the last job that waits for workers. */
+  readonly lastJob?: string;
 }
 
 export interface Latencies {

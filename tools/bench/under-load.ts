@@ -14,7 +14,7 @@ import { compiled } from './compiled.ts';
 import type { LoadNews, Orders } from './load.ts';
 import { OthersLoad, quiet } from './quiet.ts';
 import { type Counters, type Rates, ratesOf } from './rates.ts';
-import { OPENING, workload } from './workload.ts';
+import { jobNumber, OPENING, workload } from './workload.ts';
 
 /** A node that has run for a while: what it does most is compiled by then. */
 const WARM_UP_MS = 10_000;
@@ -29,7 +29,13 @@ export interface LoadRound extends Rates {
 }
 
 export type LoadProgram =
-  'stream-load' | 'http-load' | 'grpc-load' | 'failover-load' | 'queue-load' | 'bullmq-load';
+  | 'stream-load'
+  | 'http-load'
+  | 'grpc-load'
+  | 'failover-load'
+  | 'client-load'
+  | 'endurance-load'
+  | 'bullmq-load';
 
 type News<Kind extends LoadNews['kind']> = Extract<LoadNews, { readonly kind: Kind }>;
 
@@ -172,6 +178,22 @@ export async function lostOf(
   if (numbers.size === 0) return [];
   const [first] = numbers.keys();
   return [`${numbers.size} acknowledged commands are not in the log, the first at index ${first}`];
+}
+
+/** Looks up every job whose completion was acknowledged: the log must hold a completion of it. */
+export async function lostJobsOf(
+  { acknowledgements }: Orders,
+  directory: string,
+  nodeId?: string,
+): Promise<string[]> {
+  const bytes = await readFile(acknowledgements);
+  const numbers = new Set(new Float64Array(bytes.buffer, bytes.byteOffset, bytes.byteLength / 8));
+  numbers.delete(0);
+  const log = await openLog(directory, nodeId);
+  for await (const { type, data } of entriesOf(log))
+    if (type === 'complete_work') numbers.delete(jobNumber(String(data['work_id'])));
+  await log.close();
+  return numbers.size === 0 ? [] : [`${numbers.size} completed jobs are not in the log`];
 }
 
 /** What the node recorded has the fields that were sent, and defaults for the rest. */

@@ -28,6 +28,15 @@ export const OPENING: BenchCommand = {
   data: { queue: BENCH_QUEUE, ...QUEUE_LIMITS },
 };
 
+/** Jobs that wait for workers are numbered from 1. */
+export function jobId(number: number): string {
+  return `job-${number}`;
+}
+
+export function jobNumber(work_id: string): number {
+  return Number(work_id.slice('job-'.length));
+}
+
 function workId(number: number): string {
   return `bench-${number}`;
 }
