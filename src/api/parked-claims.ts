@@ -4,7 +4,7 @@
  * ```
  *            ┌─ an item it may have became pending, or its queue was resumed ─▶ offered
  *  parked ───┼─ its time is up, or its caller is gone ─────────────────────────▶ late
- *            ├─ the node is cut off from the majority ─────────────────────────▶ late, or stopped
+ *            ├─ the node is cut off from the majority ─────────────────────────▶ cut-off
  *            └─ the node stops ────────────────────────────────────────────────▶ stopped
  * ```
  *
@@ -30,7 +30,7 @@ export const PARKED_MAX = 10_000;
 /** A body is kept as it came, parsed, and as the sets of a search. */
 const BODY_COPIES = 8;
 
-export type Parked = 'offered' | 'late' | 'crowded' | 'stopped';
+export type Parked = 'offered' | 'late' | 'crowded' | 'stopped' | 'cut-off';
 
 interface Parking {
   readonly claimer: Claimer;
@@ -89,14 +89,9 @@ export class ParkedClaims {
     for (const waiter of this.#waiters) waiter.settle(parked);
   }
 
-  /** Without a leader, `late` is answered with `no-leader`. A learner keeps its leader, and needs another refusal. */
-  get #cutOff(): Parked {
-    return this.#group.leader === undefined ? 'late' : 'stopped';
-  }
-
   #hopeless({ within }: Parking): Parked | undefined {
     if (this.#stopped) return 'stopped';
-    return this.#contact.isCutOff() ? this.#cutOff : this.#obstacle(within);
+    return this.#contact.isCutOff() ? 'cut-off' : this.#obstacle(within);
   }
 
   #obstacle(within: Milliseconds): Parked | undefined {
@@ -142,7 +137,7 @@ export class ParkedClaims {
       (applied) => this.#applied(applied),
       () => this.#settleAll('offered'),
     );
-    this.#unwatch = this.#contact.onCutOff(() => this.#settleAll(this.#cutOff));
+    this.#unwatch = this.#contact.onCutOff(() => this.#settleAll('cut-off'));
   }
 
   #leave(waiter: Waiter): void {

@@ -18,6 +18,7 @@ import { claimerOf } from '../../projections/work-queue/shape.ts';
 import { CLAIM_FILTER } from '../../projections/work-queue/work-item.ts';
 import { inMib } from '../../protocols/coordinator/byte-budget.ts';
 import { Claimed } from '../responses/work.ts';
+import { CUT_OFF } from '../group-contact.ts';
 import { type Parked, PARKED_MAX } from '../parked-claims.ts';
 import type { Answered } from '../proposal.ts';
 import { problem } from '../wire/problem.ts';
@@ -87,6 +88,7 @@ const UNPARKED: { readonly [Kind in Exclude<Parked, 'offered'>]: (serving: Servi
         { limit: PARKED_MAX, limit_bytes: main.memory.clients.limit },
       ),
     ),
+  'cut-off': () => refusal(CUT_OFF),
   stopped: () =>
     refusal(problem('shutting-down', 'this node is stopping; send the request to another node')),
 };
