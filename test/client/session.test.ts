@@ -217,7 +217,7 @@ describe('the refusal of a retry', () => {
     const { work } = connect(node.url);
     const { work_id } = await work.add({}, { key: 'k' });
     const keys = node.group.machine.tables.of(KEYS) as unknown as Table<{ id: string; at: number }>;
-    for (const row of [...keys.rows()]) keys.restore(row.id, { ...row, at: row.at - 3_600_000 });
+    for (const row of keys.rows()) keys.restore(row.id, { ...row, at: row.at - 3_600_000 });
     expect(await detailOf(work.add(item, { key: 'k' }))).toContain(
       `${cause} (work_id "${work_id}"`,
     );
