@@ -110,7 +110,7 @@ const NODE: readonly Step[] = [
   ['PUT', '/v1/jobs/j/target-dcs', { target_dcs: ['east', 'west'] }],
   ['PUT', '/v1/jobs/j/target-dcs/north', {}],
   ['PUT', '/v1/jobs/j/leader', { leader_id: 'gate-1' }],
-  ['POST', '/v1/jobs/j/leader/claim', { claimer_id: 'gate-1', fencing_token: 1 }],
+  ['POST', '/v1/jobs/j/leader/claim', { claimer_id: 'gate-1', fencing_token: TOKEN }],
   ['POST', '/v1/jobs/j/leader/takeover', { leader_id: 'gate-2', seen_token: TOKEN }],
   ['DELETE', '/v1/jobs/j/leader', { token: TOKEN }],
   ['PUT', '/v1/jobs/j/leases/east', { lease_holder: 'gate-1' }],

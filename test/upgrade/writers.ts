@@ -3,6 +3,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { connect, QuorateError } from '../../src/client/client.ts';
 
 const AGAIN_MS = 20;
+/** Leaves the cores to the nodes that are starting, and keeps the list of items to read back short. */
+const BETWEEN_MS = 50;
 /** What a client tries again: the answer was lost, or said that nobody could decide just then. */
 const TRIED_AGAIN: ReadonlySet<number> = new Set([0, 409, 503, 504]);
 
@@ -30,6 +32,7 @@ export class Writers {
       for (let attempt = client; !(await this.#isWritten(work_id, attempt)); attempt += 1)
         await pause(AGAIN_MS);
       this.written.push(work_id);
+      await pause(BETWEEN_MS);
     }
   }
 

@@ -165,7 +165,6 @@ export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
   submission:
     'The parameters of the job for its managers: any JSON object of up to 65 536 characters.',
   fence_token: 'Claims of the job with an older token end.',
-  fencing_token: 'The token that the claimer was granted.',
   seen_token:
     'The token of the claim to take over. If the claim has another token now, the command is refused.',
   claimer_id: 'The gate that claims leadership of the job.',
