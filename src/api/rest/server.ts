@@ -29,6 +29,7 @@ import {
   Streams,
 } from '../stream/stream.ts';
 import type { Problem } from '../wire/problem.ts';
+import { acceptInBursts } from './accept-burst.ts';
 import { ASSIGNMENTS } from './assignments.ts';
 import { bodyOf, decoded, type UnreadableBody } from './body.ts';
 import { callRouter, STOPPING } from './call-router.ts';
@@ -138,6 +139,7 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
   const { logger: log, access } = { ...DEFAULTS, ...options };
   const server = listener(node, log, options.tls);
   server.server.maxConnections = SOCKETS_MAX;
+  acceptInBursts(server.server, node.clock);
   const metrics = new Metrics(node);
   const contacts = new Contacts(node.main, node.clock);
   const serving = servingOf({ node, metrics, access }, server, contacts);
