@@ -61,8 +61,6 @@ async function claim(serving: Serving, incoming: Incoming): Promise<Reply> {
   const { wait_seconds, ...data } = body;
   const write: Write = { rule: RULE, type: 'claim_work', data, headers, options, incoming };
   if (options.dry_run) return replyWith(NO_ITEMS, await propose(serving, serving.node.main, write));
-  // Other writes await their group here. Without the same step, a claim would overtake the results before it in its frame.
-  await Promise.resolve();
   // BODY is the command's own schema and one field more.
   const claiming = new Claiming(serving, write, data as unknown as ClaimRequest);
   return claiming.within(wait_seconds * 1000);

@@ -21,7 +21,7 @@ import {
   type Serving,
 } from './endpoint.ts';
 import { MAIN, WRITE, WRITE_HEADERS } from './fields.ts';
-import { MEANT, meantGroup } from './meant-group.ts';
+import { inMeantGroup, MEANT } from './meant-group.ts';
 import { query } from './query.ts';
 import { isObject, objectIn, type Read, readBody, readPart, together } from './request.ts';
 import {
@@ -81,15 +81,14 @@ async function one(serving: Serving, incoming: Incoming): Promise<Reply> {
   });
   if (request.kind === 'problem') return refusal(request.problem);
   const { body, headers, query: options } = request.values;
-  const meant = await meantGroup(serving, body, { timeout: options.timeout, incoming });
-  if (meant.kind === 'problem') return refusal(meant.problem);
-  const { group } = meant;
-  const places = { type: '/type', data: below('/data') };
-  const prepared = prepareNamed(group, body, places, serving.caller);
-  if (prepared.kind === 'problem') return refusal(prepared.problem);
-  const { rule, data } = prepared;
-  const write = { rule, data, type: body.type, headers, options, incoming };
-  return replyTo(await propose(serving, group, write));
+  return inMeantGroup(serving, body, { timeout: options.timeout, incoming }, async (group) => {
+    const places = { type: '/type', data: below('/data') };
+    const prepared = prepareNamed(group, body, places, serving.caller);
+    if (prepared.kind === 'problem') return refusal(prepared.problem);
+    const { rule, data } = prepared;
+    const write = { rule, data, type: body.type, headers, options, incoming };
+    return replyTo(await propose(serving, group, write));
+  });
 }
 
 async function many(serving: Serving, incoming: Incoming): Promise<Reply> {
@@ -100,17 +99,16 @@ async function many(serving: Serving, incoming: Incoming): Promise<Reply> {
   });
   if (request.kind === 'problem') return refusal(request.problem);
   const { body, headers, query: options } = request.values;
-  const meant = await meantGroup(serving, body, { timeout: options.timeout, incoming });
-  if (meant.kind === 'problem') return refusal(meant.problem);
-  const { group } = meant;
-  const batch = preparedBatch(group, body.commands, serving.caller);
-  if (batch.kind === 'problem') return refusal(batch.problem);
-  return proposed(serving, group, {
-    commands: batch.commands.map(({ rule, type, data }, place) => ({
-      rule,
-      command: numbered(commandOf({ rule, type, data, headers, incoming }), place),
-    })),
-    options: { ...options, dry_run: false },
+  return inMeantGroup(serving, body, { timeout: options.timeout, incoming }, async (group) => {
+    const batch = preparedBatch(group, body.commands, serving.caller);
+    if (batch.kind === 'problem') return refusal(batch.problem);
+    return proposed(serving, group, {
+      commands: batch.commands.map(({ rule, type, data }, place) => ({
+        rule,
+        command: numbered(commandOf({ rule, type, data, headers, incoming }), place),
+      })),
+      options: { ...options, dry_run: false },
+    });
   });
 }
 

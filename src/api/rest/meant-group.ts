@@ -11,7 +11,7 @@ import { liveGroup, liveGroupNamed } from '../../projections/groups/group-table.
 import { tokenOffset } from '../../projections/machine/histories.ts';
 import type { Group } from '../../protocols/coordinator/group.ts';
 import { problem, type Problem } from '../wire/problem.ts';
-import type { Incoming, Serving } from './endpoint.ts';
+import { type Incoming, refusal, type Reply, type Serving } from './endpoint.ts';
 import { COUNT, MAIN } from './fields.ts';
 import { staleness, unknownGroup, notApplied } from './query.ts';
 
@@ -52,7 +52,7 @@ export function namesIn(template: string): readonly string[] {
   return [...template.matchAll(NAMES)].map(([, name]) => name as string);
 }
 
-interface Meant {
+export interface Meant {
   readonly group: string;
   readonly incarnation?: number | undefined;
 }
@@ -66,7 +66,19 @@ interface Wait {
   readonly incoming: Incoming;
 }
 
-export function meantGroup(serving: Serving, meant: Meant, wait: Wait): Promise<Found> {
+/** Runs `write` on the group. For `main` it runs at once, so that the commands of a frame are proposed in their order. */
+export async function inMeantGroup(
+  serving: Serving,
+  meant: Meant,
+  wait: Wait,
+  write: (group: Group) => Reply | Promise<Reply>,
+): Promise<Reply> {
+  if (meant.group === MAIN && meant.incarnation === undefined) return write(serving.node.main);
+  const found = await meantGroup(serving, meant, wait);
+  return found.kind === 'problem' ? refusal(found.problem) : write(found.group);
+}
+
+function meantGroup(serving: Serving, meant: Meant, wait: Wait): Promise<Found> {
   const { group: name, incarnation } = meant;
   return incarnation === undefined
     ? named(serving, name, wait)

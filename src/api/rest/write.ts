@@ -38,7 +38,7 @@ import {
   type Serving,
 } from './endpoint.ts';
 import { MAIN, WRITE, WRITE_HEADERS } from './fields.ts';
-import { MEANT_IN_QUERY, meantGroup, namesIn } from './meant-group.ts';
+import { inMeantGroup, type Meant, MEANT_IN_QUERY, namesIn } from './meant-group.ts';
 import { objectIn, readPart, together } from './request.ts';
 import { type Fields, UNWRAPPED, type Wrapping } from './wrapping.ts';
 
@@ -166,7 +166,7 @@ function pick(shape: z.ZodRawShape, wanted: (name: string) => boolean): z.ZodRaw
   return Object.fromEntries(Object.entries(shape).filter(([name]) => wanted(name)));
 }
 
-async function written(declared: Declared, serving: Serving, incoming: Incoming): Promise<Reply> {
+function written(declared: Declared, serving: Serving, incoming: Incoming): Reply | Promise<Reply> {
   const request = together({
     query: readPart('query', declared.options, incoming),
     headers: readPart('headers', WRITE_HEADERS, incoming),
@@ -176,22 +176,21 @@ async function written(declared: Declared, serving: Serving, incoming: Incoming)
   const { headers, body, query } = request.values;
   const { options, named, inQuery } = partsOf(query);
   const { type, wrapping, revise } = declared;
-  const meant = await meantGroup(serving, named, { timeout: options.timeout, incoming });
-  if (meant.kind === 'problem') return refusal(meant.problem);
-  const { group } = meant;
-  const fields = inPath(declared, incoming, Object.assign(filled(declared), inQuery, body));
-  const places = { type: '', data: locate(declared, Object.keys(inQuery)) };
-  const proposal = { type, data: wrapping.data(fields) };
-  const prepared = prepare(group, proposal, places, serving.caller);
-  if (prepared.kind === 'problem') return refusal(prepared.problem);
-  const { rule } = prepared;
-  const write = { rule, data: revise(prepared.data), type, headers, options, incoming };
-  return replyTo(wrapping.answer(await propose(serving, group, write)));
+  return inMeantGroup(serving, named, { timeout: options.timeout, incoming }, async (group) => {
+    const fields = inPath(declared, incoming, Object.assign(filled(declared), inQuery, body));
+    const places = { type: '', data: locate(declared, Object.keys(inQuery)) };
+    const proposal = { type, data: wrapping.data(fields) };
+    const prepared = prepare(group, proposal, places, serving.caller);
+    if (prepared.kind === 'problem') return refusal(prepared.problem);
+    const { rule } = prepared;
+    const write = { rule, data: revise(prepared.data), type, headers, options, incoming };
+    return replyTo(wrapping.answer(await propose(serving, group, write)));
+  });
 }
 
 interface QueryParts {
   readonly options: WriteOptions;
-  readonly named: Parameters<typeof meantGroup>[1];
+  readonly named: Meant;
   /** Fields of the command. */
   readonly inQuery: Fields;
 }
