@@ -2,6 +2,7 @@
 import { checkOptions } from './checks.ts';
 import type { Call, CallOptions, CommandCall, Requests } from './requests.ts';
 import { QuorateError } from './errors.ts';
+import type { Shortcut } from './proposal.ts';
 import type { Page, Written } from './types.ts';
 
 export interface WriteOptions extends CallOptions {
@@ -80,6 +81,22 @@ export class Calls {
       : this.#requests.streamed(call, options);
   }
 
+  /** As `command`, for a POST that has a shortcut. Conditions, keys and dry runs need the headers and the query of a call. */
+  async frequent(
+    path: string,
+    body: object,
+    shortcut: Shortcut,
+    options: CommandOptions = {},
+  ): Promise<Written> {
+    if (needsCall(options)) return this.command('POST', path, body, options);
+    const { onUnknown, ...others } = options;
+    checkOptions(others, OPTIONS);
+    return this.#requests.command(
+      { method: 'POST', path, body, group: undefined, shortcut, onUnknown },
+      options,
+    );
+  }
+
   /** Sends a request that writes no entry, and so needs no session. */
   async post<Answer>(path: string, body: object, options: CallOptions = {}): Promise<Answer> {
     checkOptions(options, OPTIONS);
@@ -141,6 +158,10 @@ export class Calls {
   }
 }
 
+function needsCall({ key, ifMatch, dryRun }: WriteOptions): boolean {
+  return key !== undefined || ifMatch !== undefined || dryRun === true;
+}
+
 function trueOrNothing(flag: boolean | undefined): true | undefined {
   return flag === true ? true : undefined;
 }
@@ -161,11 +182,17 @@ function conditionOf(ifMatch: WriteOptions['ifMatch']): Readonly<Record<string, 
 
 /** A path of the service; its names are escaped. */
 export function path(parts: TemplateStringsArray, ...names: readonly string[]): string {
-  return String.raw({ raw: parts }, ...names.map(partOf));
+  return names.reduce((text, name, at) => text + partOf(name) + parts[at + 1], String(parts[0]));
 }
 
 /** `fetch` would take `.` and `..` out of the path. A missing name stays empty, so that the service refuses it. */
 function partOf(name: string | number | undefined): string {
+  return typeof name === 'string' && PLAIN_NAME.test(name) ? name : escaped(name);
+}
+
+const PLAIN_NAME = /^\w[\w.-]*$/;
+
+function escaped(name: string | number | undefined): string {
   // Half a character becomes U+FFFD.
   const text = Buffer.from(String(name ?? '')).toString();
   return /^(?:\.\.?$|~)/.test(text) ? `~${encodeURIComponent(text)}` : encodeURIComponent(text);

@@ -38,6 +38,11 @@ export class Capacity {
     this.#memoryMib = memory_mib;
   }
 
+  /** Whether the filter names GPUs or resources, so that items use them up. */
+  get isCounted(): boolean {
+    return Boolean(this.#filter.gpu ?? this.#filter.resources);
+  }
+
   /** The filter for a claim of up to `max` items. The service deducts each item from the free resources before it chooses the next. */
   free(max: number): ClaimFilter {
     const { gpu, resources, ...filter } = this.#filter;

@@ -29,8 +29,22 @@ export async function sendOver(
 ): Promise<unknown> {
   if (line === undefined) return http(attempt);
   const until = clock.monotonic() + attempt.within;
-  const json = await line.send(attempt);
+  const json = await (attempt.proposal === undefined ? line.send(attempt) : propose(line, attempt));
   return json === DECLINED ? http({ ...attempt, within: until - clock.monotonic() }) : json;
+}
+
+/** A call would wait for a leader, and point at the faults of a request as the caller wrote it. */
+const BETTER_AS_CALL: ReadonlySet<unknown> = new Set([
+  'no-leader',
+  'not-leader',
+  'validation-failed',
+]);
+
+function propose(line: Line, attempt: Attempt): Promise<unknown> {
+  return line.send(attempt).catch((error: unknown) => {
+    if (!BETTER_AS_CALL.has(Object(error).code)) throw error;
+    return line.send({ ...attempt, proposal: undefined });
+  });
 }
 
 export interface Fallback extends Pick<TransportOptions, 'environment'> {

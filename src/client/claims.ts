@@ -26,6 +26,11 @@ export class Claims {
     this.#clock = clock;
   }
 
+  /** The most items that `next` can return for this request. */
+  sizeOf(request: ClaimRequest): number {
+    return maxOf(this.#unanswered?.request ?? request);
+  }
+
   /** Repeats the unanswered claim if there is one, and otherwise sends `request`. */
   next(request: ClaimRequest, signal: AbortSignal): Promise<Grant> {
     const now = this.#clock.monotonic();
@@ -60,6 +65,10 @@ export class Claims {
     this.#unanswered = undefined;
     return grant;
   }
+}
+
+function maxOf({ filter }: ClaimRequest): number {
+  return filter?.max ?? 1;
 }
 
 /** The outcome can no longer be learned. If items were granted, their leases run out. */

@@ -160,3 +160,23 @@ export class Lease {
       : `the lease of ${work_id} is lost: ${String(error)}`;
   }
 }
+
+/** What a handler gets besides its item. `signal` is created on first use, and is an own property so that a spread copies it. */
+export class HandlerContext {
+  static readonly #SIGNAL = {
+    enumerable: true,
+    get(this: HandlerContext): AbortSignal {
+      return this.#lease.signal;
+    },
+  };
+
+  declare readonly signal: AbortSignal;
+  readonly gpus: readonly number[];
+  readonly #lease: Lease;
+
+  constructor(lease: Lease, gpus: readonly number[]) {
+    this.#lease = lease;
+    this.gpus = gpus;
+    Object.defineProperty(this, 'signal', HandlerContext.#SIGNAL);
+  }
+}

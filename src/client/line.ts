@@ -46,7 +46,7 @@ interface Response extends Message {
   readonly problem?: unknown;
 }
 
-const RESPONSES: ReadonlySet<string> = new Set(['answered', 'got', 'refused']);
+const RESPONSES: ReadonlySet<string> = new Set(['answered', 'proposed', 'got', 'refused']);
 
 export class Line {
   readonly url: string;
@@ -194,7 +194,7 @@ export class Line {
     if (response.kind === 'answered') this.#frameBytesMax = FRAME_BYTES_MAX;
     const pending = this.#take(response.ref);
     if (pending === undefined) return;
-    if (isSuccess(response)) pending.resolve(response.body);
+    if (isSuccess(response)) pending.resolve(jsonIn(response));
     else pending.reject(refusalIn(response, this.url));
   }
 
@@ -205,7 +205,8 @@ export class Line {
   }
 }
 
-function messageOf(ref: number, { method, path, headers, body }: Attempt): string {
+function messageOf(ref: number, { method, path, headers, body, proposal }: Attempt): string {
+  if (proposal !== undefined) return `{"kind":"propose","ref":${ref},${proposal}}`;
   return method === 'GET'
     ? JSON.stringify({ kind: 'get', ref, path })
     : JSON.stringify({ kind: 'call', ref, method, path, headers, body });
@@ -242,6 +243,15 @@ function isBadFrame({ kind, problem }: Message): boolean {
 
 function isSuccess({ kind, status = 200 }: Response): boolean {
   return kind !== 'refused' && status < 300;
+}
+
+function jsonIn(response: Response): unknown {
+  if (response.kind !== 'proposed') return response.body;
+  const { index, term, outcome, facts, token } = response;
+  // Neither command of a shortcut has results, and only one has a token.
+  return token === undefined
+    ? { index, term, outcome, facts }
+    : { index, term, outcome, facts, token };
 }
 
 function refusalIn({ problem, body, status = 500 }: Response, url: string): Error {

@@ -16,6 +16,7 @@ import type { Milliseconds } from '../log/time.ts';
 import type { Addresses } from './addresses.ts';
 import { QuorateError } from './errors.ts';
 import { failureAt } from './failures.ts';
+import type { Shortcut } from './proposal.ts';
 import { isPassing } from './retrying.ts';
 import { Session, type Ticket, type TicketRequest } from './session.ts';
 import {
@@ -67,6 +68,7 @@ export interface Call {
 export interface CommandCall extends Call {
   /** Undefined: `main`. */
   readonly group: string | undefined;
+  readonly shortcut?: Shortcut | undefined;
   /** Receives the key to repeat the call with, if the call ends while its outcome is unknown. */
   readonly onUnknown?: ((key: string) => void) | undefined;
 }
@@ -126,6 +128,7 @@ export class Requests {
     };
     for (;;) {
       const ticket = session.take(request) ?? (await waitFor(session, request, trial));
+      useTicket(trial, ticket, call);
       const answer = await this.#runWith(ticket, trial, call);
       if (!(answer instanceof QuorateError)) return answer as Answer;
       await this.#pause(trial.pauseBeforeNewKey(answer), trial);
@@ -149,7 +152,6 @@ export class Requests {
 
   /** Returns the refusal, instead of throwing it, if the command may be sent again with another key. */
   async #runWith(ticket: Ticket, trial: Trial, { onUnknown }: CommandCall): Promise<unknown> {
-    trial.useKey(ticket.key, ticket.isRefusedBy);
     try {
       const answer = await this.#run(trial, this.#link.transport);
       ticket.end(false);
@@ -184,6 +186,11 @@ export class Requests {
   #pause(delay: Milliseconds, { signal }: Trial): Promise<void> {
     return pause(this.#options.environment.clock, delay, signal);
   }
+}
+
+function useTicket(trial: Trial, ticket: Ticket, { shortcut }: CommandCall): void {
+  trial.useKey(ticket.key, ticket.isRefusedBy);
+  if (ticket.isInSession && shortcut !== undefined) trial.useShortcut(shortcut);
 }
 
 async function waitFor(session: Session, request: TicketRequest, trial: Trial): Promise<Ticket> {

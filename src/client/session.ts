@@ -25,6 +25,7 @@ const NONCES = 2 ** 32;
 /** The key of one command. */
 export interface Ticket {
   readonly key: string;
+  readonly isInSession: boolean;
   /** Ends the command. If its outcome is unknown, the key stays valid for a later retry. */
   readonly end: (isUnknown: boolean) => void;
   /** Returns whether the refusal is about the key alone, so that a command with a new ticket may succeed. */
@@ -153,6 +154,7 @@ export class Session {
     this.#keysLeft -= 1;
     return {
       key: this.#isClockTrusted ? withTime(newKey(), clock.now()) : newKey(),
+      isInSession: false,
       end: () => this.#ended(weight),
       isRefusedBy: (error) => this.#isKeyRefused(error),
     };
@@ -171,6 +173,7 @@ export class Session {
     const { slot, key } = slots.take();
     return {
       key,
+      isInSession: true,
       end: (isUnknown) => {
         // The slot of a command with an unknown outcome is never used again, so its key can still be repeated.
         if (!isUnknown) slots.free(slot);

@@ -14,6 +14,8 @@ export interface Attempt {
   readonly headers: Readonly<Record<string, string>>;
   /** JSON text. */
   readonly body: string | undefined;
+  /** The members of a `propose` message that has the same effect, if there is one. */
+  readonly proposal: string | undefined;
   /** The attempt fails after this long without a response. */
   readonly within: Milliseconds;
   readonly signal: AbortSignal | undefined;

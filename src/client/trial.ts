@@ -3,6 +3,7 @@ import type { Clock, Milliseconds } from '../log/time.ts';
 import { checkHeaders, jsonOf } from './checks.ts';
 import { QuorateError } from './errors.ts';
 import { isNeverSent, reasonOf } from './failures.ts';
+import { proposalOf, type Shortcut } from './proposal.ts';
 import type { Call, CallOptions, RequestsOptions } from './requests.ts';
 import { Backoff, isPassing } from './retrying.ts';
 import type { Attempt } from './transport.ts';
@@ -27,6 +28,7 @@ export class Trial {
   readonly #backoff: Backoff;
   readonly #retries: boolean;
   #headers: Attempt['headers'] | undefined;
+  #proposal: string | undefined;
   #isKeyRefusal: (error: QuorateError) => boolean = NEVER;
   #keyRefusal: QuorateError | undefined;
   #newKeys = 0;
@@ -65,6 +67,12 @@ export class Trial {
     this.#isKeyRefusal = isKeyRefusal;
   }
 
+  /** Lets the next attempt take a shortcut. Retries go as calls, for which a node waits out an election. */
+  useShortcut(shortcut: Shortcut): void {
+    const members = proposalOf(shortcut, this.#body ?? '');
+    this.#proposal = members && `"key":"${this.#key}",${members}`;
+  }
+
   /** @throws the reason of the signal if it is aborted */
   attemptAt(url: string): Attempt {
     this.signal?.throwIfAborted();
@@ -76,6 +84,7 @@ export class Trial {
       path: this.#path,
       headers: this.#headers ?? this.#defaultHeaders(),
       body: this.#body,
+      proposal: this.#proposal,
       within: this.#retries ? Math.min(left, ATTEMPT_MS + waitOf(this.#call)) : left,
       signal: this.signal,
     };
@@ -83,6 +92,7 @@ export class Trial {
 
   /** Returns the pause before the next attempt with the same key. @throws QuorateError if there is none */
   pauseAfter(error: QuorateError): Milliseconds {
+    this.#proposal = undefined;
     this.#isUnknown ||= mayBeApplied(error);
     this.#keyRefusal = this.#isKeyRefusal(error) ? error : undefined;
     if (this.#mayChangeKey(error)) throw error;
@@ -172,8 +182,8 @@ function mayBeApplied({ code, cause }: QuorateError): boolean {
 
 /** Returns `?name=value&…`, or an empty string if no parameter has a value. */
 export function queryOf(query: Call['query'] = {}): string {
+  if (Object.values(query).every((value) => value === undefined)) return '';
   const said = Object.entries(query).filter(([, value]) => value !== undefined);
-  if (said.length === 0) return '';
   const texts = Object.fromEntries(said.map(([name, value]) => [name, String(value)]));
   return `?${new URLSearchParams(texts).toString()}`;
 }

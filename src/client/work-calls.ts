@@ -89,6 +89,21 @@ function misnamedResultOf(held: object): object {
   return name === undefined ? {} : { [name]: held[name as keyof object] };
 }
 
+type Completion = HeldWork & { readonly result?: Readonly<Record<string, unknown>> | null };
+
+function isGiven(value: unknown): boolean {
+  return value !== undefined && value !== null;
+}
+
+/** The body of `complete`. */
+function completionOf(held: Completion): object {
+  const { token, result } = held;
+  const hasResult = isGiven(result);
+  if (hasResult && 'token' in Object(held)) return { token, result };
+  const said = hasResult ? { result } : misnamedResultOf(held);
+  return { ...gripOf(held), work_id: undefined, result: undefined, ...said };
+}
+
 /** Ids that mean something else in a path. */
 const PATH_WORDS: ReadonlySet<string> = new Set(['stats', '.', '..']);
 
@@ -107,9 +122,14 @@ export class WorkCalls {
     item: NewWork,
     options?: WriteOptions,
   ): Promise<Written & Pick<HeldWork, 'work_id'>> => {
-    // The service draws a missing id: with one drawn here, a repetition with the same key would be another request.
-    const written = await this.#calls.command('POST', '/v1/work', item, options);
-    return { ...written, work_id: item.work_id ?? (await this.#idDrawnFor(written, options)) };
+    // The body of a call leaves a missing id to the service, so that a repetition with the same key is the same request.
+    const shortcut = {
+      type: 'add_work',
+      work_id: item.work_id === undefined ? this.#newId() : undefined,
+    } as const;
+    const written = await this.#calls.frequent('/v1/work', item, shortcut, options);
+    const work_id = item.work_id ?? (await this.#idDrawnFor(written, options));
+    return Object.assign(written, { work_id });
   };
 
   /** A repetition that reached the log has no facts, but names the entry that has them. */
@@ -163,12 +183,15 @@ export class WorkCalls {
     return this.#say('extend', { ...gripOf(held), lease_seconds }, options);
   };
 
-  readonly complete = (
-    { result, ...held }: HeldWork & { readonly result?: Readonly<Record<string, unknown>> | null },
-    options?: WriteOptions,
-  ): Promise<Written> => {
-    const said = result === undefined || result === null ? misnamedResultOf(held) : { result };
-    return this.#say('complete', { ...gripOf(held), ...said }, options);
+  readonly complete = (held: Completion, options?: WriteOptions): Promise<Written> => {
+    const { work_id } = held;
+    const shortcut = { type: 'complete_work', work_id } as const;
+    return this.#calls.frequent(
+      path`/v1/work/${work_id}/complete`,
+      completionOf(held),
+      shortcut,
+      options,
+    );
   };
 
   /** The item is tried again while it has attempts left. */

@@ -52,9 +52,14 @@ export class WorkerChannel {
   async *messages(address: StreamAddress): AsyncGenerator<Message> {
     const { clock } = this.#options.environment;
     const line = this.#lineTo(address.url);
+    // The worker does not read the facts of its completions.
+    const path = `${address.path}&answers=brief`;
     let failure: unknown = ended(address.url);
     try {
-      yield* unclaimed(line, messagesFrom({ clock, dial: this.#dialFor(line) }, address));
+      yield* unclaimed(
+        line,
+        messagesFrom({ clock, dial: this.#dialFor(line) }, { ...address, path }),
+      );
     } catch (error) {
       failure = error;
       throw error;

@@ -11,13 +11,14 @@
  *
  * A slot is free as soon as its handler has ended. So one frame carries the results of a turn and one claim for all free slots.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Recent } from '../api/access/recent.ts';
 import type { Milliseconds } from '../log/time.ts';
 import { Capacity, type WorkFilter } from './capacity.ts';
 import { checkOptions } from './checks.ts';
 import { Claims, NO_GRANT } from './claims.ts';
 import type { Environment } from './environment.ts';
-import { Lease } from './lease.ts';
+import { HandlerContext, Lease } from './lease.ts';
 import { type Insist, reported, reportOf, type WorkEvent, type WorkHandler } from './reporting.ts';
 import { isWorthWaiting } from './retrying.ts';
 import type { SubscribeOptions } from './subscription.ts';
@@ -69,6 +70,8 @@ const SIZED_WAIT_SECONDS = 2;
 const UNSERVED_PAUSE_MS: Milliseconds = 2_000;
 /** The most items that the service grants in one claim. */
 const CLAIM_MAX = 100;
+/** Handlers that start in one turn. With two such cohorts, the worker handles one while the node applies the other. */
+const COHORT = 32;
 const REPORT_MS_MIN: Milliseconds = 30_000;
 
 interface WorkingOrder {
@@ -101,7 +104,6 @@ export class Working {
   readonly #held = new Map<string, Lease>();
   /** By the id of the item: the claim under way may have been granted it. */
   readonly #early = new Recent<Early>(EARLY_MAX);
-  readonly #claims: Claims;
   readonly #draining = new AbortController();
   /** Aborted when the time for draining is over. */
   readonly #stopping = new AbortController();
@@ -109,7 +111,9 @@ export class Working {
   #running = 0;
   /** Items that have not been reported, those of running handlers included. */
   #unreported = 0;
-  #wake = (): void => undefined;
+  /** Slots that claims in progress have asked for. */
+  #reserved = 0;
+  #waiting: (() => void)[] = [];
   #cancelStop = (): void => undefined;
 
   constructor(parts: WorkingParts, { filter, handler, options }: WorkingOrder) {
@@ -117,7 +121,6 @@ export class Working {
     this.#handler = handler;
     this.#options = options;
     this.#capacity = new Capacity(filter);
-    this.#claims = new Claims(parts.calls, parts.environment.clock);
   }
 
   /** Resolves when it has drained. @throws QuorateError where the service refuses its claims */
@@ -127,8 +130,7 @@ export class Working {
     const stopListening = this.#drainWhenTold();
     const watching = this.#watchCancellations(ended.signal);
     try {
-      while (!this.#draining.signal.aborted) await this.#claimNext();
-      await this.#claims.takeBack();
+      await this.#claimUntilDrained();
     } finally {
       while (this.#unreported > 0) await this.#changed();
       this.#cancelStop();
@@ -168,34 +170,73 @@ export class Working {
 
   /** Resolves when a handler has ended, an item was reported, or draining begins. */
   #changed(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-    });
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  #wake(): void {
+    while (this.#waiting.length > 0) this.#waiting.pop()?.();
+  }
+
+  /** The free resources are not known while a claim is in progress, so a worker that counts them claims in one loop. */
+  async #claimUntilDrained(): Promise<void> {
+    const isPipelined = this.#slots >= 2 * COHORT && !this.#capacity.isCounted;
+    const loops = Array.from({ length: isPipelined ? 2 : 1 }, () => this.#claimLoop());
+    await Promise.allSettled(loops);
+    await Promise.all(loops);
+  }
+
+  async #claimLoop(): Promise<void> {
+    const claims = new Claims(this.#parts.calls, this.#parts.environment.clock);
+    try {
+      while (!this.#draining.signal.aborted) await this.#claimNext(claims);
+    } finally {
+      // After a refusal this ends the other loop, too. Running handlers keep their time.
+      this.#draining.abort();
+      this.#wake();
+    }
+    await claims.takeBack();
+  }
+
+  get #slots(): number {
+    return Math.ceil(this.#options.slots ?? 1);
   }
 
   /** While results are not accepted, the worker holds at most twice its slots. */
   get #freeSlots(): number {
-    const { slots = 1 } = this.#options;
-    return Math.min(
-      Math.ceil(slots) - this.#running,
-      2 * Math.ceil(slots) - this.#unreported,
-      CLAIM_MAX,
-    );
+    const free = Math.min(this.#slots - this.#running, 2 * this.#slots - this.#unreported);
+    return Math.min(free - this.#reserved, CLAIM_MAX);
   }
 
-  async #claimNext(): Promise<void> {
+  async #claimNext(claims: Claims): Promise<void> {
     if (this.#freeSlots <= 0) return this.#changed();
     const process = await this.#options.process?.();
     await endOfTurn();
-    const { index, items } = await this.#claim(process);
-    for (const item of items) this.#start(item, index);
+    // The other loop may have taken the free slots meanwhile.
+    if (this.#freeSlots > 0) await this.#claimAndStart(claims, process);
+  }
+
+  async #claimAndStart(claims: Claims, process: number | undefined): Promise<void> {
+    const request = { ...this.#request(), process };
+    const asked = claims.sizeOf(request);
+    this.#reserved += asked;
+    const grant = await this.#claim(claims, request);
+    this.#reserved -= asked - grant.items.length;
+    await this.#startAll(grant);
+  }
+
+  async #startAll({ index, items }: Grant): Promise<void> {
+    for (const [place, item] of items.entries()) {
+      if (place > 0 && place % COHORT === 0) await nextTurn();
+      this.#reserved -= 1;
+      this.#start(item, index);
+    }
   }
 
   /** Returns no items if there is no work, or if no node takes the claim. */
-  async #claim(process: number | undefined): Promise<Grant> {
+  async #claim(claims: Claims, request: ClaimRequest): Promise<Grant> {
     const { signal } = this.#draining;
     try {
-      return await this.#claims.next({ ...this.#request(), process }, signal);
+      return await claims.next(request, signal);
     } catch (error) {
       if (signal.aborted) return NO_GRANT;
       if (!isWorthWaiting(error)) throw error;
@@ -208,7 +249,7 @@ export class Working {
   #request(): ClaimRequest {
     const filter = this.#capacity.free(this.#freeSlots);
     // When an item ends, more is free than this claim says. So it waits only briefly.
-    const isSized = Boolean(filter.gpu ?? filter.resources) && this.#running > 0;
+    const isSized = this.#capacity.isCounted && this.#running > 0;
     return {
       node_id: this.#nodeId,
       filter,
@@ -238,12 +279,7 @@ export class Working {
 
   async #handle(lease: Lease): Promise<void> {
     const { gpus, giveBack } = this.#capacity.take(lease.item);
-    const context = {
-      gpus,
-      get signal() {
-        return lease.signal;
-      },
-    };
+    const context = new HandlerContext(lease, gpus);
     this.#running += 1;
     const report = await reportOf(() => this.#handler(lease.item, context));
     lease.handled();

@@ -1,7 +1,8 @@
 /** The calls of a client share one websocket, and use HTTP where there is none. */
 import type { Duplex } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
+import { type Client, connect } from '../../src/client/client.ts';
 import { type Environment, realEnvironment, type Socket } from '../../src/client/environment.ts';
 import { realClock } from '../../src/node/real-clock.ts';
 import { until } from '../api/running-node.ts';
@@ -164,4 +165,68 @@ test('a worker claims for all its free slots, in the frame of its results and af
   expect(entries.map(({ type }) => type.replace('_work', '')).join(' ')).toBe(
     `claim ${round} ${round} complete complete complete complete`,
   );
+});
+
+test('a worker with 64 slots claims them at once, and never runs or holds more', async () => {
+  const node = await serveUpgradedNode();
+  await connect(node.url).work.addAll(times(500, () => ({})));
+  let [held, mostHeld, running, mostRunning] = [0, 0, 0, 0];
+  const granted: number[] = [];
+  node.group.onApplied(({ entry: { type }, outcome }) => {
+    const { results = [] } = outcome as { results?: unknown[] };
+    if (type === 'claim_work') granted.push(results.length);
+    held += type === 'complete_work' ? -1 : results.length;
+    mostHeld = Math.max(mostHeld, held);
+  });
+  const handler = async ({ position }: { position: number }): Promise<void> => {
+    mostRunning = Math.max(mostRunning, ++running);
+    await sleep(position % 7);
+    running -= 1;
+  };
+  const { events, stop } = startWorker(connect(node.url), handler, { slots: 64 });
+  await until('all are done', () => events.filter(isCompletion).length === 500);
+  await stop();
+  expect([granted[0], mostHeld, mostRunning <= 64]).toEqual([64, 64, true]);
+});
+
+describe('work.add in a session', () => {
+  async function inSession(): Promise<{ work: Client['work']; sent: string[] }> {
+    const sent: string[] = [];
+    const dial = meddledWith((text) => sent[sent.push(text) - 1]!);
+    const environment = { dial, fetch: noFetch };
+    const { work } = connect((await serveUpgradedNode()).url, { environment });
+    await Promise.all(times(20, () => work.add({})));
+    sent.length = 0;
+    return { work, sent };
+  }
+
+  function nested(levels: number): Record<string, unknown> {
+    return levels === 0 ? {} : { a: nested(levels - 1) };
+  }
+
+  test('goes as a proposal, and returns what a call returns', async () => {
+    const { work, sent } = await inSession();
+    const [proposed, called] = [await work.add({}), await work.add({}, { key: 'own' })];
+    expect(sent.map((text) => JSON.parse(text)[0].kind)).toEqual(['propose', 'call']);
+    expect(Object.keys(proposed)).toEqual(Object.keys(called));
+    expect(await work.get(proposed.work_id)).toMatchObject({ added_index: proposed.index });
+  });
+
+  test.each([
+    ['names work_id', { work_id: 'inner' }],
+    ['is nested as deep as a call allows', nested(62)],
+  ])('takes a config that %s', async (_name, config) => {
+    const { work } = await inSession();
+    const { work_id } = await work.add({ config });
+    expect((await work.get(work_id))?.config).toEqual(config);
+  });
+
+  test.each([
+    ['/priority', { priority: 1000 }],
+    ['/config/__proto__', { config: JSON.parse('{"__proto__":1}') }],
+  ])('points at the fault in %s, and keeps its connection', async (pointer, item) => {
+    const { work } = await inSession();
+    await expect(work.add(item)).rejects.toMatchObject({ faults: [{ pointer }] });
+    await work.add({});
+  });
 });

@@ -65,10 +65,11 @@ const MEMBERSHIP_FIXED: ConfigurationChange = {
 };
 
 /**
- * A burst is split behind so many entries. The first part is then applied and answered while the disk writes the second, which
- * gives 64 workers an eighth more jobs a second. Raft does not split: each batch costs its nodes more than that wins.
+ * A burst is split behind so many entries. The first part is then applied and answered while the disk writes the second, so
+ * a client with 64 commands in flight works at the same time as the node. The number fits 32 results and their claim.
+ * Raft does not split: each batch costs its nodes more than that wins.
  */
-const FIRST_BATCH_ENTRIES = 64;
+const FIRST_BATCH_ENTRIES = 33;
 
 export class SoloEngine implements Engine {
   readonly #options: SoloOptions;
