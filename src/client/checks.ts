@@ -23,6 +23,13 @@ export function checkOptions(options: object, known: readonly string[]): void {
   });
 }
 
+/** @throws QuorateError if a worker would never claim anything */
+export function checkSlots(slots: number): void {
+  if (slots > 0) return;
+  const detail = `a worker cannot have ${slots} slots; give it at least 1`;
+  throw invalid({ pointer: '/options/slots', code: 'too-small', detail });
+}
+
 /** `fetch` would throw as if the node did not answer. The value may be a secret. @throws QuorateError */
 export function checkHeaders(headers: Readonly<Record<string, string>>): void {
   for (const [name, value] of Object.entries(headers))

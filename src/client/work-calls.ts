@@ -125,7 +125,7 @@ export class WorkCalls {
     // The body of a call leaves a missing id to the service, so that a repetition with the same key is the same request.
     const shortcut = {
       type: 'add_work',
-      work_id: item.work_id === undefined ? this.#newId() : undefined,
+      work_id: Object(item).work_id === undefined ? this.#newId() : undefined,
     } as const;
     const written = await this.#calls.frequent('/v1/work', item, shortcut, options);
     const work_id = item.work_id ?? (await this.#idDrawnFor(written, options));

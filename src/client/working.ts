@@ -12,17 +12,16 @@
  * A slot is free as soon as its handler has ended. So one frame carries the results of a turn and one claim for all free slots.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Recent } from '../api/access/recent.ts';
 import type { Milliseconds } from '../log/time.ts';
+import { Cancellations, type Subscribe } from './cancellations.ts';
 import { Capacity, type WorkFilter } from './capacity.ts';
-import { checkOptions } from './checks.ts';
+import { checkOptions, checkSlots } from './checks.ts';
 import { Claims, NO_GRANT } from './claims.ts';
 import type { Environment } from './environment.ts';
 import { HandlerContext, Lease } from './lease.ts';
 import { type Insist, reported, reportOf, type WorkEvent, type WorkHandler } from './reporting.ts';
 import { isWorthWaiting } from './retrying.ts';
-import type { SubscribeOptions } from './subscription.ts';
-import type { ClaimedWork, LogEntry } from './types.ts';
+import type { ClaimedWork } from './types.ts';
 import { passed } from './waiting.ts';
 import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
 
@@ -58,7 +57,7 @@ const OPTIONS = [
 export interface WorkingParts {
   readonly environment: Environment;
   readonly calls: WorkCalls;
-  readonly subscribe: (options: SubscribeOptions) => AsyncGenerator<LogEntry, never>;
+  readonly subscribe: Subscribe;
   readonly close: () => void;
 }
 
@@ -80,30 +79,12 @@ interface WorkingOrder {
   readonly options: WorkOptions;
 }
 
-interface CancelRequested {
-  readonly type: string;
-  readonly work_id: string;
-  readonly reason: string;
-}
-
-/** Beyond them, the next extension of the lease tells. */
-const EARLY_MAX = 1000;
-
-/** A cancellation of an item that was not held here. */
-interface Early {
-  /** The entry that cancelled it. */
-  readonly index: number;
-  readonly reason: string;
-}
-
 export class Working {
   readonly #parts: WorkingParts;
   readonly #handler: WorkHandler;
   readonly #options: WorkOptions;
   readonly #capacity: Capacity;
-  readonly #held = new Map<string, Lease>();
-  /** By the id of the item: the claim under way may have been granted it. */
-  readonly #early = new Recent<Early>(EARLY_MAX);
+  readonly #cancellations = new Cancellations();
   readonly #draining = new AbortController();
   /** Aborted when the time for draining is over. */
   readonly #stopping = new AbortController();
@@ -114,7 +95,8 @@ export class Working {
   /** Slots that claims in progress have asked for. */
   #reserved = 0;
   #waiting: (() => void)[] = [];
-  #cancelStop = (): void => undefined;
+  /** Set by the first request to drain. */
+  #cancelStop: (() => void) | undefined;
 
   constructor(parts: WorkingParts, { filter, handler, options }: WorkingOrder) {
     this.#parts = parts;
@@ -126,14 +108,16 @@ export class Working {
   /** Resolves when it has drained. @throws QuorateError where the service refuses its claims */
   async run(): Promise<void> {
     checkOptions(this.#options, OPTIONS);
+    checkSlots(this.#slots);
+    const { subscribe, environment } = this.#parts;
     const ended = new AbortController();
     const stopListening = this.#drainWhenTold();
-    const watching = this.#watchCancellations(ended.signal);
+    const watching = this.#cancellations.follow(subscribe, environment.clock, ended.signal);
     try {
       await this.#claimUntilDrained();
     } finally {
       while (this.#unreported > 0) await this.#changed();
-      this.#cancelStop();
+      this.#cancelStop?.();
       stopListening();
       ended.abort();
       await watching;
@@ -156,8 +140,8 @@ export class Working {
   /** A second request stops the handlers at once. */
   #drain(): void {
     const { drainMs = DRAIN_MS } = this.#options;
-    this.#cancelStop();
-    const within = this.#draining.signal.aborted ? 0 : drainMs;
+    const within = this.#cancelStop === undefined ? drainMs : 0;
+    this.#cancelStop?.();
     this.#cancelStop = this.#parts.environment.clock.after(within, () => this.#stopAll());
     this.#draining.abort();
     this.#wake();
@@ -165,7 +149,7 @@ export class Working {
 
   #stopAll(): void {
     this.#stopping.abort();
-    for (const lease of this.#held.values()) lease.stop('draining', 'this worker is stopping');
+    for (const lease of this.#cancellations.leases) stopForDrain(lease);
   }
 
   /** Resolves when a handler has ended, an item was reported, or draining begins. */
@@ -270,8 +254,8 @@ export class Working {
     const { environment, calls: work } = this.#parts;
     const parts = { work, clock: environment.clock, leaseSeconds: this.#leaseSeconds };
     const lease = new Lease(item, parts);
-    this.#held.set(item.work_id, lease);
-    this.#stopEarly(lease, grantedIn);
+    this.#cancellations.watch(lease, grantedIn);
+    if (this.#stopping.signal.aborted) stopForDrain(lease);
     this.#tell({ kind: 'claimed', work_id: item.work_id });
     this.#unreported += 1;
     void this.#handle(lease).finally(() => this.#finish(lease));
@@ -291,10 +275,8 @@ export class Working {
   }
 
   #finish(lease: Lease): void {
-    const { work_id } = lease.item;
     lease.end();
-    // It may hold the item anew by now, after it lost this lease.
-    if (this.#held.get(work_id) === lease) this.#held.delete(work_id);
+    this.#cancellations.unwatch(lease);
     this.#unreported -= 1;
     this.#wake();
   }
@@ -320,43 +302,13 @@ export class Working {
     if (!(await passed(clock, UNSERVED_PAUSE_MS, this.#stopping.signal))) throw error;
   }
 
-  /** Cancellations are in the log at once; extending a lease reports them only later. */
-  async #watchCancellations(signal: AbortSignal): Promise<void> {
-    do {
-      try {
-        await this.#followCancellations(signal);
-      } catch {
-        // Old cancellations need not be read: extending a lease reports them as well.
-      }
-    } while (await passed(this.#parts.environment.clock, UNSERVED_PAUSE_MS, signal));
-  }
-
-  async #followCancellations(signal: AbortSignal): Promise<void> {
-    const cancellations = this.#parts.subscribe({ types: ['cancel_work'], signal });
-    for await (const entry of cancellations) this.#stopCancelled(entry);
-  }
-
-  #stopCancelled({ index, facts }: LogEntry): void {
-    const requested = (facts as readonly object[] as readonly CancelRequested[]).filter(
-      ({ type }) => type === 'work_cancel_requested',
-    );
-    for (const { work_id, reason } of requested) {
-      const lease = this.#held.get(work_id);
-      if (lease === undefined) this.#early.set(work_id, { index, reason });
-      else lease.stop('cancelled', reason);
-    }
-  }
-
-  /** An item may be cancelled before the answer to its claim is read. */
-  #stopEarly(lease: Lease, grantedIn: number): void {
-    const early = this.#early.get(lease.item.work_id);
-    // An older cancellation is over: the item was offered anew since.
-    if (early !== undefined && early.index > grantedIn) lease.stop('cancelled', early.reason);
-  }
-
   #tell(event: WorkEvent): void {
     this.#options.onEvent?.(event);
   }
+}
+
+function stopForDrain(lease: Lease): void {
+  lease.stop('draining', 'this worker is stopping');
 }
 
 /** Resolves after all promises that are ready, so that the handlers that end together have all freed their slots. */

@@ -184,6 +184,11 @@ describe('a worker', () => {
     expect(await quorate.work.claim(request, { key: 'once' })).toEqual([]);
   });
 
+  it.each([0, Number.NaN])('refuses %d slots', async (slots) => {
+    const failed = connect('http://127.0.0.1:1').work({}, async () => undefined, { slots });
+    await expect(failed).rejects.toMatchObject({ faults: [{ pointer: '/options/slots' }] });
+  });
+
   it('ends with the reason where the service refuses its claims', async () => {
     const quorate = connect((await serveNode()).url);
     const failed = quorate.work({ queues: ['no queue'] }, async () => undefined);

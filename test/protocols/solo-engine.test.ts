@@ -31,7 +31,7 @@ describe('agreement of one', () => {
   });
 
   test.each([
-    [0, [64, 136]],
+    [0, [33, 167]],
     [10, [200]],
   ])('where a flush takes %i ms, a burst is committed in parts of %j', async (flush, parts) => {
     const clock = new VirtualClock();

@@ -8,6 +8,7 @@ import {
   type LeastDemand,
 } from './least-demand.ts';
 import { type Claimer, demandOfRow, mayHave, without } from './shape.ts';
+import { NO_REQUIREMENTS } from './work-item.ts';
 import type { WorkRow } from './work-table.ts';
 
 export class ClaimSearch implements Search<WorkRow> {
@@ -35,6 +36,7 @@ export class ClaimSearch implements Search<WorkRow> {
 
   /** The claimer was given the item. */
   spend(row: WorkRow): void {
+    if (row.requires === NO_REQUIREMENTS) return;
     const free = without(this.#claimer.free, demandOfRow(row));
     this.#claimer = { ...this.#claimer, free };
   }

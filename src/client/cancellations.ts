@@ -1,0 +1,73 @@
+/** Follows the log for a worker, and stops cancelled items at once. Extending a lease would report them only later. */
+import { Recent } from '../api/access/recent.ts';
+import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Lease } from './lease.ts';
+import type { SubscribeOptions } from './subscription.ts';
+import type { LogEntry } from './types.ts';
+import { passed } from './waiting.ts';
+
+const RESUBSCRIBE_MS: Milliseconds = 2_000;
+/** Older cancellations are learned from the next extension of the lease. */
+const EARLY_MAX = 1000;
+
+export type Subscribe = (options: SubscribeOptions) => AsyncGenerator<LogEntry, never>;
+
+interface CancelRequested {
+  readonly type: string;
+  readonly work_id: string;
+  readonly reason: string;
+}
+
+/** A cancellation of an item that the worker did not hold. */
+interface Early {
+  /** The entry that cancelled it. */
+  readonly index: number;
+  readonly reason: string;
+}
+
+export class Cancellations {
+  readonly #held = new Map<string, Lease>();
+  /** By work id. A claim in progress may have been granted the item. */
+  readonly #early = new Recent<Early>(EARLY_MAX);
+
+  get leases(): Iterable<Lease> {
+    return this.#held.values();
+  }
+
+  /** Stops the lease if its item was cancelled before the response to the claim was read. */
+  watch(lease: Lease, grantedIn: number): void {
+    const early = this.#early.get(lease.item.work_id);
+    this.#held.set(lease.item.work_id, lease);
+    // After an older cancellation, the item was offered again.
+    if (early !== undefined && early.index > grantedIn) lease.stop('cancelled', early.reason);
+  }
+
+  unwatch(lease: Lease): void {
+    const { work_id } = lease.item;
+    // The worker may have lost this lease and claimed the item again.
+    if (this.#held.get(work_id) === lease) this.#held.delete(work_id);
+  }
+
+  /** Resolves after the signal is aborted. Never rejects. */
+  async follow(subscribe: Subscribe, clock: Clock, signal: AbortSignal): Promise<void> {
+    do {
+      // A new subscription starts at the head. Extensions report the cancellations in between.
+      await this.#read(subscribe({ types: ['cancel_work'], signal })).catch(() => undefined);
+    } while (await passed(clock, RESUBSCRIBE_MS, signal));
+  }
+
+  async #read(entries: AsyncIterable<LogEntry>): Promise<void> {
+    for await (const entry of entries) this.#stopCancelled(entry);
+  }
+
+  #stopCancelled({ index, facts }: LogEntry): void {
+    const requested = (facts as readonly object[] as readonly CancelRequested[]).filter(
+      ({ type }) => type === 'work_cancel_requested',
+    );
+    for (const { work_id, reason } of requested) {
+      const lease = this.#held.get(work_id);
+      if (lease === undefined) this.#early.set(work_id, { index, reason });
+      else lease.stop('cancelled', reason);
+    }
+  }
+}
