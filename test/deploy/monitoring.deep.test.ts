@@ -67,7 +67,7 @@ async function metricsOfNode(): Promise<string> {
   const { url } = await serveNode();
   const { work } = connect(url);
   await work.add({ work_id: 'w1' });
-  await work.get('missing');
+  await fetch(`${url}/v1/work/missing`);
   return (await fetch(`${url}/metrics`)).text();
 }
 
