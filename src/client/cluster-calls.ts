@@ -20,7 +20,7 @@ export class ClusterCalls {
     return this.#get('/status', {}, options);
   }
 
-  /** Whether this node has read its log and knows a leader. @throws QuorateError where it does not, with the reason */
+  /** Whether this node takes every command. @throws QuorateError where it does not, with the reason */
   ready(options?: CallOptions): Promise<Ready> {
     return this.#get('/readyz', {}, options);
   }

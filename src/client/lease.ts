@@ -161,7 +161,7 @@ export class Lease {
   }
 }
 
-/** What a handler gets besides its item. `signal` is created on first use, and is an own property so that a spread copies it. */
+/** The second argument of a handler. `signal` is created on first use, and is an own property so that a spread copies it. */
 export class HandlerContext {
   static readonly #SIGNAL = {
     enumerable: true,

@@ -1,5 +1,5 @@
 /**
- * The exported client at full rate on three nodes, while the leader is killed twice a minute. Every job must be added once
+ * The exported client at full rate on three nodes, while the leader is killed up to twice a minute. Every job must be added once
  * and done once. One node is never killed, so that a restart cannot hide growth of its memory.
  */
 import type { ChildProcess } from 'node:child_process';
