@@ -1,4 +1,4 @@
-/** What `quorate start` prints for people: where the node listens, and, once it is ready, what to try. */
+/** Prints the address of a node for `quorate start`, and commands to try once the node is ready. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';

@@ -173,7 +173,7 @@ interface Question {
   readonly params?: Fields;
   readonly query?: Fields;
   readonly body?: Fields;
-  /** What an idempotency key is compared with. Default: the body. */
+  /** The fields that a retry with the same idempotency key must repeat. Default: the body. */
   readonly keyed?: Fields;
 }
 

@@ -1,5 +1,5 @@
 /**
- * What a node with an empty store asks other nodes before it founds a cluster.
+ * A node with an empty store sends these requests to other nodes before it founds a cluster.
  *
  *   request   ["hello"]
  *   response  ["member", cluster id, committed members] | ["empty", store id] | ["listening"]
