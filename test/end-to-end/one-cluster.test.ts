@@ -1,5 +1,6 @@
 /** The first node of a grown cluster starts on an empty directory with its old settings. */
 import { describe, expect, test } from 'vitest';
+import { connect } from '../../src/client/client.ts';
 import { ClusterProcesses } from './cluster-processes.ts';
 import { until } from './condition.ts';
 import { freePorts } from './free-ports.ts';
@@ -25,12 +26,12 @@ async function clusterWithoutFirstNode(shared: Settings = {}) {
   await cluster.node('a').stop();
   await start('a', 'b', 'c');
   await until('a warns', () => cluster.node('a').output.includes('settings_name_no_other_voter'));
-  await until('all vote, and a has an address', async () => {
-    const { voters } = (await (await fetch(`${cluster.node('b').url}/raft/status`)).json()) as {
-      readonly voters: readonly { readonly addresses: readonly string[] }[];
-    };
-    return voters.filter(({ addresses }) => addresses.length > 0).length === 3;
-  });
+  // The log holds the random port of a's first run until a has announced the new one.
+  for (const id of ['b', 'c'])
+    await until(`all vote, and ${id} has the new address of a`, async () => {
+      const { voters } = await connect(cluster.node(id).url).cluster.raft();
+      return voters.length === 3 && voters.some(({ addresses }) => addresses.includes(JOIN));
+    });
   await cluster.node('a').stop();
   await cluster.empty('a');
   await until('ann has the lock', async () => (await lock(cluster.node('b'), 'ann')) < 300);
