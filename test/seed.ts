@@ -3,7 +3,7 @@
  * tries other cases. Vitest runs this file before each test file.
  */
 import { configureGlobal } from 'fast-check';
-import { seeded } from '../tools/random.ts';
+import { seeded } from './support/random.ts';
 
 const seed = Number(process.env['TEST_SEED'] ?? 20_261_120);
 if (!Number.isSafeInteger(seed)) throw new Error('TEST_SEED must be a whole number');

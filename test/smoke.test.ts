@@ -5,14 +5,14 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../src/client/client.ts';
-import { isReady } from './end-to-end/refused.ts';
-import { ClusterCommand, isAlive } from './end-to-end/cluster-command.ts';
-import { ClusterProcesses } from './end-to-end/cluster-processes.ts';
-import { until } from './end-to-end/condition.ts';
-import { digestOf, offlineDigest } from './end-to-end/digest.ts';
-import { temporaryFolder } from './end-to-end/folder.ts';
-import { NodeProcess } from './end-to-end/node-process.ts';
-import { quorate } from './end-to-end/quorate-command.ts';
+import { isReady } from './support/processes/refused.ts';
+import { ClusterCommand, isAlive } from './support/processes/cluster-command.ts';
+import { ClusterProcesses } from './support/processes/cluster-processes.ts';
+import { until } from './support/condition.ts';
+import { digestOf, offlineDigest } from './support/processes/digest.ts';
+import { temporaryFolder } from './support/folder.ts';
+import { NodeProcess } from './support/processes/node-process.ts';
+import { quorate } from './support/processes/quorate-command.ts';
 
 test('a killed node starts again with everything it acknowledged, and its log replays to the same state', async () => {
   const directory = join(await temporaryFolder(), 'data');

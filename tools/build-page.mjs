@@ -19,7 +19,7 @@ const inputs = [...files, join(ROOT, 'package-lock.json'), import.meta.filename]
 
 if (changedAt(BUNDLE) <= Math.max(...inputs.map(changedAt)))
   await build({
-    entryPoints: [join(SOURCE, 'main.tsx')],
+    entryPoints: [join(SOURCE, 'views', 'main.tsx')],
     outfile: BUNDLE,
     bundle: true,
     minify: true,

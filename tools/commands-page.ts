@@ -5,7 +5,7 @@ import {
   JsonSchemas,
   valuesOf,
   withDescription,
-} from '../src/api/rest/json-schemas.ts';
+} from '../src/api/openapi/json-schemas.ts';
 import { EVERY_GROUP } from '../src/projections/groups/group-projections.ts';
 import type { CommandRule, Projection } from '../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../src/projections/registry.ts';

@@ -4,12 +4,12 @@
  * It opens the store, which rewrites some of LevelDB's files: for directories made to be thrown away.
  */
 import { randomUUID } from 'node:crypto';
-import { decodeEntry, type Entry } from '../src/log/command.ts';
-import type { GroupId } from '../src/log/group.ts';
+import { decodeEntry, type Entry } from '../src/log/format/command.ts';
+import type { GroupId } from '../src/log/format/group.ts';
 import { Log } from '../src/log/log.ts';
-import { decodeOutcomePage, firstOfPage, pageOf } from '../src/log/outcome-page.ts';
-import { splitFrames } from '../src/log/split-frames.ts';
-import { realClock } from '../src/node/real-clock.ts';
+import { decodeOutcomePage, firstOfPage, pageOf } from '../src/log/format/outcome-page.ts';
+import { splitFrames } from '../src/log/format/split-frames.ts';
+import { realClock } from '../src/base/real-clock.ts';
 
 export const MAIN: GroupId = { id: 'main', incarnation: 0 };
 

@@ -13,7 +13,7 @@
 import { randomInt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { CommanderError } from 'commander';
-import { Figures } from '../test/simulation/story.ts';
+import { Figures } from '../test/support/simulation/story.ts';
 import { type Failed, runSeeds } from './simulate/crew.ts';
 import type { Ran } from './simulate/kinds.ts';
 import { again, type Asked, KINDS, read } from './simulate/options.ts';

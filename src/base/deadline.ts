@@ -1,5 +1,5 @@
 /** A limit on how long an answer is waited for. What was asked goes on, and is no longer listened to. */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from './time.ts';
 
 interface Limit<Late> {
   readonly clock: Clock;

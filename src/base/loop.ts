@@ -9,7 +9,7 @@
  * Its numbers show in `/status`: a loop is `degraded` when fewer than half of its runs succeed (a
  * fraction, 0–1), `error` after five failures in a row. An error is counted and told, never thrown.
  */
-import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Clock, Milliseconds } from './time.ts';
 
 const ERRORS_IN_A_ROW_MAX = 5;
 const SUCCESS_FRACTION_MIN = 0.5;

@@ -5,7 +5,7 @@
  *  90s   5m   1h30m   1.5 hours   500ms   60 (seconds)          64MiB   64M   1.5 GiB   500MB (decimal)   4096 (bytes)
  * ```
  */
-import type { Milliseconds } from '../../log/time.ts';
+import type { Milliseconds } from './time.ts';
 
 type Units = Readonly<Record<string, number>>;
 

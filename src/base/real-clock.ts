@@ -1,8 +1,8 @@
 /** The clock of a real node: the operating system's. The only place in `src` that reads time. */
 import { performance } from 'node:perf_hooks';
 import { setImmediate as turn } from 'node:timers/promises';
-import type { Clock } from '../log/time.ts';
-import { TimerWheel } from '../protocols/timer-wheel.ts';
+import type { Clock } from './time.ts';
+import { TimerWheel } from './timer-wheel.ts';
 
 /** The longest delay a Node timer holds; a longer one wakes early, and whoever asked looks again. */
 const DELAY_MAX = 2 ** 31 - 1;

@@ -3,7 +3,13 @@
  *
  * As a key, it fits every route and message that takes one, and a caller can repeat it from another process.
  */
-import type { SlotMark } from '../../log/command.ts';
+
+export interface SlotMark {
+  readonly client: number;
+  readonly nonce: number;
+  readonly slot: number;
+  readonly seq: number;
+}
 
 /** Slots of one session. They are numbered from 0. */
 export const SESSION_SLOTS = 1024;

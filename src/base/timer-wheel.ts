@@ -16,7 +16,7 @@
  * Setting and cancelling a timer costs 0.14 µs here, and 0.5 to 0.7 µs with a timer of Node for each. At a thousand
  * rounds a second this halves the CPU.
  */
-import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Clock, Milliseconds } from './time.ts';
 
 const TICK_MS: Milliseconds = 10;
 const SLOTS = 256;

@@ -14,7 +14,7 @@
  *
  * The queue has at most `2 · size + SPARE` places. Who may wait is its user's to say.
  */
-import { Deque } from '../log/deque.ts';
+import { Deque } from './deque.ts';
 
 /** Settled places between those who wait; beyond, the older half of the queue is moved apart. */
 const SPARE = 1024;

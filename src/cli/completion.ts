@@ -3,9 +3,9 @@
  * the program declares, so it knows every command there is.
  */
 import { Argument, type Command, type Option } from 'commander';
-import { type Ends, examples } from './family.ts';
-import { EXIT } from './exit.ts';
-import type { Invocation } from './invocation.ts';
+import { type Ends, examples } from './terminal/declare.ts';
+import { EXIT } from './terminal/exit.ts';
+import type { Invocation } from './terminal/invocation.ts';
 
 interface Choice {
   readonly word: string;

@@ -5,7 +5,7 @@
  * The first line limits the young generation of the heap to three times 8 MiB instead of three times 16. Short-lived
  * objects still die there, and a node takes 15 MiB less.
  */
-import { EXIT } from './exit.ts';
+import { EXIT } from './terminal/exit.ts';
 import { run } from './program.ts';
 
 /** After a fault, something may still be open. It must not keep the process alive: a supervisor waits for its end. */

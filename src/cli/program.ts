@@ -4,11 +4,11 @@
  */
 import { Command, CommanderError, Option } from 'commander';
 import { isSettingName, type SettingName } from '../config/settings.ts';
-import { VERSION } from '../node/version.ts';
-import { addAgentCommand, addCheckCommand } from './agent-command.ts';
-import { takeAsTyped } from './as-typed.ts';
-import { addBackupCommands } from './backup-commands.ts';
-import { type ConfigOptions, SETTING_FLAGS, showConfig } from './config.ts';
+import { VERSION } from '../base/version.ts';
+import { addAgentCommand, addCheckCommand } from './worker/agent-command.ts';
+import { takeAsTyped } from './terminal/as-typed.ts';
+import { addBackupCommands } from './backup/commands.ts';
+import { type ConfigOptions, SETTING_FLAGS, showConfig } from './node/config.ts';
 import {
   type Asking,
   asksNode,
@@ -17,13 +17,13 @@ import {
   outputOption,
   type Reporting,
   shown,
-} from './family.ts';
-import { endingOf, EXIT, type Exit } from './exit.ts';
+} from './terminal/declare.ts';
+import { endingOf, EXIT, type Exit } from './terminal/exit.ts';
 import { addCompletion } from './completion.ts';
-import type { Invocation } from './invocation.ts';
-import { addClusterCommands } from './cluster-commands.ts';
-import { addLogCommands } from './log-commands.ts';
-import { Screen, type Streams } from './screen.ts';
+import type { Invocation } from './terminal/invocation.ts';
+import { addClusterCommands } from './cluster/commands.ts';
+import { addLogCommands } from './log/commands.ts';
+import { Screen, type Streams } from './terminal/screen.ts';
 import { addHoldingCommands } from './service/holdings.ts';
 import { addNodeCommands } from './service/nodes.ts';
 import { addGroupCommands } from './service/groups.ts';
@@ -31,10 +31,10 @@ import { addJobCommands } from './service/jobs.ts';
 import { addTrainingCommands } from './service/training.ts';
 import { addWebhookCommands } from './service/webhooks.ts';
 import { addWorkCommands } from './service/work-commands.ts';
-import { showStatus } from './status.ts';
-import { addTokenCommands } from './token-command.ts';
-import { addUpgradeCommands } from './upgrade-commands.ts';
-import { addWorkerCommand } from './worker-command.ts';
+import { showStatus } from './cluster/status.ts';
+import { addTokenCommands } from './node/token.ts';
+import { addUpgradeCommands } from './cluster/upgrade.ts';
+import { addWorkerCommand } from './worker/commands.ts';
 
 const EXIT_CODES = `
 Exit codes:
@@ -123,7 +123,7 @@ function addStart(program: Command, invocation: Invocation, ends: Ends): void {
 
 /** The parts of a node are loaded only for this: the other commands begin at once. */
 async function started(invocation: Invocation, options: ConfigOptions): Promise<Exit> {
-  const { start } = await import('./start.ts');
+  const { start } = await import('./node/start.ts');
   return start(invocation, options);
 }
 

@@ -1,7 +1,7 @@
 /**
  * The nodes that a client knows. All of them take every request, so one is used until it fails, and then the next.
  */
-import { parseList } from '../api/wire/quantities.ts';
+import { parseList } from '../base/quantities.ts';
 import { QuorateError } from './errors.ts';
 
 const ADDRESSES_MAX = 100;

@@ -1,6 +1,6 @@
 /** Follows the log for a worker, and stops cancelled items at once. Extending a lease would report them only later. */
-import { Recent } from '../api/access/recent.ts';
-import type { Clock, Milliseconds } from '../log/time.ts';
+import { Recent } from '../base/lru-map.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
 import type { Lease } from './lease.ts';
 import type { SubscribeOptions } from './subscription.ts';
 import type { LogEntry } from './types.ts';

@@ -5,7 +5,7 @@
  * some proxies, requests use HTTP while the channel dials again in the background.
  */
 import type { IncomingMessage } from 'node:http';
-import type { Milliseconds } from '../log/time.ts';
+import type { Milliseconds } from '../base/time.ts';
 import type { Socket } from './environment.ts';
 import { failureAt, parsed } from './failures.ts';
 import { CONNECT_MS, DECLINED, Line } from './line.ts';

@@ -1,6 +1,6 @@
 /** Refuses what would be lost before the service could see it: unknown options, and values that JSON or a header cannot carry. */
-import { JSON_DEPTH_MAX } from '../api/wire/json.ts';
-import { nearest } from '../api/wire/nearest.ts';
+import { JSON_DEPTH_MAX } from '../base/json.ts';
+import { nearest } from '../base/nearest.ts';
 import type { RequestFault } from '../api/wire/problem.ts';
 import { QuorateError } from './errors.ts';
 

@@ -1,5 +1,5 @@
 /** The claims of a worker. A claim with an unknown outcome is repeated with its key, because it may have been granted. */
-import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
 import type { CommandOptions } from './calls.ts';
 import { QuorateError } from './errors.ts';
 import { TIMEOUT_MS_MAX } from './trial.ts';

@@ -9,8 +9,8 @@
  *
  * Nothing is opened before it is needed. Calls share one websocket to one node until that fails, and then use the next.
  */
-import { Recent } from '../api/access/recent.ts';
-import type { Milliseconds } from '../log/time.ts';
+import { Recent } from '../base/lru-map.ts';
+import type { Milliseconds } from '../base/time.ts';
 import { Addresses } from './addresses.ts';
 import { AssignmentCalls, GroupCalls, LockCalls, LogCalls } from './area-calls.ts';
 import type { WorkFilter } from './capacity.ts';

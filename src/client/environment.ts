@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import type { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
 import { WebSocket } from 'ws';
-import type { Clock, Milliseconds } from '../log/time.ts';
-import { realClock } from '../node/real-clock.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
+import { realClock } from '../base/real-clock.ts';
 
 /** The used part of a websocket. With it, programs that import the client need no types of `ws`. */
 export interface Socket extends EventEmitter {

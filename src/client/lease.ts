@@ -8,7 +8,7 @@
  *                                              └─▶ refused, or no answer until it ends
  * ```
  */
-import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
 import { QuorateError } from './errors.ts';
 import type { ClaimedWork } from './types.ts';
 import type { WorkCalls } from './work-calls.ts';

@@ -10,8 +10,8 @@
  *
  * A declined request was not applied. Its caller sends it over HTTP.
  */
-import { FRAME_BYTES_MAX } from '../api/wire/json.ts';
-import type { Clock, Milliseconds } from '../log/time.ts';
+import { FRAME_BYTES_MAX } from '../base/json.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
 import type { Socket } from './environment.ts';
 import { errorOfProblem } from './errors.ts';
 import { notUnderstood } from './failures.ts';

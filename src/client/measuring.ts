@@ -9,7 +9,7 @@
  * A crash loses the open window and those that wait.
  */
 import { DDSketch } from '@datadog/sketches-js';
-import type { Milliseconds } from '../log/time.ts';
+import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
 
 const WINDOW_MS: Milliseconds = 5_000;

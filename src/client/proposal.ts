@@ -4,7 +4,7 @@
  *
  * The key must belong to a session: an ordinary key is bound to the bytes of its request, which differ between the two forms.
  */
-import { JSON_DEPTH_MAX } from '../api/wire/json.ts';
+import { JSON_DEPTH_MAX } from '../base/json.ts';
 
 export interface Shortcut {
   readonly type: 'add_work' | 'complete_work';

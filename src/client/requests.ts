@@ -11,8 +11,8 @@
  * the key itself was refused and no attempt can have been applied. If the time is up and an attempt may have been applied,
  * the caller gets `commit-unknown`.
  */
-import { Recent } from '../api/access/recent.ts';
-import type { Milliseconds } from '../log/time.ts';
+import { Recent } from '../base/lru-map.ts';
+import type { Milliseconds } from '../base/time.ts';
 import type { Addresses } from './addresses.ts';
 import { QuorateError } from './errors.ts';
 import { failureAt } from './failures.ts';

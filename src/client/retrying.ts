@@ -7,7 +7,7 @@
  *     └────▶ time or attempts are used up ─▶ the caller is told
  * ```
  */
-import type { Milliseconds } from '../log/time.ts';
+import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
 import { QuorateError } from './errors.ts';
 

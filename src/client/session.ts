@@ -5,9 +5,9 @@
  * opens a session (`projections/machine/client-sessions.ts`), whose keys need no room in the table of keys. It does so at
  * once if an ordinary key is refused. Clusters before rules version 3 have no sessions, and get ordinary keys throughout.
  */
-import { SESSION_SLOTS, sessionKey } from '../api/wire/session-key.ts';
-import { Deque } from '../log/deque.ts';
-import type { Milliseconds } from '../log/time.ts';
+import { SESSION_SLOTS, sessionKey } from '../base/session-key.ts';
+import { Deque } from '../base/deque.ts';
+import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
 import { QuorateError } from './errors.ts';
 import { isPassingError } from './retrying.ts';

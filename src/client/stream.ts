@@ -7,7 +7,7 @@
 import { on, once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
-import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
 import type { Environment, Socket } from './environment.ts';
 import { QuorateError } from './errors.ts';
 import { failureAt, refusalOf } from './failures.ts';

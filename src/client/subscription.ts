@@ -7,7 +7,7 @@
  *     └──────────────────────────────────────────────────────────┘
  * ```
  */
-import type { Milliseconds } from '../log/time.ts';
+import type { Milliseconds } from '../base/time.ts';
 import { checkOptions } from './checks.ts';
 import { errorOfProblem, QuorateError } from './errors.ts';
 import type { RequestsOptions } from './requests.ts';

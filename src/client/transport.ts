@@ -1,5 +1,5 @@
 /** One attempt of a request at one node, and how it travels over HTTP. */
-import type { Milliseconds } from '../log/time.ts';
+import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
 import { notUnderstood, parsed, refusalOf } from './failures.ts';
 import { limited } from './waiting.ts';

@@ -1,5 +1,5 @@
 /** A Trial is one call with all its attempts. It decides whether and when to retry, and which error the caller gets. */
-import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
 import { checkHeaders, jsonOf } from './checks.ts';
 import { QuorateError } from './errors.ts';
 import { isNeverSent, reasonOf } from './failures.ts';

@@ -1,15 +1,16 @@
 /** Types of requests and answers. Importing them loads nothing of the server. */
 import type { z } from 'zod';
 import type { Groups } from '../api/responses/log.ts';
-import type { HeardReport as Heard } from '../api/rest/heartbeat.ts';
-import type { ListedNode as ListedFleetNode } from '../api/rest/nodes.ts';
-import type { NodeEvent as EventOfNode } from '../api/rest/node-history.ts';
+import type { HeardReport as Heard } from '../api/routes/heartbeat.ts';
+import type { ListedNode as ListedFleetNode } from '../api/routes/nodes.ts';
+import type { NodeEvent as EventOfNode } from '../api/routes/node-history.ts';
 import type { candidateSchema } from '../projections/assignments/placement.ts';
 import type { DcManager as DcManagerView, JobView } from '../projections/jobs/job-queries.ts';
 import type { NodeView } from '../projections/nodes/node-queries.ts';
 import type { REGISTRATION } from '../projections/nodes/nodes.ts';
-import type { REPORT } from '../protocols/membership/heartbeat/report.ts';
-import type { CLAIM_FILTER, WORK_ITEM } from '../projections/work-queue/work-item.ts';
+import type { REPORT } from '../protocols/fleet/report.ts';
+import type { CLAIM_FILTER } from '../projections/placement/claim-filter.ts';
+import type { WORK_ITEM } from '../projections/work-queue/work-item.ts';
 import type { LogEntry } from '../api/responses/log.ts';
 
 export type { Assignment, AssignmentStats } from '../api/responses/assignments.ts';

@@ -1,5 +1,5 @@
 /** Waiting that an AbortSignal and a deadline end. */
-import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
 
 /** Resolves after `delay`. @throws the reason of the signal when it is aborted */
 export function pause(clock: Clock, delay: Milliseconds, signal?: AbortSignal): Promise<void> {

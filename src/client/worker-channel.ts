@@ -4,7 +4,7 @@
  * The subscription dials, and dials again. When a request fails over to the next node, the websocket follows it. While no
  * node gives a websocket, requests use HTTP.
  */
-import type { Milliseconds } from '../log/time.ts';
+import type { Milliseconds } from '../base/time.ts';
 import type { Addresses } from './addresses.ts';
 import { type Fallback, OLDER_NODE_MS, sendOver } from './channel.ts';
 import type { Environment, Socket } from './environment.ts';

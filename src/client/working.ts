@@ -12,7 +12,7 @@
  * A slot is free as soon as its handler has ended. So one frame carries the results of a turn and one claim for all free slots.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Milliseconds } from '../log/time.ts';
+import type { Milliseconds } from '../base/time.ts';
 import { Cancellations, type Subscribe } from './cancellations.ts';
 import { Capacity, type WorkFilter } from './capacity.ts';
 import { checkOptions, checkSlots } from './checks.ts';

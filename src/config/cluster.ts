@@ -4,7 +4,7 @@
  * A node that is told of others, or of a port for them, is one of a cluster; any other is on its own.
  * Beyond loopback nobody is talked to who has not proved to know the secret, or by a certificate.
  */
-import type { Milliseconds } from '../log/time.ts';
+import type { Milliseconds } from '../base/time.ts';
 import { isLoopback, parseAddress, type Target } from '../protocols/transport/address.ts';
 import { SETTINGS, type Values } from './settings.ts';
 import type { Fault } from './sources.ts';

@@ -1,6 +1,6 @@
 /** The file of `--config`: a JSON object of settings by their names in lower case, such as `{ "p2p_port": 8770 }`. */
 import { z } from 'zod';
-import { type Member, membersOf, syntaxSlip } from '../api/wire/json-slips.ts';
+import { type Member, membersOf, syntaxSlip } from '../base/json-errors.ts';
 import { isSettingName, type SettingName, SETTINGS } from './settings.ts';
 import { type Fault, type Said, type Source, unknownSetting } from './sources.ts';
 import { isList } from './values.ts';

@@ -24,8 +24,8 @@ import {
   type Values,
 } from './settings.ts';
 import type { LogLevel } from './values.ts';
-import type { Retention } from '../log/retention.ts';
-import type { Milliseconds } from '../log/time.ts';
+import type { Retention } from '../log/snapshots/retention.ts';
+import type { Milliseconds } from '../base/time.ts';
 import type { Thresholds } from '../projections/training/training-table.ts';
 import { trainingOf } from './training.ts';
 import { type WebhookConfig, webhooksOf } from './webhooks.ts';

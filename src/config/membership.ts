@@ -1,7 +1,7 @@
 /** The settings by which nodes watch each other. */
-import type { Milliseconds } from '../log/time.ts';
-import { ADDRESSES_MAX } from '../protocols/membership/swim/core/messages.ts';
-import type { SwimTiming } from '../protocols/membership/swim/core/swim.ts';
+import type { Milliseconds } from '../base/time.ts';
+import { ADDRESSES_MAX } from '../protocols/swim/core/messages.ts';
+import type { SwimTiming } from '../protocols/swim/core/swim.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
 import { setting } from './setting.ts';
 import type { Values } from './settings.ts';

@@ -2,7 +2,7 @@
  * Variables of the source systems (`RINGRIFT_…`) that this build does not read. A fleet keeps its unit files, so they are
  * no mistake; but its operator has to know which of them change nothing.
  */
-import { distance } from '../api/wire/nearest.ts';
+import { distance } from '../base/nearest.ts';
 import { SETTING_NAMES, type Setting, SETTINGS, SOURCE_PREFIX } from './settings.ts';
 
 /** Names without prefix. One that a setting takes over leaves this list by itself. */

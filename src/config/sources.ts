@@ -7,7 +7,7 @@
  * ```
  */
 import { existsSync } from 'node:fs';
-import { nearest } from '../api/wire/nearest.ts';
+import { nearest } from '../base/nearest.ts';
 import {
   isSettingName,
   PREFIX,

@@ -1,6 +1,6 @@
 /** Text files as editors save them: UTF-8, or UTF-16 as PowerShell and Excel write it, with or without a byte order mark. */
 import { isUtf8 } from 'node:buffer';
-import { lineAt } from '../api/wire/json-slips.ts';
+import { lineAt } from '../base/json-errors.ts';
 
 /** By the first two bytes: a byte order mark, or an ASCII character with its zero byte. */
 const WIDE = [

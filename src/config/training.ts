@@ -5,7 +5,7 @@ import {
   GAMES_MAX,
   type Thresholds,
 } from '../projections/training/training-table.ts';
-import { isBare, parseDuration } from '../api/wire/quantities.ts';
+import { isBare, parseDuration } from '../base/quantities.ts';
 import { setting } from './setting.ts';
 import { count, reader } from './values.ts';
 

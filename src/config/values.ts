@@ -6,9 +6,9 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { homedir } from 'node:os';
 import { z } from 'zod';
-import type { Retention } from '../log/retention.ts';
-import type { Milliseconds } from '../log/time.ts';
-import { isBare, parseDuration, parseList, parseSize } from '../api/wire/quantities.ts';
+import type { Retention } from '../log/snapshots/retention.ts';
+import type { Milliseconds } from '../base/time.ts';
+import { isBare, parseDuration, parseList, parseSize } from '../base/quantities.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
 import { unquoted } from './env-value.ts';
 

@@ -3,7 +3,7 @@
  * replaced by moving a link, and a network file system tells nobody.
  */
 import { readFile, stat } from 'node:fs/promises';
-import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
 import { textOf } from './text-file.ts';
 
 const LOOK_MS: Milliseconds = 1_000;

@@ -1,5 +1,5 @@
 /** The settings by which a node keeps and calls webhooks. */
-import type { Milliseconds } from '../log/time.ts';
+import type { Milliseconds } from '../base/time.ts';
 import { type AllowList, isAllowListEntry } from '../protocols/webhooks/allow-list.ts';
 import { setting } from './setting.ts';
 import { duration, list, quotableSecret, withoutBrackets } from './values.ts';

@@ -1,15 +1,20 @@
 /** What a log is opened with: where it lies, whose it is, what it is told of, and every bound and part that a test may replace. */
 import { setImmediate } from 'node:timers/promises';
-import type { LogFault } from './fault.ts';
-import { type Files, fileSystem } from './files.ts';
+import type { LogFault } from './format/fault.ts';
+import { type Files, fileSystem } from './store/files.ts';
 import { scanStore } from './leveldb/scanner.ts';
-import { openStore } from './open-store.ts';
-import type { Scan } from './opening.ts';
-import type { StoreFactory } from './store.ts';
-import type { Clock } from './time.ts';
-import type { BatchReport } from './usage.ts';
-import { DISK_BOUNDS, type DiskBounds, type DiskGauge, fileSystemShare } from './watermarks.ts';
-import { WINDOW, type WindowBound } from './window.ts';
+import { openStore } from './leveldb/open-store.ts';
+import type { Scan } from './recovery/open.ts';
+import type { StoreFactory } from './store/store.ts';
+import type { Clock } from '../base/time.ts';
+import type { BatchReport } from './write/usage.ts';
+import {
+  DISK_BOUNDS,
+  type DiskBounds,
+  type DiskGauge,
+  fileSystemShare,
+} from './write/watermarks.ts';
+import { WINDOW, type WindowBound } from './read/block-cache.ts';
 
 export interface LogOptions {
   /** The data directory: LevelDB lies in `log`, snapshot files in `snapshots`. */

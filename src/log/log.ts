@@ -12,9 +12,14 @@
  * (`batch-chain.ts`), and nothing is opened that recovery cannot vouch for (`recovery.ts`).
  */
 import assert from 'node:assert/strict';
-import { GROUP_ENTRIES_MAX, QUEUE_BYTES_MAX, QUEUE_ENTRIES_MAX, worse } from './backpressure.ts';
-import { type Chunk, frameIn } from './block.ts';
-import { markCleanExit } from './clean-exit.ts';
+import {
+  GROUP_ENTRIES_MAX,
+  QUEUE_BYTES_MAX,
+  QUEUE_ENTRIES_MAX,
+  worse,
+} from './write/backpressure.ts';
+import { type Chunk, frameIn } from './store/block.ts';
+import { markCleanExit } from './store/clean-exit.ts';
 import {
   Edit,
   type Prepended,
@@ -23,28 +28,28 @@ import {
   startedAfter,
   trimmed,
   truncated,
-} from './edit.ts';
-import { Compacted, isDamage, LogFault } from './fault.ts';
-import type { Files } from './files.ts';
-import type { Position } from './floor.ts';
-import { GroupLog, type GroupLogs } from './group-log.ts';
-import type { GroupId } from './group.ts';
-import type { HardState } from './hard-state.ts';
-import { arrived, belonging, type Identity, identityValue, taken } from './identity.ts';
-import { IDENTITY_KEY, numbered, numberedRange } from './keys.ts';
+} from './write/edit.ts';
+import { Compacted, isDamage, LogFault } from './format/fault.ts';
+import type { Files } from './store/files.ts';
+import type { Position } from './store/floor.ts';
+import { GroupLog, type GroupLogs } from './read/group-log.ts';
+import type { GroupId } from './format/group.ts';
+import type { HardState } from './store/hard-state.ts';
+import { arrived, belonging, type Identity, identityValue, taken } from './store/identity.ts';
+import { IDENTITY_KEY, numbered, numberedRange } from './store/keys.ts';
 import { completed, type LogOptions } from './log-options.ts';
-import { type Opened, openLog, type RecoveryReport, snapshotDirectory } from './opening.ts';
-import { CHUNK_BYTES, chunks } from './reader.ts';
-import { RecordedPages } from './recorded-pages.ts';
-import { SnapshotStore } from './snapshot-file.ts';
-import type { Store } from './store.ts';
-import { blockAt, blocksBetween } from './stored-blocks.ts';
-import type { Level, Traffic } from './traffic.ts';
-import type { BatchReport, Usage } from './usage.ts';
-import { Watermarks } from './watermarks.ts';
-import { Window } from './window.ts';
-import { LastBatchMarker } from './last-batch-marker.ts';
-import { Writer } from './writer.ts';
+import { type Opened, openLog, type RecoveryReport, snapshotDirectory } from './recovery/open.ts';
+import { CHUNK_BYTES, chunks } from './read/reader.ts';
+import { RecordedPages } from './read/recorded-pages.ts';
+import { SnapshotStore } from './snapshots/snapshot-file.ts';
+import type { Store } from './store/store.ts';
+import { blockAt, blocksBetween } from './read/stored-blocks.ts';
+import type { Level, Traffic } from './format/traffic.ts';
+import type { BatchReport, Usage } from './write/usage.ts';
+import { Watermarks } from './write/watermarks.ts';
+import { Window } from './read/block-cache.ts';
+import { LastBatchMarker } from './store/last-batch-marker.ts';
+import { Writer } from './write/writer.ts';
 
 export interface Bounds {
   /** The oldest index that can be read; one past `last` in an empty log. */

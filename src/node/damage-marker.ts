@@ -6,11 +6,11 @@
  *  it decides otherwise than most    ─▶ marked for certain: the bytes are whole, so reading them would show nothing
  * ```
  */
-import { type Place, repairsFromOthers } from './known-peers.ts';
-import { isDamage } from '../log/fault.ts';
-import { type Damage, markDamaged } from '../log/set-aside.ts';
-import { Divergence } from '../protocols/coordinator/comparing.ts';
-import { realClock } from './real-clock.ts';
+import { type Place, repairsFromOthers } from './engines/known-peers.ts';
+import { isDamage } from '../log/format/fault.ts';
+import { type Damage, markDamaged } from '../log/recovery/quarantine.ts';
+import { Divergence } from '../protocols/group/digest-check.ts';
+import { realClock } from '../base/real-clock.ts';
 
 export async function markDamage(fault: Error, place: Place): Promise<void> {
   const mark = markOf(fault);

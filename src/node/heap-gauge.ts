@@ -6,8 +6,8 @@
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type { Clock } from '../log/time.ts';
-import type { HeapLevel } from '../protocols/coordinator/node-memory.ts';
+import type { Clock } from '../base/time.ts';
+import type { HeapLevel } from '../protocols/group/node-memory.ts';
 
 const MIB = 1024 * 1024;
 /** The part of V8's limit that is for young objects, at most. */

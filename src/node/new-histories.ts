@@ -20,9 +20,14 @@
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
-import type { GroupId } from '../log/group.ts';
+import type { GroupId } from '../log/format/group.ts';
 import type { Log } from '../log/log.ts';
-import { markPlace, type Origin, originOf, type PlacedStore } from '../log/place-mark.ts';
+import {
+  markPlace,
+  type Origin,
+  originOf,
+  type PlacedStore,
+} from '../log/recovery/copy-detector.ts';
 import {
   baseHistory,
   HISTORIES,
@@ -31,7 +36,7 @@ import {
 } from '../projections/machine/histories.ts';
 import type { ReadonlyTables } from '../projections/machine/projection.ts';
 import { rulesInForce } from '../projections/machine/rules.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
+import type { Group } from '../protocols/group/group.ts';
 import type { NewHistory } from '../projections/machine/new-history.ts';
 import type { Check } from '../protocols/membership/checks.ts';
 

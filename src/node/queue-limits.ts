@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/config.ts';
 import { queueRow } from '../projections/work-queue/queues.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
+import type { Group } from '../protocols/group/group.ts';
 
 /** The queue that work goes to when nobody says which; the one the settings speak of. */
 const DEFAULT_QUEUE = 'default';

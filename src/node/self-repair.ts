@@ -16,20 +16,25 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
-import { addressesOfOthers, mustJoin, repairsFromOthers, toBeJoined } from './known-peers.ts';
-import { startNetwork } from './cluster-network.ts';
+import {
+  addressesOfOthers,
+  mustJoin,
+  repairsFromOthers,
+  toBeJoined,
+} from './engines/known-peers.ts';
+import { startNetwork } from './engines/cluster-network.ts';
 import type { ClusterConfig } from '../config/cluster.ts';
 import type { Config } from '../config/config.ts';
-import { examine } from '../log/examining.ts';
-import { isDamage, LogFault } from '../log/fault.ts';
-import { damageIn, markDamaged, setAside, unmark } from '../log/set-aside.ts';
-import type { Milliseconds } from '../log/time.ts';
+import { examine } from '../log/recovery/store-check.ts';
+import { isDamage, LogFault } from '../log/format/fault.ts';
+import { damageIn, markDamaged, setAside, unmark } from '../log/recovery/quarantine.ts';
+import type { Milliseconds } from '../base/time.ts';
 import { Node } from './node.ts';
-import { Loop } from '../protocols/loop.ts';
+import { Loop } from '../base/loop.ts';
 import { askToConfirm, type Confirmation } from '../protocols/membership/confirming.ts';
 import { upgradeAlone } from '../protocols/upgrade/upgrades.ts';
-import { realClock } from './real-clock.ts';
-import { VERSION } from './version.ts';
+import { realClock } from '../base/real-clock.ts';
+import { VERSION } from '../base/version.ts';
 
 /** A cluster that was started as a whole has elected somebody by then; a supervisor asks again later. */
 const CONFIRM_MS: Milliseconds = 10_000;
@@ -39,7 +44,7 @@ const UPGRADE_LOOK_MS: Milliseconds = 60_000;
 /** @throws as `Node.start`; LogFault `damaged` where the store stays in its place */
 export async function startRepairing(config: Config, logger: Logger): Promise<Node> {
   const { cluster } = config;
-  // A node of a cluster has to ask the others for their rules versions (`cluster-side.ts`).
+  // A node of a cluster has to ask the others for their rules versions (`raft.ts`).
   if (cluster === undefined)
     return Node.start(config, logger, (node) => keepRulesNew(node, logger));
   return startOrRepair({ config, cluster, logger });

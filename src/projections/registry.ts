@@ -1,11 +1,11 @@
 /** Which projections fold which kind of group. Adding a projection is its file and its line here. */
 import { assignments, moveJobsOf } from './assignments/assignments.ts';
 import { dcJobs } from './dc-jobs/dc-jobs.ts';
-import { gpuPowers } from './gpu-power.ts';
+import { gpuPowers } from './placement/gpu-power.ts';
 import { EVERY_GROUP } from './groups/group-projections.ts';
 import { GROUP_KINDS, type GroupKind } from './groups/group-table.ts';
 import { groups } from './groups/groups.ts';
-import { releaseJobClaimsOf } from './jobs/gone-holders.ts';
+import { releaseJobClaimsOf } from './groups/gone-holders.ts';
 import { jobs } from './jobs/jobs.ts';
 import { locks } from './locks/locks.ts';
 import { histories } from './machine/histories.ts';

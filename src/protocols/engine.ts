@@ -9,9 +9,9 @@
  *
  * Nothing above this port knows how many nodes there are. One contract suite runs on every engine.
  */
-import type { Member, Members } from '../log/members.ts';
-import type { Milliseconds } from '../log/time.ts';
-import type { Traffic } from '../log/traffic.ts';
+import type { Member, Members } from '../log/format/members.ts';
+import type { Milliseconds } from '../base/time.ts';
+import type { Traffic } from '../log/format/traffic.ts';
 
 /** Why an engine does not take a proposal. Nothing was appended, nothing will be applied. */
 export type EngineRefusal =

@@ -11,7 +11,7 @@
  * monotonic clock and is drawn to the wall clock by at most SLEW of the time that passes. Stamps never run
  * backwards. The wall clock of a cluster is its nodes' together (`raft/peer-clocks.ts`).
  */
-import type { Clock, Milliseconds } from '../log/time.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
 import { SLEW } from '../projections/machine/real-time.ts';
 
 export class LogTime {

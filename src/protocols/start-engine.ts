@@ -1,6 +1,6 @@
 /** The options that a group passes to its engine. */
-import type { GroupId } from '../../log/group.ts';
-import type { Engine, EngineSink, TermOpening } from '../engine.ts';
+import type { GroupId } from '../log/format/group.ts';
+import type { Engine, EngineSink, TermOpening } from './engine.ts';
 
 export interface StartEngine {
   (start: {

@@ -9,8 +9,8 @@ import { pino } from 'pino';
 import { onTestFinished } from 'vitest';
 import { loadConfig } from '../../src/config/config.ts';
 import { Node } from '../../src/node/node.ts';
-import { until } from '../end-to-end/condition.ts';
-import { QUIET_NODE } from '../quiet-node.ts';
+import { until } from '../support/condition.ts';
+import { QUIET_NODE } from '../support/quiet-node.ts';
 
 /** A reply as any client sees it. */
 export interface Told {

@@ -1,5 +1,5 @@
 /** A clock whose timers go off when the test says that time passes; it tells the time all the same. */
-import { realClock } from '../../src/node/real-clock.ts';
+import { realClock } from '../../src/base/real-clock.ts';
 
 export class Timers {
   #now = 0;

@@ -1,9 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import {
-  ConcurrencyLimit,
-  type Urgency,
-} from '../../../src/protocols/coordinator/concurrency-limit.ts';
+import { ConcurrencyLimit, type Urgency } from '../../src/base/concurrency-limit.ts';
 
 /** Work that ends when it is told to, and says when it begins. */
 function stage(openings: ConcurrencyLimit): {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Deque } from '../../src/log/deque.ts';
+import { Deque } from '../../src/base/deque.ts';
 import { isHeld } from '../collect.ts';
 
 test('a deque keeps its order however it is used', () => {

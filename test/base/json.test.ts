@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { JSON_DEPTH_MAX, readJson } from '../../../src/api/wire/json.ts';
+import { JSON_DEPTH_MAX, readJson } from '../../src/base/json.ts';
 
 test('what is within bounds is read as it is', () => {
   fc.assert(

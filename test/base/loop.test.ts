@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { Loop } from '../../src/protocols/loop.ts';
-import { turns, VirtualClock } from './virtual-clock.ts';
+import { Loop } from '../../src/base/loop.ts';
+import { turns, VirtualClock } from '../support/virtual-clock.ts';
 
 const INTERVAL = 1_000;
 

@@ -1,7 +1,7 @@
 /** Durations, sizes and lists as people write them. */
 import { assert, constantFrom, nat, property } from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseDuration, parseList, parseSize } from '../../src/api/wire/quantities.ts';
+import { parseDuration, parseList, parseSize } from '../../src/base/quantities.ts';
 
 describe('durations', () => {
   test.each([

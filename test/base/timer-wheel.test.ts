@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Milliseconds } from '../../src/log/time.ts';
-import { TimerWheel } from '../../src/protocols/timer-wheel.ts';
-import { realClock } from '../../src/node/real-clock.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import type { Milliseconds } from '../../src/base/time.ts';
+import { TimerWheel } from '../../src/base/timer-wheel.ts';
+import { realClock } from '../../src/base/real-clock.ts';
+import { VirtualClock } from '../support/virtual-clock.ts';
 
 const TICK_MS = 10;
 /** Sums of fractions may be a little off. */

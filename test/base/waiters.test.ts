@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Waiters } from '../../src/protocols/waiters.ts';
+import { Waiters } from '../../src/base/waiters.ts';
 import { isHeld } from '../collect.ts';
 
 test('each is taken once, by its number, in whatever order; what was never given has nobody', () => {

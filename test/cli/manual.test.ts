@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { startNode } from '../api/running-node.ts';
+import { startNode } from '../support/api/running-node.ts';
 import { quorate } from './command.ts';
 
 const PAGE = join(import.meta.dirname, '..', '..', 'docs', 'command-line.md');

@@ -2,13 +2,13 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { SETTING_FLAGS } from '../../src/cli/config.ts';
-import { endingOf, EXIT } from '../../src/cli/exit.ts';
-import { columns, counted, grouped, size } from '../../src/cli/layout.ts';
-import { clipped } from '../../src/cli/text.ts';
-import { LogFault } from '../../src/log/fault.ts';
+import { SETTING_FLAGS } from '../../src/cli/node/config.ts';
+import { endingOf, EXIT } from '../../src/cli/terminal/exit.ts';
+import { columns, counted, grouped, size } from '../../src/cli/terminal/layout.ts';
+import { clipped } from '../../src/cli/terminal/text.ts';
+import { LogFault } from '../../src/log/format/fault.ts';
 import { asked, quorate } from './command.ts';
-import { temporaryDirectory } from './written-directory.ts';
+import { temporaryDirectory } from './log/written-directory.ts';
 
 const COMMANDS = [
   ['start'],

@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { until } from '../end-to-end/condition.ts';
-import { QUIET_NODE } from '../quiet-node.ts';
+import { until } from '../support/condition.ts';
+import { QUIET_NODE } from '../support/quiet-node.ts';
 
 /** As built by `npm run build`: it starts in a third of the time that the source takes. */
 export const PROGRAM = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js');

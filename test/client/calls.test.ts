@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { array, assert, asyncProperty, constantFrom } from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/client/client.ts';
-import { realClock } from '../../src/node/real-clock.ts';
+import { realClock } from '../../src/base/real-clock.ts';
 import { failing, type Fate, hurried, serveNode } from './served.ts';
 
 /** A server that answers as it is told, for what no healthy node says. */

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { temporaryFolder } from '../end-to-end/folder.ts';
+import { temporaryFolder } from '../support/folder.ts';
 
 const PROJECT = join(import.meta.dirname, '..', '..');
 const MODULES = join(PROJECT, 'node_modules');

@@ -8,12 +8,12 @@ import type {
   WorkOptions,
 } from '../../src/client/client.ts';
 import { type Environment, realEnvironment, type Socket } from '../../src/client/environment.ts';
-import type { Entry } from '../../src/log/command.ts';
-import type { Clock } from '../../src/log/time.ts';
-import { realClock } from '../../src/node/real-clock.ts';
+import type { Entry } from '../../src/log/format/command.ts';
+import type { Clock } from '../../src/base/time.ts';
+import { realClock } from '../../src/base/real-clock.ts';
 import { type KeyRow, KEYS, KEYS_MAX } from '../../src/projections/machine/sessions.ts';
-import type { Table } from '../../src/projections/machine/table.ts';
-import { type NodeChanges, type RunningNode, startNode } from '../api/running-node.ts';
+import type { Table } from '../../src/projections/tables/table.ts';
+import { type NodeChanges, type RunningNode, startNode } from '../support/api/running-node.ts';
 
 export interface Served extends RunningNode {
   readonly url: string;

@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { type Client, connect, type QuorateError } from '../../src/client/client.ts';
 import { realEnvironment } from '../../src/client/environment.ts';
-import { realClock } from '../../src/node/real-clock.ts';
+import { realClock } from '../../src/base/real-clock.ts';
 import { CLIENT_SESSIONS } from '../../src/projections/machine/client-sessions.ts';
 import { KEYS } from '../../src/projections/machine/sessions.ts';
-import type { Table } from '../../src/projections/machine/table.ts';
-import { until } from '../api/running-node.ts';
+import type { Table } from '../../src/projections/tables/table.ts';
+import { until } from '../support/api/running-node.ts';
 import {
   entriesOf,
   fillKeys,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { connect, type WorkHandler } from '../../src/client/client.ts';
 import { type Environment, realEnvironment, type Socket } from '../../src/client/environment.ts';
 import { Asking } from '../api/ask.ts';
-import { until } from '../api/running-node.ts';
+import { until } from '../support/api/running-node.ts';
 import { hurried, meddledWith, noFetch, type Served, serveNode, startWorker } from './served.ts';
 
 async function ends({ server }: Served, work_id: string, status: string): Promise<object> {

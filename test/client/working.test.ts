@@ -7,7 +7,7 @@ import {
   type WorkHandler,
   WorkStopped,
 } from '../../src/client/client.ts';
-import { until } from '../api/running-node.ts';
+import { until } from '../support/api/running-node.ts';
 import { serveNode, startWorker } from './served.ts';
 
 /** Resolves when its signal is aborted, with the reason of that. */

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { describe, expect, test } from 'vitest';
-import { nearest } from '../../src/api/wire/nearest.ts';
+import { nearest } from '../../src/base/nearest.ts';
 import { SETTING_NAMES, SETTINGS } from '../../src/config/settings.ts';
 import { flag } from '../../src/config/values.ts';
 import { type Config, type ConfigSources, loadConfig } from '../../src/config/config.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { readHttpTls, readTls, TlsFault } from '../../src/config/tls-files.ts';
 
-const FILES = join(import.meta.dirname, '../end-to-end/certificates');
+const FILES = join(import.meta.dirname, '../support/certificates');
 const OF_A = {
   key: join(FILES, 'a.key'),
   cert: join(FILES, 'a.crt'),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WatchedFile } from '../../src/config/watched-file.ts';
 import { Timers } from '../api/timers.ts';
-import { until } from '../end-to-end/condition.ts';
+import { until } from '../support/condition.ts';
 
 let directory: string;
 let path: string;

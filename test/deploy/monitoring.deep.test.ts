@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { serveNode } from '../client/served.ts';
-import { temporaryFolder } from '../end-to-end/folder.ts';
+import { temporaryFolder } from '../support/folder.ts';
 
 const DEPLOY = join(import.meta.dirname, '../../docs/deploy');
 const ALERTS = join(DEPLOY, 'prometheus-alerts.yml');

@@ -4,10 +4,10 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Block, blocksOf, PROJECT } from '../docs/blocks.ts';
-import { clone } from '../docs/clone.ts';
-import { machine } from '../docs/machine.ts';
-import type { Shell } from '../docs/shell.ts';
+import { type Block, blocksOf, PROJECT } from './blocks.ts';
+import { clone } from './clone.ts';
+import { machine } from './machine.ts';
+import type { Shell } from './shell.ts';
 
 /** In the order in which an operator meets them: each goes on with the cluster that the one before left. */
 const PAGES = [

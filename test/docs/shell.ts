@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { until } from '../end-to-end/condition.ts';
+import { until } from '../support/condition.ts';
 
 const execute = promisify(execFile);
 

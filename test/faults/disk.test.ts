@@ -2,8 +2,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { lacks } from '../end-to-end/machine-permits.ts';
-import { SmallDisk } from './disk.ts';
+import { lacks } from '../support/processes/machine-permits.ts';
+import { SmallDisk } from '../support/faults/disk.ts';
 
 async function disk(): Promise<SmallDisk> {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-disk-'));

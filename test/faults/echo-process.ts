@@ -1,5 +1,5 @@
 /** The simplest process there is to break: it answers what it is told. */
-import type { Launch } from './processes.ts';
+import type { Launch } from '../support/faults/processes.ts';
 
 const SOURCE = `
   const server = require('node:net').createServer((socket) => {

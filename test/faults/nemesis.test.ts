@@ -1,7 +1,7 @@
 import { assert, integer, property } from 'fast-check';
 import { expect, test } from 'vitest';
-import { until } from '../end-to-end/condition.ts';
-import { type Begin, type PlanOptions, planOf, unleash } from './nemesis.ts';
+import { until } from '../support/condition.ts';
+import { type Begin, type PlanOptions, planOf, unleash } from '../support/faults/nemesis.ts';
 
 const OPTIONS: PlanOptions = {
   seed: 1,

@@ -2,12 +2,12 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../end-to-end/free-ports.ts';
-import { until } from '../end-to-end/condition.ts';
+import { freePorts } from '../support/processes/free-ports.ts';
+import { until } from '../support/condition.ts';
 import { echo, LISTENING } from './echo-process.ts';
-import { Mesh } from './mesh.ts';
-import { networkFaults, nodeFaults } from './node-faults.ts';
-import { ChildUnderTest } from './processes.ts';
+import { Mesh } from '../support/faults/mesh.ts';
+import { networkFaults, nodeFaults } from '../support/faults/node-faults.ts';
+import { ChildUnderTest } from '../support/faults/processes.ts';
 import { Told } from './told.ts';
 
 const IDS = ['a', 'b', 'c'];

@@ -2,9 +2,9 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { until } from '../end-to-end/condition.ts';
+import { until } from '../support/condition.ts';
 import { echo, LISTENING } from './echo-process.ts';
-import { ChildUnderTest } from './processes.ts';
+import { ChildUnderTest } from '../support/faults/processes.ts';
 import { Told } from './told.ts';
 
 async function echoing(): Promise<{ child: ChildUnderTest; port: () => Promise<number> }> {

@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { until, within } from '../end-to-end/condition.ts';
-import { Mesh } from './mesh.ts';
-import { HELD, Link, OPEN } from './proxy.ts';
+import { until, within } from '../support/condition.ts';
+import { Mesh } from '../support/faults/mesh.ts';
+import { HELD, Link, OPEN } from '../support/faults/proxy.ts';
 import { Told } from './told.ts';
 
 /** A server that echoes, and the sockets it accepted. */

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
-import { within } from '../end-to-end/condition.ts';
+import { within } from '../support/condition.ts';
 
 export class Told {
   readonly socket: Socket;

@@ -6,18 +6,18 @@ import { cp, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { decodeEntry } from '../../src/log/command.ts';
-import { readFrame } from '../../src/log/frame.ts';
+import { decodeEntry } from '../../src/log/format/command.ts';
+import { readFrame } from '../../src/log/format/frame.ts';
 import { Log } from '../../src/log/log.ts';
 import { Machine } from '../../src/projections/machine/machine.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import { restoreSnapshot } from '../../src/projections/machine/snapshot.ts';
-import { Group } from '../../src/protocols/coordinator/group.ts';
-import type { RecordedEntry } from '../../src/protocols/coordinator/history.ts';
+import { Group } from '../../src/protocols/group/group.ts';
+import type { RecordedEntry } from '../../src/protocols/group/history.ts';
 import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
-import { yieldTurn } from '../../src/node/real-clock.ts';
-import { framesOf, optionsFor, temporaryDirectory } from '../log/fixtures.ts';
-import { VirtualClock } from '../protocols/virtual-clock.ts';
+import { yieldTurn } from '../../src/base/real-clock.ts';
+import { framesOf, optionsFor, temporaryDirectory } from '../support/log/fixtures.ts';
+import { VirtualClock } from '../support/virtual-clock.ts';
 import {
   type Expected,
   GOLDEN_CLUSTER,
@@ -26,7 +26,7 @@ import {
   rootsOf,
   splitOutcomes,
   writeGolden,
-} from './write-golden.ts';
+} from '../support/releases/write-golden.ts';
 
 interface Golden {
   readonly directory: string;

@@ -47,17 +47,14 @@ const PLANTED: readonly Planted[] = [
   {
     what: 'protocols that import the api',
     file: 'src/protocols/upwards.ts',
-    source: `import { x } from '../api/rest/server.ts';\nexport const y = x;\n`,
+    source: `import { x } from '../api/server/server.ts';\nexport const y = x;\n`,
     rule: 'no-restricted-imports',
   },
-  // Folders of protocols build on each other in one direction: transport, membership, engines; coordinator beside them.
+  // Groups see only the port of the engines. `folder-order.test.ts` checks the other direction.
   ...(
     [
-      ['transport', 'membership/joining.ts'],
-      ['membership', 'raft/raft-engine.ts'],
-      ['raft', 'coordinator/group.ts'],
-      ['solo', 'coordinator/group.ts'],
-      ['coordinator', 'raft/exchange.ts'],
+      ['group', 'raft/exchange.ts'],
+      ['hosting', 'solo/solo-engine.ts'],
     ] as const
   ).map(([folder, imported]): Planted => ({
     what: `${folder} that imports ${imported}`,
@@ -83,6 +80,12 @@ const PLANTED: readonly Planted[] = [
       file: `src/${room}/clock.ts`,
       source: `export const at = (): number => Date.now();\n`,
       rule: 'no-restricted-properties',
+    },
+    {
+      what: `the real clock in ${room}`,
+      file: `src/${room}/real-time.ts`,
+      source: `import { x } from '../base/real-clock.ts';\nexport const y = x;\n`,
+      rule: 'no-restricted-imports',
     },
     {
       what: `hidden chance in ${room}`,

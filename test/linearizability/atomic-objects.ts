@@ -2,11 +2,11 @@
  * Objects that are what they promise, one operation at a time: what the checker is tried on. They are
  * written as the service would be, not as the models are, so that the two can disagree.
  */
-import type { GuardedInput, GuardedOutput } from './models/guarded.ts';
-import type { Named } from './models/grant.ts';
-import type { LockInput, LockOutput } from './models/lock.ts';
-import type { RegisterInput, RegisterOutput } from './models/register.ts';
-import type { WorkInput, WorkOutput } from './models/work.ts';
+import type { GuardedInput, GuardedOutput } from '../support/linearizability/models/guarded.ts';
+import type { Named } from '../support/linearizability/models/grant.ts';
+import type { LockInput, LockOutput } from '../support/linearizability/models/lock.ts';
+import type { RegisterInput, RegisterOutput } from '../support/linearizability/models/register.ts';
+import type { WorkInput, WorkOutput } from '../support/linearizability/models/work.ts';
 
 /** Draws the index of the next entry: the tokens and ETags of everything. */
 export type NextIndex = () => number;

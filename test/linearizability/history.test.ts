@@ -2,7 +2,7 @@ import { appendFile, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { readHistory, Recorder } from './history.ts';
+import { readHistory, Recorder } from '../support/linearizability/history.ts';
 
 async function file(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-history-'));

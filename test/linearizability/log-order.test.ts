@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Operation } from './history.ts';
-import { findInversion } from './log-order.ts';
+import type { Operation } from '../support/linearizability/history.ts';
+import { findInversion } from '../support/linearizability/log-order.ts';
 
 function operation(calledAt: number, at: number | null, index: number | null): Operation {
   const answer: Operation['answer'] =

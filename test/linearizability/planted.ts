@@ -2,10 +2,10 @@
  * Violations planted into histories that were right: each is what a broken system would have answered, and
  * each certainly cannot be, however the operations are ordered.
  */
-import { answeredAt, byKey, type Operation } from './history.ts';
-import type { GuardedInput, GuardedOutput } from './models/guarded.ts';
-import type { LockInput } from './models/lock.ts';
-import type { RegisterInput } from './models/register.ts';
+import { answeredAt, byKey, type Operation } from '../support/linearizability/history.ts';
+import type { GuardedInput, GuardedOutput } from '../support/linearizability/models/guarded.ts';
+import type { LockInput } from '../support/linearizability/models/lock.ts';
+import type { RegisterInput } from '../support/linearizability/models/register.ts';
 
 /** What one client heard is replaced, or an operation added; undefined: the history has no place for it. */
 export type Plant = (operations: readonly Operation[]) => readonly Operation[] | undefined;

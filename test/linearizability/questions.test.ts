@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { meaningOf, questionOf } from './questions.ts';
+import { meaningOf, questionOf } from '../support/linearizability/questions.ts';
 
 const ACQUIRE = { kind: 'acquire', owner: 'c1', lease_ms: 4_000 };
 

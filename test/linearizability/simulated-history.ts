@@ -3,10 +3,16 @@
  * its call and its answer, some are never answered, and of those some take effect much later or never. So
  * every one of these histories is linearizable, and a checker that says otherwise is wrong.
  */
-import { between, type Random, seeded } from '../../tools/random.ts';
+import { between, type Random, seeded } from '../support/random.ts';
 import { type AtomicObject, atomicObject } from './atomic-objects.ts';
-import type { Operation } from './history.ts';
-import { keysOf, LONG_LEASE_MS, pick, type Wisher, wisher } from './wishes.ts';
+import type { Operation } from '../support/linearizability/history.ts';
+import {
+  keysOf,
+  LONG_LEASE_MS,
+  pick,
+  type Wisher,
+  wisher,
+} from '../support/linearizability/wishes.ts';
 
 export interface SimulationOptions {
   readonly seed: number;

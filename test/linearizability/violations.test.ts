@@ -1,14 +1,19 @@
 /** The checker finds what cannot be, and shows the few operations in which one sees it. */
 import { assert, constantFrom, integer, property } from 'fast-check';
 import { expect, test } from 'vitest';
-import { endingOf } from './frontier.ts';
-import type { Operation } from './history.ts';
-import { modelOf } from './models/models.ts';
-import { pictureOf } from './picture.ts';
+import { endingOf } from '../support/linearizability/frontier.ts';
+import type { Operation } from '../support/linearizability/history.ts';
+import { modelOf } from '../support/linearizability/models/models.ts';
+import { pictureOf } from '../support/linearizability/picture.ts';
 import { type Plant, PLANTS } from './planted.ts';
 import { simulatedHistory } from './simulated-history.ts';
-import { check, untilMoment, type Verdict, type Violation } from './verdict.ts';
-import { findOrder } from './wgl.ts';
+import {
+  check,
+  untilMoment,
+  type Verdict,
+  type Violation,
+} from '../support/linearizability/verdict.ts';
+import { findOrder } from '../support/linearizability/wgl.ts';
 import { runs } from '../property-runs.ts';
 
 const SEEDS = 60;

@@ -1,14 +1,18 @@
 /** The checker accepts what is linearizable, however it is interleaved, and says when it does not know. */
 import { assert, constantFrom, integer, oneof, property, record, uniqueArray } from 'fast-check';
 import { expect, test } from 'vitest';
-import { endingOf } from './frontier.ts';
-import { answeredAt, type Operation } from './history.ts';
-import { LOCK, type LockInput, type LockOutput } from './models/lock.ts';
-import { modelOf } from './models/models.ts';
-import { REGISTER, type RegisterInput, type RegisterOutput } from './models/register.ts';
+import { endingOf } from '../support/linearizability/frontier.ts';
+import { answeredAt, type Operation } from '../support/linearizability/history.ts';
+import { LOCK, type LockInput, type LockOutput } from '../support/linearizability/models/lock.ts';
+import { modelOf } from '../support/linearizability/models/models.ts';
+import {
+  REGISTER,
+  type RegisterInput,
+  type RegisterOutput,
+} from '../support/linearizability/models/register.ts';
 import { simulatedHistory } from './simulated-history.ts';
-import { check } from './verdict.ts';
-import { findOrder } from './wgl.ts';
+import { check } from '../support/linearizability/verdict.ts';
+import { findOrder } from '../support/linearizability/wgl.ts';
 import { runs } from '../property-runs.ts';
 
 type Row = readonly [

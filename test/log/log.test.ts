@@ -4,10 +4,10 @@ import { readdirSync, readlinkSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { placeOf } from '../../src/log/frame.ts';
-import type { HardState } from '../../src/log/hard-state.ts';
+import { placeOf } from '../../src/log/format/frame.ts';
+import type { HardState } from '../../src/log/store/hard-state.ts';
 import { Log } from '../../src/log/log.ts';
-import { encodeOutcomePage, GENESIS_DIGEST } from '../../src/log/outcome-page.ts';
+import { encodeOutcomePage, GENESIS_DIGEST } from '../../src/log/format/outcome-page.ts';
 import {
   appendRange,
   CountingClock,
@@ -18,8 +18,8 @@ import {
   openedLog,
   optionsFor,
   temporaryDirectory,
-} from './fixtures.ts';
-import { type Contents, memoryStore } from './memory-store.ts';
+} from '../support/log/fixtures.ts';
+import { type Contents, memoryStore } from '../support/log/memory-store.ts';
 
 const state = (term: number): HardState => ({
   term,

@@ -1,10 +1,10 @@
 /** What a node that ends of a fault leaves for its next start. */
 import { expect, test } from 'vitest';
 import { markDamage } from '../../src/node/damage-marker.ts';
-import { LogFault } from '../../src/log/fault.ts';
-import { damageIn } from '../../src/log/set-aside.ts';
-import { Divergence } from '../../src/protocols/coordinator/comparing.ts';
-import { temporaryDirectory } from '../log/fixtures.ts';
+import { LogFault } from '../../src/log/format/fault.ts';
+import { damageIn } from '../../src/log/recovery/quarantine.ts';
+import { Divergence } from '../../src/protocols/group/digest-check.ts';
+import { temporaryDirectory } from '../support/log/fixtures.ts';
 
 const REPAIRS = { repairsFromPeers: true, peers: [], join: ['127.0.0.1:4321'] };
 const DAMAGED = new LogFault('damaged', 'a bit was flipped');

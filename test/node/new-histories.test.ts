@@ -9,9 +9,9 @@ import { repairLog } from '../../src/log/offline/repair.ts';
 import { NewHistories } from '../../src/node/new-histories.ts';
 import { Node } from '../../src/node/node.ts';
 import { startRepairing } from '../../src/node/self-repair.ts';
-import type { Group } from '../../src/protocols/coordinator/group.ts';
-import { JOB, temporaryDirectory } from '../log/fixtures.ts';
-import { QUIET_NODE } from '../quiet-node.ts';
+import type { Group } from '../../src/protocols/group/group.ts';
+import { JOB, temporaryDirectory } from '../support/log/fixtures.ts';
+import { QUIET_NODE } from '../support/quiet-node.ts';
 
 const SILENT = pino({ level: 'silent' });
 /** Leaves a new log at rules version 1, as release 0.1.0 does. */

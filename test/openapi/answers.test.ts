@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Endpoint } from '../../src/api/rest/endpoint.ts';
-import { ENDPOINTS } from '../../src/api/rest/server.ts';
-import { SOURCE_ENDPOINTS } from '../../src/api/source/source-endpoints.ts';
-import { sealFor } from '../../src/api/sealing.ts';
+import type { Endpoint } from '../../src/api/endpoint/endpoint.ts';
+import { ENDPOINTS } from '../../src/api/server/server.ts';
+import { SOURCE_ENDPOINTS } from '../../src/api/compat/source-endpoints.ts';
+import { sealFor } from '../../src/api/endpoint/sealing.ts';
 import { Keyring } from '../../src/protocols/webhooks/keyring.ts';
-import { type RunningNode, startNode } from '../api/running-node.ts';
+import { type RunningNode, startNode } from '../support/api/running-node.ts';
 import type { Method } from '../api/ask.ts';
 import { CheckedAsking, isCheckable } from './described.ts';
 
@@ -196,7 +196,7 @@ const NODE: readonly Step[] = [
 /** `test/api/source` asks the others. */
 const OWN = ENDPOINTS.filter((endpoint) => !new Set<Endpoint>(SOURCE_ENDPOINTS).has(endpoint));
 
-/** A node alone cannot do it; `test/api/raft.test.ts` asks a cluster. */
+/** A node alone cannot do it; `test/api/admin/raft.test.ts` asks a cluster. */
 const ONLY_IN_A_CLUSTER = ['PUT /v1/voters'];
 
 test('each endpoint answers as OpenAPI describes it', async () => {

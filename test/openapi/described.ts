@@ -4,9 +4,9 @@
  */
 import createRouter from 'find-my-way';
 import { expect } from 'vitest';
-import { type Endpoint, PARAM_LENGTH_MAX, routePattern } from '../../src/api/rest/endpoint.ts';
-import { responseOf } from '../../src/api/rest/response-of.ts';
-import { ENDPOINTS } from '../../src/api/rest/server.ts';
+import { type Endpoint, PARAM_LENGTH_MAX, routePattern } from '../../src/api/endpoint/endpoint.ts';
+import { responseOf } from '../../src/api/openapi/response-of.ts';
+import { ENDPOINTS } from '../../src/api/server/server.ts';
 import { Problem } from '../../src/api/responses/parts.ts';
 import { Asking, type Method, type Said } from '../api/ask.ts';
 

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Asking } from '../api/ask.ts';
-import { type RunningNode, startNode } from '../api/running-node.ts';
-import { browser, type Look, LOOKS, visit, wrongWith } from '../page/browser.ts';
+import { type RunningNode, startNode } from '../support/api/running-node.ts';
+import { browser, type Look, LOOKS, visit, wrongWith } from '../api/page/browser.ts';
 
 let node: RunningNode;
 let url: string;

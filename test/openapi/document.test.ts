@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import openapiTS, { astToString, type OpenAPI3 } from 'openapi-typescript';
 import ts from 'typescript';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ENDPOINTS } from '../../src/api/rest/server.ts';
+import { ENDPOINTS } from '../../src/api/server/server.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import { Asking } from '../api/ask.ts';
-import { type RunningNode, startNode } from '../api/running-node.ts';
+import { type RunningNode, startNode } from '../support/api/running-node.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -46,7 +46,7 @@ test('each operation has an id of its own, and each field and parameter a descri
     .filter(([object, path]) => isField(path) || 'in' in object)
     .filter(([{ description, $ref }]) => description === undefined && $ref === undefined)
     .map(([, path]) => path.join('/'));
-  // Describe a field in its schema, or in src/api/rest/descriptions.ts if it means the same everywhere.
+  // Describe a field in its schema, or in src/api/openapi/descriptions.ts if it means the same everywhere.
   expect(undescribed).toEqual([]);
 });
 

@@ -4,8 +4,8 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { temporaryFolder } from '../end-to-end/folder.ts';
-import { NodeProcess } from '../end-to-end/node-process.ts';
+import { temporaryFolder } from '../support/folder.ts';
+import { NodeProcess } from '../support/processes/node-process.ts';
 
 const PROJECT = join(import.meta.dirname, '..', '..');
 const execute = promisify(execFile);

@@ -8,8 +8,8 @@ import {
   encodeCommand,
   type Entry,
   packr,
-} from '../../src/log/command.ts';
-import { sealFrame } from '../../src/log/frame.ts';
+} from '../../src/log/format/command.ts';
+import { sealFrame } from '../../src/log/format/frame.ts';
 import { Machine, type MachineOptions } from '../../src/projections/machine/machine.ts';
 import type { Outcome } from '../../src/projections/machine/outcome.ts';
 import {
@@ -19,7 +19,7 @@ import {
   type SnapshotCut,
   type SnapshotRoots,
 } from '../../src/projections/machine/snapshot.ts';
-import { type Intent, proposed } from './command-table.ts';
+import { type Intent, proposed } from '../support/projections/command-table.ts';
 import { START } from './timeline.ts';
 
 type Extras = Partial<Pick<Command, 'once' | 'actor' | 'if_index'>>;

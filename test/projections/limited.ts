@@ -1,6 +1,6 @@
 import type { Machine } from '../../src/projections/machine/machine.ts';
-import type { Answer } from '../../src/protocols/coordinator/answer.ts';
-import { NodeMemory } from '../../src/protocols/coordinator/node-memory.ts';
+import type { Answer } from '../../src/protocols/group/answer.ts';
+import { NodeMemory } from '../../src/protocols/group/node-memory.ts';
 
 /** The refusals of a node that has only this machine, and a memory limit of so many bytes. */
 export function limited(machine: Machine, bytes: number) {

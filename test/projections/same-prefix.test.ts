@@ -8,8 +8,8 @@ import type { Due } from '../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import { cutSnapshot } from '../../src/projections/machine/snapshot.ts';
 import { Chronicle, encoded, knowledgeOf, restoredFrom } from './chronicle.ts';
-import { anyStep, type Step } from './any-history.ts';
-import { RECIPES } from './command-table.ts';
+import { anyStep, type Step } from '../support/projections/any-history.ts';
+import { RECIPES } from '../support/projections/command-table.ts';
 import { expectDerivedFromRows } from './timeline.ts';
 import { runs } from '../property-runs.ts';
 

@@ -3,12 +3,12 @@
  * it with what a replay, or the recorded outcomes, make of the same entries.
  */
 import { expect } from 'vitest';
-import type { Entry } from '../../src/log/command.ts';
+import type { Entry } from '../../src/log/format/command.ts';
 import { Machine, type MachineOptions } from '../../src/projections/machine/machine.ts';
-import { compareKeys, type IndexKey } from '../../src/projections/machine/ordered-index.ts';
+import { compareKeys, type IndexKey } from '../../src/projections/tables/ordered-index.ts';
 import type { Fact, Outcome } from '../../src/projections/machine/outcome.ts';
-import type { IndexOf } from '../../src/projections/machine/row-index.ts';
-import type { Table } from '../../src/projections/machine/table.ts';
+import type { IndexOf } from '../../src/projections/tables/row-index.ts';
+import type { Table } from '../../src/projections/tables/table.ts';
 
 /** Any Tuesday; only differences matter. */
 export const START = 1_700_000_000_000;

@@ -20,7 +20,7 @@ import {
   type Ruling,
 } from '../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
-import type { TableDefinition } from '../../src/projections/machine/table.ts';
+import type { TableDefinition } from '../../src/projections/tables/table.ts';
 import { expectDerivedFromRows, factsOf, stateOf, Timeline } from './timeline.ts';
 
 // 1. Rows and their table

@@ -13,13 +13,13 @@ import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { freePorts } from '../end-to-end/free-ports.ts';
+import { freePorts } from '../support/processes/free-ports.ts';
 import { apiShape, metricNames } from './api-shape.ts';
 import { commandAnswers, damagedCopy, type Places, type Run, settingsOf } from './commands.ts';
 import { answersOf, framesOf } from './conversation.ts';
 import { common } from './kept.ts';
 import { ALONE, CLUSTER, type Recording, storeOf, writeRecording } from './release.ts';
-import { releasedBuild } from './released-build.ts';
+import { releasedBuild } from '../support/releases/released-build.ts';
 import { contentsAt, writeContents } from './stored-contents.ts';
 
 const MAIN = join(await releasedBuild(), 'dist', 'cli', 'main.js');

@@ -5,13 +5,13 @@
  * that the suite decides what becomes durable and when.
  */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { encodeCommand, type Entry } from '../../src/log/command.ts';
-import { COMMAND_BYTES_MAX, FRAME_HEADER_BYTES } from '../../src/log/frame.ts';
-import { QUEUE_ENTRIES_MAX } from '../../src/log/backpressure.ts';
+import { encodeCommand, type Entry } from '../../src/log/format/command.ts';
+import { COMMAND_BYTES_MAX, FRAME_HEADER_BYTES } from '../../src/log/format/frame.ts';
+import { QUEUE_ENTRIES_MAX } from '../../src/log/write/backpressure.ts';
 import type { Engine, Proposed } from '../../src/protocols/engine.ts';
-import { until } from '../end-to-end/condition.ts';
-import type { Gate } from './gated-store.ts';
-import { turns, type VirtualClock } from './virtual-clock.ts';
+import { until } from '../support/condition.ts';
+import type { Gate } from '../support/protocols/gated-store.ts';
+import { turns, type VirtualClock } from '../support/virtual-clock.ts';
 
 export interface Start {
   /** What the sink has from a snapshot already. */

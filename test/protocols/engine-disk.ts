@@ -1,16 +1,16 @@
 /** Disks that outlive the engines started on them, for the suite of all engines. */
 import { cp } from 'node:fs/promises';
-import { decodeEntry, type Entry } from '../../src/log/command.ts';
+import { decodeEntry, type Entry } from '../../src/log/format/command.ts';
 import type { Log } from '../../src/log/log.ts';
-import { openStore } from '../../src/log/open-store.ts';
-import { storeDirectory } from '../../src/log/opening.ts';
-import type { StoreFactory } from '../../src/log/store.ts';
+import { openStore } from '../../src/log/leveldb/open-store.ts';
+import { storeDirectory } from '../../src/log/recovery/open.ts';
+import type { StoreFactory } from '../../src/log/store/store.ts';
 import type { Engine, EngineSink } from '../../src/protocols/engine.ts';
-import { openedLog, temporaryDirectory } from '../log/fixtures.ts';
-import { type Contents, memoryStore } from '../log/memory-store.ts';
+import { openedLog, temporaryDirectory } from '../support/log/fixtures.ts';
+import { type Contents, memoryStore } from '../support/log/memory-store.ts';
 import { type EngineWorld, type Life, releasedAtTheEnd, type Start } from './engine-contract.ts';
-import { Gate, GatedStore } from './gated-store.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import { Gate, GatedStore } from '../support/protocols/gated-store.ts';
+import { VirtualClock } from '../support/virtual-clock.ts';
 
 interface Disk {
   readonly directory: string;

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LogTime } from '../../src/protocols/log-time.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import { VirtualClock } from '../support/virtual-clock.ts';
 
 test('log time is the wall clock, as long as that goes steadily', async () => {
   const clock = new VirtualClock();

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { yieldTurn } from '../../src/node/real-clock.ts';
+import { yieldTurn } from '../../src/base/real-clock.ts';
 import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
-import { MAIN, openedLog, temporaryDirectory } from '../log/fixtures.ts';
-import { memoryStore } from '../log/memory-store.ts';
+import { MAIN, openedLog, temporaryDirectory } from '../support/log/fixtures.ts';
+import { memoryStore } from '../support/log/memory-store.ts';
 import { command, engineContract } from './engine-contract.ts';
 import { levelDisk, memoryDisk, type StartEngine, worldOn } from './engine-disk.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import { VirtualClock } from '../support/virtual-clock.ts';
 
 const solo: StartEngine = (around) =>
   SoloEngine.start({ ...around, group: MAIN, nodeId: 'node-1', yieldTurn });

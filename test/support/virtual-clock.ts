@@ -3,7 +3,7 @@
  * of two with one deadline the one that was set first.
  */
 import { setImmediate as turn } from 'node:timers/promises';
-import type { Clock, Milliseconds } from '../../src/log/time.ts';
+import type { Clock, Milliseconds } from '../../src/base/time.ts';
 
 interface Task {
   readonly due: Milliseconds;

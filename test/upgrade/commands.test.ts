@@ -1,6 +1,6 @@
 /** `quorate upgrade` on a node that is no part of a cluster. */
 import { expect, onTestFinished, test } from 'vitest';
-import { startNode } from '../api/running-node.ts';
+import { startNode } from '../support/api/running-node.ts';
 import { asked, quorate } from '../cli/command.ts';
 
 test('an operator sees what can be finished, finishes it, and sees that it is done', async () => {

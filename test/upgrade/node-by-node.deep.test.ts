@@ -1,13 +1,13 @@
 /** Three nodes of each earlier release become nodes of today's build, one by one, while clients write. */
 import { expect, test } from 'vitest';
-import { freePorts } from '../end-to-end/free-ports.ts';
+import { freePorts } from '../support/processes/free-ports.ts';
 import { connect } from '../../src/client/client.ts';
 import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
-import { ClusterProcesses } from '../end-to-end/cluster-processes.ts';
-import { until } from '../end-to-end/condition.ts';
-import { NodeProcess } from '../end-to-end/node-process.ts';
-import { quorate } from '../end-to-end/quorate-command.ts';
-import { RELEASED, releasedBuild, SECOND_RELEASE } from '../promises/released-build.ts';
+import { ClusterProcesses } from '../support/processes/cluster-processes.ts';
+import { until } from '../support/condition.ts';
+import { NodeProcess } from '../support/processes/node-process.ts';
+import { quorate } from '../support/processes/quorate-command.ts';
+import { RELEASED, releasedBuild, SECOND_RELEASE } from '../support/releases/released-build.ts';
 import { Writers } from './writers.ts';
 
 const IDS = ['a', 'b', 'c'] as const;

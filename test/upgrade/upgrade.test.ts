@@ -1,7 +1,7 @@
 /** When a newer rules version is put in force, and what keeps it from being. */
 import { describe, expect, test } from 'vitest';
-import { encodeCommand } from '../../src/log/command.ts';
-import { sealFrame } from '../../src/log/frame.ts';
+import { encodeCommand } from '../../src/log/format/command.ts';
+import { sealFrame } from '../../src/log/format/frame.ts';
 import { rules, rulesInForce } from '../../src/projections/machine/rules.ts';
 import type { Support } from '../../src/protocols/upgrade/rules-support.ts';
 import {
@@ -10,7 +10,7 @@ import {
   type UpgradedGroup,
 } from '../../src/protocols/upgrade/upgrade.ts';
 import { START, Timeline } from '../projections/timeline.ts';
-import { VirtualClock } from '../protocols/virtual-clock.ts';
+import { VirtualClock } from '../support/virtual-clock.ts';
 
 const HOUR_MS = 3_600_000;
 const RELEASE: Support = { rules_version: 1, build: null };

@@ -7,9 +7,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { connect } from '../../src/client/client.ts';
 import type { WebhookConfig } from '../../src/config/webhooks.ts';
-import { WebhookSide } from '../../src/node/webhook-side.ts';
+import { WebhookSide } from '../../src/node/services/webhooks.ts';
 import { Asking } from '../api/ask.ts';
-import { startNode, until } from '../api/running-node.ts';
+import { startNode, until } from '../support/api/running-node.ts';
 import { quorate } from '../cli/command.ts';
 import {
   answering,

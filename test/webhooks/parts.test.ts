@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { realClock } from '../../src/node/real-clock.ts';
+import { realClock } from '../../src/base/real-clock.ts';
 import {
   allowsAddress,
   isAllowListEntry,
@@ -136,7 +136,7 @@ test('Retry-After is read, a body is not waited for, and an upgrade is a failure
 
 test('a certificate of an unknown authority is refused', async () => {
   const [cert, key] = ['crt', 'key'].map((end) =>
-    readFileSync(new URL(`../end-to-end/certificates/a.${end}`, import.meta.url)),
+    readFileSync(new URL(`../support/certificates/a.${end}`, import.meta.url)),
   );
   const server = createServer({ cert, key }, (_request, response) => response.end()).listen(
     0,

@@ -4,8 +4,8 @@ import { createServer, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { Webhook } from 'standardwebhooks';
 import { expect, onTestFinished } from 'vitest';
-import { until } from '../end-to-end/condition.ts';
-import { freePorts } from '../end-to-end/free-ports.ts';
+import { until } from '../support/condition.ts';
+import { freePorts } from '../support/processes/free-ports.ts';
 
 const RAW_SECRETS = ['the first signing secret of tests', 'the other signing secret of tests'];
 const ENCODED = RAW_SECRETS.map((raw) => Buffer.from(raw).toString('base64'));

@@ -9,29 +9,29 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { Command, InvalidArgumentError } from 'commander';
-import { type MachineFacts, machineFacts } from '../process-figures.ts';
-import { PROGRAM } from '../node-process.ts';
-import { AGAINST_ETCD } from './against-etcd.ts';
-import { AGAINST_BULLMQ } from './against-bullmq.ts';
-import { append } from './append.ts';
-import { WORKLOAD_NAMES } from './workload.ts';
-import { type Benchmark, DEFAULT_DIRECTORY, type Settings } from './benchmark.ts';
-import { claims } from './claims.ts';
-import { core } from './core.ts';
-import { elections } from './elections.ts';
-import { endurance } from './endurance.ts';
-import { FAILOVER } from './failover.ts';
-import { GOSSIP } from './gossip.ts';
-import { idle } from './idle.ts';
-import { memory } from './memory.ts';
-import { Busy } from './quiet.ts';
-import { replay } from './replay.ts';
-import { restart } from './restart.ts';
-import { snapshot } from './snapshot.ts';
-import { stats } from './stats.ts';
-import { http, stream } from './throughput.ts';
-import { waking } from './waking.ts';
-import { machineLine, markdownReport, plainReport, type Report } from './report.ts';
+import { type MachineFacts, machineFacts } from '../../test/support/processes/process-figures.ts';
+import { PROGRAM } from '../../test/support/processes/restartable-node.ts';
+import { AGAINST_ETCD } from './consensus/against-etcd.ts';
+import { AGAINST_BULLMQ } from './work/against-bullmq.ts';
+import { append } from './log/append.ts';
+import { WORKLOAD_NAMES } from './load/workload.ts';
+import { type Benchmark, DEFAULT_DIRECTORY, type Settings } from './harness/benchmark.ts';
+import { claims } from './work/claims.ts';
+import { core } from './consensus/core.ts';
+import { elections } from './consensus/elections.ts';
+import { endurance } from './work/endurance.ts';
+import { FAILOVER } from './consensus/failover.ts';
+import { GOSSIP } from './fleet/gossip.ts';
+import { idle } from './resources/idle.ts';
+import { memory } from './resources/memory.ts';
+import { Busy } from './harness/quiet.ts';
+import { replay } from './log/replay.ts';
+import { restart } from './log/restart.ts';
+import { snapshot } from './log/snapshot.ts';
+import { stats } from './work/stats.ts';
+import { http, stream } from './consensus/throughput.ts';
+import { waking } from './consensus/waking.ts';
+import { machineLine, markdownReport, plainReport, type Report } from './harness/report.ts';
 
 const BENCHMARKS: readonly Benchmark[] = [
   append,

@@ -5,9 +5,9 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { entryOf } from '../../test/linearizability/clients.ts';
-import { answeredAt, type Operation } from '../../test/linearizability/history.ts';
-import type { CampaignNode } from './node.ts';
+import { entryOf } from '../../test/support/linearizability/clients.ts';
+import { answeredAt, type Operation } from '../../test/support/linearizability/history.ts';
+import type { CampaignNode } from '../../test/support/faulty-cluster/node.ts';
 
 const PAGE = 1_000;
 /** Of one kind that are told; the rest are counted. */

@@ -17,7 +17,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { figure, plainTable } from '../table.ts';
 import { faultsIn } from './faults.ts';
 import { judgeAgain } from './judging.ts';
-import { type NetworkName, NETWORKS } from './network.ts';
+import { type NetworkName, NETWORKS } from '../../test/support/faulty-cluster/network.ts';
 import { progressOn } from './progress.ts';
 import { campaign, type CampaignResult } from './run.ts';
 

@@ -1,6 +1,6 @@
 /** The process of a crowd: runs the clients until it is told to stop, or nobody is there any more. */
-import { Clients } from '../../test/linearizability/clients.ts';
-import { Recorder } from '../../test/linearizability/history.ts';
+import { Clients } from '../../test/support/linearizability/clients.ts';
+import { Recorder } from '../../test/support/linearizability/history.ts';
 import type { CrowdOptions, FromCrowd, ToCrowd } from './crowd.ts';
 
 const TELL_MS = 250;

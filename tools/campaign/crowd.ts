@@ -9,7 +9,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
-import type { Tally } from '../../test/linearizability/clients.ts';
+import type { Tally } from '../../test/support/linearizability/clients.ts';
 
 export interface CrowdOptions {
   readonly seed: number;

@@ -16,20 +16,20 @@
  * `demote`, `remove` and `lose` are for one node at a time, until it votes and holds the whole log again: who loses a
  * disk while few vote loses the cluster, and no service could help it.
  */
-import { until } from '../../test/end-to-end/condition.ts';
-import type { Begin, FaultKind, Heal } from '../../test/faults/nemesis.ts';
+import { until } from '../../test/support/condition.ts';
+import type { Begin, FaultKind, Heal } from '../../test/support/faults/nemesis.ts';
 import {
   NETWORK_FAULTS,
   networkFaults,
   NODE_FAULTS,
   nodeFaults,
-} from '../../test/faults/node-faults.ts';
-import { type Condition, HELD, OPEN } from '../../test/faults/proxy.ts';
-import { pick } from '../../test/linearizability/wishes.ts';
-import type { Random } from '../random.ts';
-import type { CampaignCluster, NodeReport } from './cluster.ts';
-import { CABLE_FAULTS, type NetworkName } from './network.ts';
-import type { Answer } from './node.ts';
+} from '../../test/support/faults/node-faults.ts';
+import { type Condition, HELD, OPEN } from '../../test/support/faults/proxy.ts';
+import { pick } from '../../test/support/linearizability/wishes.ts';
+import type { Random } from '../../test/support/random.ts';
+import type { CampaignCluster, NodeReport } from '../../test/support/faulty-cluster/cluster.ts';
+import { CABLE_FAULTS, type NetworkName } from '../../test/support/faulty-cluster/network.ts';
+import type { Answer } from '../../test/support/faulty-cluster/node.ts';
 
 /** Room for what a node writes while it notices. */
 const LEFT_BYTES = 64 * 1024;

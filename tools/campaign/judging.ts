@@ -3,13 +3,13 @@
  * history that was kept can be judged again, without a cluster: where the checker has learned since, or to look at
  * another machine's.
  */
-import { entryOf } from '../../test/linearizability/clients.ts';
-import { type Operation, readHistory } from '../../test/linearizability/history.ts';
-import { findInversion } from '../../test/linearizability/log-order.ts';
-import { modelOf } from '../../test/linearizability/models/models.ts';
-import { tellVerdict } from '../../test/linearizability/picture.ts';
-import { check } from '../../test/linearizability/verdict.ts';
-import { CampaignDirectory } from './directory.ts';
+import { entryOf } from '../../test/support/linearizability/clients.ts';
+import { type Operation, readHistory } from '../../test/support/linearizability/history.ts';
+import { findInversion } from '../../test/support/linearizability/log-order.ts';
+import { modelOf } from '../../test/support/linearizability/models/models.ts';
+import { tellVerdict } from '../../test/support/linearizability/picture.ts';
+import { check } from '../../test/support/linearizability/verdict.ts';
+import { CampaignDirectory } from '../../test/support/faulty-cluster/directory.ts';
 
 export interface Judgement {
   readonly operations: number;

@@ -1,5 +1,5 @@
 /** Faults whose beginnings and ends somebody is told of. */
-import type { Begin } from '../../test/faults/nemesis.ts';
+import type { Begin } from '../../test/support/faults/nemesis.ts';
 
 /** Told of a beginning, just before it; what it returns is told of the end, also where nothing had begun. */
 export type Notice = (name: string, nodes: readonly string[]) => () => void;

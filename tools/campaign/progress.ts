@@ -1,6 +1,6 @@
 /** How far a campaign is: a bar on a terminal; elsewhere a line whenever it goes over to something else, and every minute. */
 import { Presets, SingleBar } from 'cli-progress';
-import type { Tally } from '../../test/linearizability/clients.ts';
+import type { Tally } from '../../test/support/linearizability/clients.ts';
 import { figure } from '../table.ts';
 
 const LINE_MS = 60_000;

@@ -9,18 +9,22 @@
  */
 import { setMaxListeners } from 'node:events';
 import { appendFileSync } from 'node:fs';
-import { until } from '../../test/end-to-end/condition.ts';
-import { type FaultReport, planOf, unleash } from '../../test/faults/nemesis.ts';
-import type { Tally } from '../../test/linearizability/clients.ts';
-import { microseconds, type Operation, readHistory } from '../../test/linearizability/history.ts';
-import { seeded } from '../random.ts';
+import { until } from '../../test/support/condition.ts';
+import { type FaultReport, planOf, unleash } from '../../test/support/faults/nemesis.ts';
+import type { Tally } from '../../test/support/linearizability/clients.ts';
+import {
+  microseconds,
+  type Operation,
+  readHistory,
+} from '../../test/support/linearizability/history.ts';
+import { seeded } from '../../test/support/random.ts';
 import { audit, type Failover, failovers, type ReadLog, readLog } from './audit.ts';
-import { CampaignCluster, type NodeReport } from './cluster.ts';
+import { CampaignCluster, type NodeReport } from '../../test/support/faulty-cluster/cluster.ts';
 import { Crowd } from './crowd.ts';
-import { CampaignDirectory } from './directory.ts';
+import { CampaignDirectory } from '../../test/support/faulty-cluster/directory.ts';
 import { campaignFaults, faultsIn, Voters } from './faults.ts';
 import { judged } from './judging.ts';
-import type { NetworkName } from './network.ts';
+import type { NetworkName } from '../../test/support/faulty-cluster/network.ts';
 import { noticed } from './noticed.ts';
 import { Series } from './series.ts';
 

@@ -11,7 +11,7 @@
  * is null. Memory that grows and grows is seen here, and nowhere in a verdict.
  */
 import { appendFile } from 'node:fs/promises';
-import { cpuSeconds, memoryOf } from '../process-figures.ts';
+import { cpuSeconds, memoryOf } from '../../test/support/processes/process-figures.ts';
 
 const LINE_MS = 10_000;
 

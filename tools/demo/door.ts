@@ -15,7 +15,7 @@ import {
   QuorateError,
 } from '../../src/client/client.ts';
 import type { Ledger } from './ledger.ts';
-import type { Party, Tokens } from './tokens.ts';
+import type { Party, Tokens } from '../../test/support/processes/tokens.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 

@@ -9,7 +9,7 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { between, type Random, seeded, weighted } from '../random.ts';
+import { between, type Random, seeded, weighted } from '../../test/support/random.ts';
 import type { Phase, Qos } from './trace.ts';
 
 const NODES = 40;

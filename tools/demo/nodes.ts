@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { portsFrom } from '../../src/cli/cluster/ports.ts';
 import { connect } from '../../src/client/client.ts';
-import { NodeProcess } from '../node-process.ts';
+import { NodeProcess } from '../../test/support/processes/restartable-node.ts';
 import type { Json } from './door.ts';
 
 const LOOK_MS = 20;

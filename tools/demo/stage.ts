@@ -10,7 +10,7 @@ import { type DemoNode, Nodes } from './nodes.ts';
 import { Screen } from './screen.ts';
 import { Subscriber } from './subscriber.ts';
 import { Tally } from './tally.ts';
-import { drawTokens, type Tokens, writeTokens } from './tokens.ts';
+import { drawTokens, type Tokens, writeTokens } from '../../test/support/processes/tokens.ts';
 
 /** Polls parked at the nodes. */
 export const POLLS = 64;

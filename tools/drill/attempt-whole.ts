@@ -2,8 +2,8 @@
  * Runs seeds of whole nodes against the source beside it, and prints as JSON the first in which a law was
  * broken. It runs in a copy of the tree in which something was mutated.
  */
-import { drawPlan } from '../../test/simulation/whole-node/plan.ts';
-import { run } from '../../test/simulation/whole-node/run.ts';
+import { drawPlan } from '../../test/support/simulation/whole-node/plan.ts';
+import { run } from '../../test/support/simulation/whole-node/run.ts';
 import { say, trying, type Tries } from './tries.ts';
 
 const { seeds } = JSON.parse(process.argv[2] ?? '') as Tries;

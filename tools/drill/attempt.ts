@@ -5,10 +5,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RaftCore } from '../../src/protocols/raft/core/core.ts';
-import { play } from '../../test/conformance/raft/scenario.ts';
-import type { CoreMaker } from '../../test/simulation/raft-core/core-under-test.ts';
-import { drawPlan } from '../../test/simulation/raft-core/plan.ts';
-import { run } from '../../test/simulation/raft-core/run.ts';
+import { play } from '../../test/support/conformance/scenario.ts';
+import type { CoreMaker } from '../../test/support/simulation/raft-core/core-under-test.ts';
+import { drawPlan } from '../../test/support/simulation/raft-core/plan.ts';
+import { run } from '../../test/support/simulation/raft-core/run.ts';
 import { type Attempt, say, trying, type Tries } from './tries.ts';
 
 const FOLDER = join(import.meta.dirname, '../../test/conformance/raft/scenarios');

@@ -2,7 +2,7 @@
  * Bugs that other implementations of Raft, and stores built on it, shipped or were warned of: what a drill makes
  * anew. The numbers are ours and stay with their bug, so there are gaps. Each is made by a mutation that
  * names it; or it is looked for by tests, where no small patch of ours would make it; or it cannot be here, and
- * why is said. `test/tools/drill.test.ts` holds the list to that.
+ * why is said. `test/tools/drill/drill.test.ts` holds the list to that.
  *
  * Where a source is only a number, it is an issue, a pull request or a commit of that project:
  * etcd-io/etcd, etcd-io/raft, hashicorp/raft, databendlabs/openraft, bakwc/PySyncObj, tikv/tikv, tikv/raft-rs,

@@ -82,12 +82,12 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B47'],
     patches: [
       {
-        file: 'protocols/coordinator/snapshots.ts',
+        file: 'protocols/group/snapshots.ts',
         find: '    this.#taken += 1;\n    this.#lastIndex = index;',
         replace: '    this.#taken += 1;\n    this.#bytesSince = 0;\n    this.#lastIndex = index;',
       },
     ],
-    tests: ['test/protocols/coordinator/snapshots.test.ts'],
+    tests: ['test/protocols/group/snapshots.test.ts'],
   },
   {
     name: 'snapshots-are-written-at-once',
@@ -95,12 +95,12 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B54'],
     patches: [
       {
-        file: 'protocols/coordinator/snapshots.ts',
+        file: 'protocols/group/snapshots.ts',
         find: '      await this.#rest(this.#options.clock.monotonic() - began);\n',
         replace: '      if (began < 0) await this.#rest(began);\n',
       },
     ],
-    tests: ['test/protocols/coordinator/snapshots.test.ts'],
+    tests: ['test/protocols/group/snapshots.test.ts'],
   },
   {
     name: 'members-are-in-the-log-only',

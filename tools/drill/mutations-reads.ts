@@ -205,7 +205,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     bugs: ['B80'],
     patches: [
       {
-        file: 'protocols/stall-adjusted-clock.ts',
+        file: 'base/stall-adjusted-clock.ts',
         find: '    this.#skipped += gap;',
         replace: '    this.#skipped += Math.min(0, gap);',
       },

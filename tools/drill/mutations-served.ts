@@ -59,7 +59,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B78'],
     patches: [
       {
-        file: 'protocols/coordinator/answering.ts',
+        file: 'protocols/group/proposals.ts',
         find: 'return once !== undefined;',
         replace: 'return once !== null;',
       },
@@ -77,7 +77,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
         replace: '  if (isKnown(group, cursor) || cursor.index >= 0) return undefined;',
       },
     ],
-    tests: ['test/api/stream-in-cluster.test.ts'],
+    tests: ['test/api/stream/in-cluster.test.ts'],
   },
   {
     name: 'a-copy-raises-tokens-by-one',
@@ -104,7 +104,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
           "  if (point.kind === 'refused') return undefined;\n  if (point.kind === 'refused')\n    return problem(",
       },
     ],
-    tests: ['test/api/stream-in-cluster.test.ts'],
+    tests: ['test/api/stream/in-cluster.test.ts'],
   },
   {
     name: 'progress-is-ahead-of-events',
@@ -117,7 +117,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
         replace: '      covered: head,\n      head,',
       },
     ],
-    tests: ['test/api/stream.test.ts'],
+    tests: ['test/api/stream/stream.test.ts'],
   },
   {
     name: 'catching-up-repeats-an-entry',
@@ -130,7 +130,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
         replace: 'group.history.read(Math.max(1, this.#covered), {})',
       },
     ],
-    tests: ['test/api/stream.test.ts'],
+    tests: ['test/api/stream/stream.test.ts'],
   },
   {
     name: 'the-hub-reaches-too-far',
@@ -148,7 +148,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
         replace: '    let index = Math.max(after + 1, this.#first);',
       },
     ],
-    tests: ['test/api/stream.test.ts'],
+    tests: ['test/api/stream/stream.test.ts'],
   },
   {
     name: 'full-sockets-are-written-to',

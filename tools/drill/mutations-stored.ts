@@ -8,12 +8,12 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B72'],
     patches: [
       {
-        file: 'log/frame.ts',
+        file: 'log/format/frame.ts',
         find: '  if (checksum(frame.subarray(TERM_AT)) !== frame.readUInt32BE(0))',
         replace: '  if (checksum(frame.subarray(TERM_AT)) < 0)',
       },
     ],
-    tests: ['test/log/frame.test.ts', 'test/protocols/raft/wire.test.ts'],
+    tests: ['test/log/format/frame.test.ts', 'test/protocols/raft/wire.test.ts'],
   },
   {
     name: 'sealed-values-unchecked',
@@ -21,12 +21,12 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B72'],
     patches: [
       {
-        file: 'log/sealed-value.ts',
+        file: 'log/format/checked-value.ts',
         find: '  return checksum(payload, checksum(key)) === sealOf(value) ? payload : undefined;',
         replace: '  return checksum(payload, checksum(key)) >= 0 ? payload : undefined;',
       },
     ],
-    tests: ['test/log/recovery.test.ts'],
+    tests: ['test/log/recovery/recovery.test.ts'],
   },
   {
     name: 'received-snapshots-are-not-compared',
@@ -34,12 +34,12 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B72'],
     patches: [
       {
-        file: 'log/snapshot-file.ts',
+        file: 'log/snapshots/snapshot-file.ts',
         find: '    if (own.equals(digest)) await this.#seal(HELD, own);',
         replace: '    if (digest.length > 0) await this.#seal(HELD, own);',
       },
       {
-        file: 'log/snapshot-file.ts',
+        file: 'log/snapshots/snapshot-file.ts',
         find: '    return own.equals(digest);',
         replace: '    return digest.length > 0;',
       },
@@ -52,12 +52,12 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B72'],
     patches: [
       {
-        file: 'log/snapshot-file.ts',
+        file: 'log/snapshots/snapshot-file.ts',
         find: 'if (!hash.digest().equals(this.#trailer.subarray(0, SHA_BYTES))) throw',
         replace: 'if (hash.digest().length === 0) throw',
       },
     ],
-    tests: ['test/log/snapshot-file.test.ts'],
+    tests: ['test/log/snapshots/snapshot-file.test.ts'],
   },
   {
     name: 'newest-batches-may-be-gone',
@@ -65,7 +65,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'log/last-batch-marker.ts',
+        file: 'log/store/last-batch-marker.ts',
         find: '  if (newest <= batch) return;',
         replace: '  if (newest <= batch || batch >= 0) return;',
       },
@@ -77,12 +77,12 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B73'],
     patches: [
       {
-        file: 'log/recovery.ts',
+        file: 'log/recovery/recovery.ts',
         find: '  if (broken === undefined) return;',
         replace: '  if (broken === undefined || broken.batch > 0) return;',
       },
     ],
-    tests: ['test/log/recovery.test.ts'],
+    tests: ['test/log/recovery/recovery.test.ts'],
   },
   {
     name: 'damage-is-taken-for-a-torn-end',
@@ -95,7 +95,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
         replace: "  return { kind: 'torn' };",
       },
     ],
-    tests: ['test/log/damage.test.ts'],
+    tests: ['test/log/recovery/damage.test.ts'],
   },
   {
     name: 'writes-are-not-synced',
@@ -103,7 +103,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B71'],
     patches: [
       {
-        file: 'log/writer.ts',
+        file: 'log/write/writer.ts',
         find: '    await writes.write({ sync: true });',
         replace: '    await writes.write({ sync: store === undefined });',
       },
@@ -115,7 +115,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B71'],
     patches: [
       {
-        file: 'log/writer.ts',
+        file: 'log/write/writer.ts',
         find: '      const isDurable = await this.#ended(begun);',
         replace: '      work.durable.resolve();\n      const isDurable = await this.#ended(begun);',
       },
@@ -127,7 +127,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B51'],
     patches: [
       {
-        file: 'log/snapshot-file.ts',
+        file: 'log/snapshots/snapshot-file.ts',
         find: '    await this.#file.sync();\n',
         replace: '',
       },
@@ -139,7 +139,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B51'],
     patches: [
       {
-        file: 'log/snapshot-file.ts',
+        file: 'log/snapshots/snapshot-file.ts',
         find: 'await this.#seal(HELD, own);',
         replace: 'await this.#seal(FINISHED, own);',
       },
@@ -152,11 +152,11 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B51'],
     patches: [
       {
-        file: 'log/snapshot-file.ts',
+        file: 'log/snapshots/snapshot-file.ts',
         find: 'names.filter((name) => name.endsWith(UNFINISHED));',
         replace: 'names.filter((name) => name === UNFINISHED);',
       },
     ],
-    tests: ['test/log/snapshot-file.test.ts'],
+    tests: ['test/log/snapshots/snapshot-file.test.ts'],
   },
 ];

@@ -3,9 +3,9 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFailed } from 'vitest';
 import type { Problem } from '../../src/api/wire/problem.ts';
-import { temporaryFolder } from '../../test/end-to-end/folder.ts';
-import { type NodeOptions, NodeProcess } from '../../test/end-to-end/node-process.ts';
-import { releasedBuild } from '../../test/promises/released-build.ts';
+import { temporaryFolder } from '../../test/support/folder.ts';
+import { type NodeOptions, NodeProcess } from '../../test/support/processes/node-process.ts';
+import { releasedBuild } from '../../test/support/releases/released-build.ts';
 
 const MIB = 1024 * 1024;
 /** The limit of rows with this heap. */

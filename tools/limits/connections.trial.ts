@@ -8,13 +8,13 @@ import { WebSocket } from 'ws';
 import { loadConfig } from '../../src/config/config.ts';
 import { Node } from '../../src/node/node.ts';
 import { pino } from 'pino';
-import { GossipSockets } from '../../src/protocols/membership/swim/sockets.ts';
-import { temporaryFolder } from '../../test/end-to-end/folder.ts';
-import { stopNodesAfterEach, TalkingNode } from '../../test/protocols/transport/node.ts';
-import { RawPeer } from '../../test/protocols/transport/raw-peer.ts';
-import { VirtualClock } from '../../test/protocols/virtual-clock.ts';
-import { Listening } from '../../test/api/listening.ts';
-import { startNode } from '../../test/api/running-node.ts';
+import { GossipSockets } from '../../src/protocols/swim/sockets.ts';
+import { temporaryFolder } from '../../test/support/folder.ts';
+import { stopNodesAfterEach, TalkingNode } from '../../test/support/protocols/node.ts';
+import { RawPeer } from '../../test/support/protocols/raw-peer.ts';
+import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { Listening } from '../../test/support/api/listening.ts';
+import { startNode } from '../../test/support/api/running-node.ts';
 import { CappedNode, names, times } from './capped-node.ts';
 
 stopNodesAfterEach();
@@ -194,7 +194,7 @@ test('closes a connection between requests, and one that takes no answers', asyn
 });
 
 test('closes a connection that begins no TLS handshake', async () => {
-  const files = join(import.meta.dirname, '../../test/end-to-end/certificates');
+  const files = join(import.meta.dirname, '../../test/support/certificates');
   const flags = {
     DATA_DIR: await temporaryFolder(),
     P2P_PORT: '0',

@@ -3,8 +3,8 @@ import { expect, test, vi } from 'vitest';
 import { Sessions } from '../../src/api/access/sessions.ts';
 import { readTokens } from '../../src/api/access/tokens.ts';
 import { WrongTokens } from '../../src/api/access/wrong-tokens.ts';
-import { TYPE_FILTER } from '../../src/api/type-filter.ts';
-import { QUEUE_BYTES_MAX } from '../../src/log/backpressure.ts';
+import { TYPE_FILTER } from '../../src/api/validation/type-filter.ts';
+import { QUEUE_BYTES_MAX } from '../../src/log/write/backpressure.ts';
 import { ASSIGNMENTS } from '../../src/projections/assignments/assignment-table.ts';
 import { GROUPS } from '../../src/projections/groups/group-table.ts';
 import { HISTORIES } from '../../src/projections/machine/histories.ts';
@@ -14,19 +14,13 @@ import {
   GroupReturns,
   type ReturnOptions,
   type SharedGroup,
-} from '../../src/protocols/coordinator/group-returns.ts';
-import { LeaderWait } from '../../src/protocols/coordinator/leader-wait.ts';
+} from '../../src/protocols/hosting/group-returns.ts';
+import { LeaderWait } from '../../src/protocols/group/leader-wait.ts';
 import { Complaints } from '../../src/protocols/transport/complaints.ts';
-import { QueueWorld } from '../../test/projections/work-queue/queue-world.ts';
-import {
-  add,
-  asked,
-  hosted,
-  levelDisk,
-  sumOf,
-} from '../../test/protocols/coordinator/hosted-group.ts';
-import { type Hosting, LocalGroups } from '../../test/protocols/coordinator/local-groups.ts';
-import { VirtualClock } from '../../test/protocols/virtual-clock.ts';
+import { QueueWorld } from '../../test/support/projections/queue-world.ts';
+import { add, asked, hosted, levelDisk, sumOf } from '../../test/support/protocols/hosted-group.ts';
+import { type Hosting, LocalGroups } from '../../test/support/protocols/local-groups.ts';
+import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { names, times } from './capped-node.ts';
 
 function newWorld(): QueueWorld {

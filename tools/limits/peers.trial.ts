@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { portsFrom } from '../../src/cli/cluster/ports.ts';
-import { GossipSockets } from '../../src/protocols/membership/swim/sockets.ts';
-import { stopNodesAfterEach, TalkingNode } from '../../test/protocols/transport/node.ts';
-import { VirtualClock } from '../../test/protocols/virtual-clock.ts';
+import { GossipSockets } from '../../src/protocols/swim/sockets.ts';
+import { stopNodesAfterEach, TalkingNode } from '../../test/support/protocols/node.ts';
+import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { CappedNode, type Command, LIMIT_BYTES, times } from './capped-node.ts';
 
 stopNodesAfterEach();

@@ -1,17 +1,17 @@
 /** What can be simulated: whole nodes, or the cores of one Raft group. */
 import { RaftCore } from '../../src/protocols/raft/core/core.ts';
-import type { CoreMaker } from '../../test/simulation/raft-core/core-under-test.ts';
-import * as cores from '../../test/simulation/raft-core/plan.ts';
-import { run as runCores } from '../../test/simulation/raft-core/run.ts';
-import { shrink as shrinkCores } from '../../test/simulation/raft-core/shrink.ts';
-import type { Violation } from '../../test/simulation/raft-core/laws.ts';
-import type { Wanted as WantedOf } from '../../test/simulation/plan-in-common.ts';
-import type { Figures } from '../../test/simulation/story.ts';
-import { told as toldCores } from '../../test/simulation/raft-core/trouble.ts';
-import * as wholeNodes from '../../test/simulation/whole-node/plan.ts';
-import { run as runNodes } from '../../test/simulation/whole-node/run.ts';
-import { toldStory } from '../../test/simulation/shrinking.ts';
-import { shrink as shrinkNodes } from '../../test/simulation/whole-node/shrink.ts';
+import type { CoreMaker } from '../../test/support/simulation/raft-core/core-under-test.ts';
+import * as cores from '../../test/support/simulation/raft-core/plan.ts';
+import { run as runCores } from '../../test/support/simulation/raft-core/run.ts';
+import { shrink as shrinkCores } from '../../test/support/simulation/raft-core/shrink.ts';
+import type { Violation } from '../../test/support/simulation/raft-core/laws.ts';
+import type { Wanted as WantedOf } from '../../test/support/simulation/plan-in-common.ts';
+import type { Figures } from '../../test/support/simulation/story.ts';
+import { told as toldCores } from '../../test/support/simulation/raft-core/trouble.ts';
+import * as wholeNodes from '../../test/support/simulation/whole-node/plan.ts';
+import { run as runNodes } from '../../test/support/simulation/whole-node/run.ts';
+import { toldStory } from '../../test/support/simulation/shrinking.ts';
+import { shrink as shrinkNodes } from '../../test/support/simulation/whole-node/shrink.ts';
 
 export type Wanted = WantedOf;
 

@@ -1,7 +1,7 @@
 /** What the nodes of a soak take: one sample a minute, printed and kept. */
 import type { Client } from '../../src/client/client.ts';
 import type { Nodes } from '../demo/nodes.ts';
-import { memoryOf } from '../process-figures.ts';
+import { memoryOf } from '../../test/support/processes/process-figures.ts';
 import type { Workers } from './workers.ts';
 
 export interface Sample {

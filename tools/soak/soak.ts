@@ -15,7 +15,7 @@ import { MEMBERSHIP_MODES } from '../../src/config/membership.ts';
 import { Nodes } from '../demo/nodes.ts';
 import { claimLines } from '../demo/summary.ts';
 import { Screen } from '../demo/screen.ts';
-import { drawTokens, type Tokens, writeTokens } from '../demo/tokens.ts';
+import { drawTokens, type Tokens, writeTokens } from '../../test/support/processes/tokens.ts';
 import { fleetClaims } from './claims.ts';
 import { Samples } from './samples.ts';
 import { Workers } from './workers.ts';

@@ -1,8 +1,8 @@
 /** Machines of a fleet: each a `quorate worker` with a name of its own, that is busy for a second with each item. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { PROGRAM } from '../node-process.ts';
-import { memoryOf } from '../process-figures.ts';
+import { PROGRAM } from '../../test/support/processes/restartable-node.ts';
+import { memoryOf } from '../../test/support/processes/process-figures.ts';
 
 const COMMAND = ['sh', '-c', 'sleep 1; echo "{}"'];
 

@@ -10,10 +10,10 @@
  * A node without tokens admits everybody, and listens on loopback only.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Clock } from '../../log/time.ts';
+import type { Clock } from '../../base/time.ts';
 import type { Role } from '../../projections/machine/projection.ts';
 import { problem, type Problem } from '../wire/problem.ts';
-import { fromThisMachine, type JudgeHost } from '../rest/host.ts';
+import { fromThisMachine, type JudgeHost } from './host.ts';
 import { type Caller, LOCAL_CALLER, permits } from './roles.ts';
 import { Sessions } from './sessions.ts';
 import { type Credential, type Known, TokenTable } from './tokens.ts';

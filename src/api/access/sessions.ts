@@ -10,8 +10,8 @@
  * ended at it, up to a limit; at other nodes a stolen cookie is good until its end.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { Clock } from '../../log/time.ts';
-import { Recent } from './recent.ts';
+import type { Clock } from '../../base/time.ts';
+import { Recent } from '../../base/lru-map.ts';
 
 const COOKIE = 'quorate_session';
 export const SESSION_SECONDS = 12 * 60 * 60;

@@ -14,7 +14,7 @@
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
-import { syntaxSlip } from '../wire/json-slips.ts';
+import { syntaxSlip } from '../../base/json-errors.ts';
 import { OWN_ACTORS, ROLES } from './roles.ts';
 
 /** More would be slow to read each time the file changes. */

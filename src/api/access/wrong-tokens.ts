@@ -5,8 +5,8 @@
  * Tokens that this address used before are accepted all the while: behind a proxy, or a router of a site, all
  * machines have one address, and one worker with an old token must not stop the others.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
-import { Recent } from './recent.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import { Recent } from '../../base/lru-map.ts';
 
 const FREE = 10;
 const WAIT_MS_MIN = 1_000;

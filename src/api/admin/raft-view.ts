@@ -3,13 +3,13 @@
  * a person asks next: who follows how far behind, over which links, why there was an election, how punctual
  * this process is.
  */
-import type { Member } from '../../log/members.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import type { HostingStatus } from '../../protocols/coordinator/groups.ts';
+import type { Member } from '../../log/format/members.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import type { HostingStatus } from '../../protocols/hosting/groups.ts';
 import type { EngineReport, EngineStatus } from '../../protocols/engine.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
-import type { ServedNode } from '../served-node.ts';
-import { partOf, removalOf } from './part-taken.ts';
+import type { ServedNode } from '../state/served-node.ts';
+import { partOf, removalOf } from '../state/node-role.ts';
 
 /** What of an engine's report is shown as it is; null where an engine has no such thing. */
 const REPORTED = [

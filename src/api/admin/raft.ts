@@ -5,17 +5,24 @@
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import type { ChangeRefusal, Configuration, ConfigurationChange } from '../../protocols/engine.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import { Snapshots } from '../responses/log.ts';
 import { INDEX } from '../responses/parts.ts';
 import { GroupRaftStatus, Membership, RaftStatus } from '../responses/raft.ts';
 import { invalid, problem, type Problem, type ProblemCode } from '../wire/problem.ts';
-import { answeredWithin } from './deadline.ts';
-import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
-import { WRITE } from './fields.ts';
-import { staleness, unknownGroup } from './query.ts';
+import { answeredWithin } from '../../base/deadline.ts';
+import {
+  type Endpoint,
+  type Incoming,
+  ok,
+  refusal,
+  type Reply,
+  type Serving,
+} from '../endpoint/endpoint.ts';
+import { WRITE } from '../endpoint/fields.ts';
+import { staleness, unknownGroup } from '../endpoint/query.ts';
 import { groupView, raftView } from './raft-view.ts';
-import { readBody, readPart, together } from './request.ts';
+import { readBody, readPart, together } from '../endpoint/request.ts';
 
 const GROUP_LENGTH_MAX = 255;
 const GROUP = z.string().min(1).max(GROUP_LENGTH_MAX).optional();

@@ -4,8 +4,8 @@
  */
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
-import type { ServedNode } from '../served-node.ts';
-import { removalOf, wordsOfRemoval } from './part-taken.ts';
+import type { ServedNode } from '../state/served-node.ts';
+import { removalOf, wordsOfRemoval } from '../state/node-role.ts';
 
 export interface ReadinessOptions {
   /** Counts a node as ready although a full disk or full memory makes it refuse new work. */

@@ -8,8 +8,15 @@ import { z } from 'zod';
 import { Ready } from '../responses/log.ts';
 import { Alive, Health, Status } from '../responses/service.ts';
 import { problem } from '../wire/problem.ts';
-import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
-import { partOf } from './part-taken.ts';
+import {
+  type Endpoint,
+  type Incoming,
+  ok,
+  refusal,
+  type Reply,
+  type Serving,
+} from '../endpoint/endpoint.ts';
+import { partOf } from '../state/node-role.ts';
 import { unreadiness } from './readiness.ts';
 import { gatherStatus, leaderOf, uptimeSeconds } from './status.ts';
 

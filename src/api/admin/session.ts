@@ -8,11 +8,11 @@ import {
   refusal,
   type Reply,
   type Serving,
-} from '../rest/endpoint.ts';
-import { readBody, together } from '../rest/request.ts';
-import type { Access, Asking } from './access.ts';
-import type { Caller } from './roles.ts';
-import { ROLE } from './tokens.ts';
+} from '../endpoint/endpoint.ts';
+import { readBody, together } from '../endpoint/request.ts';
+import type { Access, Asking } from '../access/access.ts';
+import type { Caller } from '../access/roles.ts';
+import { ROLE } from '../access/tokens.ts';
 
 const PATH = '/v1/session';
 

@@ -9,11 +9,11 @@
  * The node does not check the content. After the last part, the reader compares the whole with the sha-256.
  */
 import { z } from 'zod';
-import { writeUint64 } from '../../log/integer.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import { content, type Endpoint, type Reply } from './endpoint.ts';
-import { INDEX } from './fields.ts';
-import { type Asked, longQuery, notFound } from './query.ts';
+import { writeUint64 } from '../../log/format/integer.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { content, type Endpoint, type Reply } from '../endpoint/endpoint.ts';
+import { INDEX } from '../endpoint/fields.ts';
+import { type Asked, longQuery, notFound } from '../endpoint/query.ts';
 
 const PART_BYTES_MAX = 4 * 1024 * 1024;
 const HEAD_BYTES = 16;

@@ -2,15 +2,15 @@
  * What `/status` shows: everything a person asks first. It may be slow, and parts of it may fail; each part
  * is gathered by itself, and a part that throws or takes too long says so in its own place.
  */
-import type { Identity } from '../../log/identity.ts';
-import type { RecoveryReport } from '../../log/opening.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import { loopsOf } from '../background-loops.ts';
-import type { ServedNode } from '../served-node.ts';
-import { alivePeers, hasQuorum, quorumOf } from '../source/alive.ts';
-import { swimRaftOf } from '../source/swim-raft.ts';
-import { answeredWithin } from './deadline.ts';
-import { partOf, removalOf } from './part-taken.ts';
+import type { Identity } from '../../log/store/identity.ts';
+import type { RecoveryReport } from '../../log/recovery/open.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { loopsOf } from '../state/background-loops.ts';
+import type { ServedNode } from '../state/served-node.ts';
+import { alivePeers, hasQuorum, quorumOf } from '../state/alive.ts';
+import { swimRaftOf } from './swim-raft.ts';
+import { answeredWithin } from '../../base/deadline.ts';
+import { partOf, removalOf } from '../state/node-role.ts';
 
 /** How long one part is waited for. */
 const PART_MS_MAX = 2000;

@@ -1,9 +1,9 @@
 /** The member `swim_raft` of `/status`: how nodes find each other and how they agree. */
 import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
 import { workStats } from '../../projections/work-queue/queries.ts';
-import { byNode } from '../../protocols/membership/swim/gossip-detector.ts';
-import { leaderAddress } from '../rest/raft-view.ts';
-import type { ServedNode } from '../served-node.ts';
+import { byNode } from '../../protocols/fleet/gossip-detector.ts';
+import { leaderAddress } from './raft-view.ts';
+import type { ServedNode } from '../state/served-node.ts';
 
 export function swimRaftOf(node: ServedNode): object {
   const { main, swim } = node;

@@ -2,13 +2,20 @@
 import { z } from 'zod';
 import type { Finished, UpgradeStatus } from '../../protocols/upgrade/upgrade.ts';
 import { upgradeAlone } from '../../protocols/upgrade/upgrades.ts';
-import type { ServedNode, Upgrading } from '../served-node.ts';
+import type { ServedNode, Upgrading } from '../state/served-node.ts';
 import { Upgrade } from '../responses/upgrade.ts';
 import { problem } from '../wire/problem.ts';
-import { answeredWithin } from './deadline.ts';
-import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
-import { WRITE } from './fields.ts';
-import { readPart, together } from './request.ts';
+import { answeredWithin } from '../../base/deadline.ts';
+import {
+  type Endpoint,
+  type Incoming,
+  ok,
+  refusal,
+  type Reply,
+  type Serving,
+} from '../endpoint/endpoint.ts';
+import { WRITE } from '../endpoint/fields.ts';
+import { readPart, together } from '../endpoint/request.ts';
 
 /** A node alone has nobody to ask. */
 function upgradeOf({ peering, nodeId, version, clock, main }: ServedNode): Upgrading {

@@ -6,11 +6,11 @@ import { z } from 'zod';
 import { assignmentStatistics } from '../../projections/assignments/assignment-queries.ts';
 import { listWork, type WorkView, workView } from '../../projections/work-queue/queries.ts';
 import { STATUSES } from '../../projections/work-queue/work-table.ts';
-import { ok, refusal } from '../rest/endpoint.ts';
-import { ITEMS_BYTES_MAX } from '../rest/list.ts';
-import { now } from '../rest/query.ts';
-import { WORK } from '../rest/work.ts';
-import type { ServedNode } from '../served-node.ts';
+import { ok, refusal } from '../endpoint/endpoint.ts';
+import { ITEMS_BYTES_MAX } from '../endpoint/list.ts';
+import { now } from '../endpoint/query.ts';
+import { WORK } from '../routes/work.ts';
+import type { ServedNode } from '../state/served-node.ts';
 import { problem } from '../wire/problem.ts';
 import {
   JobCancelledOld,

@@ -1,10 +1,10 @@
 /** `/raft/lock/{name}`: locks of the source systems, which belong to the node that is asked. */
 import { z } from 'zod';
 import { lockView } from '../../projections/locks/lock-queries.ts';
-import { ok, type Reply } from '../rest/endpoint.ts';
-import { INDEX } from '../rest/fields.ts';
-import { LOCKS } from '../rest/locks.ts';
-import { now } from '../rest/query.ts';
+import { ok, type Reply } from '../endpoint/endpoint.ts';
+import { INDEX } from '../endpoint/fields.ts';
+import { LOCKS } from '../routes/locks.ts';
+import { now } from '../endpoint/query.ts';
 import type { Problem } from '../wire/problem.ts';
 import { LockedOld, UnlockedOld } from './answers.ts';
 import { relayAsHolder } from './named-holder.ts';

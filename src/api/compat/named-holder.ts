@@ -1,8 +1,8 @@
 /** Scripts of the source systems name a holder instead of sending its fencing token. This module finds that token. */
 import type { Reading, ReadonlyTables } from '../../projections/machine/projection.ts';
-import { type Endpoint, refusal, type Reply } from '../rest/endpoint.ts';
-import { WRITE } from '../rest/fields.ts';
-import { now, staleness } from '../rest/query.ts';
+import { type Endpoint, refusal, type Reply } from '../endpoint/endpoint.ts';
+import { WRITE } from '../endpoint/fields.ts';
+import { now, staleness } from '../endpoint/query.ts';
 import { type Fields, relay } from './source-route.ts';
 
 const CURRENT = { consistency: 'linearizable', timeout: WRITE.timeout.parse(undefined) } as const;

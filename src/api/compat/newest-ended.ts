@@ -4,8 +4,8 @@
  * Their index rises with time and is walked upwards only. So it is entered a second before now, then four
  * seconds, then sixteen, until enough items lie behind the entrance.
  */
-import type { IndexKey } from '../../projections/machine/ordered-index.ts';
-import type { ReadonlyTable } from '../../projections/machine/table.ts';
+import type { IndexKey } from '../../projections/tables/ordered-index.ts';
+import type { ReadonlyTable } from '../../projections/tables/table.ts';
 import type { Status, WorkRow } from '../../projections/work-queue/work-table.ts';
 
 /** Items that are looked at for a status; older ones are not found. */

@@ -1,12 +1,12 @@
 /** Routes about nodes: GPUs, background loops, the health of the cluster, metrics. */
-import { gpuPower, gpuPowers } from '../../projections/gpu-power.ts';
+import { gpuPower, gpuPowers } from '../../projections/placement/gpu-power.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { listNodes } from '../../projections/nodes/node-queries.ts';
 import { NODES_MAX } from '../../projections/nodes/node-table.ts';
-import { isTroubled, type LoopLine, loopsOf } from '../background-loops.ts';
-import { content, ok } from '../rest/endpoint.ts';
-import type { ServedNode } from '../served-node.ts';
-import { alivePeers } from './alive.ts';
+import { isTroubled, type LoopLine, loopsOf } from '../state/background-loops.ts';
+import { content, ok } from '../endpoint/endpoint.ts';
+import type { ServedNode } from '../state/served-node.ts';
+import { alivePeers } from '../state/alive.ts';
 import { ClusterHealthOld, GpuRankingsOld, LoopHealthOld, LoopsOld } from './answers.ts';
 import { seconds, sourceRoute, type SourceRoute } from './source-route.ts';
 

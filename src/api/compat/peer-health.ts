@@ -10,7 +10,7 @@
 import { listNodes } from '../../projections/nodes/node-queries.ts';
 import type { NodeRow } from '../../projections/nodes/node-table.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
-import type { ServedNode } from '../served-node.ts';
+import type { ServedNode } from '../state/served-node.ts';
 import { seconds } from './source-route.ts';
 
 /** Nodes of the fleet that are shown; `GET /v1/nodes` lists all. */

@@ -13,7 +13,7 @@
  */
 import { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
-import { inexactNumbers, misreadIn } from '../misread.ts';
+import { inexactNumbers, misreadIn } from '../validation/lossy-input.ts';
 import { problem, type ProblemCode } from '../wire/problem.ts';
 import {
   type Endpoint,
@@ -22,8 +22,8 @@ import {
   refusal,
   type Reply,
   type Serving,
-} from '../rest/endpoint.ts';
-import { readBody, readPart, type Read, together } from '../rest/request.ts';
+} from '../endpoint/endpoint.ts';
+import { readBody, readPart, type Read, together } from '../endpoint/request.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

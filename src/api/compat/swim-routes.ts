@@ -2,13 +2,13 @@
 import { z } from 'zod';
 import { MEMBERSHIP_MODES, SWIM_PORT } from '../../config/membership.ts';
 import type { NodeState } from '../../projections/nodes/node-table.ts';
-import { PROBE_INTERVALS } from '../../protocols/membership/swim/core/swim.ts';
+import { PROBE_INTERVALS } from '../../protocols/swim/core/swim.ts';
 import { COUNT } from '../responses/parts.ts';
-import { ok } from '../rest/endpoint.ts';
-import type { ServedNode, ServedSwim } from '../served-node.ts';
+import { ok } from '../endpoint/endpoint.ts';
+import type { ServedNode, ServedSwim } from '../state/served-node.ts';
 import { SECONDS } from './answers.ts';
 import { seconds, sourceRoute, type SourceRoute } from './source-route.ts';
-import { memberCounts, type SeenNode, seenNodes } from './swim-raft.ts';
+import { memberCounts, type SeenNode, seenNodes } from '../admin/swim-raft.ts';
 
 const ALIVE = COUNT.describe('Nodes that are alive.');
 const SUSPECTED = COUNT.describe('Nodes that may be dead.');

@@ -3,10 +3,10 @@ import { z } from 'zod';
 import { WORK as WORK_TABLE } from '../../projections/work-queue/work-table.ts';
 import { workStats } from '../../projections/work-queue/queries.ts';
 import { allWebhooks } from '../../projections/webhooks/outbox.ts';
-import { ok, refusal, type Reply } from '../rest/endpoint.ts';
-import { QUEUES } from '../rest/queues.ts';
-import { COMMANDS } from '../rest/commands.ts';
-import type { ServedNode } from '../served-node.ts';
+import { ok, refusal, type Reply } from '../endpoint/endpoint.ts';
+import { QUEUES } from '../routes/queues.ts';
+import { COMMANDS } from '../routes/commands.ts';
+import type { ServedNode } from '../state/served-node.ts';
 import { invalid } from '../wire/problem.ts';
 import { peerHealth } from './peer-health.ts';
 import {

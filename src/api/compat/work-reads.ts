@@ -16,11 +16,11 @@ import {
   WORK as WORK_TABLE,
   type WorkRow,
 } from '../../projections/work-queue/work-table.ts';
-import { ok } from '../rest/endpoint.ts';
-import { ITEMS_BYTES_MAX } from '../rest/list.ts';
-import { now } from '../rest/query.ts';
-import { leaderAddress } from '../rest/raft-view.ts';
-import type { ServedNode } from '../served-node.ts';
+import { ok } from '../endpoint/endpoint.ts';
+import { ITEMS_BYTES_MAX } from '../endpoint/list.ts';
+import { now } from '../endpoint/query.ts';
+import { leaderAddress } from '../admin/raft-view.ts';
+import type { ServedNode } from '../state/served-node.ts';
 import {
   HistoryOld,
   NodeWorkOld,

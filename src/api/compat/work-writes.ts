@@ -1,11 +1,11 @@
 /** The routes below `/work` that change the queue: add, claim, start, complete, fail, cancel. */
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import { parseList } from '../wire/quantities.ts';
+import { parseList } from '../../base/quantities.ts';
 import { type WorkView, workView } from '../../projections/work-queue/queries.ts';
-import { type Endpoint, refusal, type Reply } from '../rest/endpoint.ts';
-import { EMPTY_BODY } from '../rest/exact-request.ts';
-import { WORK } from '../rest/work.ts';
+import { type Endpoint, refusal, type Reply } from '../endpoint/endpoint.ts';
+import { EMPTY_BODY } from '../endpoint/exact-request.ts';
+import { WORK } from '../routes/work.ts';
 import { invalid } from '../wire/problem.ts';
 import { BatchAddedOld, BatchClaimedOld, ClaimedOld, done, WorkAddedOld } from './answers.ts';
 import { relayAsHolder } from './named-holder.ts';

@@ -1,7 +1,7 @@
 /** The body of a request: from the bytes that came to the JSON that they say. */
 import { isUtf8 } from 'node:buffer';
 import { gunzipSync } from 'node:zlib';
-import { type JsonRead, readJson } from '../wire/json.ts';
+import { type JsonRead, readJson } from '../../base/json.ts';
 import { invalid, problem, type Problem } from '../wire/problem.ts';
 import { type Body, BODY_BYTES_MAX } from './endpoint.ts';
 

@@ -4,14 +4,14 @@
  */
 import type { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import type { Access } from '../access/access.ts';
 import type { Caller } from '../access/roles.ts';
-import type { AppliedIndex } from '../applied-index.ts';
-import type { Metrics } from '../metrics.ts';
-import type { ParkedClaims } from '../parked-claims.ts';
-import type { ServedNode } from '../served-node.ts';
-import type { JsonRead } from '../wire/json.ts';
+import type { AppliedIndex } from '../state/applied-index.ts';
+import type { Metrics } from '../metrics/metrics.ts';
+import type { ParkedClaims } from '../state/parked-claims.ts';
+import type { ServedNode } from '../state/served-node.ts';
+import type { JsonRead } from '../../base/json.ts';
 import type { Problem, ProblemCode } from '../wire/problem.ts';
 
 /** The largest body; beyond it 413 `too-large`, whatever the route. */

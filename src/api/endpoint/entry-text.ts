@@ -9,13 +9,13 @@
  *
  * `path` answers the whole entry. Members go from the largest on, until the rest fits.
  */
-import { decodeEntry, type Entry } from '../../log/command.ts';
+import { decodeEntry, type Entry } from '../../log/format/command.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
 import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
-import type { RecordedEntry } from '../../protocols/coordinator/history.ts';
-import { pointerTo } from '../faults.ts';
-import { type EntryJson, entryJson, type LeftOut } from './entry.ts';
-import { FRAME_BYTES_MAX } from './json.ts';
+import type { RecordedEntry } from '../../protocols/group/history.ts';
+import { pointerTo } from '../validation/field-errors.ts';
+import { type EntryJson, entryJson, type LeftOut } from '../wire/entry.ts';
+import { FRAME_BYTES_MAX } from '../../base/json.ts';
 
 /** Bytes of an entry in a stream: a frame names its place besides. */
 export const ENTRY_BYTES_MAX = FRAME_BYTES_MAX - 1024;

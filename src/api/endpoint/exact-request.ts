@@ -1,8 +1,8 @@
-/** Requests that would be misread are refused with the cause: a part that nothing reads, or a body with a loss (`misread.ts`). */
+/** Requests that would be misread are refused with the cause: a part that nothing reads, or a body with a loss (`lossy-input.ts`). */
 import { z } from 'zod';
-import { below, shown } from '../faults.ts';
-import { inexactNumbers, misreadIn } from '../misread.ts';
-import { outlineOf } from '../outline.ts';
+import { below, shown } from '../validation/field-errors.ts';
+import { inexactNumbers, misreadIn } from '../validation/lossy-input.ts';
+import { outlineOf } from '../validation/outline.ts';
 import { invalid, type RequestFault } from '../wire/problem.ts';
 import { type Endpoint, type Incoming, refusal } from './endpoint.ts';
 import { isObject, readPart } from './request.ts';

@@ -1,6 +1,6 @@
 /** Schemas of what stands in queries and headers, where everything is text. */
 import { z } from 'zod';
-import { parseDuration } from '../wire/quantities.ts';
+import { parseDuration } from '../../base/quantities.ts';
 
 /** The group that every node has. */
 export const MAIN = 'main';

@@ -1,7 +1,7 @@
 /**
  * Lists: pages of at most `limit` items, and of LIST_BYTES_MAX, with a cursor to go on from; null when there is no more.
  */
-import type { Page, PageRequest } from '../../projections/machine/page.ts';
+import type { Page, PageRequest } from '../../projections/tables/page.ts';
 import { content, JSON_TYPE, ok, type Reply } from './endpoint.ts';
 import { CURSOR, cursorOf, LIMIT } from './fields.ts';
 

@@ -1,10 +1,10 @@
 /** Reads on a websocket, each held against the role of the client whose connection it is. */
 import type { Role } from '../../projections/machine/projection.ts';
-import { type Endpoint, refusal, type Shared } from '../rest/endpoint.ts';
-import type { Query } from '../rest/query.ts';
-import { type AskPath, queryRouter } from '../rest/query-router.ts';
-import { authorize } from './access.ts';
-import type { Caller } from './roles.ts';
+import { type Endpoint, refusal, type Shared } from './endpoint.ts';
+import type { Query } from './query.ts';
+import { type AskPath, queryRouter } from './query-router.ts';
+import { authorize } from '../access/access.ts';
+import type { Caller } from '../access/roles.ts';
 
 export type ReadsOf = (caller: Caller) => AskPath;
 

@@ -2,22 +2,22 @@
  * The door every command of a client goes through, whatever it came in by: known here, meant for clients,
  * valid. And the way back: an answer becomes an object on the wire, or a problem.
  */
-import type { Fact, Outcome } from '../projections/machine/outcome.ts';
-import type { CommandRule } from '../projections/machine/projection.ts';
-import { rulesInForce } from '../projections/machine/rules.ts';
-import { isKeysFull } from '../projections/machine/sessions.ts';
-import type { Answer } from '../protocols/coordinator/answer.ts';
-import { nodesBehind } from '../protocols/upgrade/upgrade.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
-import { authorize } from './access/access.ts';
-import type { Caller } from './access/roles.ts';
-import type { Locate } from './faults.ts';
-import { misreadIn } from './misread.ts';
-import { type Bounds, parse } from './parsing.ts';
+import type { Fact, Outcome } from '../../projections/machine/outcome.ts';
+import type { CommandRule } from '../../projections/machine/projection.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
+import { isKeysFull } from '../../projections/machine/sessions.ts';
+import type { Answer } from '../../protocols/group/answer.ts';
+import { nodesBehind } from '../../protocols/upgrade/upgrade.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { authorize } from '../access/access.ts';
+import type { Caller } from '../access/roles.ts';
+import type { Locate } from '../validation/field-errors.ts';
+import { misreadIn } from '../validation/lossy-input.ts';
+import { type Bounds, parse } from '../validation/parse.ts';
 import { explained, explainedResults, namedFields } from './remedies.ts';
 import { sealed } from './sealing.ts';
-import { type OutcomeJson, outcomeJson } from './wire/entry.ts';
-import { invalid, problem, type Problem, type ProblemCode } from './wire/problem.ts';
+import { type OutcomeJson, outcomeJson } from '../wire/entry.ts';
+import { invalid, problem, type Problem, type ProblemCode } from '../wire/problem.ts';
 
 export type Prepared =
   | {

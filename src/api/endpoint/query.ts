@@ -12,11 +12,11 @@
  */
 import { z } from 'zod';
 import type { Reading, Role } from '../../projections/machine/projection.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import type { Waited } from '../applied-index.ts';
-import { historyHeader } from '../history.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import type { Waited } from '../state/applied-index.ts';
+import { historyHeader } from '../wire/history.ts';
 import { problem, type Problem, type ProblemCode } from '../wire/problem.ts';
-import { answeredWithin } from './deadline.ts';
+import { answeredWithin } from '../../base/deadline.ts';
 import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
 import { READ } from './fields.ts';
 import { readPart, together } from './request.ts';

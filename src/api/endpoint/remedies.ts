@@ -9,8 +9,8 @@
  * The recorded text is part of the digest of the log, so it can change only with a rules version. These texts can change at
  * any time.
  */
-import type { Command } from '../log/command.ts';
-import type { Outcome, Refusal, RefusalCode } from '../projections/machine/outcome.ts';
+import type { Command } from '../../log/format/command.ts';
+import type { Outcome, Refusal, RefusalCode } from '../../projections/machine/outcome.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 type Refused = Pick<Refusal, 'code' | 'detail' | 'about'>;

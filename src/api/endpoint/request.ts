@@ -2,8 +2,8 @@
  * Reads a request with the schemas of its endpoint: everything it got wrong is told at once.
  */
 import type { z } from 'zod';
-import { below, malformed } from '../faults.ts';
-import { parse, parseQuery, type Read } from '../parsing.ts';
+import { below, malformed } from '../validation/field-errors.ts';
+import { parse, parseQuery, type Read } from '../validation/parse.ts';
 import { invalid, type Problem, type RequestFault } from '../wire/problem.ts';
 import type { Body, Incoming } from './endpoint.ts';
 

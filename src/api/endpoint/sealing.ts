@@ -8,14 +8,14 @@
  * No fault quotes what the caller sent.
  */
 import { urlToHttpOptions } from 'node:url';
-import { type NewWebhook, PUT_WEBHOOK } from '../projections/webhooks/webhooks.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
-import { type AllowList, refusalOfUrl } from '../protocols/webhooks/allow-list.ts';
-import type { Keyring } from '../protocols/webhooks/keyring.ts';
-import { isSigningSecret } from '../protocols/webhooks/message.ts';
-import type { Locate } from './faults.ts';
+import { type NewWebhook, PUT_WEBHOOK } from '../../projections/webhooks/webhooks.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { type AllowList, refusalOfUrl } from '../../protocols/webhooks/allow-list.ts';
+import type { Keyring } from '../../protocols/webhooks/keyring.ts';
+import { isSigningSecret } from '../../protocols/webhooks/message.ts';
+import type { Locate } from '../validation/field-errors.ts';
 import type { Prepared } from './proposal.ts';
-import { invalid, problem } from './wire/problem.ts';
+import { invalid, problem } from '../wire/problem.ts';
 
 export interface Sealing {
   readonly keyring: Keyring;

@@ -1,12 +1,12 @@
 /** How a reply leaves: with the headers every reply has, and problems naming the request they answer. */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { ByteBudget } from '../../protocols/coordinator/byte-budget.ts';
-import type { ServedNode } from '../served-node.ts';
-import { refusalOfRead } from '../untaken.ts';
+import type { ByteBudget } from '../../base/byte-budget.ts';
+import type { ServedNode } from '../state/served-node.ts';
+import { refusalOfRead } from './untaken.ts';
 import { LONG_LENGTH, offHeap } from '../wire/off-heap.ts';
 import { PROBLEM_TYPE, type Problem } from '../wire/problem.ts';
 import { refusal, type Reply } from './endpoint.ts';
-import { historyHeader } from '../history.ts';
+import { historyHeader } from '../wire/history.ts';
 
 /** The path of a request, without its query. */
 export function pathOf({ url }: FastifyRequest): string {

@@ -9,7 +9,7 @@
 import { z } from 'zod';
 import { liveGroup, liveGroupNamed } from '../../projections/groups/group-table.ts';
 import { tokenOffset } from '../../projections/machine/histories.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { type Incoming, refusal, type Reply, type Serving } from './endpoint.ts';
 import { COUNT, MAIN } from './fields.ts';

@@ -1,6 +1,6 @@
 /** Long answers to reads are refused, over HTTP and on websockets, while the clients of a node leave too much untaken. */
-import { type ByteBudget, inMib } from '../protocols/coordinator/byte-budget.ts';
-import { problem, type Problem } from './wire/problem.ts';
+import { type ByteBudget, inMib } from '../../base/byte-budget.ts';
+import { problem, type Problem } from '../wire/problem.ts';
 
 /** Metrics and status must get through while other clients hold the node up. */
 const ALWAYS_SENT_LENGTH = 256 * 1024;

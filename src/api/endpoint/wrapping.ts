@@ -4,7 +4,7 @@
  */
 import type { z } from 'zod';
 import type { ItemResult } from '../../projections/work-queue/adding.ts';
-import type { Answered } from '../proposal.ts';
+import type { Answered } from './proposal.ts';
 import { problem } from '../wire/problem.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;

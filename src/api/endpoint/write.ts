@@ -13,20 +13,20 @@
  * conditional on the index of the last change of what it names.
  */
 import { z } from 'zod';
-import type { Command, RetryMark } from '../../log/command.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import type { Command, RetryMark } from '../../log/format/command.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
-import { fieldsOf } from '../remedies.ts';
+import { fieldsOf } from './remedies.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
-import type { Answer } from '../../protocols/coordinator/answer.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
+import type { Answer } from '../../protocols/group/answer.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
-import { type Locate, pointerTo } from '../faults.ts';
-import { fingerprint } from '../fingerprint.ts';
-import { answered, type Answered, commitUnknown, ledTo, prepare } from '../proposal.ts';
+import { type Locate, pointerTo } from '../validation/field-errors.ts';
+import { fingerprint } from './fingerprint.ts';
+import { answered, type Answered, commitUnknown, ledTo, prepare } from './proposal.ts';
 import { problem, type ProblemCode } from '../wire/problem.ts';
-import { parseSessionKey } from '../wire/session-key.ts';
-import { answeredWithin } from './deadline.ts';
+import { parseSessionKey } from '../../base/session-key.ts';
+import { answeredWithin } from '../../base/deadline.ts';
 import {
   type Body,
   type Endpoint,
@@ -38,7 +38,7 @@ import {
   type Serving,
 } from './endpoint.ts';
 import { MAIN, WRITE, WRITE_HEADERS } from './fields.ts';
-import { inMeantGroup, type Meant, MEANT_IN_QUERY, namesIn } from './meant-group.ts';
+import { inMeantGroup, type Meant, MEANT_IN_QUERY, namesIn } from './target-group.ts';
 import { objectIn, readPart, together } from './request.ts';
 import { type Fields, UNWRAPPED, type Wrapping } from './wrapping.ts';
 

@@ -1,14 +1,14 @@
 /** Metrics of training and webhooks. Every node reports the same numbers: take their `max`, not their `sum`. */
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { TRAINING } from '../projections/training/training-table.ts';
-import { newGames, stateOf, TRAINING_STATES } from '../projections/training/trigger.ts';
+import { TRAINING } from '../../projections/training/training-table.ts';
+import { newGames, stateOf, TRAINING_STATES } from '../../projections/training/trigger.ts';
 import {
   allWebhooks,
   backlogOf,
   nextEvent,
   type WebhookRow,
-} from '../projections/webhooks/outbox.ts';
-import type { ServedNode } from './served-node.ts';
+} from '../../projections/webhooks/outbox.ts';
+import type { ServedNode } from '../state/served-node.ts';
 
 export function measureTraining(registry: Registry, { main }: ServedNode): void {
   const registers = [registry];

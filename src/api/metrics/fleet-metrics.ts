@@ -1,8 +1,8 @@
 /** Metrics of the nodes of the fleet, and of gossip. */
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { NODE_LEVELS, NODE_STATES, NODES } from '../projections/nodes/node-table.ts';
-import type { Gossip } from '../protocols/membership/swim/gossip.ts';
-import type { ServedNode, ServedSwim } from './served-node.ts';
+import { NODE_LEVELS, NODE_STATES, NODES } from '../../projections/nodes/node-table.ts';
+import type { Gossip } from '../../protocols/swim/gossip.ts';
+import type { ServedNode, ServedSwim } from '../state/served-node.ts';
 
 /** Every node of the cluster counts the same nodes: take the `max`, not the `sum`. */
 export function measureFleet(registry: Registry, { main, swim }: ServedNode): void {

@@ -4,13 +4,13 @@
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import type { Usage } from '../log/usage.ts';
-import { troubledLoops } from './background-loops.ts';
-import { Durations } from './durations.ts';
+import type { Usage } from '../../log/write/usage.ts';
+import { troubledLoops } from '../state/background-loops.ts';
+import { Durations } from './histogram.ts';
 import { measureTraining, measureWebhooks } from './event-metrics.ts';
 import { measureFleet } from './fleet-metrics.ts';
-import type { ServedNode } from './served-node.ts';
-import { quorumOf } from './source/alive.ts';
+import type { ServedNode } from '../state/served-node.ts';
+import { quorumOf } from '../state/alive.ts';
 import { measureWork } from './work-metrics.ts';
 
 /** How often the delay of the event loop is sampled: rarely, so that an idle node stays idle. */

@@ -6,11 +6,11 @@
  * queue can have.
  */
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { listQueues, type QueueView } from '../projections/work-queue/queries.ts';
-import { QUEUES_MAX, TOTALS } from '../projections/work-queue/queues.ts';
-import { HELD, ripeAt, WAITING, WORK } from '../projections/work-queue/work-table.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
-import type { ServedNode } from './served-node.ts';
+import { listQueues, type QueueView } from '../../projections/work-queue/queries.ts';
+import { QUEUES_MAX, TOTALS } from '../../projections/work-queue/queues.ts';
+import { HELD, ripeAt, WAITING, WORK } from '../../projections/work-queue/work-table.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import type { ServedNode } from '../state/served-node.ts';
 
 export const QUEUES_SHOWN = 100;
 const OTHERS = '(others)';

@@ -7,7 +7,7 @@ import type { Role } from '../../projections/machine/projection.ts';
 import { Problem } from '../responses/parts.ts';
 import { PROBLEM_TYPE, PROBLEMS, type ProblemCode } from '../wire/problem.ts';
 import { documentationPage, PAGE_HEADERS } from './docs-page.ts';
-import { content, type Endpoint, ok } from './endpoint.ts';
+import { content, type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { exampleBody, exampleOfSample } from './examples.ts';
 import { type JsonSchema, JsonSchemas, withDescription } from './json-schemas.ts';
 import { AREAS, areaOf, operationIdOf } from './operations.ts';

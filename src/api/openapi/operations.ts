@@ -1,5 +1,5 @@
 /** The name and the area of each endpoint, for OpenAPI and the documentation page. */
-import type { Endpoint } from './endpoint.ts';
+import type { Endpoint } from '../endpoint/endpoint.ts';
 
 interface Area {
   readonly name: string;

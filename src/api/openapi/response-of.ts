@@ -2,8 +2,8 @@
 import type { z } from 'zod';
 import { BatchWritten, Commands } from '../responses/log.ts';
 import { Written } from '../responses/parts.ts';
-import type { Endpoint } from './endpoint.ts';
-import { WRITE_HEADERS } from './fields.ts';
+import type { Endpoint } from '../endpoint/endpoint.ts';
+import { WRITE_HEADERS } from '../endpoint/fields.ts';
 
 /** Answers of endpoints whose tables do not say them. */
 const ANSWERS: Readonly<Record<string, z.ZodType>> = {

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
-import { content, type Endpoint, type Reply, refusal } from '../rest/endpoint.ts';
+import { content, type Endpoint, type Reply, refusal } from '../endpoint/endpoint.ts';
 import { problem } from '../wire/problem.ts';
 
 /** Where the build puts them, whether this file runs compiled or as source. */

@@ -1,6 +1,6 @@
 /** Answers about the node itself. */
 import { z } from 'zod';
-import { LEVELS, TRAFFIC } from '../../log/traffic.ts';
+import { LEVELS, TRAFFIC } from '../../log/format/traffic.ts';
 import { Snapshots } from './log.ts';
 import { COUNT, INDEX, TIME } from './parts.ts';
 import { Divergence, History, Link, Peer, Removal, Role } from './raft.ts';

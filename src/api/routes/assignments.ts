@@ -21,12 +21,12 @@ import {
   AssignmentStats,
   Placement,
 } from '../responses/assignments.ts';
-import { type Endpoint, type Incoming, ok } from './endpoint.ts';
-import { exact } from './exact-request.ts';
-import { list, LIST, only } from './list.ts';
-import { notFound, query, resourceOr404 } from './query.ts';
-import { objectIn } from './request.ts';
-import { command } from './write.ts';
+import { type Endpoint, type Incoming, ok } from '../endpoint/endpoint.ts';
+import { exact } from '../endpoint/exact-request.ts';
+import { list, LIST, only } from '../endpoint/list.ts';
+import { notFound, query, resourceOr404 } from '../endpoint/query.ts';
+import { objectIn } from '../endpoint/request.ts';
+import { command } from '../endpoint/write.ts';
 
 const JOB = { job_id: IDENTIFIER };
 const NEW = { method: 'POST', path: '/v1/assignments', problems: ['exists'] } as const;

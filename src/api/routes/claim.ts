@@ -10,23 +10,30 @@
  * ```
  */
 import { z } from 'zod';
-import type { Command } from '../../log/command.ts';
+import type { Command } from '../../log/format/command.ts';
 import type { Claim, ClaimRequest } from '../../projections/work-queue/claiming.ts';
 import { claimable } from '../../projections/work-queue/claiming.ts';
 import { stillHeld } from '../../projections/work-queue/queries.ts';
 import { claimerOf } from '../../projections/work-queue/shape.ts';
-import { CLAIM_FILTER } from '../../projections/work-queue/work-item.ts';
-import { inMib } from '../../protocols/coordinator/byte-budget.ts';
+import { CLAIM_FILTER } from '../../projections/placement/claim-filter.ts';
+import { inMib } from '../../base/byte-budget.ts';
 import { Claimed } from '../responses/work.ts';
-import { CUT_OFF } from '../group-contact.ts';
-import { type Parked, PARKED_MAX } from '../parked-claims.ts';
-import type { Answered } from '../proposal.ts';
+import { CUT_OFF } from '../state/group-contact.ts';
+import { type Parked, PARKED_MAX } from '../state/parked-claims.ts';
+import type { Answered } from '../endpoint/proposal.ts';
 import { problem } from '../wire/problem.ts';
-import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
-import { WAIT_MS_MAX, WRITE, WRITE_HEADERS } from './fields.ts';
-import { now } from './query.ts';
-import { readBody, readPart, together } from './request.ts';
-import { leaderOf } from './status.ts';
+import {
+  type Endpoint,
+  type Incoming,
+  ok,
+  refusal,
+  type Reply,
+  type Serving,
+} from '../endpoint/endpoint.ts';
+import { WAIT_MS_MAX, WRITE, WRITE_HEADERS } from '../endpoint/fields.ts';
+import { now } from '../endpoint/query.ts';
+import { readBody, readPart, together } from '../endpoint/request.ts';
+import { leaderOf } from '../admin/status.ts';
 import {
   commandOf,
   propose,
@@ -35,7 +42,7 @@ import {
   settled,
   type Write,
   WRITE_PROBLEMS,
-} from './write.ts';
+} from '../endpoint/write.ts';
 
 const RULE = ruleOf('claim_work');
 const ANYTHING = CLAIM_FILTER.parse({});

@@ -2,15 +2,15 @@
  * The generic door: every command that clients may propose, by its name. `GET /v1/commands` lists them.
  */
 import { z } from 'zod';
-import type { Command } from '../../log/command.ts';
+import type { Command } from '../../log/format/command.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import type { Caller } from '../access/roles.ts';
-import { below, FAULTS_MAX, pointerTo } from '../faults.ts';
-import { type Answered, type Prepared, prepareNamed } from '../proposal.ts';
+import { below, FAULTS_MAX, pointerTo } from '../validation/field-errors.ts';
+import { type Answered, type Prepared, prepareNamed } from '../endpoint/proposal.ts';
 import { invalid, type Problem, type RequestFault } from '../wire/problem.ts';
-import { parseSessionKey } from '../wire/session-key.ts';
+import { parseSessionKey } from '../../base/session-key.ts';
 import {
   type Body,
   type Endpoint,
@@ -19,11 +19,18 @@ import {
   refusal,
   type Reply,
   type Serving,
-} from './endpoint.ts';
-import { MAIN, WRITE, WRITE_HEADERS } from './fields.ts';
-import { inMeantGroup, MEANT } from './meant-group.ts';
-import { query } from './query.ts';
-import { isObject, objectIn, type Read, readBody, readPart, together } from './request.ts';
+} from '../endpoint/endpoint.ts';
+import { MAIN, WRITE, WRITE_HEADERS } from '../endpoint/fields.ts';
+import { inMeantGroup, MEANT } from '../endpoint/target-group.ts';
+import { query } from '../endpoint/query.ts';
+import {
+  isObject,
+  objectIn,
+  type Read,
+  readBody,
+  readPart,
+  together,
+} from '../endpoint/request.ts';
 import {
   commandOf,
   propose,
@@ -31,7 +38,7 @@ import {
   settled,
   WRITE_PROBLEMS,
   type WriteOptions,
-} from './write.ts';
+} from '../endpoint/write.ts';
 
 /** Commands in one batch; the body's 1 MiB is the other bound. */
 export const BATCH_MAX = 1000;

@@ -2,10 +2,10 @@
 import { dcJobView, listDcJobs, listWorkflows } from '../../projections/dc-jobs/dc-job-queries.ts';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { DcJob, DcJobPage, WorkflowPage } from '../responses/dc-jobs.ts';
-import type { Endpoint } from './endpoint.ts';
-import { list, LIST } from './list.ts';
-import { IN_GROUP } from './meant-group.ts';
-import { now, query, resourceOr404 } from './query.ts';
+import type { Endpoint } from '../endpoint/endpoint.ts';
+import { list, LIST } from '../endpoint/list.ts';
+import { IN_GROUP } from '../endpoint/target-group.ts';
+import { now, query, resourceOr404 } from '../endpoint/query.ts';
 
 const PLACE = { job_id: IDENTIFIER, dc_id: IDENTIFIER };
 

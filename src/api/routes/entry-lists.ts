@@ -7,12 +7,12 @@
  * ```
  */
 import { setImmediate as turn } from 'node:timers/promises';
-import { decodeEntry } from '../../log/command.ts';
-import { PAGE_ENTRIES } from '../../log/outcome-page.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import type { RecordedEntry } from '../../protocols/coordinator/history.ts';
-import type { Matches } from '../glob.ts';
-import { entryText, ledOf, wholeText } from '../wire/entry-text.ts';
+import { decodeEntry } from '../../log/format/command.ts';
+import { PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import type { RecordedEntry } from '../../protocols/group/history.ts';
+import type { Matches } from '../validation/glob.ts';
+import { entryText, ledOf, wholeText } from '../endpoint/entry-text.ts';
 
 /** Bytes at which an answer ends, whatever its limit; it always holds one entry. */
 export const ANSWER_BYTES_MAX = 4 * 1024 * 1024;

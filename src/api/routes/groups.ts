@@ -2,11 +2,11 @@
 import { z } from 'zod';
 import { SEALED_LOGS } from '../../projections/groups/sealed-logs.ts';
 import { GROUP_SUMMARIES, SUMMARY } from '../../projections/groups/summaries.ts';
-import { pageOfRows } from '../../projections/machine/page.ts';
+import { pageOfRows } from '../../projections/tables/page.ts';
 import { INDEX, pageOf, TIME } from '../responses/parts.ts';
-import type { Endpoint } from './endpoint.ts';
-import { list, LIST } from './list.ts';
-import { query } from './query.ts';
+import type { Endpoint } from '../endpoint/endpoint.ts';
+import { list, LIST } from '../endpoint/list.ts';
+import { query } from '../endpoint/query.ts';
 
 const GroupSummary = SUMMARY.meta({
   id: 'GroupSummary',

@@ -1,12 +1,19 @@
 /** `POST /v1/nodes/{node_id}/heartbeat`: how nodes without a log say that they are there, and how loaded they are. */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import type { Heard } from '../../protocols/membership/heartbeat/fleet.ts';
-import { REPORT } from '../../protocols/membership/heartbeat/report.ts';
-import { INVITATION } from '../../protocols/membership/swim/invitation.ts';
+import type { Heard } from '../../protocols/fleet/fleet.ts';
+import { REPORT } from '../../protocols/fleet/report.ts';
+import { INVITATION } from '../../protocols/swim/invitation.ts';
 import { problem } from '../wire/problem.ts';
-import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
-import { readBody, readPart, together } from './request.ts';
+import {
+  type Endpoint,
+  type Incoming,
+  ok,
+  refusal,
+  type Reply,
+  type Serving,
+} from '../endpoint/endpoint.ts';
+import { readBody, readPart, together } from '../endpoint/request.ts';
 
 const PARAMS = z.object({ node_id: IDENTIFIER });
 

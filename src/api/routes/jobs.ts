@@ -20,13 +20,13 @@ import {
   JobPage,
   WorkflowDcResultPage,
 } from '../responses/jobs.ts';
-import { type Endpoint, type Method, ok } from './endpoint.ts';
-import { exact } from './exact-request.ts';
-import { INDEX } from './fields.ts';
-import { list, LIST } from './list.ts';
-import { IN_GROUP } from './meant-group.ts';
-import { query, resourceOr404 } from './query.ts';
-import { command } from './write.ts';
+import { type Endpoint, type Method, ok } from '../endpoint/endpoint.ts';
+import { exact } from '../endpoint/exact-request.ts';
+import { INDEX } from '../endpoint/fields.ts';
+import { list, LIST } from '../endpoint/list.ts';
+import { IN_GROUP } from '../endpoint/target-group.ts';
+import { query, resourceOr404 } from '../endpoint/query.ts';
+import { command } from '../endpoint/write.ts';
 
 const JOB = { job_id: IDENTIFIER };
 const PLACE = { ...JOB, dc_id: IDENTIFIER };

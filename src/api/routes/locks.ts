@@ -2,12 +2,12 @@
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { listLocks, lockView } from '../../projections/locks/lock-queries.ts';
 import { Lock, LockPage } from '../responses/locks.ts';
-import type { Endpoint } from './endpoint.ts';
-import { exact } from './exact-request.ts';
-import { INDEX } from './fields.ts';
-import { list, LIST } from './list.ts';
-import { now, query, resourceOr404 } from './query.ts';
-import { command } from './write.ts';
+import type { Endpoint } from '../endpoint/endpoint.ts';
+import { exact } from '../endpoint/exact-request.ts';
+import { INDEX } from '../endpoint/fields.ts';
+import { list, LIST } from '../endpoint/list.ts';
+import { now, query, resourceOr404 } from '../endpoint/query.ts';
+import { command } from '../endpoint/write.ts';
 
 const HELD = ['stale-token'] as const;
 

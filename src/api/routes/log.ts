@@ -9,22 +9,22 @@
  * ```
  */
 import { z } from 'zod';
-import { firstOfPage, PAGE_ENTRIES } from '../../log/outcome-page.ts';
+import { firstOfPage, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import type { GroupRow } from '../../projections/groups/group-table.ts';
 import { HISTORY_ID } from '../../projections/machine/histories.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import { TYPE_FILTER } from '../type-filter.ts';
-import type { ServedNode } from '../served-node.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { TYPE_FILTER } from '../validation/type-filter.ts';
+import type { ServedNode } from '../state/served-node.ts';
 import { Groups, LogEntry, LogPage, LogRange, LogStats } from '../responses/log.ts';
-import { CUT_OFF } from '../group-contact.ts';
-import { divergence } from '../history.ts';
+import { CUT_OFF } from '../state/group-contact.ts';
+import { divergence } from '../wire/history.ts';
 import { behind } from '../stream/ahead.ts';
 import { problem, type Problem } from '../wire/problem.ts';
-import { content, type Endpoint, JSON_TYPE, ok, type Reply } from './endpoint.ts';
+import { content, type Endpoint, JSON_TYPE, ok, type Reply } from '../endpoint/endpoint.ts';
 import { bytesOf, type Found, pageTexts, scan, textOf } from './entry-lists.ts';
-import { COUNT, INDEX, LIMIT, MAIN, WAIT } from './fields.ts';
+import { COUNT, INDEX, LIMIT, MAIN, WAIT } from '../endpoint/fields.ts';
 import { OTHER_GROUPS } from './groups.ts';
-import { type Asked, longQuery, notFound, query } from './query.ts';
+import { type Asked, longQuery, notFound, query } from '../endpoint/query.ts';
 
 const ITEMS = Buffer.from('{"items":[');
 const COMMA = Buffer.from(',');

@@ -7,8 +7,8 @@
  * ```
  */
 import { z } from 'zod';
-import { decodeEntry, type Entry, packr } from '../../log/command.ts';
-import { Compacted } from '../../log/fault.ts';
+import { decodeEntry, type Entry, packr } from '../../log/format/command.ts';
+import { Compacted } from '../../log/format/fault.ts';
 import type { Fact, Outcome } from '../../projections/machine/outcome.ts';
 import {
   NODE_LEVELS,
@@ -17,12 +17,12 @@ import {
   type NodeRow,
 } from '../../projections/nodes/node-table.ts';
 import type { MembershipEvent, NodeFacts } from '../../projections/nodes/nodes.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import type { RecordedEntry } from '../../protocols/coordinator/history.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import type { RecordedEntry } from '../../protocols/group/history.ts';
 import { INDEX, pageOf, TIME } from '../responses/parts.ts';
-import { ok, type Reply } from './endpoint.ts';
-import { CURSOR, cursorOf, LIMIT } from './fields.ts';
-import { notFound } from './query.ts';
+import { ok, type Reply } from '../endpoint/endpoint.ts';
+import { CURSOR, cursorOf, LIMIT } from '../endpoint/fields.ts';
+import { notFound } from '../endpoint/query.ts';
 
 const WHAT = ['registered', 'drained', 'undrained', ...NODE_STATES, ...NODE_LEVELS] as const;
 

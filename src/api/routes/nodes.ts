@@ -1,17 +1,17 @@
 /** The nodes of the fleet over HTTP. `POST /v1/commands` registers and drains them. */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import type { Page } from '../../projections/machine/page.ts';
+import type { Page } from '../../projections/tables/page.ts';
 import { listNodes, type NodeView, nodeView } from '../../projections/nodes/node-queries.ts';
 import { NODE_LEVELS, NODE_STATES } from '../../projections/nodes/node-table.ts';
-import type { Fleet } from '../../protocols/membership/heartbeat/fleet.ts';
-import { type Load, LOAD } from '../../protocols/membership/heartbeat/report.ts';
+import type { Fleet } from '../../protocols/fleet/fleet.ts';
+import { type Load, LOAD } from '../../protocols/fleet/report.ts';
 import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
-import type { Endpoint } from './endpoint.ts';
+import type { Endpoint } from '../endpoint/endpoint.ts';
 import { HEARTBEAT } from './heartbeat.ts';
-import { list, LIST } from './list.ts';
+import { list, LIST } from '../endpoint/list.ts';
 import { HISTORY_QUERY, NodeHistory, nodeHistory } from './node-history.ts';
-import { longQuery, query, resourceOr404 } from './query.ts';
+import { longQuery, query, resourceOr404 } from '../endpoint/query.ts';
 
 const STATE = z
   .enum(NODE_STATES)

@@ -2,11 +2,11 @@
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { Queue, QueuePage, WorkPurged } from '../responses/work.ts';
 import { listQueues, queueView } from '../../projections/work-queue/queries.ts';
-import { type Endpoint, ok } from './endpoint.ts';
-import { exact } from './exact-request.ts';
-import { list, LIST } from './list.ts';
-import { notFound, query } from './query.ts';
-import { command } from './write.ts';
+import { type Endpoint, ok } from '../endpoint/endpoint.ts';
+import { exact } from '../endpoint/exact-request.ts';
+import { list, LIST } from '../endpoint/list.ts';
+import { notFound, query } from '../endpoint/query.ts';
+import { command } from '../endpoint/write.ts';
 
 const ENDPOINTS: readonly Endpoint[] = [
   query({

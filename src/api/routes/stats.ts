@@ -2,14 +2,14 @@
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { MERGED_MAX, statsSteps } from '../../projections/stats/stat-queries.ts';
-import { faultOfTime } from '../times.ts';
-import { parseDuration } from '../wire/quantities.ts';
-import { INDEX } from './fields.ts';
+import { faultOfTime } from '../validation/times.ts';
+import { parseDuration } from '../../base/quantities.ts';
+import { INDEX } from '../endpoint/fields.ts';
 import { COUNT, TIME } from '../responses/parts.ts';
 import { invalid } from '../wire/problem.ts';
-import { type Endpoint, ok, refusal, type Reply } from './endpoint.ts';
-import { IN_GROUP } from './meant-group.ts';
-import { query } from './query.ts';
+import { type Endpoint, ok, refusal, type Reply } from '../endpoint/endpoint.ts';
+import { IN_GROUP } from '../endpoint/target-group.ts';
+import { query } from '../endpoint/query.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
 const STEP_MS = 60_000;

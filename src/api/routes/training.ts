@@ -3,14 +3,14 @@ import { z } from 'zod';
 import { listTraining, trainingView } from '../../projections/training/training-queries.ts';
 import { CONFIG, THRESHOLDS } from '../../projections/training/training-table.ts';
 import { type TablesAt, TRAINING_STATES } from '../../projections/training/trigger.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import { COUNT, INDEX, OBJECT, pageOf, TIME } from '../responses/parts.ts';
 import { Requirements } from '../responses/work.ts';
-import { type Endpoint, ok } from './endpoint.ts';
-import { exact } from './exact-request.ts';
-import { list, LIST } from './list.ts';
-import { notFound, now, query } from './query.ts';
-import { command } from './write.ts';
+import { type Endpoint, ok } from '../endpoint/endpoint.ts';
+import { exact } from '../endpoint/exact-request.ts';
+import { list, LIST } from '../endpoint/list.ts';
+import { notFound, now, query } from '../endpoint/query.ts';
+import { command } from '../endpoint/write.ts';
 
 const Training = z
   .object({

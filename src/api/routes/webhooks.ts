@@ -4,11 +4,11 @@ import { EVENT_TYPES } from '../../projections/webhooks/events.ts';
 import { listWebhooks, webhookView } from '../../projections/webhooks/webhook-queries.ts';
 import { NEW_WEBHOOK, PUT_WEBHOOK } from '../../projections/webhooks/webhooks.ts';
 import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
-import { type Endpoint, ok } from './endpoint.ts';
-import { exact } from './exact-request.ts';
-import { list, LIST } from './list.ts';
-import { notFound, query } from './query.ts';
-import { command } from './write.ts';
+import { type Endpoint, ok } from '../endpoint/endpoint.ts';
+import { exact } from '../endpoint/exact-request.ts';
+import { list, LIST } from '../endpoint/list.ts';
+import { notFound, query } from '../endpoint/query.ts';
+import { command } from '../endpoint/write.ts';
 
 const Webhook = z
   .object({

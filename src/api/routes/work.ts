@@ -12,12 +12,12 @@ import {
 import { STATUSES } from '../../projections/work-queue/work-table.ts';
 import type { ProblemCode } from '../wire/problem.ts';
 import { CLAIM } from './claim.ts';
-import { type Endpoint, ok } from './endpoint.ts';
-import { exact, needingBody } from './exact-request.ts';
-import { list, LIST, only } from './list.ts';
-import { now, query, resourceOr404 } from './query.ts';
-import { onlyItemOf } from './wrapping.ts';
-import { command } from './write.ts';
+import { type Endpoint, ok } from '../endpoint/endpoint.ts';
+import { exact, needingBody } from '../endpoint/exact-request.ts';
+import { list, LIST, only } from '../endpoint/list.ts';
+import { now, query, resourceOr404 } from '../endpoint/query.ts';
+import { onlyItemOf } from '../endpoint/wrapping.ts';
+import { command } from '../endpoint/write.ts';
 
 const ADDED = ['exists', 'unique-conflict', 'unknown-dependency', 'dependency-cycle'] as const;
 const HELD = ['not-found', 'stale-token', 'illegal-transition'] as const;

@@ -10,7 +10,7 @@
  */
 import type { EventEmitter } from 'node:events';
 import { Server as TlsServer } from 'node:tls';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 
 /** A burst ends at either limit, so that a steady stream of connections is served. */
 export const BURST_CONNECTIONS_MAX = 128;

@@ -3,14 +3,20 @@
  * endpoint sees it, and what an endpoint throws. All of it as problems.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { Compacted, faultOf } from '../../log/fault.ts';
-import type { FaultLog } from '../fault-log.ts';
-import { quoted } from '../faults.ts';
-import type { ServedNode } from '../served-node.ts';
+import { Compacted, faultOf } from '../../log/format/fault.ts';
+import type { FaultLog } from '../wire/fault-log.ts';
+import { quoted } from '../validation/field-errors.ts';
+import type { ServedNode } from '../state/served-node.ts';
 import { problem, type Problem, type ProblemCode } from '../wire/problem.ts';
-import { UnreadableBody } from './body.ts';
-import { BODY_BYTES_MAX, type Endpoint, type Method, refusal, routePattern } from './endpoint.ts';
-import { send } from './sending.ts';
+import { UnreadableBody } from '../endpoint/body.ts';
+import {
+  BODY_BYTES_MAX,
+  type Endpoint,
+  type Method,
+  refusal,
+  routePattern,
+} from '../endpoint/endpoint.ts';
+import { send } from '../endpoint/sending.ts';
 
 const METHODS: readonly Method[] = ['GET', 'PUT', 'POST', 'DELETE'];
 

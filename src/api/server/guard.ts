@@ -5,8 +5,8 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Role } from '../../projections/machine/projection.ts';
 import type { Problem } from '../wire/problem.ts';
-import type { Access } from './access.ts';
-import type { Caller } from './roles.ts';
+import type { Access } from '../access/access.ts';
+import type { Caller } from '../access/roles.ts';
 
 declare module 'fastify' {
   interface FastifyRequest {

@@ -12,7 +12,7 @@
  * client certificate, and behind a tunnel every caller seems to be local.
  */
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import type { ServedNode } from '../served-node.ts';
+import type { ServedNode } from '../state/served-node.ts';
 import { NOT_AN_UPGRADE } from '../stream/stream.ts';
 import type { Problem } from '../wire/problem.ts';
 

@@ -4,9 +4,9 @@
  */
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { WebSocket } from 'ws';
-import { STREAM_BYTES_MAX } from '../../protocols/membership/swim/core/codec.ts';
-import type { RelayLink } from '../../protocols/membership/swim/network.ts';
-import type { ServedNode } from '../served-node.ts';
+import { STREAM_BYTES_MAX } from '../../protocols/swim/core/codec.ts';
+import type { RelayLink } from '../../protocols/swim/network.ts';
+import type { ServedNode } from '../state/served-node.ts';
 
 export const RELAY_ROUTE = '/v1/relay';
 

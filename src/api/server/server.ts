@@ -8,19 +8,19 @@
  */
 import { Server as HttpsServer } from 'node:https';
 import { fastify, type FastifyInstance, type FastifyReply } from 'fastify';
-import type { Group } from '../../protocols/coordinator/group.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import { type Access, LOCAL_ACCESS } from '../access/access.ts';
-import { Guard } from '../access/guard.ts';
-import { permittedReads } from '../access/permitted-reads.ts';
-import { SESSION_ENDPOINTS } from '../access/session-endpoints.ts';
-import { AppliedIndex } from '../applied-index.ts';
-import { Contacts } from '../contacts.ts';
-import type { FaultLog } from '../fault-log.ts';
-import { Metrics } from '../metrics.ts';
+import { Guard } from './guard.ts';
+import { permittedReads } from '../endpoint/permitted-reads.ts';
+import { SESSION_ENDPOINTS } from '../admin/session.ts';
+import { AppliedIndex } from '../state/applied-index.ts';
+import { Contacts } from '../state/contacts.ts';
+import type { FaultLog } from '../wire/fault-log.ts';
+import { Metrics } from '../metrics/metrics.ts';
 import { PAGE } from '../page/page.ts';
-import { ParkedClaims } from '../parked-claims.ts';
-import type { ServedNode } from '../served-node.ts';
-import { SOURCE_ENDPOINTS } from '../source/source-endpoints.ts';
+import { ParkedClaims } from '../state/parked-claims.ts';
+import type { ServedNode } from '../state/served-node.ts';
+import { SOURCE_ENDPOINTS } from '../compat/source-endpoints.ts';
 import {
   NOT_AN_UPGRADE,
   STREAM_PATH,
@@ -30,10 +30,10 @@ import {
 } from '../stream/stream.ts';
 import type { Problem } from '../wire/problem.ts';
 import { acceptInBursts } from './accept-burst.ts';
-import { ASSIGNMENTS } from './assignments.ts';
-import { bodyOf, decoded, type UnreadableBody } from './body.ts';
-import { callRouter, STOPPING } from './call-router.ts';
-import { COMMANDS } from './commands.ts';
+import { ASSIGNMENTS } from '../routes/assignments.ts';
+import { bodyOf, decoded, type UnreadableBody } from '../endpoint/body.ts';
+import { callRouter, STOPPING } from '../endpoint/call-router.ts';
+import { COMMANDS } from '../routes/commands.ts';
 import {
   BODY_BYTES_MAX,
   content,
@@ -43,29 +43,29 @@ import {
   routePattern,
   type Serving,
   type Shared,
-} from './endpoint.ts';
-import { exact } from './exact-request.ts';
-import { JOBS } from './jobs.ts';
-import { LOCKS } from './locks.ts';
-import { LOG } from './log.ts';
-import { DC_JOBS } from './dc-jobs.ts';
-import { SNAPSHOT } from './snapshot.ts';
-import { documentation } from './openapi.ts';
+} from '../endpoint/endpoint.ts';
+import { exact } from '../endpoint/exact-request.ts';
+import { JOBS } from '../routes/jobs.ts';
+import { LOCKS } from '../routes/locks.ts';
+import { LOG } from '../routes/log.ts';
+import { DC_JOBS } from '../routes/dc-jobs.ts';
+import { SNAPSHOT } from '../admin/snapshot.ts';
+import { documentation } from '../openapi/openapi.ts';
 import { PEERS_PATH, servePeers } from './peers.ts';
-import { QUEUES } from './queues.ts';
-import { RAFT } from './raft.ts';
+import { QUEUES } from '../routes/queues.ts';
+import { RAFT } from '../admin/raft.ts';
 import { serveRelay } from './relay.ts';
-import { type Exchange, Received } from './received.ts';
-import { send } from './sending.ts';
-import { SERVICE } from './service.ts';
-import { NODES } from './nodes.ts';
-import { UPGRADE } from './upgrade.ts';
-import { STATS } from './stats.ts';
-import { TRAINING } from './training.ts';
+import { type Exchange, Received } from '../endpoint/received.ts';
+import { send } from '../endpoint/sending.ts';
+import { SERVICE } from '../admin/service.ts';
+import { NODES } from '../routes/nodes.ts';
+import { UPGRADE } from '../admin/upgrade.ts';
+import { STATS } from '../routes/stats.ts';
+import { TRAINING } from '../routes/training.ts';
 import { hangUp } from './unparsed.ts';
-import { answerFaults, faultAnswer, refuseOtherMethods } from './unserved.ts';
-import { WEBHOOKS } from './webhooks.ts';
-import { WORK } from './work.ts';
+import { answerFaults, faultAnswer, refuseOtherMethods } from './fallbacks.ts';
+import { WEBHOOKS } from '../routes/webhooks.ts';
+import { WORK } from '../routes/work.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
 /** A request that has not fully arrived by then is cut off: no one holds a connection by being slow. */

@@ -1,6 +1,6 @@
 /** Who is there, as far as a node can tell from its links; and whether that is enough to decide. */
 import type { LinkStatus } from '../../protocols/transport/network.ts';
-import type { ServedNode } from '../served-node.ts';
+import type { ServedNode } from './served-node.ts';
 
 /** The other nodes that answer, by their ids. */
 export function alivePeers({ nodeId, main, peering }: ServedNode): readonly string[] {

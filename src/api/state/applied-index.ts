@@ -3,8 +3,8 @@
  *
  * Costs nothing while nobody waits, and one comparison per entry while somebody does.
  */
-import type { Clock, Milliseconds } from '../log/time.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import { type Contact, SELF_SUFFICIENT } from './group-contact.ts';
 
 /** Callers that may wait at once per group; beyond it a caller is told so at once. */

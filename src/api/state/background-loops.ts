@@ -1,5 +1,5 @@
 /** What the background loops of a node say of themselves, for `/status` and `/metrics`. */
-import type { LoopStatus } from '../protocols/loop.ts';
+import type { LoopStatus } from '../../base/loop.ts';
 import type { LoopSource, ServedNode } from './served-node.ts';
 
 export type LoopLine =

@@ -1,5 +1,5 @@
 /** Checks contact with the majority on one timer: always in `main`, and in other groups while a client waits on them. */
-import type { Clock } from '../log/time.ts';
+import type { Clock } from '../../base/time.ts';
 import {
   CHECK_MS,
   type CheckedGroup,

@@ -10,9 +10,9 @@
  *
  * The limits count checks, not time, so a stall of this process ends no wait.
  */
-import type { Clock, Milliseconds } from '../log/time.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
-import { problem } from './wire/problem.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { problem } from '../wire/problem.ts';
 
 export const CHECK_MS: Milliseconds = 500;
 /** Longer than an election. */

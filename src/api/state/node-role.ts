@@ -1,6 +1,6 @@
 /** Which part a node takes in `main`, and what to do where it takes none any more. */
 import type { EngineRole, Removal } from '../../protocols/engine.ts';
-import type { ServedNode } from '../served-node.ts';
+import type { ServedNode } from './served-node.ts';
 
 /** Null: it takes part, or nobody has said otherwise. */
 export function removalOf({ peering }: ServedNode): Removal | null {

@@ -12,16 +12,16 @@
  * that it may have. A waiter that is woken claims again, and waits again if another was faster. Costs nothing while
  * nobody waits.
  */
-import type { Clock, Milliseconds } from '../log/time.ts';
-import type { Kept } from '../projections/machine/kept-rows.ts';
-import type { AppliedEntry } from '../projections/machine/machine.ts';
-import { QUEUES, type QueueRow } from '../projections/work-queue/queues.ts';
-import { ClaimSearch } from '../projections/work-queue/claim-search.ts';
-import { FirstFit } from '../projections/work-queue/first-fit.ts';
-import { BY_ARRIVAL, type Items } from '../projections/work-queue/pending-items.ts';
-import type { Claimer } from '../projections/work-queue/shape.ts';
-import { WORK, type WorkRow } from '../projections/work-queue/work-table.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { Kept } from '../../projections/tables/row-store.ts';
+import type { AppliedEntry } from '../../projections/machine/machine.ts';
+import { QUEUES, type QueueRow } from '../../projections/work-queue/queues.ts';
+import { ClaimSearch } from '../../projections/work-queue/claim-search.ts';
+import { FirstFit } from '../../projections/work-queue/first-fit.ts';
+import { BY_ARRIVAL, type Items } from '../../projections/work-queue/pending-items.ts';
+import type { Claimer } from '../../projections/work-queue/shape.ts';
+import { WORK, type WorkRow } from '../../projections/work-queue/work-table.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import { WAITER_BYTES } from './applied-index.ts';
 import { type Contact, SELF_SUFFICIENT } from './group-contact.ts';
 

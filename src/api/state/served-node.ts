@@ -1,23 +1,23 @@
 /**
  * What the API needs to know of the node it serves, and nothing more.
  */
-import type { SwimConfig } from '../config/membership.ts';
-import type { Log } from '../log/log.ts';
-import type { Clock, Milliseconds } from '../log/time.ts';
-import type { BatchReport } from '../log/usage.ts';
-import type { GroupRow } from '../projections/groups/group-table.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
-import type { HostingStatus } from '../protocols/coordinator/groups.ts';
-import type { Fleet } from '../protocols/membership/heartbeat/fleet.ts';
-import type { Intake } from '../protocols/membership/leader-intake.ts';
-import type { Gossip } from '../protocols/membership/swim/gossip.ts';
-import type { Invitation } from '../protocols/membership/swim/invitation.ts';
-import type { LoopStatus } from '../protocols/loop.ts';
-import type { ClockReport, ElectionReport, Removal } from '../protocols/engine.ts';
-import type { LinkStatus } from '../protocols/transport/network.ts';
-import type { Upgrade } from '../protocols/upgrade/upgrade.ts';
-import type { VoterConfig } from '../protocols/voter-list.ts';
-import type { Websocket } from '../protocols/transport/websocket-stream.ts';
+import type { SwimConfig } from '../../config/membership.ts';
+import type { Log } from '../../log/log.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { BatchReport } from '../../log/write/usage.ts';
+import type { GroupRow } from '../../projections/groups/group-table.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import type { HostingStatus } from '../../protocols/hosting/groups.ts';
+import type { Fleet } from '../../protocols/fleet/fleet.ts';
+import type { Intake } from '../../protocols/membership/leader-intake.ts';
+import type { Gossip } from '../../protocols/swim/gossip.ts';
+import type { Invitation } from '../../protocols/swim/invitation.ts';
+import type { LoopStatus } from '../../base/loop.ts';
+import type { ClockReport, ElectionReport, Removal } from '../../protocols/engine.ts';
+import type { LinkStatus } from '../../protocols/transport/network.ts';
+import type { Upgrade } from '../../protocols/upgrade/upgrade.ts';
+import type { VoterConfig } from '../../protocols/membership/voter-list.ts';
+import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
 
 /** One place where background loops live. If it throws, `/status` says so and shows the others. */
 export interface LoopSource {

@@ -8,11 +8,11 @@
  *
  * It may also name a history that this node does not know yet.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import type { Cursor } from '../../protocols/coordinator/lineage.ts';
-import type { AppliedIndex } from '../applied-index.ts';
-import { answeredWithin } from '../rest/deadline.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import type { Cursor } from '../../protocols/group/lineage.ts';
+import type { AppliedIndex } from '../state/applied-index.ts';
+import { answeredWithin } from '../../base/deadline.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 
 /** For each of the two: asking how far the group is, and being there. Beyond it the client is told to come again. */

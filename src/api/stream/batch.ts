@@ -1,8 +1,8 @@
 /**
  * A batch: consecutive entries that match a filter, as JSON, encoded once however many subscribers get it.
  */
-import type { Matches } from '../glob.ts';
-import { ENTRY_BYTES_MAX } from '../wire/entry-text.ts';
+import type { Matches } from '../validation/glob.ts';
+import { ENTRY_BYTES_MAX } from '../endpoint/entry-text.ts';
 
 /** Bounds of one frame; a larger entry is a frame of its own where both would be too long for a client. */
 export const BATCH_ENTRIES_MAX = 256;

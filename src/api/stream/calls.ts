@@ -8,7 +8,7 @@
  *                                     └─ none left, or its ref is taken ─▶ refused {ref, problem}
  * ```
  */
-import type { AnswerCall } from '../rest/call-router.ts';
+import type { AnswerCall } from '../endpoint/call-router.ts';
 import { invalid, problem } from '../wire/problem.ts';
 import type { Call, Ref } from './messages.ts';
 import { FAILED, type Replies } from './replies.ts';

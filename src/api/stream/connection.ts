@@ -10,13 +10,13 @@
  */
 import { setMaxListeners } from 'node:events';
 import { WebSocket } from 'ws';
-import type { Clock } from '../../log/time.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
+import type { Clock } from '../../base/time.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import type { Caller } from '../access/roles.ts';
-import type { AnswerCall } from '../rest/call-router.ts';
-import type { AskPath } from '../rest/query-router.ts';
-import { type Contact, CUT_OFF } from '../group-contact.ts';
-import { type Divergence, divergence } from '../history.ts';
+import type { AnswerCall } from '../endpoint/call-router.ts';
+import type { AskPath } from '../endpoint/query-router.ts';
+import { type Contact, CUT_OFF } from '../state/group-contact.ts';
+import { type Divergence, divergence } from '../wire/history.ts';
 import { invalid, problem, type Problem } from '../wire/problem.ts';
 import { Calls } from './calls.ts';
 import { Liveness } from './liveness.ts';

@@ -11,9 +11,9 @@
  * subscribes.
  */
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
-import { memoryOf } from '../../projections/machine/row-bytes.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import { entryText } from '../wire/entry-text.ts';
+import { memoryOf } from '../../projections/tables/row-bytes.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { entryText } from '../endpoint/entry-text.ts';
 import { type Batch, type Filter, Gathering, type Item } from './batch.ts';
 
 const RING_ENTRIES = 8192;

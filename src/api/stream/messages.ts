@@ -11,11 +11,11 @@
  */
 import { z } from 'zod';
 import type { RequestFault } from '../wire/problem.ts';
-import { below, malformed, noSuchField, pointerTo } from '../faults.ts';
-import { ANYTHING, memberOf, outlineOf } from '../outline.ts';
-import { parse } from '../parsing.ts';
-import { CALL_METHODS } from '../rest/call-router.ts';
-import { readJson } from '../wire/json.ts';
+import { below, malformed, noSuchField, pointerTo } from '../validation/field-errors.ts';
+import { ANYTHING, memberOf, outlineOf } from '../validation/outline.ts';
+import { parse } from '../validation/parse.ts';
+import { CALL_METHODS } from '../endpoint/call-router.ts';
+import { readJson } from '../../base/json.ts';
 
 const FRAME_MESSAGES_MAX = 1000;
 

@@ -15,8 +15,8 @@
  * its connection is closed if the client reads nothing for 5 s.
  */
 import { WebSocket } from 'ws';
-import type { Clock, Milliseconds } from '../../log/time.ts';
-import type { ByteBudget } from '../../protocols/coordinator/byte-budget.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { ByteBudget } from '../../base/byte-budget.ts';
 import { offHeap } from '../wire/off-heap.ts';
 
 const BUFFERED_HIGH = 1024 * 1024;

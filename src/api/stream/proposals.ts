@@ -9,15 +9,15 @@
  * A client that asked for brief answers is not told again what it said itself: no facts. Whatever is not answered within
  * two heartbeats may be applied or not, as where a majority is missing, and its client hears so.
  */
-import type { Command, RetryMark } from '../../log/command.ts';
-import type { Clock } from '../../log/time.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import { Waiters } from '../../protocols/waiters.ts';
+import type { Command, RetryMark } from '../../log/format/command.ts';
+import type { Clock } from '../../base/time.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { Waiters } from '../../base/waiters.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
-import { below } from '../faults.ts';
-import { fingerprint } from '../fingerprint.ts';
-import { inexactNumbers } from '../misread.ts';
-import { BRIEFLY } from '../parsing.ts';
+import { below } from '../validation/field-errors.ts';
+import { fingerprint } from '../endpoint/fingerprint.ts';
+import { inexactNumbers } from '../validation/lossy-input.ts';
+import { BRIEFLY } from '../validation/parse.ts';
 import {
   answered,
   type Answered,
@@ -25,9 +25,9 @@ import {
   type NamedPlaces,
   prepareNamed,
   type Written,
-} from '../proposal.ts';
+} from '../endpoint/proposal.ts';
 import type { Problem } from '../wire/problem.ts';
-import { parseSessionKey } from '../wire/session-key.ts';
+import { parseSessionKey } from '../../base/session-key.ts';
 import type { Propose, Ref } from './messages.ts';
 import { FAILED, type Replies } from './replies.ts';
 

@@ -8,10 +8,10 @@
  *
  * They are looked up when the client can take them, and in slices: answers do not pile up, and the node does not stand still.
  */
-import type { ByteBudget } from '../../protocols/coordinator/byte-budget.ts';
-import type { Reply } from '../rest/endpoint.ts';
-import type { AskPath } from '../rest/query-router.ts';
-import { refusalOfRead } from '../untaken.ts';
+import type { ByteBudget } from '../../base/byte-budget.ts';
+import type { Reply } from '../endpoint/endpoint.ts';
+import type { AskPath } from '../endpoint/query-router.ts';
+import { refusalOfRead } from '../endpoint/untaken.ts';
 import type { Get, Ref } from './messages.ts';
 import type { Outlet } from './outlet.ts';
 import { FAILED, type Replies } from './replies.ts';

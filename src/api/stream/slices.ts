@@ -5,7 +5,7 @@
  *  turn: 5 ms of work │ everything else │ turn: the next 5 ms │ …
  * ```
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 
 /** A leader is missed after some hundred milliseconds. */
 const SLICE_MS: Milliseconds = 5;

@@ -16,14 +16,14 @@
  * A node limits how many subscribers read the log at once. At that limit, one whose client is slow stops reading and
  * starts again later.
  */
-import { Compacted } from '../../log/fault.ts';
-import { decodeEntry } from '../../log/command.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import { Compacted } from '../../log/format/fault.ts';
+import { decodeEntry } from '../../log/format/command.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
-import type { Group } from '../../protocols/coordinator/group.ts';
-import type { RecordedEntry } from '../../protocols/coordinator/history.ts';
-import type { NodeMemory } from '../../protocols/coordinator/node-memory.ts';
-import { entryText } from '../wire/entry-text.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import type { RecordedEntry } from '../../protocols/group/history.ts';
+import type { NodeMemory } from '../../protocols/group/node-memory.ts';
+import { entryText } from '../endpoint/entry-text.ts';
 import { type Batch, type Filter, Gathering, type Item } from './batch.ts';
 import type { Hub } from './hub.ts';
 import type { Outlet } from './outlet.ts';

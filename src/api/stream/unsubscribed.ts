@@ -2,7 +2,7 @@
  * What stands in the place of a subscription on a connection that only proposes (`after=none`): it is told
  * of no entries, and the hub keeps none for it. Its group stays in memory all the same: another proposal may come.
  */
-import type { Group } from '../../protocols/coordinator/group.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import type { Subscription } from './subscription.ts';
 
 /** What a connection asks of either. */

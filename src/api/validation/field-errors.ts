@@ -4,9 +4,9 @@
  */
 import type { z } from 'zod';
 import { memberOf, type Outline, outlineOf } from './outline.ts';
-import { isParent, type Malformed } from './wire/json.ts';
-import { nearest } from './wire/nearest.ts';
-import type { RequestFault } from './wire/problem.ts';
+import { isParent, type Malformed } from '../../base/json.ts';
+import { nearest } from '../../base/nearest.ts';
+import type { RequestFault } from '../wire/problem.ts';
 
 /** The most faults told; a batch of a thousand bad items would repeat itself. */
 export const FAULTS_MAX = 100;

@@ -2,7 +2,7 @@
  * Filters by name: `*` stands for any characters, everything else for itself. No regular expressions from
  * callers, so no pattern can be made to take long.
  */
-import { parseList } from './wire/quantities.ts';
+import { parseList } from '../../base/quantities.ts';
 
 const GLOBS_MAX = 32;
 const GLOB_LENGTH_MAX = 128;

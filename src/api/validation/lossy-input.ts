@@ -6,11 +6,11 @@
  * request is another matter: what it says and we do not know would be lost without a word.
  */
 import type { z } from 'zod';
-import { FAULTS_MAX, type Locate, noSuchField, pointerTo, shown } from './faults.ts';
+import { FAULTS_MAX, type Locate, noSuchField, pointerTo, shown } from './field-errors.ts';
 import { ANYTHING, memberOf, type Outline, outlineOf } from './outline.ts';
 import { type Fault, faultOfTime } from './times.ts';
-import { isParent } from './wire/json.ts';
-import type { RequestFault } from './wire/problem.ts';
+import { isParent } from '../../base/json.ts';
+import type { RequestFault } from '../wire/problem.ts';
 
 /** Integers that are written out, not as 1e20. */
 const LONG_INTEGERS = /(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;

@@ -5,11 +5,11 @@
  * megabytes. So a large value is first checked piece by piece, which ends when enough faults are found.
  */
 import { z } from 'zod';
-import { below, FAULTS_MAX, faultsOf, type Locate } from './faults.ts';
+import { below, FAULTS_MAX, faultsOf, type Locate } from './field-errors.ts';
 import { issueText } from './issue-texts.ts';
 import { ANYTHING, memberOf, type Outline, outlineOf } from './outline.ts';
-import { isParent } from './wire/json.ts';
-import type { RequestFault } from './wire/problem.ts';
+import { isParent } from '../../base/json.ts';
+import type { RequestFault } from '../wire/problem.ts';
 
 export type Read<Value> =
   | { readonly kind: 'read'; readonly value: Value }

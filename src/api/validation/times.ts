@@ -1,5 +1,5 @@
 /** Times are milliseconds since 1970. Another unit, or a date as text, is refused: it would mean another year. */
-import type { RequestFault } from './wire/problem.ts';
+import type { RequestFault } from '../wire/problem.ts';
 
 export type Fault = Pick<RequestFault, 'code' | 'detail'>;
 

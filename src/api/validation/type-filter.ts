@@ -1,8 +1,8 @@
 /** Filters of entries by the types of their commands, for the log, the stream and the command line alike. */
 import { z } from 'zod';
-import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../projections/registry.ts';
+import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../projections/registry.ts';
 import { type Matches, readGlobs } from './glob.ts';
-import { parseList } from './wire/quantities.ts';
+import { parseList } from '../../base/quantities.ts';
 
 /** Every command that an entry can hold, as far as this build knows. */
 const KNOWN_TYPES = [

@@ -8,10 +8,10 @@
  * `outcome` is `applied`, `refused`, `replayed` or `skipped`; `refusal` says why, `of` where it was applied
  * before. `key` is the idempotency key, `subject` what the command names, when it names one thing.
  */
-import type { Entry } from '../../log/command.ts';
+import type { Entry } from '../../log/format/command.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
 import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
-import { sessionKey } from './session-key.ts';
+import { sessionKey } from '../../base/session-key.ts';
 
 /** An outcome as members of an object on the wire. */
 export interface OutcomeJson {

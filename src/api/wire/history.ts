@@ -1,7 +1,7 @@
 /** How clients hear which history an answer is of, and that a cursor of theirs is of another. */
-import type { Parting } from '../projections/machine/histories.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
-import type { Cursor } from '../protocols/coordinator/lineage.ts';
+import type { Parting } from '../../projections/machine/histories.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import type { Cursor } from '../../protocols/group/lineage.ts';
 
 export const HISTORY_HEADER = 'quorate-history';
 

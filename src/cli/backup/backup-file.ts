@@ -15,15 +15,15 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
-import { damaged } from '../../log/fault.ts';
-import { groupBytes } from '../../log/group.ts';
-import { numbered } from '../../log/keys.ts';
-import type { Sighting } from '../../log/sighting.ts';
+import { damaged } from '../../log/format/fault.ts';
+import { groupBytes } from '../../log/format/group.ts';
+import { numbered } from '../../log/store/keys.ts';
+import type { Sighting } from '../../log/format/audit-record.ts';
 import type { Evidence, SnapshotEvidence } from '../../projections/history/evidence.ts';
 import { projectionsOf } from '../../projections/registry.ts';
-import { CommandFault, EXIT } from '../exit.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
 import { sightAnswer } from '../log/recorded-bytes.ts';
-import { jsonOf } from '../text.ts';
+import { jsonOf } from '../terminal/text.ts';
 
 export const MAGIC = Buffer.from('quorate backup 2\n');
 export const LENGTH_BYTES = 4;

@@ -1,6 +1,6 @@
 /** Writes a backup file, as `backup-file.ts` draws it. */
 import type { FileHandle } from 'node:fs/promises';
-import type { SeenEntry } from '../../log/sighting.ts';
+import type { SeenEntry } from '../../log/format/audit-record.ts';
 import { recordedBytes } from '../log/recorded-bytes.ts';
 import { type GroupHeader, type Header, LENGTH_BYTES, MAGIC } from './backup-file.ts';
 

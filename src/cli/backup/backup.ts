@@ -11,22 +11,22 @@ import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import { QuorateError } from '../../client/client.ts';
-import { syncDirectory } from '../../log/directory.ts';
-import type { GroupId } from '../../log/group.ts';
-import { readUint64 } from '../../log/integer.ts';
-import type { SeenEntry, Sighting } from '../../log/sighting.ts';
+import { syncDirectory } from '../../log/store/directory.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import { readUint64 } from '../../log/format/integer.ts';
+import type { SeenEntry, Sighting } from '../../log/format/audit-record.ts';
 import type { Evidence } from '../../projections/history/evidence.ts';
 import { type GroupRow, GROUPS } from '../../projections/groups/group-table.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
-import { CommandFault, EXIT } from '../exit.ts';
-import type { Asking } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import { grouped } from '../layout.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
+import type { Asking } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { grouped } from '../terminal/layout.ts';
 import { openNode } from '../log/online.ts';
-import { understood } from '../node-address.ts';
-import { progressOf } from '../progress.ts';
-import type { Report } from '../report.ts';
-import { askNode, type Service } from '../service/connection.ts';
+import { understood } from '../terminal/node-address.ts';
+import { progressOf } from '../terminal/progress.ts';
+import type { Report } from '../terminal/report.ts';
+import { askNode, type Service } from '../terminal/connection.ts';
 import { MAIN } from './backup-file.ts';
 import { BackupWriter } from './backup-writer.ts';
 import { diskFault } from './disk-fault.ts';
@@ -241,7 +241,7 @@ interface SnapshotPart {
 const SHA_AT = 16;
 const CONTENT_AT = SHA_AT + 32;
 
-/** As `api/rest/snapshot.ts` draws it. */
+/** As `api/admin/snapshot.ts` draws it. */
 async function snapshotPart(
   { client, call }: Service,
   group: string,

@@ -1,9 +1,9 @@
 /** Declares `quorate backup` and `quorate restore`. */
 import { hostname } from 'node:os';
 import type { Command } from 'commander';
-import { identifier } from '../config/values.ts';
-import { like } from './arguments.ts';
-import type { RestoreOptions } from './backup/restore.ts';
+import { identifier } from '../../config/values.ts';
+import { like } from '../terminal/arguments.ts';
+import type { RestoreOptions } from './restore.ts';
 import {
   type Asking,
   asksNode,
@@ -12,8 +12,8 @@ import {
   outputOption,
   type Reporting,
   shown,
-} from './family.ts';
-import type { Invocation } from './invocation.ts';
+} from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
 
 export function addBackupCommands(program: Command, invocation: Invocation, ends: Ends): void {
   asksNode(program.command('backup'), invocation)
@@ -21,7 +21,7 @@ export function addBackupCommands(program: Command, invocation: Invocation, ends
     .argument('<file>')
     .addHelpText('after', examples('quorate backup fleet.backup'))
     .action(async (file: string, options: Asking & Reporting) => {
-      const { backUp } = await import('./backup/backup.ts');
+      const { backUp } = await import('./backup.ts');
       return ends(shown(invocation, options, backUp(invocation, options, file)));
     });
   program
@@ -38,7 +38,7 @@ export function addBackupCommands(program: Command, invocation: Invocation, ends
     .addOption(outputOption())
     .addHelpText('after', examples('quorate restore fleet.backup --data-dir ./restored'))
     .action(async (file: string, options: RestoreOptions & Reporting) => {
-      const { restore } = await import('./backup/restore.ts');
+      const { restore } = await import('./restore.ts');
       return ends(shown(invocation, options, restore(invocation, options, file)));
     });
 }

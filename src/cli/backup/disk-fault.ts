@@ -1,6 +1,6 @@
 /** What a person is told where a file or directory cannot be written. */
-import { codeOf } from '../../log/fault.ts';
-import { CommandFault, EXIT } from '../exit.ts';
+import { codeOf } from '../../log/format/fault.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
 
 const REASONS: Readonly<Record<string, string>> = {
   ENOSPC: 'the disk is full; free space, or name a directory on another disk',

@@ -2,9 +2,9 @@
 import { replay, type Stop } from '../../projections/history/replay.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
-import { CommandFault, EXIT } from '../exit.ts';
-import { progressOf } from '../progress.ts';
-import type { Screen } from '../screen.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { progressOf } from '../terminal/progress.ts';
+import type { Screen } from '../terminal/screen.ts';
 import { type Backup, type Header, MAIN, openBackup, type Section } from './backup-file.ts';
 
 export interface VerifiedBackup {

@@ -1,15 +1,15 @@
 /** `quorate cluster`: several real nodes on this machine, until a signal or the end of all of them. */
 import { join, resolve } from 'node:path';
-import { EXIT, type Exit } from '../exit.ts';
-import type { Reporting } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import { columns } from '../layout.ts';
-import { type Report, show } from '../report.ts';
+import { EXIT, type Exit } from '../terminal/exit.ts';
+import type { Reporting } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { columns } from '../terminal/layout.ts';
+import { type Report, show } from '../terminal/report.ts';
 import { LocalCluster, type NodePlan } from './local-cluster.ts';
 import type { LocalNode, NodeEnding } from './local-node.ts';
 import { ownSecret } from './own-secret.ts';
 import { portsFrom } from './ports.ts';
-import { ownCommand } from '../this-command.ts';
+import { ownCommand } from '../terminal/this-command.ts';
 
 export interface ClusterOptions {
   readonly nodes: number;

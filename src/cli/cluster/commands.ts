@@ -1,9 +1,9 @@
 /** The families `quorate cluster`, `raft …` and `voters …`: several nodes that agree. */
 import { type Command, Option } from 'commander';
-import { parseList } from '../api/wire/quantities.ts';
-import { numberFrom } from './arguments.ts';
-import type { ClusterOptions } from './cluster/cluster.ts';
-import type { Exit } from './exit.ts';
+import { parseList } from '../../base/quantities.ts';
+import { numberFrom } from '../terminal/arguments.ts';
+import type { ClusterOptions } from './cluster.ts';
+import type { Exit } from '../terminal/exit.ts';
 import {
   type Asking,
   asksNode,
@@ -12,8 +12,8 @@ import {
   outputOption,
   type Reporting,
   shown,
-} from './family.ts';
-import type { Invocation } from './invocation.ts';
+} from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
 import {
   raftSnapshot,
   raftStatus,
@@ -61,7 +61,7 @@ async function clustered(
   invocation: Invocation,
   options: ClusterOptions & Reporting,
 ): Promise<Exit> {
-  const { cluster } = await import('./cluster/cluster.ts');
+  const { cluster } = await import('./cluster.ts');
   return cluster(invocation, options);
 }
 

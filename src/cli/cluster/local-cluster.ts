@@ -10,8 +10,8 @@
  * the others go on.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { CommandFault, EXIT, type Exit } from '../exit.ts';
-import type { Screen } from '../screen.ts';
+import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
+import type { Screen } from '../terminal/screen.ts';
 import { LocalNode, type LocalNodeOptions, type NodeEnding } from './local-node.ts';
 import { newsIn } from './node-line.ts';
 

@@ -12,7 +12,7 @@ import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { connect, QuorateError } from '../../client/client.ts';
-import { ownCommand, quoted } from '../this-command.ts';
+import { ownCommand, quoted } from '../terminal/this-command.ts';
 
 /** Lines kept of what it said last. */
 const LINES_MAX = 12;

@@ -3,8 +3,8 @@
  * machines, of which the few that tell what happens become a sentence.
  */
 import { z } from 'zod';
-import type { Colour } from '../screen.ts';
-import { jsonOf } from '../text.ts';
+import type { Colour } from '../terminal/screen.ts';
+import { jsonOf } from '../terminal/text.ts';
 
 export interface News {
   readonly colour: Colour;

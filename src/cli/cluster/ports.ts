@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
-import { CommandFault, EXIT } from '../exit.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
 
 const PORT_MAX = 65_535;
 

@@ -1,13 +1,13 @@
 /** `quorate raft …` and `quorate voters …`: the state of replication, and the commands that control it. */
 import { z } from 'zod';
-import { EXIT } from './exit.ts';
-import type { Asking } from './family.ts';
-import type { Invocation } from './invocation.ts';
-import { columns, grouped, moment } from './layout.ts';
-import { understood } from './node-address.ts';
-import type { Report } from './report.ts';
-import type { Screen } from './screen.ts';
-import { askNode, type Service } from './service/connection.ts';
+import { EXIT } from '../terminal/exit.ts';
+import type { Asking } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { columns, grouped, moment } from '../terminal/layout.ts';
+import { understood } from '../terminal/node-address.ts';
+import type { Report } from '../terminal/report.ts';
+import type { Screen } from '../terminal/screen.ts';
+import { askNode, type Service } from '../terminal/connection.ts';
 
 const MEMBER = z.object({ id: z.string(), store: z.string(), addresses: z.array(z.string()) });
 

@@ -1,9 +1,9 @@
 /** `quorate status`: the state of a running node on one screen. */
 import { z } from 'zod';
-import { EXIT, type Exit } from './exit.ts';
-import type { Asking } from './family.ts';
-import type { Invocation } from './invocation.ts';
-import { columns, grouped } from './layout.ts';
+import { EXIT, type Exit } from '../terminal/exit.ts';
+import type { Asking } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { columns, grouped } from '../terminal/layout.ts';
 import {
   HISTORY,
   historyWords,
@@ -13,9 +13,9 @@ import {
   REMOVED,
   wordsOfPeer,
 } from './raft.ts';
-import type { Report } from './report.ts';
-import type { Screen } from './screen.ts';
-import { askNode } from './service/connection.ts';
+import type { Report } from '../terminal/report.ts';
+import type { Screen } from '../terminal/screen.ts';
+import { askNode } from '../terminal/connection.ts';
 
 const LOOP = z.object({
   name: z.string(),

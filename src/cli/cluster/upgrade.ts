@@ -1,14 +1,21 @@
 /** `quorate upgrade …`: how far a cluster is on its way to a newer release, and finishing it. */
 import type { Command } from 'commander';
 import { z } from 'zod';
-import { EXIT } from './exit.ts';
-import { type Asking, asksNode, type Ends, examples, type Reporting, shown } from './family.ts';
-import type { Invocation } from './invocation.ts';
-import { columns, moment } from './layout.ts';
-import { understood } from './node-address.ts';
-import type { Report } from './report.ts';
-import type { Screen } from './screen.ts';
-import { askNode } from './service/connection.ts';
+import { EXIT } from '../terminal/exit.ts';
+import {
+  type Asking,
+  asksNode,
+  type Ends,
+  examples,
+  type Reporting,
+  shown,
+} from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { columns, moment } from '../terminal/layout.ts';
+import { understood } from '../terminal/node-address.ts';
+import type { Report } from '../terminal/report.ts';
+import type { Screen } from '../terminal/screen.ts';
+import { askNode } from '../terminal/connection.ts';
 
 const UPGRADE = z.object({
   rules_version: z.number(),

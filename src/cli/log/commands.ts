@@ -1,18 +1,18 @@
 /** The family `quorate log …`: reads and audits of a log, in the directory of a stopped node or on a running node. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { Ends } from './family.ts';
-import type { Invocation } from './invocation.ts';
-import { type DumpOptions, logDump } from './log/dump.ts';
-import { EXPORT_FORMATS } from './log/export-file.ts';
-import { type ExportOptions, logExport } from './log/export.ts';
-import { logRepair, type RepairCommandOptions } from './log/repair.ts';
-import { logReplay, type ReplayCommandOptions } from './log/replay.ts';
-import { logStat } from './log/stat.ts';
-import { logVerify } from './log/verify.ts';
-import type { LogOptions } from './log/choose.ts';
-import type { Exit } from './exit.ts';
-import { names } from './arguments.ts';
-import type { FollowOptions } from './service/follow.ts';
+import type { Ends } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { type DumpOptions, logDump } from './dump.ts';
+import { EXPORT_FORMATS } from './export-file.ts';
+import { type ExportOptions, logExport } from './export.ts';
+import { logRepair, type RepairCommandOptions } from './repair.ts';
+import { logReplay, type ReplayCommandOptions } from './replay.ts';
+import { logStat } from './stat.ts';
+import { logVerify } from './verify.ts';
+import type { LogOptions } from './choose.ts';
+import type { Exit } from '../terminal/exit.ts';
+import { names } from '../terminal/arguments.ts';
+import type { FollowOptions } from './follow.ts';
 import {
   asksNode,
   examples,
@@ -21,7 +21,7 @@ import {
   type Reporting,
   shown,
   tokenOption,
-} from './family.ts';
+} from '../terminal/declare.ts';
 
 const EVERY = Number.MAX_SAFE_INTEGER;
 /** Switches that were not given. */
@@ -109,7 +109,7 @@ function addFollow(log: Command, invocation: Invocation, ends: Ends): void {
 
 /** Loaded only for this: the other commands begin at once. */
 async function followed(invocation: Invocation, options: FollowOptions): Promise<Exit> {
-  const { followLog } = await import('./service/follow.ts');
+  const { followLog } = await import('./follow.ts');
   return followLog(invocation, options);
 }
 

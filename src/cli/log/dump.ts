@@ -1,12 +1,12 @@
 /** `quorate log dump`: entries with what they led to, decoded, one after another. */
-import { decodeEntry, packr } from '../../log/command.ts';
-import type { SeenEntry } from '../../log/sighting.ts';
+import { decodeEntry, packr } from '../../log/format/command.ts';
+import type { SeenEntry } from '../../log/format/audit-record.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
-import { EXIT, type Exit } from '../exit.ts';
-import type { Invocation } from '../invocation.ts';
-import { clipped, harmless } from '../text.ts';
-import type { Format } from '../report.ts';
-import type { Screen } from '../screen.ts';
+import { EXIT, type Exit } from '../terminal/exit.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { clipped, harmless } from '../terminal/text.ts';
+import type { Format } from '../terminal/report.ts';
+import type { Screen } from '../terminal/screen.ts';
 import { withLog, type LogOptions } from './choose.ts';
 import { entryLine } from './entry-line.ts';
 import { damageLine } from './findings.ts';

@@ -1,7 +1,7 @@
 /** An entry with its outcome as a line of JSON, in the form the API gives it. */
 import { entryJson, recordedEntryJson } from '../../api/wire/entry.ts';
-import { decodeEntry } from '../../log/command.ts';
-import type { SeenEntry } from '../../log/sighting.ts';
+import { decodeEntry } from '../../log/format/command.ts';
+import type { SeenEntry } from '../../log/format/audit-record.ts';
 
 export function entryLine({ frame, outcome }: SeenEntry): string {
   const entry = decodeEntry(frame);

@@ -11,8 +11,8 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, readFile, rename, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
-import type { SeenEntry } from '../../log/sighting.ts';
-import { CommandFault, EXIT } from '../exit.ts';
+import type { SeenEntry } from '../../log/format/audit-record.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
 
 export const EXPORT_FORMATS = ['ndjson', 'raw'] as const;
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];

@@ -2,13 +2,13 @@
  * `quorate log export`: entries with what they led to, for other tools: as lines of JSON, or as the
  * stored bytes (`recorded-bytes.ts`). To a file it can be interrupted and resumed.
  */
-import type { SeenEntry, Sighting } from '../../log/sighting.ts';
+import type { SeenEntry, Sighting } from '../../log/format/audit-record.ts';
 import type { Evidence } from '../../projections/history/evidence.ts';
-import { CommandFault, EXIT, type Exit } from '../exit.ts';
-import type { Invocation } from '../invocation.ts';
-import { counted, size } from '../layout.ts';
-import { type Course, progressOf } from '../progress.ts';
-import type { Screen } from '../screen.ts';
+import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { counted, size } from '../terminal/layout.ts';
+import { type Course, progressOf } from '../terminal/progress.ts';
+import type { Screen } from '../terminal/screen.ts';
 import { withLog, type LogOptions } from './choose.ts';
 import { entryLine } from './entry-line.ts';
 import {

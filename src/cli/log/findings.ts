@@ -1,8 +1,8 @@
 /** Findings for people: where, at which byte, what, and what can be done. */
-import type { SeenDamage } from '../../log/sighting.ts';
+import type { SeenDamage } from '../../log/format/audit-record.ts';
 import type { Finding } from '../../projections/history/evidence.ts';
-import { columns } from '../layout.ts';
-import type { Screen } from '../screen.ts';
+import { columns } from '../terminal/layout.ts';
+import type { Screen } from '../terminal/screen.ts';
 
 /** More than this nobody reads; `-o ndjson` has them all. */
 const SHOWN_MAX = 50;

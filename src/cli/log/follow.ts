@@ -4,12 +4,12 @@
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import type { LogEntry, QuorateError, SubscribeOptions } from '../../client/client.ts';
-import { CommandFault, EXIT, type Exit } from '../exit.ts';
-import type { Asking, Reporting } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import type { Screen } from '../screen.ts';
-import { clipped, harmless } from '../text.ts';
-import { askService, type Service } from './connection.ts';
+import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
+import type { Asking, Reporting } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import type { Screen } from '../terminal/screen.ts';
+import { clipped, harmless } from '../terminal/text.ts';
+import { askService, type Service } from '../terminal/connection.ts';
 
 export interface FollowOptions extends Asking, Reporting {
   readonly type?: readonly string[];

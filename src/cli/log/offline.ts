@@ -5,13 +5,13 @@
 import { existsSync } from 'node:fs';
 import { Archive } from '../../log/offline/archive.ts';
 import { cloneStopped } from '../../log/offline/clone.ts';
-import type { GroupId } from '../../log/group.ts';
-import { storeDirectory } from '../../log/opening.ts';
-import type { SnapshotStore } from '../../log/snapshot-file.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import { storeDirectory } from '../../log/recovery/open.ts';
+import type { SnapshotStore } from '../../log/snapshots/snapshot-file.ts';
 import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
 import { projectionsOf } from '../../projections/registry.ts';
-import { CommandFault, EXIT } from '../exit.ts';
-import { isLiving } from '../living-node.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { isLiving } from '../terminal/living-node.ts';
 import { removedWithUs } from './removed-with-us.ts';
 import type { LogSource } from './source.ts';
 

@@ -3,9 +3,9 @@
  * node stood when the audit began.
  */
 import type { ReadOptions } from '../../client/client.ts';
-import type { Sighting } from '../../log/sighting.ts';
+import type { Sighting } from '../../log/format/audit-record.ts';
 import { projectionsOf } from '../../projections/registry.ts';
-import type { Service } from '../service/connection.ts';
+import type { Service } from '../terminal/connection.ts';
 import { sightAnswer } from './recorded-bytes.ts';
 import type { LivePosition, LogSource } from './source.ts';
 

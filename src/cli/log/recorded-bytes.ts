@@ -8,8 +8,8 @@
  *
  * Integers are big-endian; an outcome that was not recorded has no bytes.
  */
-import { placeOf, readFrame } from '../../log/frame.ts';
-import type { SeenDamage, SeenEntry, Sighting } from '../../log/sighting.ts';
+import { placeOf, readFrame } from '../../log/format/frame.ts';
+import type { SeenDamage, SeenEntry, Sighting } from '../../log/format/audit-record.ts';
 
 const LENGTH_BYTES = 4;
 const NOT_RECORDED = Buffer.alloc(0);

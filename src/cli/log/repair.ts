@@ -2,14 +2,14 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { REPAIR_FILE, repairLog, type RepairRecord } from '../../log/offline/repair.ts';
-import { EXIT } from '../exit.ts';
-import type { Invocation } from '../invocation.ts';
-import { columns } from '../layout.ts';
-import { isLiving } from '../living-node.ts';
-import type { Report } from '../report.ts';
+import { EXIT } from '../terminal/exit.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { columns } from '../terminal/layout.ts';
+import { isLiving } from '../terminal/living-node.ts';
+import type { Report } from '../terminal/report.ts';
 import { assertLog } from './offline.ts';
 import { removedWithUs } from './removed-with-us.ts';
-import { ownCommand, quoted } from '../this-command.ts';
+import { ownCommand, quoted } from '../terminal/this-command.ts';
 
 export interface RepairCommandOptions {
   readonly dataDir: string;

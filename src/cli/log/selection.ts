@@ -1,9 +1,9 @@
 /** Which entries are meant: a range, types, how many. */
-import { TYPE_FILTER } from '../../api/type-filter.ts';
-import { decodeEntry } from '../../log/command.ts';
-import type { Sighting } from '../../log/sighting.ts';
+import { TYPE_FILTER } from '../../api/validation/type-filter.ts';
+import { decodeEntry } from '../../log/format/command.ts';
+import type { Sighting } from '../../log/format/audit-record.ts';
 import type { Evidence } from '../../projections/history/evidence.ts';
-import { CommandFault, EXIT } from '../exit.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
 
 export interface Selection {
   readonly from: number;

@@ -1,12 +1,12 @@
 /** `quorate log stat`: what is in a log, without folding it. */
-import type { Entry } from '../../log/command.ts';
+import type { Entry } from '../../log/format/command.ts';
 import type { Evidence } from '../../projections/history/evidence.ts';
 import { survey, type Survey } from '../../projections/history/survey.ts';
-import { EXIT } from '../exit.ts';
-import type { Invocation } from '../invocation.ts';
-import { columns, grouped, moment, size } from '../layout.ts';
-import { progressOf } from '../progress.ts';
-import type { Report } from '../report.ts';
+import { EXIT } from '../terminal/exit.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { columns, grouped, moment, size } from '../terminal/layout.ts';
+import { progressOf } from '../terminal/progress.ts';
+import type { Report } from '../terminal/report.ts';
 import { storeFindings, withLog, type LogOptions } from './choose.ts';
 import type { LogSource } from './source.ts';
 

@@ -1,11 +1,11 @@
 /** `quorate log verify`: everything in a log that can be checked against something else. */
 import { verify, type Verified } from '../../projections/history/verify.ts';
 import type { Finding } from '../../projections/history/evidence.ts';
-import { EXIT } from '../exit.ts';
-import type { Invocation } from '../invocation.ts';
-import { columns, counted } from '../layout.ts';
-import { Courses } from '../progress.ts';
-import type { Report } from '../report.ts';
+import { EXIT } from '../terminal/exit.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { columns, counted } from '../terminal/layout.ts';
+import { Courses } from '../terminal/progress.ts';
+import type { Report } from '../terminal/report.ts';
 import { storeFindings, withLog, type LogOptions } from './choose.ts';
 import { ADVICE, findingLines } from './findings.ts';
 import type { LogSource } from './source.ts';

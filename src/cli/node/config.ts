@@ -1,5 +1,5 @@
 /** `quorate config`: every setting with its value, where it was said, and what it is for. */
-import { type Config, type Loaded, loadConfig, type Origin } from '../config/config.ts';
+import { type Config, type Loaded, loadConfig, type Origin } from '../../config/config.ts';
 import {
   flagOf,
   PREFIX,
@@ -7,16 +7,16 @@ import {
   type Setting,
   type SettingName,
   SETTINGS,
-} from '../config/settings.ts';
-import type { Fault } from '../config/sources.ts';
-import { misreadLine, textOf } from '../config/text-file.ts';
-import { flag as SWITCH, isList, path as PATH } from '../config/values.ts';
-import { CommandFault, EXIT } from './exit.ts';
-import type { Invocation } from './invocation.ts';
-import { columns } from './layout.ts';
+} from '../../config/settings.ts';
+import type { Fault } from '../../config/sources.ts';
+import { misreadLine, textOf } from '../../config/text-file.ts';
+import { flag as SWITCH, isList, path as PATH } from '../../config/values.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { columns } from '../terminal/layout.ts';
 import { readFile } from 'node:fs/promises';
-import type { Report } from './report.ts';
-import { ownCommand } from './this-command.ts';
+import type { Report } from '../terminal/report.ts';
+import { ownCommand } from '../terminal/this-command.ts';
 
 /** Flags by the names of their settings, and the file. */
 export interface ConfigOptions {

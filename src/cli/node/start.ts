@@ -10,23 +10,23 @@
  */
 import { type Logger, pino } from 'pino';
 import { prettyFactory } from 'pino-pretty';
-import { envValue } from '../config/env-value.ts';
-import { SET_QUEUE_LIMITS } from '../config/settings.ts';
-import { unreadFlags } from '../config/source-flags.ts';
-import { TlsFault } from '../config/tls-files.ts';
-import type { Config } from '../config/config.ts';
-import { readNodeFile } from '../log/node-file.ts';
-import { damageIn } from '../log/set-aside.ts';
-import { type FaultCode, faultOf, LogFault } from '../log/fault.ts';
-import type { Node, NodeEnd } from '../node/node.ts';
-import { startRepairing } from '../node/self-repair.ts';
+import { envValue } from '../../config/env-value.ts';
+import { SET_QUEUE_LIMITS } from '../../config/settings.ts';
+import { unreadFlags } from '../../config/source-flags.ts';
+import { TlsFault } from '../../config/tls-files.ts';
+import type { Config } from '../../config/config.ts';
+import { readNodeFile } from '../../log/store/node-file.ts';
+import { damageIn } from '../../log/recovery/quarantine.ts';
+import { type FaultCode, faultOf, LogFault } from '../../log/format/fault.ts';
+import type { Node, NodeEnd } from '../../node/node.ts';
+import { startRepairing } from '../../node/self-repair.ts';
 import { type ConfigOptions, configured, faultLines } from './config.ts';
-import { CommandFault, EXIT, type Exit } from './exit.ts';
-import { boundHeapGrowth } from './heap.ts';
-import type { Invocation } from './invocation.ts';
-import { isLiving } from './living-node.ts';
+import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
+import { boundHeapGrowth } from './v8-tuning.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { isLiving } from '../terminal/living-node.ts';
 import { LogOutput } from './log-output.ts';
-import type { Screen } from './screen.ts';
+import type { Screen } from '../terminal/screen.ts';
 import { welcome } from './welcome.ts';
 
 export async function start(invocation: Invocation, options: ConfigOptions): Promise<Exit> {

@@ -1,13 +1,13 @@
 /** `quorate token new`: draws a token, and prints the entry by which a node accepts it. */
 import { randomBytes } from 'node:crypto';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { ROLES } from '../api/access/roles.ts';
-import { ACTOR, digestOf } from '../api/access/tokens.ts';
-import type { Role } from '../projections/machine/projection.ts';
-import { EXIT } from './exit.ts';
-import { type Ends, examples, outputOption, type Reporting, shown } from './family.ts';
-import type { Invocation } from './invocation.ts';
-import type { Report } from './report.ts';
+import { ROLES } from '../../api/access/roles.ts';
+import { ACTOR, digestOf } from '../../api/access/tokens.ts';
+import type { Role } from '../../projections/machine/projection.ts';
+import { EXIT } from '../terminal/exit.ts';
+import { type Ends, examples, outputOption, type Reporting, shown } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import type { Report } from '../terminal/report.ts';
 
 /** Tells people, and programs that look for secrets in the wrong places, what it is. */
 const PREFIX = 'quorate_';

@@ -1,10 +1,10 @@
 /** Prints the address of a node for `quorate start`, and commands to try once the node is ready. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import type { Config } from '../config/config.ts';
-import type { Node } from '../node/node.ts';
-import type { Invocation } from './invocation.ts';
-import { ownCommand } from './this-command.ts';
+import type { Config } from '../../config/config.ts';
+import type { Node } from '../../node/node.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { ownCommand } from '../terminal/this-command.ts';
 
 const POLL_MS = 200;
 

@@ -1,14 +1,14 @@
 /** The family `quorate groups …`: logs of their own for jobs and gates. */
 import { type Command, InvalidArgumentError } from 'commander';
 import type { GroupSummary } from '../../client/client.ts';
-import { names } from '../arguments.ts';
-import { type Ends, examples } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import { fromNow, grouped } from '../layout.ts';
-import type { Report } from '../report.ts';
-import { acts, type Service, type Surroundings } from './connection.ts';
-import { listCall, listed, type Listing, lists } from './listing.ts';
-import { writeCall, writes, type Writing, written } from './writing.ts';
+import { names } from '../terminal/arguments.ts';
+import { type Ends, examples } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { fromNow, grouped } from '../terminal/layout.ts';
+import type { Report } from '../terminal/report.ts';
+import { acts, type Service, type Surroundings } from '../terminal/connection.ts';
+import { listCall, listed, type Listing, lists } from '../terminal/listing.ts';
+import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
 
 export function addGroupCommands(program: Command, invocation: Invocation, ends: Ends): void {
   const groups = program

@@ -1,15 +1,15 @@
 /** The family `quorate jobs …`: jobs across datacenters, who leads them, and who manages them where. */
 import { type Command, Option } from 'commander';
 import type { DcManager, Job } from '../../client/client.ts';
-import { jsonObject, type JsonObject, names, wholeNumber } from '../arguments.ts';
-import { CommandFault, EXIT } from '../exit.ts';
-import { type Ends, examples } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import { fromNow, grouped } from '../layout.ts';
-import type { Report } from '../report.ts';
-import { acts, type Service, type Surroundings } from './connection.ts';
-import { factLines, listCall, listed, type Listing, lists } from './listing.ts';
-import { writeCall, writes, type Writing, written } from './writing.ts';
+import { jsonObject, type JsonObject, names, wholeNumber } from '../terminal/arguments.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { type Ends, examples } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { fromNow, grouped } from '../terminal/layout.ts';
+import type { Report } from '../terminal/report.ts';
+import { acts, type Service, type Surroundings } from '../terminal/connection.ts';
+import { factLines, listCall, listed, type Listing, lists } from '../terminal/listing.ts';
+import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
 
 /** As the service names them. */
 const STATUSES = [

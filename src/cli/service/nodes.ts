@@ -1,16 +1,16 @@
 /** The family `quorate nodes …`: the machines of the fleet, what happened to them, and taking them out of service. */
 import { type Command, Option } from 'commander';
 import type { FleetNode, ListedNode, NodeEvent } from '../../client/client.ts';
-import { CommandFault, EXIT } from '../exit.ts';
-import { type Ends, examples } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import { columns, fromNow, grouped, moment, size } from '../layout.ts';
-import type { Report } from '../report.ts';
-import type { Screen } from '../screen.ts';
-import { harmless } from '../text.ts';
-import { acts, type Service, type Surroundings } from './connection.ts';
-import { factLines, listCall, listed, type Listing, lists } from './listing.ts';
-import { writeCall, writes, type Writing, written } from './writing.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { type Ends, examples } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { columns, fromNow, grouped, moment, size } from '../terminal/layout.ts';
+import type { Report } from '../terminal/report.ts';
+import type { Screen } from '../terminal/screen.ts';
+import { harmless } from '../terminal/text.ts';
+import { acts, type Service, type Surroundings } from '../terminal/connection.ts';
+import { factLines, listCall, listed, type Listing, lists } from '../terminal/listing.ts';
+import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
 
 const MIB = 2 ** 20;
 /** As the service names them. */

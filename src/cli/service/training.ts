@@ -1,17 +1,17 @@
 /** The family `quorate training …`: games and ratings of configurations, and why a run is or is not triggered. */
 import { type Command, InvalidArgumentError } from 'commander';
 import type { Training, TrainingReport } from '../../client/training-calls.ts';
-import { type JsonObject, jsonObject, wholeNumber } from '../arguments.ts';
-import { CommandFault, EXIT } from '../exit.ts';
-import { type Ends, examples } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import { fromNow, grouped } from '../layout.ts';
-import type { Report } from '../report.ts';
-import { acts, type Service, type Surroundings } from './connection.ts';
-import { factLines, listCall, listed, type Listing, lists } from './listing.ts';
+import { type JsonObject, jsonObject, wholeNumber } from '../terminal/arguments.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { type Ends, examples } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { fromNow, grouped } from '../terminal/layout.ts';
+import type { Report } from '../terminal/report.ts';
+import { acts, type Service, type Surroundings } from '../terminal/connection.ts';
+import { factLines, listCall, listed, type Listing, lists } from '../terminal/listing.ts';
 import { sized } from './work-commands.ts';
 import { requiredWords, requirementsOf, type Requiring } from './work.ts';
-import { writeCall, writes, type Writing, written } from './writing.ts';
+import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
 
 export function addTrainingCommands(program: Command, invocation: Invocation, ends: Ends): void {
   const training = program

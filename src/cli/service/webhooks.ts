@@ -5,15 +5,15 @@ import type { Webhook, WebhookSetup } from '../../client/webhook-calls.ts';
 import { misreadLine, textOf } from '../../config/text-file.ts';
 import { path } from '../../config/values.ts';
 import { EVENT_TYPES, FORMATS } from '../../projections/webhooks/events.ts';
-import { names, wholeNumber } from '../arguments.ts';
-import { CommandFault, EXIT } from '../exit.ts';
-import { type Ends, examples } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import { fromNow, grouped, moment } from '../layout.ts';
-import type { Report } from '../report.ts';
-import { acts, type Service, type Surroundings } from './connection.ts';
-import { factLines, listCall, listed, type Listing, lists } from './listing.ts';
-import { writeCall, writes, type Writing, written } from './writing.ts';
+import { names, wholeNumber } from '../terminal/arguments.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { type Ends, examples } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { fromNow, grouped, moment } from '../terminal/layout.ts';
+import type { Report } from '../terminal/report.ts';
+import { acts, type Service, type Surroundings } from '../terminal/connection.ts';
+import { factLines, listCall, listed, type Listing, lists } from '../terminal/listing.ts';
+import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
 
 export function addWebhookCommands(program: Command, invocation: Invocation, ends: Ends): void {
   const webhooks = program.command('webhooks').description('have events posted to other services');

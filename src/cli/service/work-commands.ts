@@ -1,11 +1,19 @@
 /** Declares the family `quorate work …`. */
 import { type Command, Option } from 'commander';
-import { cpus, gpus, jsonObject, memory, names, seconds, wholeNumber } from '../arguments.ts';
-import { type Ends, examples } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import { time } from '../time-argument.ts';
-import { acts, type Surroundings } from './connection.ts';
-import { lists } from './listing.ts';
+import {
+  cpus,
+  gpus,
+  jsonObject,
+  memory,
+  names,
+  seconds,
+  wholeNumber,
+} from '../terminal/arguments.ts';
+import { type Ends, examples } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { time } from '../terminal/time-argument.ts';
+import { acts, type Surroundings } from '../terminal/connection.ts';
+import { lists } from '../terminal/listing.ts';
 import {
   addWork,
   cancelWork,
@@ -16,7 +24,7 @@ import {
   retryWork,
   showWork,
 } from './work.ts';
-import { writes } from './writing.ts';
+import { writes } from '../terminal/writing.ts';
 
 /** As the service names them. */
 export const STATUSES = [

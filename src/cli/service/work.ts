@@ -1,13 +1,13 @@
 /** What the commands `quorate work …` do. */
 import type { ClaimedWork, NewWork, WorkItem } from '../../client/client.ts';
-import type { JsonObject } from '../arguments.ts';
-import { CommandFault, EXIT } from '../exit.ts';
-import { columns, duration, fromNow } from '../layout.ts';
-import type { Report } from '../report.ts';
-import { harmless } from '../text.ts';
-import type { Service } from './connection.ts';
-import { factLines, listCall, listed, type Listing } from './listing.ts';
-import { factText, writeCall, type Writing, written } from './writing.ts';
+import type { JsonObject } from '../terminal/arguments.ts';
+import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { columns, duration, fromNow } from '../terminal/layout.ts';
+import type { Report } from '../terminal/report.ts';
+import { harmless } from '../terminal/text.ts';
+import type { Service } from '../terminal/connection.ts';
+import { factLines, listCall, listed, type Listing } from '../terminal/listing.ts';
+import { factText, writeCall, type Writing, written } from '../terminal/writing.ts';
 
 export interface Requiring {
   readonly gpu?: { readonly model: string; readonly count: number };

@@ -1,9 +1,9 @@
 /** Reads the values of options and arguments as people write them. What is wrong is told with an example. */
 import { InvalidArgumentError } from 'commander';
 import type { z } from 'zod';
-import { isParent } from '../api/wire/json.ts';
-import { isBare, parseDuration, parseList, parseSize } from '../api/wire/quantities.ts';
-import { unquoted } from '../config/env-value.ts';
+import { isParent } from '../../base/json.ts';
+import { isBare, parseDuration, parseList, parseSize } from '../../base/quantities.ts';
+import { unquoted } from '../../config/env-value.ts';
 import { faultOfJson } from './exact-json.ts';
 
 /** @param wanted reads on after "write" */

@@ -3,7 +3,7 @@
  * such as `<file>` or `<names>`, says which rules apply.
  */
 import { type Command, InvalidArgumentError, type Option } from 'commander';
-import { path } from '../config/values.ts';
+import { path } from '../../config/values.ts';
 import { like } from './arguments.ts';
 
 /** Settings are checked together, and tokens must not be printed. */

@@ -1,7 +1,7 @@
 /** What the commands have in common when they are declared: the form of their output, their examples. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseList } from '../api/wire/quantities.ts';
-import { envValue, unquoted } from '../config/env-value.ts';
+import { parseList } from '../../base/quantities.ts';
+import { envValue, unquoted } from '../../config/env-value.ts';
 import type { Exit } from './exit.ts';
 import type { Invocation } from './invocation.ts';
 import { type Format, FORMATS, type Report, show } from './report.ts';

@@ -1,7 +1,7 @@
 /** JSON that the command passes on. The node cannot refuse a number that has lost its digits here already. */
 import { z } from 'zod';
-import { inexactNumbers, misreadIn } from '../api/misread.ts';
-import { readJson } from '../api/wire/json.ts';
+import { inexactNumbers, misreadIn } from '../../api/validation/lossy-input.ts';
+import { readJson } from '../../base/json.ts';
 
 /** @returns why the text is no JSON, or what parsing it would change; undefined where it is read exactly */
 export function faultOfJson(text: string): string | undefined {

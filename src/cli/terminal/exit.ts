@@ -2,7 +2,7 @@
  * How the command ends, for scripts, and which fault ends it how. A fault a person can do something about
  * is one line that says what; only a bug of ours shows where in the code it happened.
  */
-import { type FaultCode, LogFault } from '../log/fault.ts';
+import { type FaultCode, LogFault } from '../../log/format/fault.ts';
 
 export const EXIT = {
   fine: 0,

@@ -1,12 +1,12 @@
 /** Lists of the service as tables: as many items as were asked for, and a word where there are more. */
 import type { Command } from 'commander';
 import type { ListOptions } from '../../client/client.ts';
-import { numberFrom } from '../arguments.ts';
-import { EXIT } from '../exit.ts';
-import { type Alignment, columns } from '../layout.ts';
-import type { Report } from '../report.ts';
-import type { Screen } from '../screen.ts';
-import { harmless } from '../text.ts';
+import { numberFrom } from './arguments.ts';
+import { EXIT } from './exit.ts';
+import { type Alignment, columns } from './layout.ts';
+import type { Report } from './report.ts';
+import type { Screen } from './screen.ts';
+import { harmless } from './text.ts';
 import type { Service } from './connection.ts';
 
 export interface Listing {

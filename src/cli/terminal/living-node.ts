@@ -1,7 +1,7 @@
 /** Whether the node lives that a data directory names. */
-import { connect } from '../client/client.ts';
-import { isUntrusted, reasonOf } from '../client/failures.ts';
-import type { RunningNode } from '../log/node-file.ts';
+import { connect } from '../../client/client.ts';
+import { isUntrusted, reasonOf } from '../../client/failures.ts';
+import type { RunningNode } from '../../log/store/node-file.ts';
 
 /** How long a node may take to say that it lives, on a machine that is busy with other things. */
 const LIVING_MS_MAX = 5_000;

@@ -1,8 +1,8 @@
 /** Addresses of nodes as people write them, and what is said where nothing answers or the answer is strange. */
 import type { z } from 'zod';
-import { isUntrusted } from '../client/failures.ts';
-import { unquoted } from '../config/env-value.ts';
-import { urlIn } from '../config/values.ts';
+import { isUntrusted } from '../../client/failures.ts';
+import { unquoted } from '../../config/env-value.ts';
+import { urlIn } from '../../config/values.ts';
 import { CommandFault, EXIT } from './exit.ts';
 import { harmless } from './text.ts';
 

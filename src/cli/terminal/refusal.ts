@@ -1,5 +1,5 @@
 /** A refusal of the service in words for a person, with every fault of the request on a line of its own. */
-import type { Problem, ProblemCode, RequestFault } from '../api/wire/problem.ts';
+import type { Problem, ProblemCode, RequestFault } from '../../api/wire/problem.ts';
 import { CommandFault, EXIT, type Exit } from './exit.ts';
 import { harmless } from './text.ts';
 

@@ -11,7 +11,7 @@
 import { realpathSync } from 'node:fs';
 import { delimiter, extname, join, relative } from 'node:path';
 
-const PROGRAM = join(import.meta.dirname, `main${extname(import.meta.filename)}`);
+const PROGRAM = join(import.meta.dirname, '..', `main${extname(import.meta.filename)}`);
 const NAME = 'quorate';
 
 export interface Surroundings {

@@ -1,8 +1,8 @@
 /** What commands that change something have in common: the idempotency key, and what came of them in a sentence. */
 import type { Command } from 'commander';
 import type { WriteOptions, Written } from '../../client/client.ts';
-import { EXIT } from '../exit.ts';
-import type { Report } from '../report.ts';
+import { EXIT } from './exit.ts';
+import type { Report } from './report.ts';
 import type { Service } from './connection.ts';
 
 export interface Writing {

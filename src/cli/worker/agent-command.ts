@@ -1,8 +1,8 @@
 /** Declares `quorate agent` and `quorate check`. */
 import type { Command } from 'commander';
-import { MEMBERSHIP_SETTINGS, SWIM_PORT } from '../config/membership.ts';
-import { cpus, gpus, like, memory, names, wholeNumber } from './arguments.ts';
-import { checkFleet, type CheckOptions } from './check.ts';
+import { MEMBERSHIP_SETTINGS, SWIM_PORT } from '../../config/membership.ts';
+import { cpus, gpus, like, memory, names, wholeNumber } from '../terminal/arguments.ts';
+import { checkFleet, type CheckOptions } from '../cluster/check.ts';
 import {
   asksNode,
   type Ends,
@@ -11,9 +11,9 @@ import {
   type Reporting,
   shown,
   tokenOption,
-} from './family.ts';
-import type { Invocation } from './invocation.ts';
-import { type AgentOptions, startAgent } from './worker/agent.ts';
+} from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { type AgentOptions, startAgent } from './agent.ts';
 
 const HELP = `
 The agent reports to one of the nodes, at the interval that the cluster sets. If the cluster gossips, it joins in.

@@ -1,13 +1,13 @@
 /** `quorate agent`: a machine without a log of its own is a node of the fleet, until it is told to stop. */
 import { connect, type QuorateError } from '../../client/client.ts';
 import { isPassing } from '../../client/retrying.ts';
-import { Machine } from '../../node/machine.ts';
-import { realClock } from '../../node/real-clock.ts';
-import { VERSION } from '../../node/version.ts';
-import type { Registration } from '../../protocols/membership/heartbeat/registration.ts';
-import { EXIT, type Exit } from '../exit.ts';
-import type { Invocation } from '../invocation.ts';
-import { readAddress, readToken } from '../node-address.ts';
+import { Machine } from '../../node/services/host-load.ts';
+import { realClock } from '../../base/real-clock.ts';
+import { VERSION } from '../../base/version.ts';
+import type { Registration } from '../../protocols/fleet/registration.ts';
+import { EXIT, type Exit } from '../terminal/exit.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { readAddress, readToken } from '../terminal/node-address.ts';
 import { faultOf } from './fault.ts';
 import { type GossipFlags, Gossiping } from './gossiping.ts';
 import { Reporting } from './reporting.ts';

@@ -1,10 +1,10 @@
 /** Declares `quorate worker`. */
 import { type Command, Option } from 'commander';
 import { addGossipOptions } from './agent-command.ts';
-import { cpus, gpus, memory, names, numberFrom, pause, seconds } from './arguments.ts';
-import { type Ends, examples, tokenOption, urlOption } from './family.ts';
-import type { Invocation } from './invocation.ts';
-import { startWorker, type WorkerOptions } from './worker/worker.ts';
+import { cpus, gpus, memory, names, numberFrom, pause, seconds } from '../terminal/arguments.ts';
+import { type Ends, examples, tokenOption, urlOption } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { startWorker, type WorkerOptions } from './worker.ts';
 
 const HELP = `
 The command gets the item as JSON on stdin, and its id, type, queue, attempt and fencing token in QUORATE_WORK_ID,

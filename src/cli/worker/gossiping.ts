@@ -1,9 +1,9 @@
 /** The gossip of an agent or a worker. It follows the answers to heartbeats, so the machine needs no settings for it. */
 import { isDeepStrictEqual } from 'node:util';
-import { hostsTowards, startGossip } from '../../node/real-gossip.ts';
-import { MEMBERS_MAX } from '../../protocols/membership/swim/core/members.ts';
-import type { Gossip, GossipListener } from '../../protocols/membership/swim/gossip.ts';
-import type { Invitation } from '../../protocols/membership/swim/invitation.ts';
+import { hostsTowards, startGossip } from '../../node/services/real-gossip.ts';
+import { MEMBERS_MAX } from '../../protocols/swim/core/members.ts';
+import type { Gossip, GossipListener } from '../../protocols/swim/gossip.ts';
+import type { Invitation } from '../../protocols/swim/invitation.ts';
 
 /** A node that has just started invites nobody for a moment. Gossip ends after so many answers without an invitation. */
 const UNINVITED_MAX = 2;

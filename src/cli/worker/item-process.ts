@@ -10,10 +10,10 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
-import { parseList } from '../../api/wire/quantities.ts';
+import { parseList } from '../../base/quantities.ts';
 import { type ClaimedWork, type WorkContext, WorkFailure } from '../../client/client.ts';
-import type { Milliseconds } from '../../log/time.ts';
-import { faultOfJson } from '../exact-json.ts';
+import type { Milliseconds } from '../../base/time.ts';
+import { faultOfJson } from '../terminal/exact-json.ts';
 import { lastLineOf, LineTail } from './line-tail.ts';
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>;

@@ -10,13 +10,13 @@ import type { Client, NewNode } from '../../client/client.ts';
 import { QuorateError } from '../../client/client.ts';
 import { isPassing } from '../../client/retrying.ts';
 import { passed } from '../../client/waiting.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
-import type { Machine } from '../../node/machine.ts';
-import type { Heard } from '../../protocols/membership/heartbeat/fleet.ts';
-import { type Registration, together } from '../../protocols/membership/heartbeat/registration.ts';
-import { Reporter } from '../../protocols/membership/heartbeat/reporter.ts';
-import type { Report } from '../../protocols/membership/heartbeat/report.ts';
-import type { Invitation } from '../../protocols/membership/swim/invitation.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { Machine } from '../../node/services/host-load.ts';
+import type { Heard } from '../../protocols/fleet/fleet.ts';
+import { type Registration, together } from '../../protocols/fleet/registration.ts';
+import { Reporter } from '../../protocols/fleet/reporter.ts';
+import type { Report } from '../../protocols/fleet/report.ts';
+import type { Invitation } from '../../protocols/swim/invitation.ts';
 import type { Gossiping } from './gossiping.ts';
 
 /** Until a service has said how often. */

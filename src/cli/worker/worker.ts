@@ -11,14 +11,14 @@ import {
   type WorkHandler,
   type WorkOptions,
 } from '../../client/client.ts';
-import { Machine } from '../../node/machine.ts';
-import { realClock } from '../../node/real-clock.ts';
-import { CommandFault, EXIT, type Exit } from '../exit.ts';
-import type { Asking } from '../family.ts';
-import type { Invocation } from '../invocation.ts';
-import { readAddress, readToken } from '../node-address.ts';
-import type { Screen } from '../screen.ts';
-import { harmless } from '../text.ts';
+import { Machine } from '../../node/services/host-load.ts';
+import { realClock } from '../../base/real-clock.ts';
+import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
+import type { Asking } from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/invocation.ts';
+import { readAddress, readToken } from '../terminal/node-address.ts';
+import type { Screen } from '../terminal/screen.ts';
+import { harmless } from '../terminal/text.ts';
 import { registrationOf } from './agent.ts';
 import { faultOf } from './fault.ts';
 import { type GossipFlags, Gossiping } from './gossiping.ts';

@@ -11,6 +11,7 @@
  * a session and its sequence number, or a slot of a client session (from rules version 3 on); `actor` says who asked; `trace` is a W3C traceparent; `if_index`
  * makes the command conditional on the index of the last change of what it names (0: it must not exist).
  */
+import type { SlotMark } from '../../base/session-key.ts';
 import { Packr, RESERVE_START_SPACE } from 'msgpackr';
 import {
   blankHead,
@@ -22,13 +23,6 @@ import {
   termOf,
 } from './frame.ts';
 import { unpack } from './message-pack.ts';
-
-export interface SlotMark {
-  readonly client: number;
-  readonly nonce: number;
-  readonly slot: number;
-  readonly seq: number;
-}
 
 export type RetryMark =
   | SlotMark

@@ -8,7 +8,7 @@
  * to read or to refuse, from the start, so that there is one answer and it is msgpackr's.
  */
 import { Unpackr } from 'msgpackr';
-import { KeptTexts, type Source } from './kept-texts.ts';
+import { KeptTexts, type Source } from './string-cache.ts';
 
 const msgpackr = new Unpackr({ useRecords: false, int64AsType: 'number' });
 

@@ -18,8 +18,8 @@ import {
   runBefore,
   runBehind,
 } from './interleaving.ts';
-import type { Reading, Viewable } from './leveldb/level-store.ts';
-import type { Pair, Range, Store, StoreBatch } from './store.ts';
+import type { Reading, Viewable } from './level-store.ts';
+import type { Pair, Range, Store, StoreBatch } from '../store/store.ts';
 
 class InterleavedBatch implements StoreBatch {
   readonly #batch: StoreBatch;

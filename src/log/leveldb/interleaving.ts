@@ -22,9 +22,9 @@
  * took a ninth of the CPU of three busy nodes. Only `interleaved-store.ts` knows these places. A store of format 1 keeps
  * its old order.
  */
-import { damaged } from './fault.ts';
-import { readUint64, writeUint64 } from './integer.ts';
-import { PAGE_ENTRIES } from './outcome-page.ts';
+import { damaged } from '../format/fault.ts';
+import { readUint64, writeUint64 } from '../format/integer.ts';
+import { PAGE_ENTRIES } from '../format/outcome-page.ts';
 
 /** Entries of a stretch: a reader of blocks leaps over pages this often. */
 const STRETCH_ENTRIES = 4096;

@@ -1,10 +1,16 @@
 /** The store on LevelDB (`level`): keys and values as buffers, errors named as `LogFault`. */
 import { type Iterator, type IteratorOptions, Level } from 'level';
-import { makeDirectory } from '../directory.ts';
-import { faultOf } from '../fault.ts';
-import type { Milliseconds } from '../time.ts';
+import { makeDirectory } from '../store/directory.ts';
+import { faultOf } from '../format/fault.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import { NameSync } from './name-sync.ts';
-import { type Pair, type Range, SCAN_PAGE_PAIRS, type Store, type StoreBatch } from '../store.ts';
+import {
+  type Pair,
+  type Range,
+  SCAN_PAGE_PAIRS,
+  type Store,
+  type StoreBatch,
+} from '../store/store.ts';
 
 /** How much of a range an iterator may hold at once. */
 const SCAN_BYTES_MAX = 1024 * 1024;

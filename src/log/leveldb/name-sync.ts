@@ -6,7 +6,7 @@
 import { platform } from 'node:os';
 import { closeSync, fstatSync, fsync, openSync } from 'node:fs';
 import { promisify } from 'node:util';
-import type { Milliseconds } from '../time.ts';
+import type { Milliseconds } from '../../base/time.ts';
 
 /** The kernel stamps changes with a clock that ticks every 1 to 10 ms: within a tick a second change looks like the first. */
 const TICK_MS = 20;

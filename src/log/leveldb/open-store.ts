@@ -2,13 +2,13 @@
  * Opens the store of a log: interleaved, unless it is of format 1, whose keys lie in LevelDB as they are. Its identity
  * tells; where that is lost, so do keys that only format 1 has.
  */
-import { faultOf } from './fault.ts';
-import { FORMAT_VERSION, readIdentity } from './identity.ts';
+import { faultOf } from '../format/fault.ts';
+import { FORMAT_VERSION, readIdentity } from '../store/identity.ts';
 import { InterleavedStore } from './interleaved-store.ts';
-import { EVERY_LINK, everyGroup, KIND } from './keys.ts';
-import { LevelStore } from './leveldb/level-store.ts';
-import type { Range, Store } from './store.ts';
-import type { Milliseconds } from './time.ts';
+import { EVERY_LINK, everyGroup, KIND } from '../store/keys.ts';
+import { LevelStore } from './level-store.ts';
+import type { Range, Store } from '../store/store.ts';
+import type { Milliseconds } from '../../base/time.ts';
 
 const PLAIN_FORMAT = 1;
 const PLAIN_KEYS: readonly Range[] = [EVERY_LINK, everyGroup(KIND.block), everyGroup(KIND.page)];

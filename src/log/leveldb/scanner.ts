@@ -10,9 +10,9 @@
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { namesIn } from '../directory.ts';
-import { damaged } from '../fault.ts';
-import { CLEAN_EXIT_KEY } from '../keys.ts';
+import { namesIn } from '../store/directory.ts';
+import { damaged } from '../format/fault.ts';
+import { CLEAN_EXIT_KEY } from '../store/keys.ts';
 import { contentsOf, logNamedIn } from './manifest.ts';
 import { eraseDamage, payloadsIn, type RecordScan, scanRecords } from './records.ts';
 import { allTables, flawsIn, mendTable, type TableFile, tablesNamed } from './tables.ts';

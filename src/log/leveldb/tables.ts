@@ -16,8 +16,8 @@
  */
 import { open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isAbsence } from '../directory.ts';
-import { faultOf } from '../fault.ts';
+import { isAbsence } from '../store/directory.ts';
+import { faultOf } from '../format/fault.ts';
 import { fileNumber, type LiveTable } from './manifest.ts';
 import { mended, readerOf } from './mending.ts';
 import { readAround, whyUnreadable } from './unreadable.ts';

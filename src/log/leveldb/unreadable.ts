@@ -1,6 +1,6 @@
 /** Files of which the disk no longer gives back every page. */
 import { type FileHandle, open, readFile } from 'node:fs/promises';
-import { codeOf, damaged, faultOf } from '../fault.ts';
+import { codeOf, damaged, faultOf } from '../format/fault.ts';
 
 /** A bad sector, and the checksums of ext4, XFS and btrfs when they do not match. */
 const CODES: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN']);

@@ -3,27 +3,27 @@
  * archive shows whatever is there: every entry, every fault, each with its place. It is opened on a clone
  * (`clone.ts`), for there it mends what LevelDB would stumble over.
  */
-import { decodeBlock } from '../block.ts';
-import { type Chain, type ChainBreak, readChain, touchKey } from '../chain-reading.ts';
-import { wasCleanExit } from '../clean-exit.ts';
-import { faultOf, LogFault } from '../fault.ts';
-import { fileSystem } from '../files.ts';
-import { decodeFloor } from '../floor.ts';
-import { type GroupId, groupName } from '../group.ts';
-import { decodeHardState } from '../hard-state.ts';
-import { type Identity, readIdentity } from '../identity.ts';
-import { groupKeys, numberedRange, numberOf } from '../keys.ts';
-import { openStore } from '../open-store.ts';
+import { decodeBlock } from '../store/block.ts';
+import { type Chain, type ChainBreak, readChain, touchKey } from '../recovery/chain-check.ts';
+import { wasCleanExit } from '../store/clean-exit.ts';
+import { faultOf, LogFault } from '../format/fault.ts';
+import { fileSystem } from '../store/files.ts';
+import { decodeFloor } from '../store/floor.ts';
+import { type GroupId, groupName } from '../format/group.ts';
+import { decodeHardState } from '../store/hard-state.ts';
+import { type Identity, readIdentity } from '../store/identity.ts';
+import { groupKeys, numberedRange, numberOf } from '../store/keys.ts';
+import { openStore } from '../leveldb/open-store.ts';
 import { type Flaw, mendTables, scanStore } from '../leveldb/scanner.ts';
-import { snapshotDirectory, storeDirectory } from '../opening.ts';
-import { RecordedOutcomes } from '../recorded-outcomes.ts';
-import { RecordedPages } from '../recorded-pages.ts';
-import { groupsIn, isRemoved } from '../recovery.ts';
+import { snapshotDirectory, storeDirectory } from '../recovery/open.ts';
+import { RecordedOutcomes } from './recorded-outcomes.ts';
+import { RecordedPages } from '../read/recorded-pages.ts';
+import { groupsIn, isRemoved } from '../recovery/recovery.ts';
 import { sightBlock } from './sight-block.ts';
-import type { Sighting } from '../sighting.ts';
-import { SnapshotStore } from '../snapshot-file.ts';
-import { pairs, type Store } from '../store.ts';
-import { assertNothingGone } from '../last-batch-marker.ts';
+import type { Sighting } from '../format/audit-record.ts';
+import { SnapshotStore } from '../snapshots/snapshot-file.ts';
+import { pairs, type Store } from '../store/store.ts';
+import { assertNothingGone } from '../store/last-batch-marker.ts';
 
 /** A fault of the store as a whole, or of a group's standing in it; `where` is a file or a key. */
 export interface StoreFault {

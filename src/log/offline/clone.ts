@@ -8,12 +8,12 @@ import { copyFile, link, mkdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { Level } from 'level';
-import { namesIn, unlessAbsent } from '../directory.ts';
-import { faultOf, LogFault } from '../fault.ts';
+import { namesIn, unlessAbsent } from '../store/directory.ts';
+import { faultOf, LogFault } from '../format/fault.ts';
 import { isUnreadable, readAround } from '../leveldb/unreadable.ts';
-import { readNodeFile, type RunningNode } from '../node-file.ts';
-import { snapshotDirectory, storeDirectory } from '../opening.ts';
-import { lastBatchFile } from '../last-batch-marker.ts';
+import { readNodeFile, type RunningNode } from '../store/node-file.ts';
+import { snapshotDirectory, storeDirectory } from '../recovery/open.ts';
+import { lastBatchFile } from '../store/last-batch-marker.ts';
 
 const LOCK = 'LOCK';
 

@@ -9,9 +9,9 @@ import {
   PAGE_ENTRIES,
   pageDigest,
   pageOf,
-} from './outcome-page.ts';
-import type { RecordedPages } from './recorded-pages.ts';
-import type { BareSighting, SeenDamage, SeenEntry, Sighting } from './sighting.ts';
+} from '../format/outcome-page.ts';
+import type { RecordedPages } from '../read/recorded-pages.ts';
+import type { BareSighting, SeenDamage, SeenEntry, Sighting } from '../format/audit-record.ts';
 
 type Page = Extract<OutcomePageRead, { readonly kind: 'page' }>;
 

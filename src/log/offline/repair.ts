@@ -12,26 +12,26 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Chain, readChain, touchKey } from '../chain-reading.ts';
+import { type Chain, readChain, touchKey } from '../recovery/chain-check.ts';
 import { cloneStopped, type IsRunning, type Leaving } from './clone.ts';
-import { contentsOf, syncDirectory, syncFiles } from '../directory.ts';
-import { findingOf, LogFault } from '../fault.ts';
-import { fileSystem } from '../files.ts';
-import { type GroupLog, GroupLogs } from '../group-log.ts';
-import { foundIdentity, type Identity, readIdentity } from '../identity.ts';
-import type { Kind } from '../keys.ts';
+import { contentsOf, syncDirectory, syncFiles } from '../store/directory.ts';
+import { findingOf, LogFault } from '../format/fault.ts';
+import { fileSystem } from '../store/files.ts';
+import { type GroupLog, GroupLogs } from '../read/group-log.ts';
+import { foundIdentity, type Identity, readIdentity } from '../store/identity.ts';
+import type { Kind } from '../store/keys.ts';
 import { LevelStore } from '../leveldb/level-store.ts';
-import { openStore } from '../open-store.ts';
+import { openStore } from '../leveldb/open-store.ts';
 import { mendLogs, mendTables, scanStore, type StoreScan } from '../leveldb/scanner.ts';
-import { snapshotDirectory, storeDirectory } from '../opening.ts';
-import { groupsWith, isRemoved, TELLING_KINDS } from '../recovery.ts';
+import { snapshotDirectory, storeDirectory } from '../recovery/open.ts';
+import { groupsWith, isRemoved, TELLING_KINDS } from '../recovery/recovery.ts';
 import { Rewriter } from './rewriter.ts';
 import { type Salvage, salvage } from './salvage.ts';
 import { copySnapshots, type LeftSnapshot } from './salvage-snapshots.ts';
-import type { Store } from '../store.ts';
+import type { Store } from '../store/store.ts';
 import { TakenBack } from './taken-back.ts';
-import type { Milliseconds } from '../time.ts';
-import { assertNothingGone } from '../last-batch-marker.ts';
+import type { Milliseconds } from '../../base/time.ts';
+import { assertNothingGone } from '../store/last-batch-marker.ts';
 
 /** What `repair.json` in the new directory says. */
 export interface RepairRecord {

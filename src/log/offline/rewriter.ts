@@ -1,7 +1,7 @@
 /** Writes a store from its first batch on, as repair needs it: the same keys and the same chain as the writer's. */
-import { CHAIN_START, type ChainEnd, nextLink, type Touched } from '../batch-chain.ts';
-import { markCleanExit } from '../clean-exit.ts';
-import type { Pair, Store } from '../store.ts';
+import { CHAIN_START, type ChainEnd, nextLink, type Touched } from '../store/batch-chain.ts';
+import { markCleanExit } from '../store/clean-exit.ts';
+import type { Pair, Store } from '../store/store.ts';
 
 export class Rewriter {
   readonly #store: Store;

@@ -1,8 +1,8 @@
 /** Copies the snapshots that stand on what was salvaged, each checked against its sha-256 on the way. */
-import { faultOf } from '../fault.ts';
-import type { GroupId } from '../group.ts';
+import { faultOf } from '../format/fault.ts';
+import type { GroupId } from '../format/group.ts';
 import type { Salvage } from './salvage.ts';
-import { SnapshotStore } from '../snapshot-file.ts';
+import { SnapshotStore } from '../snapshots/snapshot-file.ts';
 
 export interface LeftSnapshot {
   readonly group: GroupId;

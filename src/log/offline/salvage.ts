@@ -11,20 +11,20 @@ import {
   firstPlace,
   lastPlace,
   slice,
-} from '../block.ts';
-import type { LastTouch } from '../chain-reading.ts';
-import { findingOf } from '../fault.ts';
-import { decodeFloor, encodeFloor, ORIGIN, type Position } from '../floor.ts';
-import type { GroupLog } from '../group-log.ts';
-import type { GroupId } from '../group.ts';
-import { decodeHardState } from '../hard-state.ts';
-import { numberedRange, numberOf } from '../keys.ts';
-import { decodeOutcomePage, PAGE_ENTRIES } from '../outcome-page.ts';
-import { chunks } from '../reader.ts';
+} from '../store/block.ts';
+import type { LastTouch } from '../recovery/chain-check.ts';
+import { findingOf } from '../format/fault.ts';
+import { decodeFloor, encodeFloor, ORIGIN, type Position } from '../store/floor.ts';
+import type { GroupLog } from '../read/group-log.ts';
+import type { GroupId } from '../format/group.ts';
+import { decodeHardState } from '../store/hard-state.ts';
+import { numberedRange, numberOf } from '../store/keys.ts';
+import { decodeOutcomePage, PAGE_ENTRIES } from '../format/outcome-page.ts';
+import { chunks } from '../read/reader.ts';
 import type { Rewriter } from './rewriter.ts';
-import { sealOf } from '../sealed-value.ts';
-import { type Pair, pairs, type Store } from '../store.ts';
-import { blockKey } from '../stored-blocks.ts';
+import { sealOf } from '../format/checked-value.ts';
+import { type Pair, pairs, type Store } from '../store/store.ts';
+import { blockKey } from '../read/stored-blocks.ts';
 import type { TakenBack } from './taken-back.ts';
 
 /** What became of one group. */

@@ -3,17 +3,17 @@
  * that is not whole begins. A damaged frame is stepped over where its length is still possible, so one
  * flipped bit hides one entry and not its neighbours.
  */
-import { decodeBlock } from '../block.ts';
+import { decodeBlock } from '../store/block.ts';
 import {
   COMMAND_BYTES_MAX,
   FRAME_HEADER_BYTES,
   type FrameRead,
   indexOf,
   readFrame,
-} from '../frame.ts';
-import { numberOf } from '../keys.ts';
-import { SEAL_BYTES } from '../sealed-value.ts';
-import type { BareSighting, SeenDamage } from '../sighting.ts';
+} from '../format/frame.ts';
+import { numberOf } from '../store/keys.ts';
+import { SEAL_BYTES } from '../format/checked-value.ts';
+import type { BareSighting, SeenDamage } from '../format/audit-record.ts';
 
 /** Seal and count, in front of the frames. */
 const HEADER_BYTES = SEAL_BYTES + 4;

@@ -2,12 +2,12 @@
  * The blocks that a truncation took back, as the batch chain tells it. LevelDB keeps such a block in an older table until it
  * merges it with the one that removes it. If the disk loses the newer table, the block is there again, with every checksum right.
  */
-import type { Link, TouchedGroup } from '../batch-chain.ts';
-import { type Chain, linksIn, touchKey } from '../chain-reading.ts';
-import type { Position } from '../floor.ts';
-import type { GroupId } from '../group.ts';
-import { CHAIN_LINKS } from '../keys.ts';
-import type { Store } from '../store.ts';
+import type { Link, TouchedGroup } from '../store/batch-chain.ts';
+import { type Chain, linksIn, touchKey } from '../recovery/chain-check.ts';
+import type { Position } from '../store/floor.ts';
+import type { GroupId } from '../format/group.ts';
+import { CHAIN_LINKS } from '../store/keys.ts';
+import type { Store } from '../store/store.ts';
 
 export class TakenBack {
   /** Where the blocks of each group end, ascending. */

@@ -5,8 +5,8 @@
  *
  * The window is small on purpose: it holds about one second of the busiest node, and minutes of a usual one.
  */
-import type { Chunk } from './block.ts';
-import { Deque } from './deque.ts';
+import type { Chunk } from '../store/block.ts';
+import { Deque } from '../../base/deque.ts';
 
 export interface WindowBound {
   readonly entries: number;

@@ -11,12 +11,12 @@
  * stop at whichever comes first. Only the writer moves `floor` and `durable`.
  */
 import assert from 'node:assert/strict';
-import { type Position, ORIGIN } from './floor.ts';
-import { indexOf, termOf } from './frame.ts';
-import type { GroupId } from './group.ts';
-import type { HardState } from './hard-state.ts';
-import { type GroupKeys, groupKeys } from './keys.ts';
-import { RecentBlocks } from './window.ts';
+import { type Position, ORIGIN } from '../store/floor.ts';
+import { indexOf, termOf } from '../format/frame.ts';
+import type { GroupId } from '../format/group.ts';
+import type { HardState } from '../store/hard-state.ts';
+import { type GroupKeys, groupKeys } from '../store/keys.ts';
+import { RecentBlocks } from './block-cache.ts';
 
 export class GroupLog {
   readonly id: GroupId;

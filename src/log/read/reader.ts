@@ -2,7 +2,7 @@
  * Reads a group's entries as they are stored, without decoding them, in chunks within a byte budget.
  * It never blocks appends and sees only what is on the disk.
  */
-import { type Chunk, pieces, slice } from './block.ts';
+import { type Chunk, pieces, slice } from '../store/block.ts';
 
 /** The most bytes of frames in a chunk; a larger frame is a chunk of its own. */
 export const CHUNK_BYTES = 256 * 1024;

@@ -3,8 +3,8 @@
  * itself, those that follow come from a scan, which costs less. Wherever the reader turns to, and
  * whatever was written since the scan began, it is given what the store holds.
  */
-import { numbered, numberedRange, numberOf } from './keys.ts';
-import { type Pair, pairs, type Store } from './store.ts';
+import { numbered, numberedRange, numberOf } from '../store/keys.ts';
+import { type Pair, pairs, type Store } from '../store/store.ts';
 
 export class RecordedPages {
   readonly #store: Store;

@@ -2,12 +2,12 @@
  * Blocks of one group, from the window where they are in it, otherwise from the disk. What comes from
  * the disk is checked against its key and its neighbours: a gap is damage, never a short answer.
  */
-import { type Chunk, decodeBlock } from './block.ts';
-import { Compacted, damaged, type LogFault } from './fault.ts';
-import { groupName } from './group.ts';
+import { type Chunk, decodeBlock } from '../store/block.ts';
+import { Compacted, damaged, type LogFault } from '../format/fault.ts';
+import { groupName } from '../format/group.ts';
 import type { GroupLog } from './group-log.ts';
-import { numbered, numberedRange, numberOf } from './keys.ts';
-import { keysIn, type Pair, pairs, type Store } from './store.ts';
+import { numbered, numberedRange, numberOf } from '../store/keys.ts';
+import { keysIn, type Pair, pairs, type Store } from '../store/store.ts';
 
 export function damage(log: GroupLog, index: number, reason: string): LogFault {
   return damaged(`group ${groupName(log.id)}, entry ${index}: ${reason}`);

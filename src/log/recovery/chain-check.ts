@@ -8,9 +8,9 @@ import {
   decodeLink,
   type Link,
   type TouchedGroup,
-} from './batch-chain.ts';
-import { CHAIN_LINKS, EVERY_LINK } from './keys.ts';
-import { pairs, type Store } from './store.ts';
+} from '../store/batch-chain.ts';
+import { CHAIN_LINKS, EVERY_LINK } from '../store/keys.ts';
+import { pairs, type Store } from '../store/store.ts';
 
 export interface LastTouch extends TouchedGroup {
   /** The number of the batch that said so. */

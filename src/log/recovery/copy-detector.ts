@@ -16,8 +16,8 @@
 import { open, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { syncDirectory } from './directory.ts';
-import { storeDirectory } from './opening.ts';
+import { syncDirectory } from '../store/directory.ts';
+import { storeDirectory } from './open.ts';
 
 interface Place {
   readonly store: string;

@@ -8,22 +8,28 @@
  * ```
  */
 import { join } from 'node:path';
-import type { ChainEnd } from './batch-chain.ts';
-import { wasCleanExit } from './clean-exit.ts';
-import { damaged, LogFault } from './fault.ts';
-import type { Files } from './files.ts';
-import { GroupLogs } from './group-log.ts';
-import { assertClaim, type Claim, foundIdentity, type Identity, readIdentity } from './identity.ts';
+import type { ChainEnd } from '../store/batch-chain.ts';
+import { wasCleanExit } from '../store/clean-exit.ts';
+import { damaged, LogFault } from '../format/fault.ts';
+import type { Files } from '../store/files.ts';
+import { GroupLogs } from '../read/group-log.ts';
+import {
+  assertClaim,
+  type Claim,
+  foundIdentity,
+  type Identity,
+  readIdentity,
+} from '../store/identity.ts';
 import { recoverGroups } from './recovery.ts';
 import {
   assertUnflawed,
   type ScanBounds,
   type StoreScan,
   type TornTail,
-} from './leveldb/scanner.ts';
-import { removeUnfinished } from './snapshot-file.ts';
-import type { Store, StoreFactory } from './store.ts';
-import { assertNothingGone } from './last-batch-marker.ts';
+} from '../leveldb/scanner.ts';
+import { removeUnfinished } from '../snapshots/snapshot-file.ts';
+import type { Store, StoreFactory } from '../store/store.ts';
+import { assertNothingGone } from '../store/last-batch-marker.ts';
 
 /** What opening found out. For the log line, `/status` and the audit. */
 export interface RecoveryReport {

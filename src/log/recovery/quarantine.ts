@@ -8,7 +8,7 @@
  *                                          2. snapshots, the log, its marker, the mark, in this order
  * ```
  *
- * A store that is marked is read as a whole before it is believed again (`examining.ts`), or goes aside: so a
+ * A store that is marked is read as a whole before it is believed again (`store-check.ts`), or goes aside: so a
  * crash in between is followed by another start that goes on, and a run that stumbles over damage which a
  * start does not look for leaves it to its successor. One that is marked for certain is not read: nothing would
  * be found in it. What lies aside is laid out as a data directory, for
@@ -19,11 +19,11 @@
  */
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isAbsence, namesIn, syncDirectory } from './directory.ts';
-import { faultOf, LogFault } from './fault.ts';
-import { snapshotDirectory, storeDirectory } from './opening.ts';
-import type { Milliseconds } from './time.ts';
-import { lastBatchFile } from './last-batch-marker.ts';
+import { isAbsence, namesIn, syncDirectory } from '../store/directory.ts';
+import { faultOf, LogFault } from '../format/fault.ts';
+import { snapshotDirectory, storeDirectory } from './open.ts';
+import type { Milliseconds } from '../../base/time.ts';
+import { lastBatchFile } from '../store/last-batch-marker.ts';
 
 /** In a data directory: the store is damaged. Aside: why it is there. */
 export const DAMAGE_FILE = 'damage.json';

@@ -5,14 +5,14 @@
  * its hard state, its floor; and its newest block must be whole, frame by frame. Anything else is damage,
  * named with group and index; the log is not opened, and nothing is truncated.
  */
-import { type BlockCheck, checkBlock, type Chunk, decodeBlock } from './block.ts';
-import { type Chain, readChain, type LastTouch, touchKey } from './chain-reading.ts';
-import { everythingOf } from './edit.ts';
-import { damaged } from './fault.ts';
-import { decodeFloor, type Position } from './floor.ts';
-import { GroupLog, type GroupLogs } from './group-log.ts';
-import type { GroupId } from './group.ts';
-import { decodeHardState } from './hard-state.ts';
+import { type BlockCheck, checkBlock, type Chunk, decodeBlock } from '../store/block.ts';
+import { type Chain, readChain, type LastTouch, touchKey } from './chain-check.ts';
+import { everythingOf } from '../write/edit.ts';
+import { damaged } from '../format/fault.ts';
+import { decodeFloor, type Position } from '../store/floor.ts';
+import { GroupLog, type GroupLogs } from '../read/group-log.ts';
+import type { GroupId } from '../format/group.ts';
+import { decodeHardState } from '../store/hard-state.ts';
 import {
   everyGroup,
   everyNumber,
@@ -21,10 +21,10 @@ import {
   type Kind,
   neverWritten,
   numberedRange,
-} from './keys.ts';
-import { sealOf } from './sealed-value.ts';
-import { type Pair, pairs, type Store } from './store.ts';
-import { blockKey, damage } from './stored-blocks.ts';
+} from '../store/keys.ts';
+import { sealOf } from '../format/checked-value.ts';
+import { type Pair, pairs, type Store } from '../store/store.ts';
+import { blockKey, damage } from '../read/stored-blocks.ts';
 
 /** Reads all groups into `logs`. @throws LogFault `damaged`. */
 export async function recoverGroups(store: Store, logs: GroupLogs): Promise<Chain> {

@@ -5,17 +5,17 @@
  *
  * A false alarm therefore costs a restart, and not the store.
  */
-import { checkBlock, type Chunk } from './block.ts';
-import { fileSystem } from './files.ts';
-import { type GroupLog, GroupLogs } from './group-log.ts';
-import { openStore } from './open-store.ts';
-import { readIdentity } from './identity.ts';
-import { assertUnflawed, scanStore } from './leveldb/scanner.ts';
-import { asDamage, storeDirectory } from './opening.ts';
+import { checkBlock, type Chunk } from '../store/block.ts';
+import { fileSystem } from '../store/files.ts';
+import { type GroupLog, GroupLogs } from '../read/group-log.ts';
+import { openStore } from '../leveldb/open-store.ts';
+import { readIdentity } from '../store/identity.ts';
+import { assertUnflawed, scanStore } from '../leveldb/scanner.ts';
+import { asDamage, storeDirectory } from './open.ts';
 import { recoverGroups } from './recovery.ts';
-import type { Store } from './store.ts';
-import { blocksBetween, damage } from './stored-blocks.ts';
-import { assertNothingGone } from './last-batch-marker.ts';
+import type { Store } from '../store/store.ts';
+import { blocksBetween, damage } from '../read/stored-blocks.ts';
+import { assertNothingGone } from '../store/last-batch-marker.ts';
 
 /** @throws LogFault `damaged`, naming the first place */
 export async function examine(directory: string): Promise<void> {

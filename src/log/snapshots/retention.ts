@@ -5,9 +5,9 @@
  * Whatever the policy, entries above the newest snapshot stay, and so do entries that retries may still
  * ask about.
  */
-import { stampOf } from './frame.ts';
-import type { GroupId } from './group.ts';
-import type { Milliseconds } from './time.ts';
+import { stampOf } from '../format/frame.ts';
+import type { GroupId } from '../format/group.ts';
+import type { Milliseconds } from '../../base/time.ts';
 
 export type Retention =
   | { readonly kind: 'all' }

@@ -24,13 +24,13 @@
 import assert from 'node:assert/strict';
 import { createHash, type Hash } from 'node:crypto';
 import { join } from 'node:path';
-import { isAbsence, unlessAbsent } from './directory.ts';
-import { codeOf, faultOf, LogFault } from './fault.ts';
-import { type Files, fileSystem, type OpenFile } from './files.ts';
-import { type GroupId, groupBytes } from './group.ts';
-import { readUint64, writeUint64 } from './integer.ts';
-import { numbered } from './keys.ts';
-import { lostDirectory } from './leveldb/unreadable.ts';
+import { isAbsence, unlessAbsent } from '../store/directory.ts';
+import { codeOf, faultOf, LogFault } from '../format/fault.ts';
+import { type Files, fileSystem, type OpenFile } from '../store/files.ts';
+import { type GroupId, groupBytes } from '../format/group.ts';
+import { readUint64, writeUint64 } from '../format/integer.ts';
+import { numbered } from '../store/keys.ts';
+import { lostDirectory } from '../leveldb/unreadable.ts';
 import { type KeptSnapshots, surplus } from './snapshot-keeping.ts';
 
 export interface SnapshotInfo {

@@ -16,10 +16,10 @@
  * touched  [group][8: last index][8: term of it][4: crc32 of the hard state, 0 if there is none]
  * ```
  */
-import { type GroupId, readGroup } from './group.ts';
-import { readUint64, writeUint64 } from './integer.ts';
+import { type GroupId, readGroup } from '../format/group.ts';
+import { readUint64, writeUint64 } from '../format/integer.ts';
 import { linkKey } from './keys.ts';
-import { seal, SEAL_BYTES, sealOf, unseal } from './sealed-value.ts';
+import { seal, SEAL_BYTES, sealOf, unseal } from '../format/checked-value.ts';
 
 /** Where a group stands after a batch. */
 export interface Touched {

@@ -10,9 +10,9 @@
  * Frames are served as they lie here, without being decoded.
  */
 import assert from 'node:assert/strict';
-import { frameBytes, readFrame, placeOf, type Place } from './frame.ts';
+import { frameBytes, readFrame, placeOf, type Place } from '../format/frame.ts';
 import { numberOf } from './keys.ts';
-import { seal, SEAL_BYTES, unseal } from './sealed-value.ts';
+import { seal, SEAL_BYTES, unseal } from '../format/checked-value.ts';
 import { Slab } from './slab.ts';
 
 /** Consecutive sealed frames, concatenated. */
@@ -24,7 +24,7 @@ export interface Chunk {
 
 const FRAMES_AT = SEAL_BYTES + 4;
 
-/** Of the blocks this process writes: the newest stay in memory (`window.ts`). */
+/** Of the blocks this process writes: the newest stay in memory (`block-cache.ts`). */
 const slab = new Slab();
 
 /** The value to be stored under `key` for frames that are `bytes` long together. */

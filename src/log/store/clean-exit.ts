@@ -7,10 +7,10 @@
  * value  [4: crc32 of key ‖ rest][8: number of the last batch]
  * ```
  */
-import { damaged } from './fault.ts';
-import { readUint64, writeUint64 } from './integer.ts';
+import { damaged } from '../format/fault.ts';
+import { readUint64, writeUint64 } from '../format/integer.ts';
 import { CLEAN_EXIT_KEY } from './keys.ts';
-import { seal, SEAL_BYTES, unseal } from './sealed-value.ts';
+import { seal, SEAL_BYTES, unseal } from '../format/checked-value.ts';
 import type { Store } from './store.ts';
 
 export async function markCleanExit(store: Store, batch: number): Promise<void> {

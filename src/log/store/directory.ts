@@ -2,7 +2,7 @@
 import { mkdir, open, readdir } from 'node:fs/promises';
 import { platform } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { faultOf } from './fault.ts';
+import { faultOf } from '../format/fault.ts';
 
 /** The names in a directory; none where it does not exist. */
 export async function namesIn(directory: string): Promise<readonly string[]> {

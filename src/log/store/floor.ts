@@ -9,8 +9,8 @@
  *
  * The floor is moved before anything below it is deleted, so what a crash leaves below is only rubbish.
  */
-import { readUint64, writeUint64 } from './integer.ts';
-import { seal, SEAL_BYTES, unseal } from './sealed-value.ts';
+import { readUint64, writeUint64 } from '../format/integer.ts';
+import { seal, SEAL_BYTES, unseal } from '../format/checked-value.ts';
 
 /** An index and the term its entry has. */
 export interface Position {

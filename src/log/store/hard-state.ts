@@ -8,9 +8,9 @@
  * value  [4: crc32 of key ‖ rest][MessagePack map {term, vote, commit, members: [{index, configuration}]}]
  * ```
  */
-import { packr } from './command.ts';
-import type { MembersAt } from './members.ts';
-import { sealed, unseal } from './sealed-value.ts';
+import { packr } from '../format/command.ts';
+import type { MembersAt } from '../format/members.ts';
+import { sealed, unseal } from '../format/checked-value.ts';
 
 export interface HardState {
   readonly term: number;

@@ -12,11 +12,11 @@
  * nobody counts the promises of the old one, and the node needs no special recovery mode: it joins as a learner and
  * becomes a voter again once it holds what the others hold.
  */
-import { damaged, LogFault } from './fault.ts';
+import { damaged, LogFault } from '../format/fault.ts';
 import { IDENTITY_KEY } from './keys.ts';
-import { sealed, unseal } from './sealed-value.ts';
+import { sealed, unseal } from '../format/checked-value.ts';
 import type { Store } from './store.ts';
-import type { Milliseconds } from './time.ts';
+import type { Milliseconds } from '../../base/time.ts';
 
 /**
  * The format of the keys and values that this build writes into a new store. In 1, keys lay in LevelDB as they are; in

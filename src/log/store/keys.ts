@@ -14,9 +14,9 @@
  *
  * `[group]` is drawn in `group.ts`. Where keys lie in LevelDB is drawn in `interleaving.ts`.
  */
-import { damaged, type LogFault } from './fault.ts';
-import { type GroupId, groupBytes, readGroup } from './group.ts';
-import { readUint64, writeUint64 } from './integer.ts';
+import { damaged, type LogFault } from '../format/fault.ts';
+import { type GroupId, groupBytes, readGroup } from '../format/group.ts';
+import { readUint64, writeUint64 } from '../format/integer.ts';
 import type { Range } from './store.ts';
 
 export const IDENTITY_KEY = Buffer.from('n');

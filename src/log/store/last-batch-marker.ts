@@ -19,11 +19,11 @@
  * marked. One that cannot be written, or read, or is of another store, says nothing.
  */
 import { join } from 'node:path';
-import { damaged } from './fault.ts';
+import { damaged } from '../format/fault.ts';
 import type { Files, Note } from './files.ts';
-import { readUint64, writeUint64 } from './integer.ts';
-import { SEAL_BYTES, seal, unseal } from './sealed-value.ts';
-import type { Clock, Milliseconds } from './time.ts';
+import { readUint64, writeUint64 } from '../format/integer.ts';
+import { SEAL_BYTES, seal, unseal } from '../format/checked-value.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 
 export function lastBatchFile(directory: string): string {
   return join(directory, 'newest-batch');

@@ -9,7 +9,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isAbsence } from './directory.ts';
-import { faultOf } from './fault.ts';
+import { faultOf } from '../format/fault.ts';
 
 export interface RunningNode {
   readonly pid: number;

@@ -5,7 +5,7 @@
  * Nine tenths of the queue are for everybody; levels are shares of those. The last tenth is for CONTROL
  * alone. Whoever is not admitted is refused with `backpressure` before an index is given to the command.
  */
-import { type Level, LEVELS, type Traffic } from './traffic.ts';
+import { type Level, LEVELS, type Traffic } from '../format/traffic.ts';
 
 /** Entries that may wait for the disk; beyond it everything is refused. */
 export const QUEUE_ENTRIES_MAX = 10_000;

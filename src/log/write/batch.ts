@@ -2,16 +2,16 @@
  * A batch: the frames, hard states and outcome pages that one fsync will carry. It fills while the batch
  * before it is being written. Everything in it becomes durable together, so all of it shares one promise.
  */
-import type { Touched } from './batch-chain.ts';
-import { blockOf, type Chunk, encodeBlock } from './block.ts';
-import { ORIGIN, type Position } from './floor.ts';
-import { indexOf, placeOf } from './frame.ts';
-import type { GroupLog } from './group-log.ts';
-import { encodeHardState, type HardState } from './hard-state.ts';
-import { numbered } from './keys.ts';
-import { sealOf } from './sealed-value.ts';
-import type { Pair, StoreBatch } from './store.ts';
-import type { Window } from './window.ts';
+import type { Touched } from '../store/batch-chain.ts';
+import { blockOf, type Chunk, encodeBlock } from '../store/block.ts';
+import { ORIGIN, type Position } from '../store/floor.ts';
+import { indexOf, placeOf } from '../format/frame.ts';
+import type { GroupLog } from '../read/group-log.ts';
+import { encodeHardState, type HardState } from '../store/hard-state.ts';
+import { numbered } from '../store/keys.ts';
+import { sealOf } from '../format/checked-value.ts';
+import type { Pair, StoreBatch } from '../store/store.ts';
+import type { Window } from '../read/block-cache.ts';
 import { Settlement, type Work } from './work.ts';
 
 /** Entries in one batch; what is beyond waits for the next. */

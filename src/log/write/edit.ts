@@ -15,15 +15,15 @@
  */
 import assert from 'node:assert/strict';
 import { layHardState } from './batch.ts';
-import type { Touched } from './batch-chain.ts';
-import { type Chunk, encodeChunk, lastPlace, slice } from './block.ts';
-import { encodeFloor, ORIGIN, type Position } from './floor.ts';
-import type { GroupLog } from './group-log.ts';
-import type { HardState } from './hard-state.ts';
-import { everyNumber, type GroupKeys, numbered, numberedRange } from './keys.ts';
-import { PAGE_ENTRIES } from './outcome-page.ts';
-import { keysIn, type Pair, type Range, type Store, type StoreBatch } from './store.ts';
-import { blockAt, blockKey, blockKeysFrom } from './stored-blocks.ts';
+import type { Touched } from '../store/batch-chain.ts';
+import { type Chunk, encodeChunk, lastPlace, slice } from '../store/block.ts';
+import { encodeFloor, ORIGIN, type Position } from '../store/floor.ts';
+import type { GroupLog } from '../read/group-log.ts';
+import type { HardState } from '../store/hard-state.ts';
+import { everyNumber, type GroupKeys, numbered, numberedRange } from '../store/keys.ts';
+import { PAGE_ENTRIES } from '../format/outcome-page.ts';
+import { keysIn, type Pair, type Range, type Store, type StoreBatch } from '../store/store.ts';
+import { blockAt, blockKey, blockKeysFrom } from '../read/stored-blocks.ts';
 import { Settlement, type Work } from './work.ts';
 
 /** What an edit changes, worked out when everything before it is on the disk. */

@@ -5,7 +5,7 @@
  * A merge also rewrites the tables at both ends of its range. So small ranges, such as the logs of removed groups, are
  * gathered until they are worth it together, and neighbours share one merge.
  */
-import type { Range, Store } from './store.ts';
+import type { Range, Store } from '../store/store.ts';
 
 /** The size of LevelDB's tables. */
 const TABLE_BYTES = 2 * 1024 * 1024;

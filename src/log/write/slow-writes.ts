@@ -10,7 +10,7 @@
  *
  * It is looked at every second while there are writes, however many they are.
  */
-import type { Clock, Milliseconds } from './time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 
 /** Longer than an honest disk needs for the largest batch. */
 const SLOW_MS: Milliseconds = 5_000;

@@ -1,5 +1,5 @@
 /** What the log tells `/status` and the metrics about its queue and its disk. Plain data, wire names. */
-import type { Level, Traffic } from './traffic.ts';
+import type { Level, Traffic } from '../format/traffic.ts';
 
 export interface Usage {
   /** Entries and bytes of frames that wait for the disk now. */

@@ -4,8 +4,8 @@
  * stops the node.
  */
 import { statfs } from 'node:fs/promises';
-import type { Clock, Milliseconds } from './time.ts';
-import type { Level } from './traffic.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { Level } from '../format/traffic.ts';
 
 /** Shares of the file system, 0 to 1. */
 export interface DiskBounds {

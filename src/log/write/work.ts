@@ -2,9 +2,9 @@
  * Work for the writer: something that becomes durable at once or not at all, in the order it was handed
  * over. A `Batch` gathers what arrives (`batch.ts`); an `Edit` rearranges one group's log (`edit.ts`).
  */
-import type { Touched } from './batch-chain.ts';
-import type { Range, StoreBatch } from './store.ts';
-import type { Window } from './window.ts';
+import type { Touched } from '../store/batch-chain.ts';
+import type { Range, StoreBatch } from '../store/store.ts';
+import type { Window } from '../read/block-cache.ts';
 
 /** A promise and the means to settle it. Nobody need listen: a rejection without listeners is no crash. */
 export class Settlement {

@@ -20,19 +20,19 @@
  * What an edit left behind is cleared beside all that, since a long log takes seconds: nobody can reach it any more.
  */
 import { Backpressure } from './backpressure.ts';
-import { type ChainEnd, nextLink } from './batch-chain.ts';
+import { type ChainEnd, nextLink } from '../store/batch-chain.ts';
 import { Batch } from './batch.ts';
-import { Deque } from './deque.ts';
-import { faultOf, type LogFault } from './fault.ts';
-import type { GroupLog } from './group-log.ts';
-import type { HardState } from './hard-state.ts';
+import { Deque } from '../../base/deque.ts';
+import { faultOf, type LogFault } from '../format/fault.ts';
+import type { GroupLog } from '../read/group-log.ts';
+import type { HardState } from '../store/hard-state.ts';
 import { Reclaimer } from './reclaimer.ts';
 import { SlowWrites } from './slow-writes.ts';
-import type { Range, Store } from './store.ts';
-import type { Clock } from './time.ts';
-import type { Traffic } from './traffic.ts';
+import type { Range, Store } from '../store/store.ts';
+import type { Clock } from '../../base/time.ts';
+import type { Traffic } from '../format/traffic.ts';
 import { type BatchReport, Tally } from './usage.ts';
-import type { Window } from './window.ts';
+import type { Window } from '../read/block-cache.ts';
 import { Settlement, type Work } from './work.ts';
 
 export interface WriterOptions {

@@ -1,12 +1,12 @@
 /** The network of a node towards others, with the settings of its cluster and the real clock. */
 import type { Logger } from 'pino';
-import type { ClusterConfig } from '../config/cluster.ts';
-import { readTls } from '../config/tls-files.ts';
+import type { ClusterConfig } from '../../config/cluster.ts';
+import { readTls } from '../../config/tls-files.ts';
 import { dialWebsocket } from './dial-websocket.ts';
-import { Exchange } from '../protocols/raft/exchange.ts';
-import type { TlsSource } from '../protocols/transport/certificates.ts';
-import { TcpNetwork } from '../protocols/transport/tcp-network.ts';
-import { yieldTurn, realClock } from './real-clock.ts';
+import { Exchange } from '../../protocols/raft/exchange.ts';
+import type { TlsSource } from '../../protocols/transport/certificates.ts';
+import { TcpNetwork } from '../../protocols/transport/tcp-network.ts';
+import { yieldTurn, realClock } from '../../base/real-clock.ts';
 
 export interface ClusterNetworkOptions {
   readonly nodeId: string;

@@ -6,8 +6,8 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { isAbsence, syncDirectory } from '../log/directory.ts';
-import { faultOf, LogFault } from '../log/fault.ts';
+import { isAbsence, syncDirectory } from '../../log/store/directory.ts';
+import { faultOf, LogFault } from '../../log/format/fault.ts';
 
 const FILE_NAME = 'second-cluster.json';
 

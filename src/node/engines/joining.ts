@@ -1,13 +1,13 @@
 /** Builds `Joining` from the settings, the store and the network of a real node. */
 import type { Logger } from 'pino';
-import type { ClusterConfig } from '../config/cluster.ts';
-import type { Config } from '../config/config.ts';
-import type { Log } from '../log/log.ts';
-import type { Milliseconds } from '../log/time.ts';
-import { Joining, type JoiningOptions } from '../protocols/membership/joining.ts';
-import type { LinkStatus } from '../protocols/transport/network.ts';
+import type { ClusterConfig } from '../../config/cluster.ts';
+import type { Config } from '../../config/config.ts';
+import type { Log } from '../../log/log.ts';
+import type { Milliseconds } from '../../base/time.ts';
+import { Joining, type JoiningOptions } from '../../protocols/membership/joining.ts';
+import type { LinkStatus } from '../../protocols/transport/network.ts';
 import { addressesOf, mustJoin } from './known-peers.ts';
-import { realClock } from './real-clock.ts';
+import { realClock } from '../../base/real-clock.ts';
 
 /** Members of every release dial a lost member at least every 2 s. The third second is for the handshake. */
 const LISTEN_MS: Milliseconds = 3_000;

@@ -12,8 +12,8 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import type { ClusterConfig } from '../config/cluster.ts';
-import { type Members, NO_MEMBERS } from '../log/members.ts';
+import type { ClusterConfig } from '../../config/cluster.ts';
+import { type Members, NO_MEMBERS } from '../../log/format/members.ts';
 
 const FILE = z.object({ addresses: z.array(z.string()), must_join: z.boolean().default(false) });
 type Remembered = z.output<typeof FILE>;

@@ -1,19 +1,19 @@
 /** Connects the defences against a second cluster to the settings, the data directory and the network of a node. */
 import type { Logger } from 'pino';
-import type { ClusterConfig } from '../config/cluster.ts';
-import type { Config } from '../config/config.ts';
-import type { Log } from '../log/log.ts';
-import { membersById } from '../log/members.ts';
-import type { Check } from '../protocols/membership/checks.ts';
+import type { ClusterConfig } from '../../config/cluster.ts';
+import type { Config } from '../../config/config.ts';
+import type { Log } from '../../log/log.ts';
+import { membersById } from '../../log/format/members.ts';
+import type { Check } from '../../protocols/membership/checks.ts';
 import {
   type Claim,
   CLAIM_TOPIC,
   SecondClusterCheck,
   type SecondClusterOptions,
-} from '../protocols/membership/second-cluster.ts';
+} from '../../protocols/membership/second-cluster.ts';
 import { startNetwork } from './cluster-network.ts';
 import { conflictError, markConflict } from './conflict-marker.ts';
-import { realClock } from './real-clock.ts';
+import { realClock } from '../../base/real-clock.ts';
 
 export interface OneClusterOptions extends Pick<
   SecondClusterOptions,

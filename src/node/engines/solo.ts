@@ -1,11 +1,11 @@
 /** The engine of a node of its own, on a log that no other node has a say in. */
-import type { Config } from '../config/config.ts';
-import { LogFault } from '../log/fault.ts';
-import type { Log } from '../log/log.ts';
-import { NO_MEMBERS } from '../log/members.ts';
-import type { StartEngine } from '../protocols/coordinator/start-engine.ts';
-import { SoloEngine } from '../protocols/solo/solo-engine.ts';
-import { realClock } from './real-clock.ts';
+import type { Config } from '../../config/config.ts';
+import { LogFault } from '../../log/format/fault.ts';
+import type { Log } from '../../log/log.ts';
+import { NO_MEMBERS } from '../../log/format/members.ts';
+import type { StartEngine } from '../../protocols/start-engine.ts';
+import { SoloEngine } from '../../protocols/solo/solo-engine.ts';
+import { realClock } from '../../base/real-clock.ts';
 
 const MAIN = { id: 'main', incarnation: 0 } as const;
 

@@ -1,14 +1,14 @@
 /** Who may use this node over HTTP, as the settings say: a file of tokens that is read again when it changes. */
 import { hkdfSync, randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
-import { type Access, LOCAL_ACCESS, TokenAccess } from '../api/access/access.ts';
-import { type Credential, readTokens } from '../api/access/tokens.ts';
-import { underNames } from '../api/rest/host.ts';
-import type { Config } from '../config/config.ts';
-import { FileFault } from '../config/tls-files.ts';
-import { WatchedFile } from '../config/watched-file.ts';
+import { type Access, LOCAL_ACCESS, TokenAccess } from '../../api/access/access.ts';
+import { type Credential, readTokens } from '../../api/access/tokens.ts';
+import { underNames } from '../../api/access/host.ts';
+import type { Config } from '../../config/config.ts';
+import { FileFault } from '../../config/tls-files.ts';
+import { WatchedFile } from '../../config/watched-file.ts';
 import { HttpCertificate } from './http-certificate.ts';
-import { realClock } from './real-clock.ts';
+import { realClock } from '../../base/real-clock.ts';
 
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;

@@ -1,16 +1,16 @@
 /** How a node takes part in watching the fleet: it hears the reports of others, and reports itself. */
 import { isDeepStrictEqual } from 'node:util';
-import type { ServedNode } from '../api/served-node.ts';
-import { rulesInForce } from '../projections/machine/rules.ts';
-import { type NodeRow, NODES } from '../projections/nodes/node-table.ts';
-import { Loop, type LoopStatus } from '../protocols/loop.ts';
-import { Fleet } from '../protocols/membership/heartbeat/fleet.ts';
-import { type Registration, together } from '../protocols/membership/heartbeat/registration.ts';
-import { Reporter } from '../protocols/membership/heartbeat/reporter.ts';
-import { GossipSide, type GossipSideOptions } from './gossip-side.ts';
-import { Machine } from './machine.ts';
-import { realClock } from './real-clock.ts';
-import { VERSION } from './version.ts';
+import type { ServedNode } from '../../api/state/served-node.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
+import { type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
+import { Loop, type LoopStatus } from '../../base/loop.ts';
+import { Fleet } from '../../protocols/fleet/fleet.ts';
+import { type Registration, together } from '../../protocols/fleet/registration.ts';
+import { Reporter } from '../../protocols/fleet/reporter.ts';
+import { GossipSide, type GossipSideOptions } from './gossip.ts';
+import { Machine } from './host-load.ts';
+import { realClock } from '../../base/real-clock.ts';
+import { VERSION } from '../../base/version.ts';
 
 /** The rules version that knows nodes. */
 const RULES_MIN = 2;

@@ -1,25 +1,21 @@
 /** How a node of the cluster takes part in gossip: it derives the keys, finds the other nodes, and invites agents. */
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
-import type { ServedSwim } from '../api/served-node.ts';
-import type { Config } from '../config/config.ts';
-import type { SwimConfig } from '../config/membership.ts';
-import { NO_CLUSTER } from '../log/identity.ts';
-import type { Log } from '../log/log.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
-import { Loop, type LoopStatus } from '../protocols/loop.ts';
-import { MEMBERS_MAX } from '../protocols/membership/swim/core/members.ts';
-import type { GossipView } from '../protocols/membership/swim/gossip-detector.ts';
-import type { Gossip, GossipListener } from '../protocols/membership/swim/gossip.ts';
-import {
-  answerWithSeed,
-  askForSeed,
-  type Invitation,
-} from '../protocols/membership/swim/invitation.ts';
-import { gossipKey } from '../protocols/membership/swim/seal.ts';
-import { isLoopback, parseAddress } from '../protocols/transport/address.ts';
-import type { NodeQuestions } from '../protocols/transport/router.ts';
-import { realClock } from './real-clock.ts';
+import type { ServedSwim } from '../../api/state/served-node.ts';
+import type { Config } from '../../config/config.ts';
+import type { SwimConfig } from '../../config/membership.ts';
+import { NO_CLUSTER } from '../../log/store/identity.ts';
+import type { Log } from '../../log/log.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { Loop, type LoopStatus } from '../../base/loop.ts';
+import { MEMBERS_MAX } from '../../protocols/swim/core/members.ts';
+import type { GossipView } from '../../protocols/fleet/gossip-detector.ts';
+import type { Gossip, GossipListener } from '../../protocols/swim/gossip.ts';
+import { answerWithSeed, askForSeed, type Invitation } from '../../protocols/swim/invitation.ts';
+import { gossipKey } from '../../protocols/swim/seal.ts';
+import { isLoopback, parseAddress } from '../../protocols/transport/address.ts';
+import type { NodeQuestions } from '../../protocols/transport/router.ts';
+import { realClock } from '../../base/real-clock.ts';
 import { startGossip, withoutWildcard } from './real-gossip.ts';
 
 /** How often a node tries to start gossip, and then checks that its leader is a member. */

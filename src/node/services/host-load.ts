@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { statfs } from 'node:fs/promises';
 import * as os from 'node:os';
-import type { Load, Report } from '../protocols/membership/heartbeat/report.ts';
+import type { Load, Report } from '../../protocols/fleet/report.ts';
 
 interface Ticks {
   readonly idle: number;

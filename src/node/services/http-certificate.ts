@@ -3,9 +3,9 @@
  * certificate needs no restart. While the two do not fit together, the certificate in use stays.
  */
 import type { Logger } from 'pino';
-import { type HttpTls, type HttpTlsFiles, readHttpTls } from '../config/tls-files.ts';
-import { WatchedFile } from '../config/watched-file.ts';
-import { realClock } from './real-clock.ts';
+import { type HttpTls, type HttpTlsFiles, readHttpTls } from '../../config/tls-files.ts';
+import { WatchedFile } from '../../config/watched-file.ts';
+import { realClock } from '../../base/real-clock.ts';
 
 export class HttpCertificate {
   readonly #files: HttpTlsFiles;

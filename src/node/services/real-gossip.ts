@@ -6,16 +6,16 @@ import { once } from 'node:events';
 import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { WebSocket } from 'ws';
-import { RELAY_ROUTE, relayLink } from '../api/rest/relay.ts';
-import { SWIM_PORT } from '../config/membership.ts';
-import { STREAM_BYTES_MAX } from '../protocols/membership/swim/core/codec.ts';
-import { ADDRESSES_MAX, MEMBER_ID_MAX } from '../protocols/membership/swim/core/messages.ts';
-import { Gossip, type GossipOptions } from '../protocols/membership/swim/gossip.ts';
-import { NO_NETWORK, type RelayLink } from '../protocols/membership/swim/network.ts';
-import type { Relays } from '../protocols/membership/swim/relay.ts';
-import { GossipSockets } from '../protocols/membership/swim/sockets.ts';
-import { endpoint, isLoopback, parseAddress } from '../protocols/transport/address.ts';
-import { realClock } from './real-clock.ts';
+import { RELAY_ROUTE, relayLink } from '../../api/server/relay.ts';
+import { SWIM_PORT } from '../../config/membership.ts';
+import { STREAM_BYTES_MAX } from '../../protocols/swim/core/codec.ts';
+import { ADDRESSES_MAX, MEMBER_ID_MAX } from '../../protocols/swim/core/messages.ts';
+import { Gossip, type GossipOptions } from '../../protocols/swim/gossip.ts';
+import { NO_NETWORK, type RelayLink } from '../../protocols/swim/network.ts';
+import type { Relays } from '../../protocols/swim/relay.ts';
+import { GossipSockets } from '../../protocols/swim/sockets.ts';
+import { endpoint, isLoopback, parseAddress } from '../../protocols/transport/address.ts';
+import { realClock } from '../../base/real-clock.ts';
 
 export interface RealGossipOptions extends Pick<
   GossipOptions,

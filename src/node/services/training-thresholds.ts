@@ -1,10 +1,10 @@
 /** The training settings of the leader become an entry, so that every node and every replay decides with them. */
 import { isDeepStrictEqual } from 'node:util';
-import { rulesInForce } from '../projections/machine/rules.ts';
-import { type Thresholds, thresholdsIn } from '../projections/training/training-table.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
-import { Loop } from '../protocols/loop.ts';
-import { realClock } from './real-clock.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
+import { type Thresholds, thresholdsIn } from '../../projections/training/training-table.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { Loop } from '../../base/loop.ts';
+import { realClock } from '../../base/real-clock.ts';
 
 /** The rules version that knows training. */
 const RULES_MIN = 2;

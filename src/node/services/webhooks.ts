@@ -2,23 +2,23 @@
 import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import type { Logger } from 'pino';
-import { answeredWithin } from '../api/rest/deadline.ts';
-import { sealFor } from '../api/sealing.ts';
-import type { WebhookConfig } from '../config/webhooks.ts';
+import { answeredWithin } from '../../base/deadline.ts';
+import { sealFor } from '../../api/endpoint/sealing.ts';
+import type { WebhookConfig } from '../../config/webhooks.ts';
 import {
   allWebhooks,
   OUTBOX,
   subscribers,
   type WebhookRow,
-} from '../projections/webhooks/outbox.ts';
-import type { FoundDivergence } from '../protocols/coordinator/comparing.ts';
-import type { Group } from '../protocols/coordinator/group.ts';
-import { Loop, type LoopStatus } from '../protocols/loop.ts';
-import { Deliveries } from '../protocols/webhooks/deliveries.ts';
-import { Keyring } from '../protocols/webhooks/keyring.ts';
-import { post } from '../protocols/webhooks/posting.ts';
-import { realClock } from './real-clock.ts';
-import { VERSION } from './version.ts';
+} from '../../projections/webhooks/outbox.ts';
+import type { FoundDivergence } from '../../protocols/group/digest-check.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { Loop, type LoopStatus } from '../../base/loop.ts';
+import { Deliveries } from '../../protocols/webhooks/deliveries.ts';
+import { Keyring } from '../../protocols/webhooks/keyring.ts';
+import { post } from '../../protocols/webhooks/posting.ts';
+import { realClock } from '../../base/real-clock.ts';
+import { VERSION } from '../../base/version.ts';
 
 const INTERVAL_MS = 1_000;
 /** Entries that arrive together are looked at together. */

@@ -4,9 +4,9 @@
  * Rows of ended assignments stay to be asked about, within ENDED_MAX and ENDED_KEPT_MS of log time; then
  * folds trim them, a few at a time, so that no entry pays for a backlog.
  */
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { PLACEMENTS } from './placement.ts';
 
 /** Assignments not yet ended; beyond, a new one is refused with `backpressure`. */

@@ -2,7 +2,7 @@
  * Where a job goes when its node is gone: to the best of its other candidates, or else to the node with the most GPU power
  * for each job that it has.
  */
-import { gpuPower } from '../gpu-power.ts';
+import { gpuPower } from '../placement/gpu-power.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { type NodeRow, NODES, obstacleOf } from '../nodes/node-table.ts';
 import { ASSIGNMENTS } from './assignment-table.ts';

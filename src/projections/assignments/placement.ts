@@ -8,8 +8,8 @@
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
-import { memoryOf } from '../machine/row-bytes.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import { memoryOf } from '../tables/row-bytes.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { NODES, type Obstacle, obstacleOf } from '../nodes/node-table.ts';
 
 /** Above this share of its load a node is given no new job: 0.8, in thousandths. */

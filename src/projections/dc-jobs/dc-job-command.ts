@@ -1,6 +1,6 @@
 /** What the commands of managers have in common: they name a job in a datacenter, and ask states and tokens first. */
 import { z } from 'zod';
-import type { Traffic } from '../../log/traffic.ts';
+import type { Traffic } from '../../log/format/traffic.ts';
 import { type ClaimPlace, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
 import { checkToken } from '../jobs/claims.ts';
 import { illegal } from '../jobs/job-states.ts';

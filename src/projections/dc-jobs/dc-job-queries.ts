@@ -1,7 +1,7 @@
 /** What can be asked about jobs inside a datacenter. */
 import { heldClaim } from '../jobs/claim-table.ts';
 import { type JobLeader, leaderIn } from '../jobs/job-queries.ts';
-import { type Page, pageOfRows, type PageRequest } from '../machine/page.ts';
+import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import { dcJobChanged, dcJobLeader } from './dc-job-command.ts';
 import {

@@ -1,9 +1,9 @@
 /** The rows of a job inside a datacenter: the job, its workflows, and their parts on workers. */
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
-import { counted } from '../machine/counted.ts';
+import { counted } from '../tables/counted.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import type { WorkflowStatus } from './dc-job-states.ts';
 

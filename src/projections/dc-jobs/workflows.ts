@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { BOUNDED_JSON } from '../jobs/job-command.ts';
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, Moment, Ruling, WritableTables } from '../machine/projection.ts';

@@ -9,10 +9,10 @@ import { z } from 'zod';
 import { DC_JOBS, dcJobKey } from '../dc-jobs/dc-job-table.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import { command, type ReadonlyTables, type Ruling } from '../machine/projection.ts';
-import { claimKey, type ClaimRow, JOB_CLAIMS } from './claim-table.ts';
-import { emitRelease } from './claims.ts';
-import { JOBS } from './job-table.ts';
-import { DC_RESULTS, resultKey } from './result-table.ts';
+import { claimKey, type ClaimRow, JOB_CLAIMS } from '../jobs/claim-table.ts';
+import { emitRelease } from '../jobs/claims.ts';
+import { JOBS } from '../jobs/job-table.ts';
+import { DC_RESULTS, resultKey } from '../jobs/result-table.ts';
 
 /** @param gone_at later claims stay: the node made them when it was back */
 export function releaseJobClaimsOf(

@@ -1,6 +1,6 @@
 /** Which projections fold a group besides `main`. */
 import { dcJobs } from '../dc-jobs/dc-jobs.ts';
-import { releaseNodeClaims } from '../jobs/gone-holders.ts';
+import { releaseNodeClaims } from './gone-holders.ts';
 import { jobs } from '../jobs/jobs.ts';
 import { locks } from '../locks/locks.ts';
 import { histories } from '../machine/histories.ts';

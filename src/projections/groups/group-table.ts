@@ -6,10 +6,10 @@
  * folds trim them, a few at a time. A group created again under an old name takes the old row's place.
  */
 import { z } from 'zod';
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 
 /** Groups that are not over; beyond, creating another is refused with `group-limit`. */
 export const MAX_GROUPS = 10_000;

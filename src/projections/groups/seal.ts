@@ -10,7 +10,7 @@
 import { z } from 'zod';
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import { command, projection, type ReadonlyTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 
 export interface SealRow {
   readonly name: 'seal';

@@ -7,7 +7,7 @@
  * ```
  */
 import { z } from 'zod';
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import { refuse } from '../machine/outcome.ts';
 import {
   command,
@@ -20,7 +20,7 @@ import {
   type ReadonlyTables,
   type Ruling,
 } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { GROUP_ID, INCARNATION, meantBy } from './group-table.ts';
 import { GROUP_SUMMARIES } from './summaries.ts';
 

@@ -7,7 +7,7 @@ import { DC_JOBS } from '../dc-jobs/dc-job-table.ts';
 import { JOB_STATUSES, type JobStatus } from '../jobs/job-states.ts';
 import { JOBS } from '../jobs/job-table.ts';
 import { command, type FoldsOf, type ReadonlyTables, type Ruling } from '../machine/projection.ts';
-import type { ReadonlyTable, TableDefinition } from '../machine/table.ts';
+import type { ReadonlyTable, TableDefinition } from '../tables/table.ts';
 import { GROUP_ID, INCARNATION, liveGroup } from './group-table.ts';
 
 /** Summaries that share one entry. */

@@ -1,5 +1,5 @@
 /** A root of the state that the log itself vouches for: what a `state_root` entry says. */
-import type { Entry } from '../../log/command.ts';
+import type { Entry } from '../../log/format/command.ts';
 import type { SnapshotRoots } from '../machine/snapshot.ts';
 
 export interface AgreedRoot extends SnapshotRoots {

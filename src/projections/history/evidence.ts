@@ -2,8 +2,8 @@
  * What an audit is given: one group's log as somebody found it, on the disk of a stopped node or in the
  * answers of a running one, and what it finds: data, one row per fault, never a throw.
  */
-import type { GroupId } from '../../log/group.ts';
-import type { Sighting } from '../../log/sighting.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { Sighting } from '../../log/format/audit-record.ts';
 import type { Projection } from '../machine/projection.ts';
 
 export interface Evidence {

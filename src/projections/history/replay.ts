@@ -9,9 +9,9 @@
  *                      └── damage, gap, throw ──▶ stops: broken
  * ```
  */
-import { decodeEntry, type Entry } from '../../log/command.ts';
-import { NO_MEMBERS } from '../../log/members.ts';
-import type { SeenEntry, Sighting } from '../../log/sighting.ts';
+import { decodeEntry, type Entry } from '../../log/format/command.ts';
+import { NO_MEMBERS } from '../../log/format/members.ts';
+import type { SeenEntry, Sighting } from '../../log/format/audit-record.ts';
 import { type AppliedEntry, Machine, type MachineOptions } from '../machine/machine.ts';
 import { decodeOutcome } from '../machine/stored-outcome.ts';
 import type { Outcome } from '../machine/outcome.ts';

@@ -4,8 +4,8 @@
  * gaps, terms or stamps that fall, envelopes that cannot be read; and it collects the state roots that
  * were agreed, which a replay is then held against.
  */
-import { decodeEntry, type Entry, packr } from '../../log/command.ts';
-import type { SeenDamage, SeenEntry, Sighting } from '../../log/sighting.ts';
+import { decodeEntry, type Entry, packr } from '../../log/format/command.ts';
+import type { SeenDamage, SeenEntry, Sighting } from '../../log/format/audit-record.ts';
 import type { Outcome } from '../machine/outcome.ts';
 import { type AgreedRoot, agreedRoot } from './agreed-root.ts';
 import { type Evidence, Findings, type Progress } from './evidence.ts';

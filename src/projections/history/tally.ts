@@ -1,6 +1,6 @@
 /** What is in a log, counted: entries by type and by term, bytes, the time they span. */
-import type { Entry } from '../../log/command.ts';
-import type { SeenEntry } from '../../log/sighting.ts';
+import type { Entry } from '../../log/format/command.ts';
+import type { SeenEntry } from '../../log/format/audit-record.ts';
 
 export interface Counts {
   readonly entries: number;

@@ -1,10 +1,10 @@
 /** What is claimed of jobs: who leads one, who manages it in a datacenter, and which gate has a lease there. */
 import { isVoid } from '../machine/grants.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { GATES, isLive } from './gate-table.ts';
 import { JOBS } from './job-table.ts';
-import { counted } from '../machine/counted.ts';
+import { counted } from '../tables/counted.ts';
 
 /** All claims of all jobs; beyond, the next one is refused. */
 export const CLAIMS_MAX = 100_000;

@@ -1,8 +1,8 @@
 /** The gates that coordinate jobs, each with the lease it keeps alive. */
 import { type Grant, isVoid } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
-import { counted } from '../machine/counted.ts';
+import type { TableDefinition } from '../tables/table.ts';
+import { counted } from '../tables/counted.ts';
 
 /** Gates that are remembered; beyond, the one that has been gone for longest makes room. */
 export const GATES_MAX = 1000;

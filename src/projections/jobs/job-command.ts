@@ -1,6 +1,6 @@
 /** What the commands of jobs have in common: they name a job, and ask its state first. */
 import { z } from 'zod';
-import type { Traffic } from '../../log/traffic.ts';
+import type { Traffic } from '../../log/format/traffic.ts';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import type { Refusal } from '../machine/outcome.ts';
 import {

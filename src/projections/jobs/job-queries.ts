@@ -1,5 +1,5 @@
 /** What can be asked about jobs and the DC-manager map. Claims that are fenced off count as none. */
-import { type Page, pageOfRows, type PageRequest } from '../machine/page.ts';
+import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { claimKey, type ClaimRow, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
 import { type GateRow, GATES } from './gate-table.ts';

@@ -1,8 +1,8 @@
 /** The rows of jobs, as gates coordinate them across datacenters. */
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { Moment, WritableTables } from '../machine/projection.ts';
-import { counted } from '../machine/counted.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import { counted } from '../tables/counted.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import { isEnd, type JobStatus } from './job-states.ts';
 

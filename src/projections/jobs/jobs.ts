@@ -14,7 +14,7 @@ import {
   type Ruling,
   type WritableTables,
 } from '../machine/projection.ts';
-import type { WritableTable } from '../machine/table.ts';
+import type { WritableTable } from '../tables/table.ts';
 import { CLAIM_COMMANDS } from './claim-commands.ts';
 import { claimKey, fenceOf, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
 import { GATE_COMMANDS, GATE_FOLDS, type GateFacts } from './gates.ts';

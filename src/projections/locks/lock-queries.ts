@@ -3,7 +3,7 @@
  * it; what is left of a lease is by the clock.
  */
 import { secondsUntil } from '../machine/grants.ts';
-import { type Page, pageOfRows, type PageRequest } from '../machine/page.ts';
+import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { Reading, ReadonlyTables } from '../machine/projection.ts';
 import { LOCKS, type LockState, lockStateOf } from './lock-table.ts';
 

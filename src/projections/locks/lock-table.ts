@@ -6,8 +6,8 @@
  */
 import { type Grant, isVoid, voidAt } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
-import { counted } from '../machine/counted.ts';
+import type { TableDefinition } from '../tables/table.ts';
+import { counted } from '../tables/counted.ts';
 
 export interface LockRow extends Grant {
   readonly name: string;

@@ -18,7 +18,7 @@
  * it noticed can arrive first.
  */
 import { z } from 'zod';
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import { secondsUntil, voidAt } from '../machine/grants.ts';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';

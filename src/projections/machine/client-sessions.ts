@@ -15,10 +15,10 @@
  * A session may be evicted at any time, because all its commands are refused from then on.
  */
 import { z } from 'zod';
-import type { SlotMark } from '../../log/command.ts';
+import type { SlotMark } from '../../base/session-key.ts';
 import { type Outcome, refuse } from './outcome.ts';
 import { command, type Moment, type ReadonlyTables, type WritableTables } from './projection.ts';
-import type { TableDefinition } from './table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 
 const SINCE = 3;
 

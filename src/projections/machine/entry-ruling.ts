@@ -1,5 +1,5 @@
 /** What the rule for one entry sees, and the facts it emits: a class, because one is made per entry. */
-import type { Entry } from '../../log/command.ts';
+import type { Entry } from '../../log/format/command.ts';
 import type { Fact } from './outcome.ts';
 import type { Moment, ReadonlyTables, Ruling } from './projection.ts';
 import type { TermStart } from './term-start.ts';

@@ -12,8 +12,8 @@
  * A log that never did so has no rows here. Its only history is its `base`, which every node derives from what it knows.
  */
 import { z } from 'zod';
-import type { Entry } from '../../log/command.ts';
-import type { GroupId } from '../../log/group.ts';
+import type { Entry } from '../../log/format/command.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import { type Outcome, refuse } from './outcome.ts';
 import {
   command,
@@ -22,7 +22,7 @@ import {
   type ReadonlyTables,
   type Ruling,
 } from './projection.ts';
-import type { TableDefinition } from './table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { raisedOffset } from './token.ts';
 
 /** Cursors of older histories are refused as those of another log. */

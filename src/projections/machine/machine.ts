@@ -13,9 +13,9 @@
  * The outcome's bytes join the chain, the changed rows the undo ring. Nothing here knows a clock, a disk
  * or how many nodes there are.
  */
-import type { Command, Entry } from '../../log/command.ts';
-import { LogFault } from '../../log/fault.ts';
-import { assert } from './assert.ts';
+import type { Command, Entry } from '../../log/format/command.ts';
+import { LogFault } from '../../log/format/fault.ts';
+import { assert } from '../../base/assert.ts';
 import { EntryRuling } from './entry-ruling.ts';
 import { isNewHistory, tokenOffset } from './histories.ts';
 import { type ChainState, type FinishedPage, OutcomeChain } from './outcome-chain.ts';
@@ -36,11 +36,11 @@ import {
 import { RULES, RULES_VERSION, rulesInForce, type RulesRow } from './rules.ts';
 import { recognise, remember } from './sessions.ts';
 import { decodeOutcome, encodeOutcome } from './stored-outcome.ts';
-import type { Table } from './table.ts';
+import type { Table } from '../tables/table.ts';
 import { NO_TERM, nextTerm, type TermStart } from './term-start.ts';
 import { Tables } from './tables.ts';
 import { epochOf, tokenOf } from './token.ts';
-import { type Change, UndoRing, type UndoLimits, weightOf } from './undo-ring.ts';
+import { type Change, UndoRing, type UndoLimits, weightOf } from '../tables/undo-ring.ts';
 
 export interface MachineOptions {
   readonly projections: readonly Projection[];

@@ -1,5 +1,5 @@
 /** How a log begins a new history, where it goes on from an older copy: in the first entries of a leader's term. */
-import { encodeCommand } from '../../log/command.ts';
+import { encodeCommand } from '../../log/format/command.ts';
 import { BEGIN_HISTORY } from './histories.ts';
 
 export interface NewHistory {

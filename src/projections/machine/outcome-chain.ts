@@ -7,7 +7,7 @@
  *
  * One hash for each page costs 0.06 µs an entry, and still names the exact index at which two nodes first differ.
  */
-import { LONG_PAGE_BYTES, LongPage } from '../../log/long-page.ts';
+import { LONG_PAGE_BYTES, LongPage } from '../../log/format/long-page.ts';
 import {
   digestIn,
   encodeOutcomePage,
@@ -16,8 +16,8 @@ import {
   PAGE_ENTRIES,
   pageDigest,
   pageOf,
-} from '../../log/outcome-page.ts';
-import { assert } from './assert.ts';
+} from '../../log/format/outcome-page.ts';
+import { assert } from '../../base/assert.ts';
 
 /** How many bytes of finished pages stay in memory, a second or two of a busy node; older outcomes are read from the store. */
 export const CHAIN_WINDOW_BYTES = 4 * 1024 * 1024;

@@ -1,7 +1,7 @@
 /** What the tables of a recent index hash to: those of now, with every row that was replaced since put back. */
 import type { Machine } from './machine.ts';
 import { cutSnapshot, encodeSnapshot, type SnapshotRoots } from './snapshot.ts';
-import type { Table } from './table.ts';
+import type { Table } from '../tables/table.ts';
 
 /** Only roots are wanted: whose they are does not matter. */
 const NOBODY = {

@@ -15,9 +15,9 @@
  * rebuild the tables without deciding again.
  */
 import type { z } from 'zod';
-import type { Traffic } from '../../log/traffic.ts';
+import type { Traffic } from '../../log/format/traffic.ts';
 import type { Fact, Refusal } from './outcome.ts';
-import type { ReadonlyTable, TableDefinition, WritableTable } from './table.ts';
+import type { ReadonlyTable, TableDefinition, WritableTable } from '../tables/table.ts';
 import type { TermStart } from './term-start.ts';
 
 /** All tables of a machine, by definition. */

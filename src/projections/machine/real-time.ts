@@ -21,7 +21,7 @@ import {
   type Ruling,
   type WritableTables,
 } from './projection.ts';
-import type { TableDefinition } from './table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 
 /**
  * The share by which log time runs fast or slow to come back to the wall clock. Outcomes follow from it: another share

@@ -22,7 +22,7 @@ import { z } from 'zod';
 import { refuse } from './outcome.ts';
 import { command, type Moment, projection, type ReadonlyTables } from './projection.ts';
 import { catchUp, CLOCK, type ClockCorrected, correctClock, foldCorrection } from './real-time.ts';
-import type { TableDefinition } from './table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 
 /** The newest rules this build knows. `docs/upgrading.md` lists what came with each version. */
 export const RULES_VERSION = 3;

@@ -19,7 +19,7 @@
  * The client that we ship uses the sessions of `client-sessions.ts` instead.
  */
 import { z } from 'zod';
-import type { Command, Entry, RetryMark } from '../../log/command.ts';
+import type { Command, Entry, RetryMark } from '../../log/format/command.ts';
 import {
   CLIENT_SESSIONS,
   type ClientSessionOpened,
@@ -41,7 +41,7 @@ import {
   type WritableTables,
 } from './projection.ts';
 import { realTime } from './real-time.ts';
-import type { TableDefinition } from './table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 
 export const KEY_WINDOW_MS = 10 * 60 * 1000;
 export const KEYS_MAX = 100_000;

@@ -19,17 +19,17 @@
  * The cut takes references to immutable rows at one index; sorting and encoding go on in slices while
  * the machine applies what comes next.
  */
-import { packr } from '../../log/command.ts';
-import type { Members } from '../../log/members.ts';
-import { MerkleRoot } from '../../log/merkle.ts';
-import { assert } from './assert.ts';
-import { type Kept, unpacked } from './kept-rows.ts';
+import { packr } from '../../log/format/command.ts';
+import type { Members } from '../../log/format/members.ts';
+import { MerkleRoot } from '../../log/proofs/merkle.ts';
+import { assert } from '../../base/assert.ts';
+import { type Kept, unpacked } from '../tables/row-store.ts';
 import { type Machine, type Position, UpgradeRequired } from './machine.ts';
 import type { ChainState } from './outcome-chain.ts';
 import type { Projection } from './projection.ts';
 import { RULES, type RulesRow } from './rules.ts';
-import { type Keyed, sortInSlices } from './slice-sort.ts';
-import type { Table, TableDefinition } from './table.ts';
+import { type Keyed, sortInSlices } from '../tables/slice-sort.ts';
+import type { Table, TableDefinition } from '../tables/table.ts';
 
 export const SNAPSHOT_VERSION = 1;
 /** Rows encoded between two rests: well under 2 ms on a slow core. */

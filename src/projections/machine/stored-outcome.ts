@@ -9,7 +9,7 @@
  * Recent outcomes are kept in memory, a page of 256 at least, and results may have 1 MiB each. Under rules version 1 facts
  * are stored whole, and are read so under any version.
  */
-import { type Entry, packOften, packr } from '../../log/command.ts';
+import { type Entry, packOften, packr } from '../../log/format/command.ts';
 import type { Fact, Outcome } from './outcome.ts';
 
 const SINCE = 2;

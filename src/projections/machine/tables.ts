@@ -1,9 +1,9 @@
 /** All tables of one machine. A table's definition, made once at module level, is the typed key to it. */
-import { assert } from './assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { WritableTables } from './projection.ts';
-import type { RisingIndex } from './rising-index.ts';
-import type { Shared } from './row-index.ts';
-import { type Recorder, Table, type TableDefinition } from './table.ts';
+import type { RisingIndex } from '../tables/rising-index.ts';
+import type { Shared } from '../tables/row-index.ts';
+import { type Recorder, Table, type TableDefinition } from '../tables/table.ts';
 
 export class Tables implements WritableTables {
   readonly #tables = new Map<unknown, Table<unknown>>();

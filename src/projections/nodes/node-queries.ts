@@ -1,5 +1,5 @@
 /** What can be asked about nodes. */
-import { type Page, pageOfRows, type PageRequest } from '../machine/page.ts';
+import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { type NodeRow, NODES, type NodeState, obstacleOf } from './node-table.ts';
 

@@ -1,8 +1,8 @@
 /** The nodes of the fleet as all of them know them: what the log says, not what one node believes. */
 import type { ReadonlyTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
-import type { ClaimFilter } from '../work-queue/work-item.ts';
-import { counted } from '../machine/counted.ts';
+import type { TableDefinition } from '../tables/table.ts';
+import type { ClaimFilter } from '../placement/claim-filter.ts';
+import { counted } from '../tables/counted.ts';
 
 /** Nodes that are remembered; beyond, the one that has been gone for longest makes room. */
 export const NODES_MAX = 10_000;

@@ -10,7 +10,7 @@
  * ```
  */
 import { z } from 'zod';
-import { GPU_MODEL } from '../gpu-power.ts';
+import { GPU_MODEL } from '../placement/gpu-power.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import {
@@ -24,7 +24,7 @@ import {
   type Ruling,
   type WritableTables,
 } from '../machine/projection.ts';
-import { CLAIM_FILTER } from '../work-queue/work-item.ts';
+import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import {
   NODE_LEVELS,
   type NodeLevel,

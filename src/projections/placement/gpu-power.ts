@@ -10,10 +10,10 @@
  * Items may name models in these ways, too: both sides are compared by a key without maker, case and separators.
  */
 import { z } from 'zod';
-import { refuse } from './machine/outcome.ts';
-import { command, projection, type ReadonlyTables } from './machine/projection.ts';
-import { rulesInForce } from './machine/rules.ts';
-import type { TableDefinition } from './machine/table.ts';
+import { refuse } from '../machine/outcome.ts';
+import { command, projection, type ReadonlyTables } from '../machine/projection.ts';
+import { rulesInForce } from '../machine/rules.ts';
+import type { TableDefinition } from '../tables/table.ts';
 
 export const UNKNOWN_POWER_MILLI = 100;
 /** Models an operator may rank; beyond, a further one is refused with `backpressure`. */

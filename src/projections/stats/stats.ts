@@ -15,7 +15,7 @@ import {
   type Ruling,
   type WritableTables,
 } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 
 /** Windows that are kept; beyond, the oldest go. The log still has them. */
 export const WINDOWS_MAX = 20_000;

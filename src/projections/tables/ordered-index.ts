@@ -5,7 +5,7 @@
  * Strings compare by UTF-16 code unit, numbers by value; a tuple that is a prefix of another comes
  * first. `AFTER_TEXT` and `AFTER_NUMBER` stand above everything and let a scan jump behind a prefix.
  */
-import { assert } from './assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { Tuples } from './partitioned-tuples.ts';
 import { SortedTuples } from './sorted-tuples.ts';
 

@@ -22,7 +22,7 @@
  *
  * Moving a lease at every renewal was a fifth of the cost of deciding the renewal.
  */
-import { assert } from './assert.ts';
+import { assert } from '../../base/assert.ts';
 import {
   AFTER_TEXT,
   type IndexKey,

@@ -14,7 +14,7 @@
  * Why not a B-tree of objects: here a deadline moves in 0.2 µs instead of 0.6, and the indexes of 100 000 ended items
  * take 80 MB less.
  */
-import { assert } from './assert.ts';
+import { assert } from '../../base/assert.ts';
 import { type Key, type Tuple, TupleBlock } from './tuple-block.ts';
 
 export type { Tuple };

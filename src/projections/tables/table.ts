@@ -5,8 +5,8 @@
  * the row it replaced; from that one record come rollback, the change feed, recent time travel and the
  * snapshot cut. Secondary indexes and counters are derived from the rows and never stored.
  */
-import { assert } from './assert.ts';
-import { type Kept, KeptRows, type Packing } from './kept-rows.ts';
+import { assert } from '../../base/assert.ts';
+import { type Kept, KeptRows, type Packing } from './row-store.ts';
 import type { IndexKey, ReadonlyOrderedIndex } from './ordered-index.ts';
 import { RisingIndex } from './rising-index.ts';
 import { type Sparse, SparseIndexes } from './sparse-indexes.ts';

@@ -1,5 +1,5 @@
 /** What can be asked about training. */
-import { type Page, pageOfRows, type PageRequest } from '../machine/page.ts';
+import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { WorkView } from '../work-queue/queries.ts';
 import { type Thresholds, thresholdsIn, TRAINING, type TrainingRow } from './training-table.ts';
 import {

@@ -1,10 +1,10 @@
 /** The configurations that models are trained for, and the thresholds that hold for all of them. */
 import { z } from 'zod';
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import type { Json, Requirements } from '../work-queue/work-item.ts';
-import { counted } from '../machine/counted.ts';
+import { counted } from '../tables/counted.ts';
 
 /** The leader looks at each of them whenever it asks what is due. */
 export const CONFIGS_MAX = 256;

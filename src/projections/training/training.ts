@@ -21,7 +21,7 @@ import {
   type ReadonlyTables,
   type Ruling,
 } from '../machine/projection.ts';
-import { bytesOf } from '../machine/row-bytes.ts';
+import { bytesOf } from '../tables/row-bytes.ts';
 import { announce } from '../webhooks/outbox.ts';
 import { addWork } from '../work-queue/adding.ts';
 import { JSON_OBJECT, NO_REQUIREMENTS, WORK_ITEM, type WorkItem } from '../work-queue/work-item.ts';

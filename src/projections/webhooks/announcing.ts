@@ -1,5 +1,5 @@
 /** Which facts of other projections are events. Without a webhook that asks for them, no outcome and no row changes. */
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { Moment, Projection, Ruling, WritableTables } from '../machine/projection.ts';
 import { reactions } from '../machine/reactions.ts';
 import { catchUp } from '../machine/real-time.ts';

@@ -9,12 +9,12 @@
  * Waiting events are rows and no place in the log, because a leader need not have the log: retention may have trimmed it,
  * or the node began with a snapshot. Rows are in every snapshot and backup.
  */
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import { realTime } from '../machine/real-time.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import type { EventType, Format, WebhookEvent } from './events.ts';
-import { counted } from '../machine/counted.ts';
+import { counted } from '../tables/counted.ts';
 
 export const WEBHOOKS_MAX = 32;
 /** Of all webhooks together. A receiver that is gone must not stop the cluster, so beyond it events are dropped and counted. */

@@ -1,5 +1,5 @@
 /** What can be asked about webhooks. No view has the sealed text. */
-import { type Page, pageOfRows, type PageRequest } from '../machine/page.ts';
+import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { backlogOf, type WebhookRow, WEBHOOKS } from './outbox.ts';
 

@@ -11,7 +11,7 @@
  * goes round them by itself. What a claimer cannot have now it cannot have later in the same claim, when less is free: so each
  * group is searched from where the last search ended, and a claim looks at each item once at most, however many it is given.
  */
-import { compareKeys, type IndexKey } from '../machine/ordered-index.ts';
+import { compareKeys, type IndexKey } from '../tables/ordered-index.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import { isDrained } from '../nodes/node-table.ts';
 import { ClaimSearch } from './claim-search.ts';

@@ -5,7 +5,7 @@
  * A claim names its process where that reports itself. All other claims end with their leases, or with their node.
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 
 const SINCE = 2;
 

@@ -7,7 +7,7 @@
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, Moment, ReadonlyTables, Ruling } from '../machine/projection.ts';
 import { realTime } from '../machine/real-time.ts';
-import { bytesOf } from '../machine/row-bytes.ts';
+import { bytesOf } from '../tables/row-bytes.ts';
 import { isDrained } from '../nodes/node-table.ts';
 import { inClaimOrder } from './claim-order.ts';
 import { activateRipe } from './dependencies.ts';
@@ -15,7 +15,7 @@ import { expire } from './expiring.ts';
 import { tell } from './facts.ts';
 import { openQueues, queueRow } from './queues.ts';
 import { claimerOf, demandOfRow, fits, mayHave, nodeVetoOf, vetoOf } from './shape.ts';
-import { CLAIM_FILTER, type ClaimFilter } from './work-item.ts';
+import { CLAIM_FILTER, type ClaimFilter } from '../placement/claim-filter.ts';
 import {
   type HeldRow,
   holderAt,

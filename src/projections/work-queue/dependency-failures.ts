@@ -12,7 +12,7 @@
  * rules version 2 and are empty before.
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { isEnded, WORK, type WorkRow } from './work-table.ts';
 
 const SINCE = 2;

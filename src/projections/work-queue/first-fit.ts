@@ -13,7 +13,7 @@
  * takes about 0.1 µs. Entries that leave do not make the least demand larger at once; a node that was searched in vain works
  * it out anew.
  */
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import { include, type LeastDemand, noDemand } from './least-demand.ts';
 
 /** Entries or nodes in one node. */

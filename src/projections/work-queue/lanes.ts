@@ -26,9 +26,9 @@ import {
   compareKeys,
   type IndexKey,
   type ReadonlyOrderedIndex,
-} from '../machine/ordered-index.ts';
+} from '../tables/ordered-index.ts';
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { type Grouped, groupOf } from './pending-items.ts';
 import { type Claimer, type Demand, demandOf, fits, vetoOf, without } from './shape.ts';
 import { beginWaiting, type Place, restAfter, servedAt, type Turn, TURNS } from './turns.ts';

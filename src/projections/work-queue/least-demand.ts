@@ -10,7 +10,7 @@
  *
  * Names are bits of one number, and several names share a bit. So a claimer may look in vain, but it never misses an item.
  */
-import { gpusWanted } from '../gpu-power.ts';
+import { gpusWanted } from '../placement/gpu-power.ts';
 import type { Claimer } from './shape.ts';
 import { gpuMilliOf } from './shape.ts';
 import type { WorkRow } from './work-table.ts';

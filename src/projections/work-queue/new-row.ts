@@ -1,5 +1,5 @@
 /** The row of an item that was just added. */
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { Moment } from '../machine/projection.ts';
 import { sharedJson, sharedNames } from './row-layout.ts';
 import { shapeIn } from './shape.ts';

@@ -10,10 +10,10 @@
  * by for ever. The fact `work_failed` says who is passed by, until when, and who else can take the item.
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { type NodeRow, NODES, obstacleOf } from '../nodes/node-table.ts';
 import { claimerOf, mayHave } from './shape.ts';
-import { CLAIM_FILTER, type ClaimFilter } from './work-item.ts';
+import { CLAIM_FILTER, type ClaimFilter } from '../placement/claim-filter.ts';
 import type { HeldRow, WorkRow } from './work-table.ts';
 
 const SINCE = 2;

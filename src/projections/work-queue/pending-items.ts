@@ -10,7 +10,7 @@
  * the table of turns the order of the groups. A snapshot or a rollback restores their rows in any order, so a group may lack
  * either for a moment.
  */
-import type { OwnIndex, Shared } from '../machine/row-index.ts';
+import type { OwnIndex, Shared } from '../tables/row-index.ts';
 import { FirstFit, type Ordering } from './first-fit.ts';
 import { joined } from './joined-names.ts';
 import { demandOfItem, include, type LeastDemand, noDemand } from './least-demand.ts';

@@ -13,7 +13,7 @@
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { WAITING, WORK } from './work-table.ts';
 
 export const QUEUES_MAX = 1000;

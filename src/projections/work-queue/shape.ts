@@ -10,9 +10,10 @@
  *  filter ──────────── claimerOf ───────────▶ Claimer ┘
  * ```
  */
-import { gpuNames, gpuPower, gpusWanted } from '../gpu-power.ts';
+import { gpuNames, gpuPower, gpusWanted } from '../placement/gpu-power.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
-import type { ClaimFilter, Requirements, WorkItem } from './work-item.ts';
+import type { ClaimFilter } from '../placement/claim-filter.ts';
+import type { Requirements, WorkItem } from './work-item.ts';
 
 interface Shaped extends Pick<WorkItem, 'queue' | 'work_type' | 'requires' | 'target_node'> {
   readonly excluded_nodes: readonly string[];

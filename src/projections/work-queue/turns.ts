@@ -12,8 +12,8 @@
  * has the order.
  */
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { OwnIndex } from '../machine/row-index.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import type { OwnIndex } from '../tables/row-index.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { arrivalOf, type Grouped, groupOf, PENDING, type PendingItems } from './pending-items.ts';
 import { WORK, type WorkRow } from './work-table.ts';
 

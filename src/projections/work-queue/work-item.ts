@@ -1,11 +1,11 @@
 /** What a caller says of an item of work. Unknown fields are refused: a mistyped one changes who gets it. */
 import { z } from 'zod';
-import { GPU_MODEL } from '../gpu-power.ts';
+import { LABEL, LIST_MAX, MILLI } from '../placement/claim-filter.ts';
+import { GPU_MODEL } from '../placement/gpu-power.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
 
 /** Items of one batch, of one renewal, of one purge. */
 export const BATCH_MAX = 1000;
-const LIST_MAX = 100;
 export const LEASE_SECONDS_MAX = 24 * 60 * 60;
 const TIMEOUT_SECONDS_MAX = 30 * 24 * 60 * 60;
 /** As `timeout_seconds`: the holder keeps the item for as long as it goes on extending its lease. */
@@ -34,12 +34,6 @@ export const TEXT = z
   .string()
   .max(4096)
   .regex(/^[^\ud800-\udfff]*$/u);
-
-/** Labels that are compared and never shown as a path: types, capabilities, keys. */
-const LABEL = z.string().regex(/^[\x21-\x7e]{1,128}$/);
-
-/** In thousandths: of a CPU, of a GPU, of an H100. */
-const MILLI = z.int().min(0).max(1_000_000_000);
 
 /** What the claimer must have; 0 and an empty list ask for nothing. */
 const REQUIREMENTS_FIELDS = z.strictObject({
@@ -124,28 +118,3 @@ export const WORK_ITEM_1 = WORK_ITEM.extend({
     })
     .optional(),
 });
-
-const CLAIM_MAX = 100;
-
-export const CLAIM_FILTER = z.strictObject({
-  queues: z.array(IDENTIFIER).min(1).max(LIST_MAX).default(['default']),
-  /** Null: any. */
-  work_types: z.array(LABEL).max(LIST_MAX).nullable().default(null),
-  capabilities: z.array(LABEL).max(LIST_MAX).default([]),
-  /** Null: none. `count` GPUs are wholly free unless `milli`, what the best one has left, is below 1000. */
-  gpu: z
-    .strictObject({
-      model: GPU_MODEL,
-      count: z.int().min(0).max(1024).default(1),
-      milli: z.int().min(0).max(1000).default(1000),
-    })
-    .nullable()
-    .default(null),
-  /** What is free. Null: not said, then only work that asks for neither is offered. */
-  resources: z
-    .strictObject({ cpu_milli: MILLI, memory_mib: z.int().min(0).max(1_000_000_000) })
-    .nullable()
-    .default(null),
-  max: z.int().min(1).max(CLAIM_MAX).default(1),
-});
-export type ClaimFilter = Readonly<z.output<typeof CLAIM_FILTER>>;

@@ -39,9 +39,9 @@ import {
 } from './operating.ts';
 import { PASSED_BY } from './passing-by.ts';
 import { LIMITS, queueRow, QUEUES } from './queues.ts';
+import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import {
   BATCH_MAX,
-  CLAIM_FILTER,
   JSON_OBJECT,
   LEASE_SECONDS_MAX,
   TEXT,

@@ -4,12 +4,12 @@
  * A row outlives its claim until `expire_work` announces the end, so nobody reads `status` alone to know
  * who holds an item: `holderAt` is asked for a moment and says the same before and after.
  */
-import { assert } from '../machine/assert.ts';
+import { assert } from '../../base/assert.ts';
 import { isVoid, secondsUntil, voidAt } from '../machine/grants.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import { realTime, type RealTimeQuestion } from '../machine/real-time.ts';
-import { memoryOf } from '../machine/row-bytes.ts';
-import type { TableDefinition } from '../machine/table.ts';
+import { memoryOf } from '../tables/row-bytes.ts';
+import type { TableDefinition } from '../tables/table.ts';
 import { packEnded, unpackEnded } from './ended-row.ts';
 import { joined } from './joined-names.ts';
 import { PENDING } from './pending-items.ts';

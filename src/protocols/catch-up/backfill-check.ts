@@ -11,16 +11,16 @@
  * Frames must be whole, follow each other, and end at the floor. Each page must have the digest that the page
  * above it goes on from, so that from the newest, which was agreed on, all others follow.
  */
-import { slice, type Chunk } from '../../log/block.ts';
-import type { Position } from '../../log/floor.ts';
-import { placeOf, readFrame } from '../../log/frame.ts';
+import { slice, type Chunk } from '../../log/store/block.ts';
+import type { Position } from '../../log/store/floor.ts';
+import { placeOf, readFrame } from '../../log/format/frame.ts';
 import {
   decodeOutcomePage,
   firstOfPage,
   type OutcomePage,
   pageDigest,
   pageOf,
-} from '../../log/outcome-page.ts';
+} from '../../log/format/outcome-page.ts';
 import { BadMessage, type Fields } from '../transport/fields.ts';
 
 export interface Past {

@@ -1,9 +1,14 @@
-/** What a node answers to a peer that fetches history it does not have (`back-filling.ts` draws it). */
-import { termOf } from '../../log/frame.ts';
-import type { GroupId } from '../../log/group.ts';
+/** What a node answers to a peer that fetches history it does not have (`backfill.ts` draws it). */
+import { termOf } from '../../log/format/frame.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { decodeOutcomePage, firstOfPage, PAGE_ENTRIES, pageOf } from '../../log/outcome-page.ts';
-import { splitFrames } from '../../log/split-frames.ts';
+import {
+  decodeOutcomePage,
+  firstOfPage,
+  PAGE_ENTRIES,
+  pageOf,
+} from '../../log/format/outcome-page.ts';
+import { splitFrames } from '../../log/format/split-frames.ts';
 import { alongWith } from './long-page.ts';
 
 export const HISTORY_TOPIC = 'history';

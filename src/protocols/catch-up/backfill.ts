@@ -25,16 +25,16 @@
  * A new store votes as soon as it holds the state, before its history is complete: one more vote is worth more than an
  * earlier audit. Each page of outcomes is checked against the digest of the page above it.
  */
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
-import { Loop } from '../loop.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import { Loop } from '../../base/loop.ts';
 import type { HistoryStatus } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { Router } from '../transport/router.ts';
-import { HISTORY_TOPIC } from './history-serving.ts';
+import { HISTORY_TOPIC } from './backfill-server.ts';
 import { fetchLongPage } from './long-page.ts';
-import { newestPageBelow, pagesOf, type Past, pastIn } from './past.ts';
+import { newestPageBelow, pagesOf, type Past, pastIn } from './backfill-check.ts';
 
 /** Between two questions, so that most of the time goes to everything else: some tens of thousands of entries a second. */
 const PAUSE_MS: Milliseconds = 10;

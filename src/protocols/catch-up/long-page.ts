@@ -5,10 +5,10 @@
  *   question  ["history-page", group, incarnation, page, offset]
  *   answer    ["slice", length of the page, bytes from the offset on] | ["none"]
  */
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { PAGE_ENTRIES } from '../../log/outcome-page.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import { PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import { BadMessage, type Fields } from '../transport/fields.ts';
 import type { Router } from '../transport/router.ts';
 

@@ -11,17 +11,17 @@
  *
  * Extending a lease and registering count as heartbeats. The leader applies every entry, so it sees them by itself.
  */
-import type { Clock, Milliseconds } from '../../../log/time.ts';
-import type { AppliedEntry } from '../../../projections/machine/machine.ts';
-import type { ReadonlyTables } from '../../../projections/machine/projection.ts';
-import { NODES, type NodeRow } from '../../../projections/nodes/node-table.ts';
-import { processOf } from '../../../projections/work-queue/claim-processes.ts';
-import { WORK } from '../../../projections/work-queue/work-table.ts';
-import { Loop, type LoopStatus } from '../../loop.ts';
-import type { Fields } from '../../transport/fields.ts';
-import type { NodeQuestions } from '../../transport/router.ts';
-import { MembershipDuty, type MembershipGroup } from '../membership-duty.ts';
-import { GossipDetector, type GossipView } from '../swim/gossip-detector.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { AppliedEntry } from '../../projections/machine/machine.ts';
+import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
+import { processOf } from '../../projections/work-queue/claim-processes.ts';
+import { WORK } from '../../projections/work-queue/work-table.ts';
+import { Loop, type LoopStatus } from '../../base/loop.ts';
+import type { Fields } from '../transport/fields.ts';
+import type { NodeQuestions } from '../transport/router.ts';
+import { MembershipDuty, type MembershipGroup } from './membership-duty.ts';
+import { GossipDetector, type GossipView } from './gossip-detector.ts';
 import { Heartbeats } from './heartbeats.ts';
 import { type Load, REPORT, type Report } from './report.ts';
 

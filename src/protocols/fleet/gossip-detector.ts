@@ -12,12 +12,12 @@
  * Suspicions stay out of the log, because most are refuted within a second. Load, the end of single processes and a node's
  * own word that it leaves come from its reports in every mode.
  */
-import type { Milliseconds } from '../../../log/time.ts';
-import type { NodeLevel, NodeRow } from '../../../projections/nodes/node-table.ts';
-import type { Detector, Opinion } from '../detector.ts';
-import { type Heartbeats, type HeartbeatsOptions, isFlapping } from '../heartbeat/heartbeats.ts';
-import { isLiving } from './core/messages.ts';
-import type { MemberView } from './core/swim.ts';
+import type { Milliseconds } from '../../base/time.ts';
+import type { NodeLevel, NodeRow } from '../../projections/nodes/node-table.ts';
+import type { Detector, Opinion } from './detector.ts';
+import { type Heartbeats, type HeartbeatsOptions, isFlapping } from './heartbeats.ts';
+import { isLiving } from '../swim/core/messages.ts';
+import type { MemberView } from '../swim/core/swim.ts';
 
 /** A supervisor starts a crashed process again within this time. */
 const RESTART_GRACE_MS: Milliseconds = 3_000;

@@ -14,9 +14,9 @@
  * Several processes of a machine may report under its name. The node lives while one of them is heard. A process of another
  * machine is told whose name it uses.
  */
-import type { Clock, Milliseconds } from '../../../log/time.ts';
-import { type NodeLevel, type NodeRow, NODES_MAX } from '../../../projections/nodes/node-table.ts';
-import type { Detector, Opinion } from '../detector.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import { type NodeLevel, type NodeRow, NODES_MAX } from '../../projections/nodes/node-table.ts';
+import type { Detector, Opinion } from './detector.ts';
 import { LevelWatch } from './level-watch.ts';
 import { ProcessSigns } from './process-signs.ts';
 import { type Load, loadScore, type Report } from './report.ts';

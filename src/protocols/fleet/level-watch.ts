@@ -8,8 +8,8 @@
  *         ── limit − MARGIN ─────── below it for HELD_MS ─▶ normal
  * ```
  */
-import type { Milliseconds } from '../../../log/time.ts';
-import type { NodeLevel } from '../../../projections/nodes/node-table.ts';
+import type { Milliseconds } from '../../base/time.ts';
+import type { NodeLevel } from '../../projections/nodes/node-table.ts';
 
 /** Three heartbeats, unless they were set otherwise. */
 export const HELD_MS: Milliseconds = 15_000;

@@ -2,7 +2,7 @@
  * When each process of one node was last heard. A node lives while one of its processes does; the claims of a process end
  * when it is silent while another one is heard.
  */
-import type { Milliseconds } from '../../../log/time.ts';
+import type { Milliseconds } from '../../base/time.ts';
 
 /** Where more processes have one name, none of them is found gone: the others may just not be remembered. */
 export const PROCESSES_MAX = 256;

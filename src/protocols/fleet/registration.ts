@@ -1,5 +1,5 @@
 /** What a process registers of its machine, beside what others have registered under the same name. */
-import type { NodeRow } from '../../../projections/nodes/node-table.ts';
+import type { NodeRow } from '../../projections/nodes/node-table.ts';
 
 export type Registration = Pick<
   NodeRow,

@@ -21,9 +21,9 @@
  *
  * The majority decides, and not the leader: otherwise a leader with damaged memory would take down all others.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Engine, EngineStatus } from '../engine.ts';
-import { Loop, type LoopStatus } from '../loop.ts';
+import { Loop, type LoopStatus } from '../../base/loop.ts';
 
 const INTERVAL_MS = 1_000;
 
@@ -100,7 +100,7 @@ export class Comparing {
   readonly #said = new Map<string, string>();
   #found = 0;
   #last: FoundDivergence | null = null;
-  /** What `root-checking.ts` has found. */
+  /** What `root-check.ts` has found. */
   agreedRoot = 0;
   /** Awaited before this node ends of a divergence: the others may not have noticed it. Must settle soon. */
   beforeFault: () => Promise<void> = () => Promise.resolve();

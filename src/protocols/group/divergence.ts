@@ -1,17 +1,17 @@
 /**
- * Detects whether this node differs from the others. It compares outcomes every second (`comparing.ts`) and tables at each
- * agreed root (`root-checking.ts`), and rebuilds the state if this node is wrong (`rebuilding.ts`).
+ * Detects whether this node differs from the others. It compares outcomes every second (`digest-check.ts`) and tables at each
+ * agreed root (`root-check.ts`), and rebuilds the state if this node is wrong (`rebuild.ts`).
  */
 import type { Log } from '../../log/log.ts';
-import type { GroupId } from '../../log/group.ts';
-import type { Clock } from '../../log/time.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { Clock } from '../../base/time.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
 import type { Engine } from '../engine.ts';
-import { Comparing } from './comparing.ts';
+import { Comparing } from './digest-check.ts';
 import type { History } from './history.ts';
-import { Rebuilding } from './rebuilding.ts';
-import { RootChecking } from './root-checking.ts';
+import { Rebuilding } from './rebuild.ts';
+import { RootChecking } from './root-check.ts';
 import type { Snapshots } from './snapshots.ts';
 
 export interface AgreementOptions {

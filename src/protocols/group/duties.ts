@@ -10,7 +10,7 @@
  *
  * Late, early or double runs are harmless: every duty rechecks its deadline when it is applied.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Due, Duty } from '../../projections/machine/projection.ts';
 
 /** Entries that arrive together are looked at together. */

@@ -1,13 +1,13 @@
 /** The parts and settings with which a group is opened. */
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import type { Retention } from '../../log/retention.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Retention } from '../../log/snapshots/retention.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { NewHistory } from '../../projections/machine/new-history.ts';
 import type { Projection, ReadonlyTables } from '../../projections/machine/projection.ts';
-import type { UndoLimits } from '../../projections/machine/undo-ring.ts';
+import type { UndoLimits } from '../../projections/tables/undo-ring.ts';
 import type { NodeMemory } from './node-memory.ts';
-import type { StartEngine } from './start-engine.ts';
+import type { StartEngine } from '../start-engine.ts';
 
 export interface GroupOptions {
   readonly id: GroupId;

@@ -8,16 +8,16 @@
  *                                                           └─▶ duties, snapshots
  * ```
  */
-import { type Command, decodeEntry } from '../../log/command.ts';
-import { COMMAND_BYTES_MAX } from '../../log/frame.ts';
-import type { GroupId } from '../../log/group.ts';
-import type { Members } from '../../log/members.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import { type Command, decodeEntry } from '../../log/format/command.ts';
+import { COMMAND_BYTES_MAX } from '../../log/format/frame.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { Members } from '../../log/format/members.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import { type AppliedEntry, Machine } from '../../projections/machine/machine.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
 import type { Duty } from '../../projections/machine/projection.ts';
 import { rulesInForce, type StateRootRow } from '../../projections/machine/rules.ts';
-import type { Traffic } from '../../log/traffic.ts';
+import type { Traffic } from '../../log/format/traffic.ts';
 import type {
   Configuration,
   ConfigurationChange,
@@ -28,16 +28,16 @@ import type {
   EngineStatus,
   ReadPoint,
 } from '../engine.ts';
-import { type Agreement, agreementOf } from './agreement.ts';
+import { type Agreement, agreementOf } from './divergence.ts';
 import type { Answer } from './answer.ts';
-import { Answering } from './answering.ts';
-import type { Comparing } from './comparing.ts';
+import { Answering } from './proposals.ts';
+import type { Comparing } from './digest-check.ts';
 import { Duties } from './duties.ts';
 import { historyFrames } from '../../projections/machine/new-history.ts';
 import type { GroupOptions } from './group-options.ts';
 import { History } from './history.ts';
 import { Lineage } from './lineage.ts';
-import { Loop, type LoopStatus } from '../loop.ts';
+import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { ReplayedPages } from './replayed-pages.ts';
 import { Snapshots, type SnapshotsStatus } from './snapshots.ts';
 import { NodeMemory } from './node-memory.ts';
@@ -144,7 +144,7 @@ export class Group implements EngineSink {
     return this.#fault;
   }
 
-  /** Takes a command whose data its schema has parsed, and answers when it was applied. See `answering.ts`. */
+  /** Takes a command whose data its schema has parsed, and answers when it was applied. See `proposals.ts`. */
   propose(command: Command, traffic: Traffic, timeout: Milliseconds = 0): Promise<Answer> {
     return this.#answering.propose(command, traffic, timeout);
   }

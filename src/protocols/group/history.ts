@@ -1,9 +1,9 @@
 /**
  * Committed entries with their outcomes, as they are stored. Streams, `GET /v1/log` and audits read them.
  */
-import { decodeEntry, packr } from '../../log/command.ts';
-import { Compacted } from '../../log/fault.ts';
-import type { GroupId } from '../../log/group.ts';
+import { decodeEntry, packr } from '../../log/format/command.ts';
+import { Compacted } from '../../log/format/fault.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import {
   decodeOutcomePage,
@@ -13,10 +13,10 @@ import {
   PAGE_ENTRIES,
   pageDigest,
   pageOf,
-} from '../../log/outcome-page.ts';
-import { splitFrames } from '../../log/split-frames.ts';
-import { indexOf } from '../../log/frame.ts';
-import type { RecordedPages } from '../../log/recorded-pages.ts';
+} from '../../log/format/outcome-page.ts';
+import { splitFrames } from '../../log/format/split-frames.ts';
+import { indexOf } from '../../log/format/frame.ts';
+import type { RecordedPages } from '../../log/read/recorded-pages.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
 import { completed, lacksSomething } from '../../projections/machine/stored-outcome.ts';

@@ -2,7 +2,7 @@
  * The idempotency keys and session numbers of commands in flight. If a retry arrives before its first attempt is decided,
  * it has to wait, and is not proposed twice. Bounded by the number of commands in flight.
  */
-import type { Command, RetryMark } from '../../log/command.ts';
+import type { Command, RetryMark } from '../../log/format/command.ts';
 
 export class InFlight {
   readonly #marks = new Set<string>();

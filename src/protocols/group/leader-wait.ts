@@ -7,7 +7,7 @@
  *                └────its timeout    ──▶ goes away with the refusal
  * ```
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 
 /** How often it is looked whether somebody leads; a term begins with a message or two. */
 const LOOK_MS: Milliseconds = 20;

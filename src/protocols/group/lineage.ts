@@ -1,5 +1,5 @@
 /** The histories of one group: the current one, and whether a cursor from a former history is still valid. */
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import {
   baseHistory,

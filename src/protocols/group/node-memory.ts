@@ -12,17 +12,17 @@
  * Each node refuses commands of its own callers by its own memory. It always applies committed entries: their outcome must
  * not depend on the memory of a node.
  */
-import type { Command } from '../../log/command.ts';
-import { PAGE_ENTRIES } from '../../log/outcome-page.ts';
+import type { Command } from '../../log/format/command.ts';
+import { PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import { liveCount } from '../../projections/groups/group-table.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
-import { memoryOf } from '../../projections/machine/row-bytes.ts';
+import { memoryOf } from '../../projections/tables/row-bytes.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import { KEYS, SESSION_WINDOW } from '../../projections/machine/sessions.ts';
-import { type Change, UNDO_LIMITS, weightOf } from '../../projections/machine/undo-ring.ts';
+import { type Change, UNDO_LIMITS, weightOf } from '../../projections/tables/undo-ring.ts';
 import type { Answer } from './answer.ts';
-import { ByteBudget, inMib } from './byte-budget.ts';
+import { ByteBudget, inMib } from '../../base/byte-budget.ts';
 
 /** The rules of `main` delete finished rows beyond about this size, so they hold up nothing new. */
 const FINISHED_BYTES_FREE = 96 * 1024 * 1024;

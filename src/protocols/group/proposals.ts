@@ -11,10 +11,10 @@
  * A command that the engine refused was not appended, so it may be proposed again. A command that may have been appended
  * is proposed again only if it has an idempotency key or a session: then the log recognizes the duplicate.
  */
-import { type Command, decodeEntry, encodeCommand } from '../../log/command.ts';
-import { Compacted } from '../../log/fault.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
-import type { Traffic } from '../../log/traffic.ts';
+import { type Command, decodeEntry, encodeCommand } from '../../log/format/command.ts';
+import { Compacted } from '../../log/format/fault.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { Traffic } from '../../log/format/traffic.ts';
 import { isUnknownSession } from '../../projections/machine/client-sessions.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import { type Outcome, refuse, type Replayed } from '../../projections/machine/outcome.ts';

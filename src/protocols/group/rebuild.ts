@@ -1,12 +1,12 @@
 /** Rebuilds the tables of a group from a snapshot and the log after it. */
-import { decodeEntry } from '../../log/command.ts';
-import { Compacted } from '../../log/fault.ts';
-import type { GroupId } from '../../log/group.ts';
+import { decodeEntry } from '../../log/format/command.ts';
+import { Compacted } from '../../log/format/fault.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { splitFrames } from '../../log/split-frames.ts';
+import { splitFrames } from '../../log/format/split-frames.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
-import type { Restoring } from './restoring.ts';
+import type { Restoring } from './restore.ts';
 
 export interface RebuildingOptions {
   readonly log: Log;

@@ -7,8 +7,8 @@
  *                      └ another ─────────────────────────────▶ OutcomeDivergence: the group does not open
  * ```
  */
-import { decodeOutcomePage, PAGE_ENTRIES } from '../../log/outcome-page.ts';
-import type { RecordedPages } from '../../log/recorded-pages.ts';
+import { decodeOutcomePage, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
+import type { RecordedPages } from '../../log/read/recorded-pages.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
 
 /** What was recorded is not what this build decides: the log and the rules do not fit. */

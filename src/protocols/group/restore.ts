@@ -10,10 +10,10 @@
  *
  * A snapshot is not checked before it is needed, because reading it verifies its checksum.
  */
-import { damaged, isDamage, LogFault } from '../../log/fault.ts';
-import type { GroupId } from '../../log/group.ts';
+import { damaged, isDamage, LogFault } from '../../log/format/fault.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import type { SnapshotInfo } from '../../log/snapshot-file.ts';
+import type { SnapshotInfo } from '../../log/snapshots/snapshot-file.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import { restoreSnapshot } from '../../projections/machine/snapshot.ts';
 

@@ -14,23 +14,23 @@
  * ```
  *
  * If a replay gives the agreed tables, it does not matter from which snapshot it began. The outcomes of the replay are not
- * recorded: `comparing.ts` checks outcomes.
+ * recorded: `digest-check.ts` checks outcomes.
  *
  * A difference never ends the node, because the root comes from one leader and not from a majority. If a wrong row matters,
- * an outcome will differ, and then all voters judge (`comparing.ts`).
+ * an outcome will differ, and then all voters judge (`digest-check.ts`).
  */
 import { isDeepStrictEqual } from 'node:util';
-import { Compacted } from '../../log/fault.ts';
-import type { Clock } from '../../log/time.ts';
+import { Compacted } from '../../log/format/fault.ts';
+import type { Clock } from '../../base/time.ts';
 import type { AppliedEntry, Machine } from '../../projections/machine/machine.ts';
 import { rootsAt } from '../../projections/machine/past-roots.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import type { StateRootRow } from '../../projections/machine/rules.ts';
 import type { SnapshotRoots } from '../../projections/machine/snapshot.ts';
 import type { Engine } from '../engine.ts';
-import type { Comparing, Verdict } from './comparing.ts';
-import type { Rebuilding } from './rebuilding.ts';
-import type { Restoring } from './restoring.ts';
+import type { Comparing, Verdict } from './digest-check.ts';
+import type { Rebuilding } from './rebuild.ts';
+import type { Restoring } from './restore.ts';
 import type { Snapshots } from './snapshots.ts';
 
 /** How long it rests for the time it worked. */

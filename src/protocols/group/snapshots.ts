@@ -13,12 +13,12 @@
  * four times its size (up to 16 MiB of log), and beyond that its own size. A snapshot every 4 MiB took a seventh of the
  * work of a node that grants 5 000 locks a second.
  */
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { type Retention, retainedFrom } from '../../log/retention.ts';
-import type { SnapshotInfo, SnapshotWriter } from '../../log/snapshot-file.ts';
-import type { Members } from '../../log/members.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import { type Retention, retainedFrom } from '../../log/snapshots/retention.ts';
+import type { SnapshotInfo, SnapshotWriter } from '../../log/snapshots/snapshot-file.ts';
+import type { Members } from '../../log/format/members.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import {
   cutSnapshot,
@@ -26,7 +26,7 @@ import {
   restoreSnapshot,
   type SnapshotRoots,
 } from '../../projections/machine/snapshot.ts';
-import { Restoring } from './restoring.ts';
+import { Restoring } from './restore.ts';
 
 const MIB = 1024 * 1024;
 /** However small a snapshot is, it is not worth less log than this. */

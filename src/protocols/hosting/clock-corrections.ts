@@ -3,7 +3,7 @@
  * somebody set its clock (`machine/real-time.ts`).
  */
 import { clockCorrection } from '../../projections/machine/real-time.ts';
-import type { Group } from './group.ts';
+import type { Group } from '../group/group.ts';
 
 export class ClockCorrections {
   readonly #onError: (group: string, error: unknown) => void;

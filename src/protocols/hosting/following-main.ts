@@ -6,11 +6,11 @@
  *  a holder of claims is dead or has left ── the group is woken ──▶ release_node_claims, by its leader
  * ```
  */
-import { holdersIn } from '../../projections/jobs/gone-holders.ts';
+import { holdersIn } from '../../projections/groups/gone-holders.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
 import { RULES, rulesInForce } from '../../projections/machine/rules.ts';
 import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
-import type { Group } from './group.ts';
+import type { Group } from '../group/group.ts';
 import type { HostedGroup } from './hosted-group.ts';
 
 const NOBODY: ReadonlyMap<string, number> = new Map();

@@ -11,8 +11,8 @@
  * Each round checks what `main` still lacks, so a lost command is proposed again in the next round.
  */
 import type { Log } from '../../log/log.ts';
-import { type Member, membersById, named } from '../../log/members.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import { type Member, membersById, named } from '../../log/format/members.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type GroupMember, GROUPS, liveGroup } from '../../projections/groups/group-table.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
@@ -23,7 +23,7 @@ import {
   type SummaryRow,
 } from '../../projections/groups/summaries.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
-import type { Group } from './group.ts';
+import type { Group } from '../group/group.ts';
 import { termAt } from './sealed-copy.ts';
 
 /** Foundings proposed at once; each that is applied calls for another round. */

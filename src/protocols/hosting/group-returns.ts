@@ -1,7 +1,7 @@
 /** A node that lost its disk has a new store, which has no vote in its groups. It asks each of them to take it back. */
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { isIn } from '../../log/members.ts';
+import { isIn } from '../../log/format/members.ts';
 import type { HostedGroup } from './hosted-group.ts';
 
 /** Groups asked at once to take this node back; the others come in later rounds, as these come through. */

@@ -17,8 +17,8 @@
  * keeps `main` waiting. If awake groups take much of a node's memory, the quiet ones rest after one round. If they fill
  * it, only groups that somebody waits for are opened.
  */
-import type { GroupId } from '../../log/group.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import {
   type GroupRow,
   GROUPS,
@@ -29,13 +29,13 @@ import { SEALED_LOGS, sealedLog } from '../../projections/groups/sealed-logs.ts'
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import type { GroupDirectory, NodeQuestions } from '../transport/router.ts';
-import type { Group } from './group.ts';
+import type { Group } from '../group/group.ts';
 import { HostedGroup } from './hosted-group.ts';
 import { HOSTING_TIMES, type HostingTimes, restNow } from './hosting-times.ts';
 import { ClockCorrections } from './clock-corrections.ts';
-import { Loop, type LoopStatus } from '../loop.ts';
+import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { GroupRegistration } from './group-registration.ts';
-import { ConcurrencyLimit } from './concurrency-limit.ts';
+import { ConcurrencyLimit } from '../../base/concurrency-limit.ts';
 import { FollowingMain } from './following-main.ts';
 import { GroupReturns, type ReturnOptions, type SharedGroup } from './group-returns.ts';
 import { SealedGroups } from './sealed-groups.ts';

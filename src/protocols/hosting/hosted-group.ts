@@ -15,12 +15,12 @@
  * A message that meets the stub wakes the group and is handed on; what comes while it wakes is dropped, as
  * a network would drop it, and Raft sends it again.
  */
-import type { GroupId } from '../../log/group.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Departure } from '../engine.ts';
 import { type GroupDirectory, type Participant, UNKNOWN_GROUP } from '../transport/router.ts';
-import type { Group } from './group.ts';
-import type { ConcurrencyLimit, Urgency } from './concurrency-limit.ts';
+import type { Group } from '../group/group.ts';
+import type { ConcurrencyLimit, Urgency } from '../../base/concurrency-limit.ts';
 
 /** What could not be opened is not tried again before. */
 const REOPEN_MS: Milliseconds = 5_000;

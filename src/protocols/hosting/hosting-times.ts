@@ -1,6 +1,6 @@
 /** How long the host of groups waits for what. */
-import type { Milliseconds } from '../../log/time.ts';
-import type { NodeMemory } from './node-memory.ts';
+import type { Milliseconds } from '../../base/time.ts';
+import type { NodeMemory } from '../group/node-memory.ts';
 
 export interface HostingTimes {
   /** How often it is looked what may rest, and what is due. */

@@ -1,10 +1,10 @@
 /** The engine of a sealed group: it delivers the log up to the seal, and then needs no leader, no peer and no timer. */
 import type { Log } from '../../log/log.ts';
-import { NO_MEMBERS } from '../../log/members.ts';
-import { splitFrames } from '../../log/split-frames.ts';
+import { NO_MEMBERS } from '../../log/format/members.ts';
+import { splitFrames } from '../../log/format/split-frames.ts';
 import type { SealedLogRow } from '../../projections/groups/sealed-logs.ts';
 import type { ConfigurationChange, Engine, EngineStatus } from '../engine.ts';
-import type { StartEngine } from './start-engine.ts';
+import type { StartEngine } from '../start-engine.ts';
 
 const FIXED: ConfigurationChange = {
   kind: 'refused',

@@ -5,9 +5,9 @@
  * A sealed group is in memory only while it is read. Logs that are not complete here are completed in the background,
  * one after another.
  */
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import {
   SEALED_LOGS,
   sealedLog,
@@ -15,10 +15,10 @@ import {
   type SealedLogRow,
 } from '../../projections/groups/sealed-logs.ts';
 import type { NodeQuestions } from '../transport/router.ts';
-import { ConcurrencyLimit, type Urgency } from './concurrency-limit.ts';
-import type { Group } from './group.ts';
+import { ConcurrencyLimit, type Urgency } from '../../base/concurrency-limit.ts';
+import type { Group } from '../group/group.ts';
 import { HostedGroup, NO_DIRECTORY } from './hosted-group.ts';
-import { rowBytes } from './node-memory.ts';
+import { rowBytes } from '../group/node-memory.ts';
 import { NoCopy, serveCopies } from './sealed-copy.ts';
 import { isComplete, openSealed } from './sealed-log.ts';
 

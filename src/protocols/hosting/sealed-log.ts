@@ -8,15 +8,15 @@
  * The two marks stand in the hard state, as a vote for a name that no node can have. So a node whose `main` is still old
  * after a start does not take the log for that of a living group, and a start checks no log twice.
  */
-import type { GroupId } from '../../log/group.ts';
-import type { HardState } from '../../log/hard-state.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { HardState } from '../../log/store/hard-state.ts';
 import type { Log } from '../../log/log.ts';
-import { decodeOutcomePage, firstOfPage } from '../../log/outcome-page.ts';
-import type { Clock } from '../../log/time.ts';
+import { decodeOutcomePage, firstOfPage } from '../../log/format/outcome-page.ts';
+import type { Clock } from '../../base/time.ts';
 import type { SealedLogRow } from '../../projections/groups/sealed-logs.ts';
 import { projectionsOf } from '../../projections/registry.ts';
 import type { NodeQuestions } from '../transport/router.ts';
-import { Group } from './group.ts';
+import { Group } from '../group/group.ts';
 import { holdsSeal, NoCopy, SealedCopy } from './sealed-copy.ts';
 import { startSealed } from './sealed-engine.ts';
 

@@ -7,7 +7,7 @@
  *
  * If neither side can reach the other under a known address, the new one has to be set in PEERS.
  */
-import { isIn, type Member, type Members } from '../../log/members.ts';
+import { isIn, type Member, type Members } from '../../log/format/members.ts';
 import type { ConfigurationChange, MemberEngine } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { PeerIdentity } from '../transport/network.ts';

@@ -17,8 +17,8 @@
  * `main` admits any node whose id is not in use. Another group admits only a node that takes part in it already,
  * with the store under which `main` knows it.
  */
-import { isIn, type Member, type Members, membersById } from '../../log/members.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import { isIn, type Member, type Members, membersById } from '../../log/format/members.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import type { MemberEngine } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { PeerIdentity } from '../transport/network.ts';

@@ -10,8 +10,8 @@
  * | `second-cluster.ts` | did you begin a second cluster? | a foreign store runs at the address of a member |
  * | `clock-skew-handover.ts` | | this node leads with a wrong clock |
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
-import { Loop } from '../loop.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import { Loop } from '../../base/loop.ts';
 
 const LOOK_MS: Milliseconds = 1_000;
 

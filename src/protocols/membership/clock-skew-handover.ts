@@ -3,7 +3,7 @@
  * all clocks, but only while it hears the others; and its log lines mislead a person who compares them with those of
  * other nodes. Where no other voter can lead, it stays.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MemberEngine } from '../engine.ts';
 import type { PeerClocks } from './peer-clocks.ts';
 

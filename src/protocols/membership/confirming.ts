@@ -10,8 +10,8 @@
  * holds everything that was ever acknowledged, and can admit another store in its place. Without a majority, what is
  * left of the damaged store may be needed, so it stays untouched.
  */
-import { membersById } from '../../log/members.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import { membersById } from '../../log/format/members.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MemberEngine } from '../engine.ts';
 import type { PeerIdentity } from '../transport/network.ts';
 import type { NodeQuestions } from '../transport/router.ts';

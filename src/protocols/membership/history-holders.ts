@@ -9,8 +9,8 @@
  * A node that is so far behind that it will be given a snapshot holds nothing, since the snapshot replaces its log.
  * A node that does not answer counts as dead and can always be removed, unless it was heard a moment ago.
  */
-import type { GroupId } from '../../log/group.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import type { HistoryStatus } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { Router } from '../transport/router.ts';

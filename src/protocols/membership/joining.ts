@@ -22,10 +22,10 @@
  * not matter which of them begins, or how many.
  */
 import { createHash } from 'node:crypto';
-import { isIn, type Member, type Members, NO_MEMBERS } from '../../log/members.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import { isIn, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type MemberEngine, VOTERS_MAX } from '../engine.ts';
-import { Loop, type LoopStatus } from '../loop.ts';
+import { Loop, type LoopStatus } from '../../base/loop.ts';
 import type { NodeOrAddress, NodeQuestions } from '../transport/router.ts';
 import { Admitting, JOIN_TOPIC, objectionToAlive } from './admitting.ts';
 import { answerConfirm } from './confirming.ts';

@@ -18,9 +18,9 @@
  *
  * Such a node also waits longest before it asks for votes. The Raft core knows nothing of wall clocks.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { ClockReport } from '../engine.ts';
-import { Loop, type LoopStatus } from '../loop.ts';
+import { Loop, type LoopStatus } from '../../base/loop.ts';
 import type { NodeQuestions } from '../transport/router.ts';
 
 const CLOCK_TOPIC = 'clock';

@@ -8,8 +8,8 @@
  * Only committed members count, and only those of nodes that know as much as the asker: a node that lags behind may
  * not know yet that the asker was admitted.
  */
-import { isIn, type Member, type Members, type MembersAt } from '../../log/members.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import { isIn, type Member, type Members, type MembersAt } from '../../log/format/members.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import type { Removal } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { PeerIdentity } from '../transport/network.ts';

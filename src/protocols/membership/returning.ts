@@ -10,9 +10,9 @@
  *
  * `main` records which store a node has, so the leader of the group can check the request without asking other nodes.
  */
-import type { GroupId } from '../../log/group.ts';
-import type { Member } from '../../log/members.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { Member } from '../../log/format/members.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import { NOT_UNDERSTOOD, type Router, UNKNOWN_GROUP } from '../transport/router.ts';
 import { RETURN_TOPIC } from './admitting.ts';
 

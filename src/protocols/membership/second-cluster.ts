@@ -16,9 +16,9 @@
  * - The sender's cluster has a quorum, or the receiver is the only member of a cluster that it founded on an empty
  *   directory. So a leftover node of a lost cluster cannot stop the cluster that was restored in its place.
  */
-import type { Identity } from '../../log/identity.ts';
-import { isIn, type Member, type Members, membersById } from '../../log/members.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Identity } from '../../log/store/identity.ts';
+import { isIn, type Member, type Members, membersById } from '../../log/format/members.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MemberEngine } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { LinkStatus, PeerIdentity } from '../transport/network.ts';

@@ -6,7 +6,7 @@
  *
  * "listening" comes from a node that may found a cluster alone. No other node may count its store as a founder.
  */
-import type { Members } from '../../log/members.ts';
+import type { Members } from '../../log/format/members.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { NodeQuestions } from '../transport/router.ts';
 

@@ -11,10 +11,10 @@
  * What happens within one turn of the event loop is stepped at once and taken together, so that a turn's
  * proposals share a message and a write. All groups of the node take at the same time (`scheduler.ts`).
  */
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { type Members, type MembersAt, NO_MEMBERS } from '../../log/members.ts';
-import type { Clock } from '../../log/time.ts';
+import { type Members, type MembersAt, NO_MEMBERS } from '../../log/format/members.ts';
+import type { Clock } from '../../base/time.ts';
 import type { Departure, EngineSink } from '../engine.ts';
 import type { LogTime } from '../log-time.ts';
 import { Applying } from './applying.ts';

@@ -10,8 +10,8 @@
  *
  * Heartbeats are short and come from every group, so those of one turn share a message.
  */
-import type { GroupId } from '../../log/group.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { PeerIdentity } from '../transport/network.ts';
 import { Router, type RouterOptions } from '../transport/router.ts';
 import type { Message } from './core/messages.ts';

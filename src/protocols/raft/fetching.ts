@@ -2,10 +2,10 @@
  * Entries that have left memory and that a follower still needs, read from the disk: one chunk for each
  * follower at a time, since the core asks again for what follows.
  */
-import type { GroupId } from '../../log/group.ts';
-import { Compacted } from '../../log/fault.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import { Compacted } from '../../log/format/fault.ts';
 import type { Log } from '../../log/log.ts';
-import { splitFrames } from '../../log/split-frames.ts';
+import { splitFrames } from '../../log/format/split-frames.ts';
 import type { Entry } from './core/entry.ts';
 import type { Fetch, Input } from './core/input.ts';
 import { entryOf } from './frames.ts';

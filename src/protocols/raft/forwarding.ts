@@ -9,9 +9,9 @@
  *  ["transfer", group, incarnation, node or ""]      ["changed", index] | ["refused", code, reason]
  * ```
  */
-import type { GroupId } from '../../log/group.ts';
-import { TRAFFIC, type Traffic } from '../../log/traffic.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import { TRAFFIC, type Traffic } from '../../log/format/traffic.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import {
   CHANGE_REFUSALS,
   type ConfigurationChange,

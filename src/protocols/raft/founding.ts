@@ -3,7 +3,7 @@
  * members. A store that is not among them, because its node lost the former one, founds nothing. It asks the leader of
  * the group to be admitted (`membership/returning.ts`).
  */
-import { isIn, type Member, type Members, NO_MEMBERS } from '../../log/members.ts';
+import { isIn, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
 import { Admitting, RETURN_TOPIC, objectionToStranger } from '../membership/admitting.ts';
 import { RaftEngine, type RaftOptions } from './raft-engine.ts';
 

@@ -2,9 +2,9 @@
  * Frames as Raft sees them: their place, and whether they change who takes part. Members are a command
  * of their own type, so they are found by the first bytes of the envelope, without decoding every entry.
  */
-import { decodeEntry, encodeCommand, type Command } from '../../log/command.ts';
-import { ENVELOPE_BYTES, FRAME_HEADER_BYTES, indexOf, termOf } from '../../log/frame.ts';
-import { NO_MEMBERS, type Members } from '../../log/members.ts';
+import { decodeEntry, encodeCommand, type Command } from '../../log/format/command.ts';
+import { ENVELOPE_BYTES, FRAME_HEADER_BYTES, indexOf, termOf } from '../../log/format/frame.ts';
+import { NO_MEMBERS, type Members } from '../../log/format/members.ts';
 import type { TermOpening } from '../engine.ts';
 import type { Entry, FrameMaker } from './core/entry.ts';
 import { BadMessage, isMembers } from '../transport/fields.ts';

@@ -6,7 +6,7 @@
  * the last of these entries is of the leader's own term. Before its first commit, a leader does not know what is committed.
  * So a node that still replays its log has no contact yet, although messages arrive.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { PeerStatus } from './core/status.ts';
 import type { Role, Trace } from './core/input.ts';
 

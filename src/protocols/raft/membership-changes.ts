@@ -4,8 +4,8 @@
  *
  * An operator can only name existing members, so a misspelt name cannot make a majority harder to reach.
  */
-import type { Clock } from '../../log/time.ts';
-import { isIn, type Member, type Members, membersById, named } from '../../log/members.ts';
+import type { Clock } from '../../base/time.ts';
+import { isIn, type Member, type Members, membersById, named } from '../../log/format/members.ts';
 import type { Configuration, ConfigurationChange, Departure } from '../engine.ts';
 import { changeOf, refusedFor } from './change-refusals.ts';
 import type { Timing, WantedMembers } from './core/input.ts';

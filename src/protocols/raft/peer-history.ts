@@ -1,14 +1,14 @@
 /**
- * Keeps the history of a group complete on its nodes. A node fetches missing entries (`back-filling.ts`) and serves them to
- * others (`history-serving.ts`). The only node that has some entries cannot be removed (`history-holders.ts`).
+ * Keeps the history of a group complete on its nodes. A node fetches missing entries (`backfill.ts`) and serves them to
+ * others (`backfill-server.ts`). The only node that has some entries cannot be removed (`history-holders.ts`).
  */
 import type { HistoryStatus } from '../engine.ts';
-import { BackFilling, type BackFillingOptions } from './back-filling.ts';
+import { BackFilling, type BackFillingOptions } from '../catch-up/backfill.ts';
 import type { CoreHost } from './core-host.ts';
 import type { QuestionHandler } from '../transport/router.ts';
 import { HELD_TOPIC, HistoryHolders } from '../membership/history-holders.ts';
-import { HISTORY_TOPIC, historyTo } from './history-serving.ts';
-import { PAGE_TOPIC, sliceOfPage } from './long-page.ts';
+import { HISTORY_TOPIC, historyTo } from '../catch-up/backfill-server.ts';
+import { PAGE_TOPIC, sliceOfPage } from '../catch-up/long-page.ts';
 
 export interface PeerHistoryOptions extends BackFillingOptions {
   readonly nodeId: string;

@@ -6,7 +6,7 @@
  */
 import type { EngineRefusal, Proposed, ReadPoint } from '../engine.ts';
 import type { Refusal, Settled } from './core/input.ts';
-import { Waiters } from '../waiters.ts';
+import { Waiters } from '../../base/waiters.ts';
 
 export type Settlement =
   | { readonly kind: 'applied'; readonly index: number; readonly term: number }

@@ -10,12 +10,12 @@
  * A follower forwards what its own clients propose and never what another node forwarded, so nothing
  * circles. When the link to the leader drops, the answer is `unknown` at once: it may have been appended.
  */
-import { COMMAND_BYTES_MAX, FRAME_HEADER_BYTES } from '../../log/frame.ts';
-import type { GroupId } from '../../log/group.ts';
+import { COMMAND_BYTES_MAX, FRAME_HEADER_BYTES } from '../../log/format/frame.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import type { Members } from '../../log/members.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
-import type { Traffic } from '../../log/traffic.ts';
+import type { Members } from '../../log/format/members.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { Traffic } from '../../log/format/traffic.ts';
 import type {
   Configuration,
   ConfigurationChange,

@@ -4,11 +4,11 @@
  * Where each term begins is found by halving, a block read per step: a log has few terms, so a start
  * stays cheap however long the log is.
  */
-import { stampOf, termOf } from '../../log/frame.ts';
-import type { GroupId } from '../../log/group.ts';
-import type { HardState } from '../../log/hard-state.ts';
+import { stampOf, termOf } from '../../log/format/frame.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { HardState } from '../../log/store/hard-state.ts';
 import type { Log } from '../../log/log.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import type { Place } from './core/entry.ts';
 import type { Restored } from './core/input.ts';
 

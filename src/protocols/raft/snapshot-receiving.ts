@@ -3,9 +3,9 @@
  * compared with what was promised, held until the core installs it, removed where the core did not want it.
  * What breaks off goes on where it ended, as long as this process lives.
  */
-import type { GroupId } from '../../log/group.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import type { SnapshotWriter } from '../../log/snapshot-file.ts';
+import type { SnapshotWriter } from '../../log/snapshots/snapshot-file.ts';
 import type { PeerIdentity } from '../transport/network.ts';
 import type { Input } from './core/input.ts';
 import type { SnapshotPlace } from './core/messages.ts';

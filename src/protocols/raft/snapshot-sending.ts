@@ -13,12 +13,12 @@
  *  header  [group, incarnation, leader's term, offset, term, index, members]
  * ```
  */
-import { isAbsence } from '../../log/directory.ts';
-import type { GroupId } from '../../log/group.ts';
+import { isAbsence } from '../../log/store/directory.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { isDamage, type LogFault } from '../../log/fault.ts';
-import type { SnapshotReader, SnapshotStore } from '../../log/snapshot-file.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import { isDamage, type LogFault } from '../../log/format/fault.ts';
+import type { SnapshotReader, SnapshotStore } from '../../log/snapshots/snapshot-file.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { readManifest, type SnapshotManifest } from '../../projections/machine/snapshot.ts';
 import type { Input } from './core/input.ts';
 import { Undialled } from '../transport/network.ts';

@@ -2,7 +2,7 @@
  * Measures how late the timer of a core fires. If a leader is woken late, its heartbeats are late, and its followers start
  * an election. An operator sees by this that the process gets too little processor time.
  */
-import type { Milliseconds } from '../../log/time.ts';
+import type { Milliseconds } from '../../base/time.ts';
 
 /** From here on a wake-up counts as late: a heartbeat may have been missed. */
 const LATE_MS: Milliseconds = 50;

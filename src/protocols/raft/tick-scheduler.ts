@@ -12,7 +12,7 @@
  * All leaders on a node send their heartbeats at the same moment, in one message to each peer, and followers answer in one
  * message. With 200 awake groups on three nodes that is 240 messages a second instead of 14 500, and a third less CPU.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 
 /** As often as the one timer of a node comes. */
 const TICK_MS: Milliseconds = 10;

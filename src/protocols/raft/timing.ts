@@ -7,7 +7,7 @@
  * nodes and their load at 80 % of the maximum, a leader can be 200 ms late after a follower stood still and caught up. With
  * a timeout of 150 ms it could lose its office for that.
  */
-import type { Milliseconds } from '../../log/time.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import type { Timing } from './core/input.ts';
 
 export interface Pace {

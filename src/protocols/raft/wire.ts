@@ -20,9 +20,9 @@
  * Whatever the bytes are, `decodeMessages` gives messages or throws `BadMessage`; frames are checked one
  * by one, since a follower keeps what it is sent.
  */
-import { packr } from '../../log/command.ts';
-import { readFrame } from '../../log/frame.ts';
-import type { GroupId } from '../../log/group.ts';
+import { packr } from '../../log/format/command.ts';
+import { readFrame } from '../../log/format/frame.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Entry, Place } from './core/entry.ts';
 import type { Message } from './core/messages.ts';
 import { entryOf } from './frames.ts';

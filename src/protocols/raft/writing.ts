@@ -9,11 +9,11 @@
  * committed and every change above. Where a snapshot or a truncation takes some of them back, it does so in the same
  * write: a start after a crash between two would go on with members that are none.
  */
-import { sealFrame, stampOf } from '../../log/frame.ts';
-import type { GroupId } from '../../log/group.ts';
-import type { HardState } from '../../log/hard-state.ts';
+import { sealFrame, stampOf } from '../../log/format/frame.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { HardState } from '../../log/store/hard-state.ts';
 import type { Log } from '../../log/log.ts';
-import type { Members, MembersAt } from '../../log/members.ts';
+import type { Members, MembersAt } from '../../log/format/members.ts';
 import type { LogTime } from '../log-time.ts';
 import type { Entry } from './core/entry.ts';
 import type { Write } from './core/input.ts';

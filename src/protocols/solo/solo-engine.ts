@@ -10,14 +10,19 @@
  * together. Each start is a new term, durable before anything is accepted, so entries of two lives of a
  * node are told apart.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
-import { encodeCommand } from '../../log/command.ts';
-import { COMMAND_BYTES_MAX, FRAME_HEADER_BYTES, sealFrame, stampOf } from '../../log/frame.ts';
-import type { GroupId } from '../../log/group.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import { encodeCommand } from '../../log/format/command.ts';
+import {
+  COMMAND_BYTES_MAX,
+  FRAME_HEADER_BYTES,
+  sealFrame,
+  stampOf,
+} from '../../log/format/frame.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import type { Members } from '../../log/members.ts';
-import type { Traffic } from '../../log/traffic.ts';
-import { splitFrames } from '../../log/split-frames.ts';
+import type { Members } from '../../log/format/members.ts';
+import type { Traffic } from '../../log/format/traffic.ts';
+import { splitFrames } from '../../log/format/split-frames.ts';
 import type {
   ConfigurationChange,
   Engine,

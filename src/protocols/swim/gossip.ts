@@ -7,7 +7,7 @@
  *                                └─ anything else ─▶ counted and dropped
  * ```
  */
-import type { Clock } from '../../../log/time.ts';
+import type { Clock } from '../../base/time.ts';
 import { DATAGRAM_BYTES_MAX, decode, encode } from './core/codec.ts';
 import { type Claim, type Message, NOBODY, type Peer, RELAY_PATH } from './core/messages.ts';
 import type { Sending } from './core/outbox.ts';

@@ -1,6 +1,6 @@
 /** How a process finds the gossip of its fleet. Agents get an invitation with each heartbeat; nodes of the cluster ask each other. */
 import { z } from 'zod';
-import type { NodeQuestions } from '../../transport/router.ts';
+import type { NodeQuestions } from '../transport/router.ts';
 import { CLAIM } from './core/codec.ts';
 import type { Claim } from './core/messages.ts';
 

@@ -15,8 +15,8 @@ import {
   type Server,
   type Socket,
 } from 'node:net';
-import type { Clock, Milliseconds } from '../../../log/time.ts';
-import { endpoint, parseAddress } from '../../transport/address.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
+import { endpoint, parseAddress } from '../transport/address.ts';
 import { DATAGRAM_BYTES_MAX, STREAM_BYTES_MAX } from './core/codec.ts';
 import type { GossipNetwork, Receiver } from './network.ts';
 

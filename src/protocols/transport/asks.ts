@@ -1,5 +1,5 @@
 /** Questions that wait for their answers on one connection. Each settles once, and none outlives the connection. */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { AskTimeout, LinkLost, NotSent, PeerRefused } from './network.ts';
 
 /** Questions that wait at once; the next fails at once. */

@@ -2,7 +2,7 @@
  * How long to wait before the next try: nothing the first time, then twice as long each time up to a
  * bound, and never exactly so, or all who lost the same peer would come back in step.
  */
-import type { Milliseconds } from '../../log/time.ts';
+import type { Milliseconds } from '../../base/time.ts';
 
 const FIRST_MS: Milliseconds = 50;
 export const BACKOFF_MS_MAX: Milliseconds = 2_000;

@@ -5,7 +5,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { Complaints } from './complaints.ts';
 
 /** PEM. Only certificates of this authority are accepted. */

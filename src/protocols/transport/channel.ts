@@ -16,7 +16,7 @@ import type { Duplex } from 'node:stream';
 import { FRAME_BYTES_MAX, FrameFault, type FrameReader, type Frame, frameOf } from './frames.ts';
 import type { Introduced } from './connection-handshake.ts';
 import { Outbox } from './outbox.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import type { Milliseconds } from '../../base/time.ts';
 
 /** How often everything that is open is looked at. */
 export const BEAT_MS: Milliseconds = 500;

@@ -1,5 +1,5 @@
 /** Clear lines for the operator about what does not work, and not the same line again and again. */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 
 /** Unless it is said otherwise, a line is not repeated for so long. */
 export const REPEAT_MS: Milliseconds = 60_000;

@@ -10,7 +10,7 @@
  * ```
  */
 import type { Duplex } from 'node:stream';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { differentCluster } from './admission.ts';
 import { Asks } from './asks.ts';
 import { Channel, type Ending, USER_KIND } from './channel.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect as connectTcp, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls, TLSSocket } from 'node:tls';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { isLoopback, parseAddress, type Target } from './address.ts';
 import { objections, type Origin, proofOf } from './admission.ts';
 import { MultiAddressDial } from './multi-address-dial.ts';

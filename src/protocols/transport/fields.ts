@@ -2,8 +2,8 @@
  * Fields of a message that came from outside, taken one after another, each checked for what it must be.
  * Nothing behind this file has to doubt the shape of a message.
  */
-import { packr } from '../../log/command.ts';
-import type { Member, Members } from '../../log/members.ts';
+import { packr } from '../../log/format/command.ts';
+import type { Member, Members } from '../../log/format/members.ts';
 
 /** The bytes are no message of ours. The link they came by is not to be trusted further. */
 export class BadMessage extends Error {}

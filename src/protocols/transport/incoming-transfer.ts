@@ -1,6 +1,6 @@
 /** The receiving end of a transfer; see `transfer.ts`. */
 import type { Duplex } from 'node:stream';
-import { Deque } from '../../log/deque.ts';
+import { Deque } from '../../base/deque.ts';
 import { Channel, type Ending } from './channel.ts';
 import { type Frame, FrameFault, frameOf } from './frames.ts';
 import type { Introduced } from './connection-handshake.ts';

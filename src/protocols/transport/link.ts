@@ -14,7 +14,7 @@
  * what this side still holds, comes in the place of its old self: `down`, then `up`. Another process may only
  * claim the name of the peer, by a mistake in its settings: it is refused as long as the one that is here answers.
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MultiAddressDial } from './multi-address-dial.ts';
 import { backoff } from './backoff.ts';
 import type { Ending } from './channel.ts';

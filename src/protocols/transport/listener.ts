@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createServer as createTlsServer } from 'node:tls';
-import type { Clock } from '../../log/time.ts';
+import type { Clock } from '../../base/time.ts';
 import { endpoint, isLoopback } from './address.ts';
 import { objections, type Origin, proofOf } from './admission.ts';
 import type { Certificates, TlsIdentity } from './certificates.ts';

@@ -3,7 +3,7 @@
  * soon as one has failed, and the first that leads to a finished handshake is taken (after RFC 8305,
  * "Happy Eyeballs", with the handshake in the place of the connection: an address may lead elsewhere).
  */
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Introduced } from './connection-handshake.ts';
 
 /** The head start of each address before the next one is tried. */

@@ -8,7 +8,7 @@
  *   transfer  a long stream on a connection of its own, so that it delays nobody
  * ```
  */
-import type { Milliseconds } from '../../log/time.ts';
+import type { Milliseconds } from '../../base/time.ts';
 
 /** Who is at the other end, as the handshake proved. */
 export interface PeerIdentity {

@@ -11,7 +11,7 @@
  * repeat what they miss.
  */
 import type { Writable } from 'node:stream';
-import { Deque } from '../../log/deque.ts';
+import { Deque } from '../../base/deque.ts';
 import { bytesOf, type Frame, pack } from './frames.ts';
 
 /** Bytes that may wait, in the socket's own buffer included; what is offered beyond it is dropped. */

@@ -14,9 +14,9 @@
  * expect them. How many questions of a peer are answered at once is bounded by its connection
  * (`conversation.ts`).
  */
-import { packr } from '../../log/command.ts';
-import type { GroupId } from '../../log/group.ts';
-import type { Milliseconds } from '../../log/time.ts';
+import { packr } from '../../log/format/command.ts';
+import type { GroupId } from '../../log/format/group.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import { BadMessage, Fields } from './fields.ts';
 import type { Network, NetworkEvents, PeerIdentity } from './network.ts';
 

@@ -1,6 +1,6 @@
 /** Every open connection of a node, from birth to close, so that stopping can wait until none is left. */
 import type { Duplex } from 'node:stream';
-import type { Clock } from '../../log/time.ts';
+import type { Clock } from '../../base/time.ts';
 import { type Frame, pack } from './frames.ts';
 
 /** How long a last frame may take to be read before the connection is cut. */

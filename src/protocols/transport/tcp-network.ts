@@ -11,7 +11,7 @@
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { Certificates, type TlsSource } from './certificates.ts';
 import { BEAT_MS } from './channel.ts';
 import { Complaints } from './complaints.ts';

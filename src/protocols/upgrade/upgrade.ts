@@ -9,12 +9,12 @@
  *
  * A group that was founded while this node ran has no last release to go back to, so its leader finishes at once.
  */
-import { Compacted } from '../../log/fault.ts';
-import { stampOf } from '../../log/frame.ts';
-import type { Members } from '../../log/members.ts';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import { Compacted } from '../../log/format/fault.ts';
+import { stampOf } from '../../log/format/frame.ts';
+import type { Members } from '../../log/format/members.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { RULES_VERSION, rulesInForce } from '../../projections/machine/rules.ts';
-import type { Group } from '../coordinator/group.ts';
+import type { Group } from '../group/group.ts';
 import type { Check } from '../membership/checks.ts';
 import type { Support } from './rules-support.ts';
 

@@ -11,7 +11,7 @@
  * that has lost its majority sends no further ones.
  */
 import { setMaxListeners } from 'node:events';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import {
   allWebhooks,
   nextEvent,
@@ -19,7 +19,7 @@ import {
   type WebhookRow,
   WEBHOOKS,
 } from '../../projections/webhooks/outbox.ts';
-import type { Group } from '../coordinator/group.ts';
+import type { Group } from '../group/group.ts';
 import type { Keyring } from './keyring.ts';
 import { type Message, messageOf } from './message.ts';
 import type { Attempt } from './posting.ts';

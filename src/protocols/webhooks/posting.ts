@@ -3,7 +3,7 @@ import type { LookupAddress } from 'node:dns';
 import { type IncomingMessage, request as http } from 'node:http';
 import { request as https } from 'node:https';
 import type { LookupFunction } from 'node:net';
-import type { Clock, Milliseconds } from '../../log/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type AllowList, allowsAddress, refusalOfUrl } from './allow-list.ts';
 import type { Message } from './message.ts';
 

@@ -1,12 +1,12 @@
 /** Every endpoint, and every command, asked for with each role and without a token: each cell by a request. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { permits, ROLES } from '../../../src/api/access/roles.ts';
-import type { Endpoint } from '../../../src/api/rest/endpoint.ts';
-import { ENDPOINTS } from '../../../src/api/rest/server.ts';
+import type { Endpoint } from '../../../src/api/endpoint/endpoint.ts';
+import { ENDPOINTS } from '../../../src/api/server/server.ts';
 import type { Role } from '../../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { Asking, type Said } from '../ask.ts';
-import { type RunningNode, startNode } from '../running-node.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 import { bearing, tokenAccess, TOKENS } from './token-node.ts';
 
 let node: RunningNode;

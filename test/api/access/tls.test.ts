@@ -12,9 +12,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { loadConfig } from '../../../src/config/config.ts';
 import { Node } from '../../../src/node/node.ts';
-import { until } from '../../end-to-end/condition.ts';
+import { until } from '../../support/condition.ts';
 
-const FILES = join(import.meta.dirname, '../../end-to-end/certificates');
+const FILES = join(import.meta.dirname, '../../support/certificates');
 
 /** Copies the certificate of a name, and its key, to where the node finds them. */
 async function certify(directory: string, name: string): Promise<void> {

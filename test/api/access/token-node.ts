@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { TokenAccess, type TokenAccessOptions } from '../../../src/api/access/access.ts';
 import { ROLES } from '../../../src/api/access/roles.ts';
 import { type Credential, digestOf } from '../../../src/api/access/tokens.ts';
-import { underNames } from '../../../src/api/rest/host.ts';
-import { realClock } from '../../../src/node/real-clock.ts';
+import { underNames } from '../../../src/api/access/host.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
 import type { Role } from '../../../src/projections/machine/projection.ts';
 
 export const TOKENS: Readonly<Record<Role, string>> = {

@@ -6,8 +6,8 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Config, loadConfig } from '../../../src/config/config.ts';
 import { Node } from '../../../src/node/node.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { Listening } from '../listening.ts';
+import { until } from '../../support/condition.ts';
+import { Listening } from '../../support/api/listening.ts';
 import { bearing } from './token-node.ts';
 
 const FIRST = 'the-first-token-of-gpu-7';

@@ -2,12 +2,12 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { until } from '../../end-to-end/condition.ts';
-import { temporaryFolder } from '../../end-to-end/folder.ts';
-import { lacks } from '../../end-to-end/machine-permits.ts';
-import { tool } from '../../end-to-end/tool.ts';
-import { NetworkNamespaces } from '../../faults/namespaces.ts';
-import { ChildUnderTest } from '../../faults/processes.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { tool } from '../../support/processes/tool.ts';
+import { NetworkNamespaces } from '../../support/faults/namespaces.ts';
+import { ChildUnderTest } from '../../support/faults/processes.ts';
 
 const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
 const PORT = 8770;

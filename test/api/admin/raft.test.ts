@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { until } from '../end-to-end/condition.ts';
-import { Asking } from './ask.ts';
-import { joined, type Member, startCluster, started, votersIn } from './running-cluster.ts';
-import { type RunningNode, startNode } from './running-node.ts';
+import { until } from '../../support/condition.ts';
+import { Asking } from '../ask.ts';
+import { joined, type Member, startCluster, started, votersIn } from '../running-cluster.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 describe('a node on its own', () => {
   let running: RunningNode;

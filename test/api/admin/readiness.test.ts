@@ -1,10 +1,10 @@
 /** `/readyz` answers 200 only while commands are taken. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
-import { RulesSupport } from '../../src/protocols/upgrade/rules-support.ts';
-import { until } from '../end-to-end/condition.ts';
-import { freePorts } from '../end-to-end/free-ports.ts';
-import { joined, type Member, startCluster, started } from './running-cluster.ts';
+import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RulesSupport } from '../../../src/protocols/upgrade/rules-support.ts';
+import { until } from '../../support/condition.ts';
+import { freePorts } from '../../support/processes/free-ports.ts';
+import { joined, type Member, startCluster, started } from '../running-cluster.ts';
 
 async function reasonOf(member: Member, query = ''): Promise<string> {
   const { status, body } = await member.ask(`/readyz${query}`);

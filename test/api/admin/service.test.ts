@@ -3,12 +3,17 @@ import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
-import { ENDPOINTS } from '../../src/api/rest/server.ts';
-import { PROBLEMS } from '../../src/api/wire/problem.ts';
-import { FORMAT_VERSION } from '../../src/log/identity.ts';
-import { Asking } from './ask.ts';
-import { type NodeChanges, type RunningNode, startNode, until } from './running-node.ts';
-import { Timers } from './timers.ts';
+import { ENDPOINTS } from '../../../src/api/server/server.ts';
+import { PROBLEMS } from '../../../src/api/wire/problem.ts';
+import { FORMAT_VERSION } from '../../../src/log/store/identity.ts';
+import { Asking } from '../ask.ts';
+import {
+  type NodeChanges,
+  type RunningNode,
+  startNode,
+  until,
+} from '../../support/api/running-node.ts';
+import { Timers } from '../timers.ts';
 
 let running: RunningNode;
 async function asking(changes: NodeChanges = {}): Promise<Asking> {

@@ -3,9 +3,9 @@ import { afterEach, expect, test } from 'vitest';
 import type { TokenAccess, TokenAccessOptions } from '../../../src/api/access/access.ts';
 import { SESSION_SECONDS } from '../../../src/api/access/sessions.ts';
 import { Asking } from '../ask.ts';
-import { Listening } from '../listening.ts';
-import { type RunningNode, startNode } from '../running-node.ts';
-import { bearing, CREDENTIALS, tokenAccess, TOKENS } from './token-node.ts';
+import { Listening } from '../../support/api/listening.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
+import { bearing, CREDENTIALS, tokenAccess, TOKENS } from '../access/token-node.ts';
 
 let node: RunningNode;
 let ask: Asking;

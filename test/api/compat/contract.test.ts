@@ -1,11 +1,11 @@
 /** The contract with scripts of the source systems: each row of the table is asked, in order. */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { SOURCE_ENDPOINTS } from '../../../src/api/source/source-endpoints.ts';
-import type { Fields, SourceRoute } from '../../../src/api/source/source-route.ts';
+import { SOURCE_ENDPOINTS } from '../../../src/api/compat/source-endpoints.ts';
+import type { Fields, SourceRoute } from '../../../src/api/compat/source-route.ts';
 import { CheckedAsking } from '../../openapi/described.ts';
 import type { Said } from '../ask.ts';
-import { type RunningNode, startNode } from '../running-node.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: CheckedAsking;

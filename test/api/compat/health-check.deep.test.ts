@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../end-to-end/cluster-processes.ts';
-import { until } from '../../end-to-end/condition.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
 
 const CHECK = `
 import json, sys, urllib.request

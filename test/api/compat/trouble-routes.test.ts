@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CheckedAsking } from '../../openapi/described.ts';
 import { startCluster } from '../running-cluster.ts';
-import { startNode } from '../running-node.ts';
+import { startNode } from '../../support/api/running-node.ts';
 
 async function asking(): Promise<CheckedAsking> {
   const node = await startNode();

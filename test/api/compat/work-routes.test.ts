@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Fields } from '../../../src/api/source/source-route.ts';
+import type { Fields } from '../../../src/api/compat/source-route.ts';
 import { CheckedAsking } from '../../openapi/described.ts';
-import { type RunningNode, startNode } from '../running-node.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: CheckedAsking;

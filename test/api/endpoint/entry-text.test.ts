@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { entryJson } from '../../../src/api/wire/entry.ts';
-import { ENTRY_BYTES_MAX, entryText } from '../../../src/api/wire/entry-text.ts';
-import type { Entry } from '../../../src/log/command.ts';
+import { ENTRY_BYTES_MAX, entryText } from '../../../src/api/endpoint/entry-text.ts';
+import type { Entry } from '../../../src/log/format/command.ts';
 import type { Outcome } from '../../../src/projections/machine/outcome.ts';
 import { runs } from '../../property-runs.ts';
 

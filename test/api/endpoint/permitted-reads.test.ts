@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LOCAL_ACCESS } from '../../../src/api/access/access.ts';
-import { permittedReads, type ReadsOf } from '../../../src/api/access/permitted-reads.ts';
-import { AppliedIndex } from '../../../src/api/applied-index.ts';
-import { Metrics } from '../../../src/api/metrics.ts';
-import { ParkedClaims } from '../../../src/api/parked-claims.ts';
-import { ok, type Shared } from '../../../src/api/rest/endpoint.ts';
-import { query } from '../../../src/api/rest/query.ts';
-import { realClock } from '../../../src/node/real-clock.ts';
+import { permittedReads, type ReadsOf } from '../../../src/api/endpoint/permitted-reads.ts';
+import { AppliedIndex } from '../../../src/api/state/applied-index.ts';
+import { Metrics } from '../../../src/api/metrics/metrics.ts';
+import { ParkedClaims } from '../../../src/api/state/parked-claims.ts';
+import { ok, type Shared } from '../../../src/api/endpoint/endpoint.ts';
+import { query } from '../../../src/api/endpoint/query.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
 import type { Role } from '../../../src/projections/machine/projection.ts';
-import { type RunningNode, startNode } from '../running-node.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let serving: Shared;

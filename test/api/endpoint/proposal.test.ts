@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ledTo } from '../../src/api/proposal.ts';
+import { ledTo } from '../../../src/api/endpoint/proposal.ts';
 
 const PLACE = { index: 673, term: 2, replayed: false } as const;
 

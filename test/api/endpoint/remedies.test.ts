@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BY_CAUSE } from '../../src/api/remedies.ts';
-import { Asking } from './ask.ts';
-import { type RunningNode, startNode } from './running-node.ts';
+import { BY_CAUSE } from '../../../src/api/endpoint/remedies.ts';
+import { Asking } from '../ask.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: Asking;
@@ -67,7 +67,7 @@ test.each([
 
 test('each remedy belongs to words that a refusal has', () => {
   const sources = ['projections', 'protocols/coordinator'].flatMap((room) => {
-    const folder = join(import.meta.dirname, '../../src', room);
+    const folder = join(import.meta.dirname, '../../../src', room);
     const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
     return names
       .filter((name) => name.endsWith('.ts'))

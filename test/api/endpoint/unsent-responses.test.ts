@@ -1,10 +1,10 @@
 /** Long answers wait for their clients outside the heap, and within a limit. `npm run limits` tries real sockets. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Outlet } from '../../src/api/stream/outlet.ts';
-import { ByteBudget } from '../../src/protocols/coordinator/byte-budget.ts';
-import { VirtualClock } from '../protocols/virtual-clock.ts';
-import { Asking } from './ask.ts';
-import { type RunningNode, startNode, until } from './running-node.ts';
+import { Outlet } from '../../../src/api/stream/outlet.ts';
+import { ByteBudget } from '../../../src/base/byte-budget.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+import { Asking } from '../ask.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 
 const config = { text: 'x'.repeat(300_000) };
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Durations } from '../../src/api/durations.ts';
+import { Durations } from '../../../src/api/metrics/histogram.ts';
 
 test('durations are counted in every bucket they are below, a bound included, and summed', () => {
   const durations = new Durations('quorate_test_seconds', 'A test.');

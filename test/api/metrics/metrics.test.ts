@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { delayIn } from '../../src/api/metrics.ts';
-import { QUEUES_SHOWN } from '../../src/api/work-metrics.ts';
-import { Asking } from './ask.ts';
-import { type RunningNode, startNode } from './running-node.ts';
+import { delayIn } from '../../../src/api/metrics/metrics.ts';
+import { QUEUES_SHOWN } from '../../../src/api/metrics/work-metrics.ts';
+import { Asking } from '../ask.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: Asking;
@@ -60,7 +60,7 @@ test('the delay of the event loop is without the interval in which it is sampled
 test.each(['grafana-dashboard.json', 'prometheus-alerts.yml'])(
   'each metric in docs/deploy/%s exists',
   async (file) => {
-    const path = new URL(`../../docs/deploy/${file}`, import.meta.url);
+    const path = new URL(`../../../docs/deploy/${file}`, import.meta.url);
     const used = new Set((await readFile(path, 'utf8')).match(/\b(quorate|process)_[a-z_]+\b/g));
     expect(used.size).toBeGreaterThan(8);
     const text = await numbers();

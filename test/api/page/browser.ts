@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { onTestFinished } from 'vitest';
-import { until } from '../end-to-end/condition.ts';
+import { until } from '../../support/condition.ts';
 
 /** Another browser of the Chromium family may be named. */
 const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium';

@@ -5,14 +5,14 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { ClusterProcesses } from '../end-to-end/cluster-processes.ts';
-import { until } from '../end-to-end/condition.ts';
-import { temporaryFolder } from '../end-to-end/folder.ts';
-import { NodeProcess } from '../end-to-end/node-process.ts';
+import { connect } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
 import { browser, type Look, LOOKS, photograph, show, visit, wrongWith } from './browser.ts';
 
-const PROJECT = join(import.meta.dirname, '..', '..');
+const PROJECT = join(import.meta.dirname, '../../..');
 const TSX = join(PROJECT, 'node_modules/tsx/dist/cli.mjs');
 const VIEWS = [
   '',

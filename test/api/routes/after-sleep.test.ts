@@ -1,7 +1,7 @@
 /** After a machine slept, log time is hours behind the wall clock. Answers must not mix the two. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { Asking } from './ask.ts';
-import { type RunningNode, startNode } from './running-node.ts';
+import { Asking } from '../ask.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 const SLEPT_MS = 8 * 3_600_000;
 

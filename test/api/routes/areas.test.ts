@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Asking, type Said } from './ask.ts';
-import { type RunningNode, startNode, until } from './running-node.ts';
+import { Asking, type Said } from '../ask.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: Asking;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { scan } from '../../src/api/rest/entry-lists.ts';
-import type { Group } from '../../src/protocols/coordinator/group.ts';
+import { scan } from '../../../src/api/routes/entry-lists.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
 
 test('a scan of entries in memory lets the event loop turn after each chunk', async () => {
   const order: string[] = [];

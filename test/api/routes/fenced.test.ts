@@ -1,8 +1,8 @@
 /** No response presents another holder's grant as the caller's, and only the holder finishes an item. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { CheckedAsking } from '../openapi/described.ts';
-import type { Row, Said } from './ask.ts';
-import { type RunningNode, startNode } from './running-node.ts';
+import { CheckedAsking } from '../../openapi/described.ts';
+import type { Row, Said } from '../ask.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: CheckedAsking;

@@ -1,9 +1,9 @@
 /** Heartbeats of nodes over HTTP. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ListedNode } from '../../src/client/client.ts';
-import { CheckedAsking } from '../openapi/described.ts';
-import { type Member, startCluster } from './running-cluster.ts';
-import { type RunningNode, startNode, until } from './running-node.ts';
+import type { ListedNode } from '../../../src/client/client.ts';
+import { CheckedAsking } from '../../openapi/described.ts';
+import { type Member, startCluster } from '../running-cluster.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: CheckedAsking;

@@ -1,13 +1,13 @@
 /** A snapshot of another node takes the place of entries that nobody here has seen: who waits for them is woken all the same. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { AppliedIndex } from '../../src/api/applied-index.ts';
-import { Hub } from '../../src/api/stream/hub.ts';
-import { Unsubscribed } from '../../src/api/stream/unsubscribed.ts';
-import type { Group } from '../../src/protocols/coordinator/group.ts';
-import { NodeMemory } from '../../src/protocols/coordinator/node-memory.ts';
-import { MAIN } from '../log/fixtures.ts';
-import { VirtualClock } from '../protocols/virtual-clock.ts';
+import { AppliedIndex } from '../../../src/api/state/applied-index.ts';
+import { Hub } from '../../../src/api/stream/hub.ts';
+import { Unsubscribed } from '../../../src/api/stream/unsubscribed.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
+import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
+import { MAIN } from '../../support/log/fixtures.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** A group in which nothing happens but that a snapshot is installed. */
 class Leaping {

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { decodeEntry, packr } from '../../src/log/command.ts';
-import { readFrame } from '../../src/log/frame.ts';
-import { Asking } from './ask.ts';
-import { type RunningNode, startNode, until } from './running-node.ts';
+import { decodeEntry, packr } from '../../../src/log/format/command.ts';
+import { readFrame } from '../../../src/log/format/frame.ts';
+import { Asking } from '../ask.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: Asking;

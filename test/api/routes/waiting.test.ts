@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { AppliedIndex, WAITERS_MAX } from '../../src/api/applied-index.ts';
-import { type Parked, PARKED_MAX, ParkedClaims } from '../../src/api/parked-claims.ts';
-import { claimerOf } from '../../src/projections/work-queue/shape.ts';
-import { CLAIM_FILTER } from '../../src/projections/work-queue/work-item.ts';
-import { realClock } from '../../src/node/real-clock.ts';
-import { Asking } from './ask.ts';
-import { type RunningNode, startNode } from './running-node.ts';
+import { AppliedIndex, WAITERS_MAX } from '../../../src/api/state/applied-index.ts';
+import { type Parked, PARKED_MAX, ParkedClaims } from '../../../src/api/state/parked-claims.ts';
+import { claimerOf } from '../../../src/projections/work-queue/shape.ts';
+import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import { Asking } from '../ask.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 beforeEach(async () => {

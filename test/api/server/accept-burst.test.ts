@@ -6,9 +6,9 @@ import {
   acceptInBursts,
   BURST_CONNECTIONS_MAX,
   BURST_MS_MAX,
-} from '../../src/api/rest/accept-burst.ts';
-import { realClock } from '../../src/node/real-clock.ts';
-import { startNode } from './running-node.ts';
+} from '../../../src/api/server/accept-burst.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import { startNode } from '../../support/api/running-node.ts';
 
 const CLIENTS = 20;
 

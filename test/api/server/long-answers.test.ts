@@ -1,9 +1,9 @@
 /** Items and entries that are long: every client gets past them, and no answer grows with them. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { Asking } from './ask.ts';
-import { Listening } from './listening.ts';
-import { type RunningNode, startNode } from './running-node.ts';
+import { Asking } from '../ask.ts';
+import { Listening } from '../../support/api/listening.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 const MIB = 1024 * 1024;
 const TEXT = 'x'.repeat(600_000);

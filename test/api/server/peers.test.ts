@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { started } from './running-cluster.ts';
+import { started } from '../running-cluster.ts';
 
-const FILES = join(import.meta.dirname, '../end-to-end/certificates');
+const FILES = join(import.meta.dirname, '../../support/certificates');
 const OF_A = {
   CLUSTER_TLS_KEY: join(FILES, 'a.key'),
   CLUSTER_TLS_CERT: join(FILES, 'a.crt'),

@@ -3,9 +3,9 @@
  * stream; while its outcome is in the page being filled, on its way to the disk, or there.
  */
 import { afterEach, expect, test } from 'vitest';
-import { Asking, type Said } from './ask.ts';
-import { Listening } from './listening.ts';
-import { type RunningNode, startNode } from './running-node.ts';
+import { Asking, type Said } from '../ask.ts';
+import { Listening } from '../../support/api/listening.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 /** A page of 256 outcomes is then longer than all that is kept of them in memory. */
 const TEXT = 'x'.repeat(100_000);

@@ -1,10 +1,10 @@
 /** When a node counts as cut off from the majority of a group. */
 import { expect, test } from 'vitest';
-import { Contacts } from '../../src/api/contacts.ts';
-import type { CheckedGroup } from '../../src/api/group-contact.ts';
-import type { ReadPoint } from '../../src/protocols/engine.ts';
-import { VirtualClock } from '../protocols/virtual-clock.ts';
-import { Timers } from './timers.ts';
+import { Contacts } from '../../../src/api/state/contacts.ts';
+import type { CheckedGroup } from '../../../src/api/state/group-contact.ts';
+import type { ReadPoint } from '../../../src/protocols/engine.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+import { Timers } from '../timers.ts';
 
 class FakeGroup {
   readonly id: CheckedGroup['id'];

@@ -1,7 +1,7 @@
 import { request } from 'node:http';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Asking, type Said } from './ask.ts';
-import { type RunningNode, startNode, until } from './running-node.ts';
+import { Asking, type Said } from '../ask.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: Asking;

@@ -1,9 +1,9 @@
 /** Calls over the websocket: requests of HTTP, answered by the same endpoints. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { bearing, tokenAccess, TOKENS } from './access/token-node.ts';
-import { Asking } from './ask.ts';
-import { type Heard, Listening } from './listening.ts';
-import { type RunningNode, startNode, until } from './running-node.ts';
+import { bearing, tokenAccess, TOKENS } from '../access/token-node.ts';
+import { Asking } from '../ask.ts';
+import { type Heard, Listening } from '../../support/api/listening.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: Asking;

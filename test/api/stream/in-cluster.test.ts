@@ -1,7 +1,7 @@
 /** The stream of a cluster: a client that goes on at another node, which may not have come as far yet. */
 import { expect, test } from 'vitest';
-import { Listening } from './listening.ts';
-import { startCluster } from './running-cluster.ts';
+import { Listening } from '../../support/api/listening.ts';
+import { startCluster } from '../running-cluster.ts';
 
 test('I6: a client goes on at any node behind what the leader has just told it, and no node calls that another history', async () => {
   const [leader, ...followers] = await startCluster(3);

@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { connect } from '../../src/client/client.ts';
-import { Listening } from './listening.ts';
-import { startNode, until } from './running-node.ts';
-import { Timers } from './timers.ts';
+import { connect } from '../../../src/client/client.ts';
+import { Listening } from '../../support/api/listening.ts';
+import { startNode, until } from '../../support/api/running-node.ts';
+import { Timers } from '../timers.ts';
 
 const CLAIM = {
   kind: 'call',

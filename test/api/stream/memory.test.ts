@@ -1,10 +1,10 @@
 /** Websockets whose clients take nothing share the limits of their node. `npm run limits` tries many of them. */
 import type { Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Asking } from './ask.ts';
-import { Listening } from './listening.ts';
-import { type RunningNode, startNode, until } from './running-node.ts';
-import { Timers } from './timers.ts';
+import { Asking } from '../ask.ts';
+import { Listening } from '../../support/api/listening.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
+import { Timers } from '../timers.ts';
 
 const HEARTBEAT_MS = 5_000;
 /** More than the kernel holds for a socket. */

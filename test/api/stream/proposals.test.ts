@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import type { Group } from '../../src/protocols/coordinator/group.ts';
-import { Listening } from './listening.ts';
-import { type RunningNode, startNode, until } from './running-node.ts';
-import { Timers } from './timers.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
+import { Listening } from '../../support/api/listening.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
+import { Timers } from '../timers.ts';
 
 let node: RunningNode;
 let client: Listening;

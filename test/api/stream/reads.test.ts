@@ -1,14 +1,14 @@
 /** Reads over the websocket: the paths of HTTP, many in a frame. */
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { AppliedIndex } from '../../src/api/applied-index.ts';
-import type { Serving } from '../../src/api/rest/endpoint.ts';
-import { queryRouter } from '../../src/api/rest/query-router.ts';
-import { ENDPOINTS } from '../../src/api/rest/server.ts';
-import { Asking } from './ask.ts';
-import { type Heard, Listening } from './listening.ts';
-import { startCluster } from './running-cluster.ts';
-import { type RunningNode, startNode, until } from './running-node.ts';
+import { AppliedIndex } from '../../../src/api/state/applied-index.ts';
+import type { Serving } from '../../../src/api/endpoint/endpoint.ts';
+import { queryRouter } from '../../../src/api/endpoint/query-router.ts';
+import { ENDPOINTS } from '../../../src/api/server/server.ts';
+import { Asking } from '../ask.ts';
+import { type Heard, Listening } from '../../support/api/listening.ts';
+import { startCluster } from '../running-cluster.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let client: Listening;

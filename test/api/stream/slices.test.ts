@@ -2,17 +2,17 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { LOCAL_CALLER } from '../../src/api/access/roles.ts';
-import { ok } from '../../src/api/rest/endpoint.ts';
-import { Outlet, type Socket } from '../../src/api/stream/outlet.ts';
-import { Proposals } from '../../src/api/stream/proposals.ts';
-import { Reads } from '../../src/api/stream/reads.ts';
-import { Replies } from '../../src/api/stream/replies.ts';
-import { Slices } from '../../src/api/stream/slices.ts';
-import { NodeMemory } from '../../src/protocols/coordinator/node-memory.ts';
-import { until } from '../end-to-end/condition.ts';
-import { hosted, memoryDisk } from '../protocols/coordinator/hosted-group.ts';
-import { Timers } from './timers.ts';
+import { LOCAL_CALLER } from '../../../src/api/access/roles.ts';
+import { ok } from '../../../src/api/endpoint/endpoint.ts';
+import { Outlet, type Socket } from '../../../src/api/stream/outlet.ts';
+import { Proposals } from '../../../src/api/stream/proposals.ts';
+import { Reads } from '../../../src/api/stream/reads.ts';
+import { Replies } from '../../../src/api/stream/replies.ts';
+import { Slices } from '../../../src/api/stream/slices.ts';
+import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
+import { until } from '../../support/condition.ts';
+import { hosted, memoryDisk } from '../../support/protocols/hosted-group.ts';
+import { Timers } from '../timers.ts';
 
 const { answers: untaken } = new NodeMemory();
 

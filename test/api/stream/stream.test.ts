@@ -1,10 +1,15 @@
 import * as fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { Asking } from './ask.ts';
-import { Listening } from './listening.ts';
-import { type NodeChanges, type RunningNode, startNode, until } from './running-node.ts';
-import { Timers } from './timers.ts';
+import { Asking } from '../ask.ts';
+import { Listening } from '../../support/api/listening.ts';
+import {
+  type NodeChanges,
+  type RunningNode,
+  startNode,
+  until,
+} from '../../support/api/running-node.ts';
+import { Timers } from '../timers.ts';
 
 let node: RunningNode;
 let url: string;

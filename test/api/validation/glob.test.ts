@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readGlobs } from '../../src/api/glob.ts';
+import { readGlobs } from '../../../src/api/validation/glob.ts';
 
 test.each([
   ['add_work', 'add_work', true],

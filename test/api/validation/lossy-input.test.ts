@@ -1,9 +1,9 @@
 /** Requests that would be misread are refused with the cause. */
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { ENDPOINTS } from '../../src/api/rest/server.ts';
-import { Asking } from './ask.ts';
-import { type RunningNode, startNode } from './running-node.ts';
+import { ENDPOINTS } from '../../../src/api/server/server.ts';
+import { Asking } from '../ask.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
 let ask: Asking;

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { pointerTo } from '../../src/api/faults.ts';
-import { parse } from '../../src/api/parsing.ts';
-import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
-import { anyCommandOf } from '../projections/any-command.ts';
+import { pointerTo } from '../../../src/api/validation/field-errors.ts';
+import { parse } from '../../../src/api/validation/parse.ts';
+import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
+import { anyCommandOf } from '../../projections/any-command.ts';
 
 const many = (length: number, item: unknown): unknown[] => Array.from({ length }, () => item);
 

@@ -1,11 +1,11 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
-import type { Group } from '../../src/protocols/coordinator/group.ts';
-import { PROBLEMS, problem, type ProblemCode } from '../../src/api/wire/problem.ts';
-import { REFUSAL_CODES } from '../../src/projections/machine/outcome.ts';
-import type { EngineRefusal } from '../../src/protocols/engine.ts';
-import { Asking, type Said } from './ask.ts';
-import { type NodeChanges, type RunningNode, startNode } from './running-node.ts';
+import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
+import { PROBLEMS, problem, type ProblemCode } from '../../../src/api/wire/problem.ts';
+import { REFUSAL_CODES } from '../../../src/projections/machine/outcome.ts';
+import type { EngineRefusal } from '../../../src/protocols/engine.ts';
+import { Asking, type Said } from '../ask.ts';
+import { type NodeChanges, type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 const ENGINE: Readonly<Record<EngineRefusal, true>> = {
   backpressure: true,

@@ -2,11 +2,11 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
-import { type RunningNode, startNode } from '../api/running-node.ts';
-import { asked, quorate } from './command.ts';
-import { listening, start } from './started-node.ts';
-import { temporaryDirectory } from './written-directory.ts';
+import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
+import { asked, quorate } from '../command.ts';
+import { listening, start } from '../started-node.ts';
+import { temporaryDirectory } from '../log/written-directory.ts';
 
 let node: RunningNode;
 let url: string;

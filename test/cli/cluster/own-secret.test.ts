@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ownSecret } from '../../../src/cli/cluster/own-secret.ts';
-import { temporaryDirectory } from '../written-directory.ts';
+import { temporaryDirectory } from '../log/written-directory.ts';
 
 const TOKENS = { QUORATE_AUTH_TOKENS_FILE: 'tokens.json' };
 

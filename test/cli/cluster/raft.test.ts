@@ -1,10 +1,10 @@
 /** `quorate raft …`, `voters …` and `status` of a cluster, and of a node on its own. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { PEER, wordsOfPeer } from '../../src/cli/raft.ts';
-import { type Member, startCluster } from '../api/running-cluster.ts';
-import { startNode } from '../api/running-node.ts';
-import { until } from '../end-to-end/condition.ts';
-import { asked, quorate } from './command.ts';
+import { PEER, wordsOfPeer } from '../../../src/cli/cluster/raft.ts';
+import { type Member, startCluster } from '../../api/running-cluster.ts';
+import { startNode } from '../../support/api/running-node.ts';
+import { until } from '../../support/condition.ts';
+import { asked, quorate } from '../command.ts';
 
 async function alone(): Promise<string> {
   const { server, stop } = await startNode();

@@ -2,15 +2,15 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { blockOf, encodeBlock } from '../../src/log/block.ts';
-import { decodeEntry, encodeCommand, packr } from '../../src/log/command.ts';
-import { sealFrame } from '../../src/log/frame.ts';
-import { numberOf } from '../../src/log/keys.ts';
-import { decodeOutcomePage, encodeOutcomePage } from '../../src/log/outcome-page.ts';
-import { splitFrames } from '../../src/log/split-frames.ts';
-import type { Pair } from '../../src/log/store.ts';
-import type { Finding } from '../../src/projections/history/evidence.ts';
-import { asked, quorate } from './command.ts';
+import { blockOf, encodeBlock } from '../../../src/log/store/block.ts';
+import { decodeEntry, encodeCommand, packr } from '../../../src/log/format/command.ts';
+import { sealFrame } from '../../../src/log/format/frame.ts';
+import { numberOf } from '../../../src/log/store/keys.ts';
+import { decodeOutcomePage, encodeOutcomePage } from '../../../src/log/format/outcome-page.ts';
+import { splitFrames } from '../../../src/log/format/split-frames.ts';
+import type { Pair } from '../../../src/log/store/store.ts';
+import type { Finding } from '../../../src/projections/history/evidence.ts';
+import { asked, quorate } from '../command.ts';
 import { checksums, tamper, temporaryDirectory, writtenDirectory } from './written-directory.ts';
 
 async function verified(directory: string) {

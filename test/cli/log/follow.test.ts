@@ -2,10 +2,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type RunningNode, startNode } from '../api/running-node.ts';
-import { until } from '../end-to-end/condition.ts';
-import { quorate } from './command.ts';
-import { runWith, type Started } from './started-node.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
+import { until } from '../../support/condition.ts';
+import { quorate } from '../command.ts';
+import { runWith, type Started } from '../started-node.ts';
 import { temporaryDirectory } from './written-directory.ts';
 
 let node: RunningNode;

@@ -3,9 +3,9 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { placeOf, readFrame } from '../../src/log/frame.ts';
-import { startNode } from '../api/running-node.ts';
-import { asked, quorate } from './command.ts';
+import { placeOf, readFrame } from '../../../src/log/format/frame.ts';
+import { startNode } from '../../support/api/running-node.ts';
+import { asked, quorate } from '../command.ts';
 import {
   checksums,
   openGroup,

@@ -2,11 +2,11 @@
 import { PassThrough, Writable } from 'node:stream';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { LogOutput } from '../../src/cli/log-output.ts';
-import { run } from '../../src/cli/program.ts';
-import { readNodeFile } from '../../src/log/node-file.ts';
-import { until } from '../end-to-end/condition.ts';
-import { start, WAITING } from './started-node.ts';
+import { LogOutput } from '../../../src/cli/node/log-output.ts';
+import { run } from '../../../src/cli/program.ts';
+import { readNodeFile } from '../../../src/log/store/node-file.ts';
+import { until } from '../../support/condition.ts';
+import { start, WAITING } from '../started-node.ts';
 import { temporaryDirectory, writtenDirectory } from './written-directory.ts';
 
 test('a node of a cluster starts, serves and stops without anybody who reads what it prints', async () => {

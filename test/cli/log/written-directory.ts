@@ -8,16 +8,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
-import type { GroupId } from '../../src/log/group.ts';
-import { everyNumber, groupKeys } from '../../src/log/keys.ts';
-import { openStore } from '../../src/log/open-store.ts';
-import { Log } from '../../src/log/log.ts';
-import type { Retention } from '../../src/log/retention.ts';
-import type { Pair } from '../../src/log/store.ts';
-import { projectionsOf } from '../../src/projections/registry.ts';
-import { Group } from '../../src/protocols/coordinator/group.ts';
-import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
-import { realClock } from '../../src/node/real-clock.ts';
+import type { GroupId } from '../../../src/log/format/group.ts';
+import { everyNumber, groupKeys } from '../../../src/log/store/keys.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import { Log } from '../../../src/log/log.ts';
+import type { Retention } from '../../../src/log/snapshots/retention.ts';
+import type { Pair } from '../../../src/log/store/store.ts';
+import { projectionsOf } from '../../../src/projections/registry.ts';
+import { Group } from '../../../src/protocols/group/group.ts';
+import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
 
 export const MAIN = { id: 'main', incarnation: 0 } as const;
 

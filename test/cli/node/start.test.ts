@@ -4,12 +4,12 @@ import { access, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
-import { until } from '../end-to-end/condition.ts';
-import { lacks } from '../end-to-end/machine-permits.ts';
-import { smallDisk } from '../end-to-end/tmpfs.ts';
-import { listening, run, start, WAITING } from './started-node.ts';
-import { temporaryDirectory, writtenDirectory } from './written-directory.ts';
+import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { until } from '../../support/condition.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { smallDisk } from '../../end-to-end/storage/tmpfs.ts';
+import { listening, run, start, WAITING } from '../started-node.ts';
+import { temporaryDirectory, writtenDirectory } from '../log/written-directory.ts';
 
 test.each(['SIGTERM', 'SIGINT'] as const)(
   'a node says where it listens, serves, and ends well at %s, leaving no file that says it runs',
@@ -79,7 +79,7 @@ test('a second node on the same directory names the first, and the first goes on
 
 test('a node with a certificate of an own authority is known to run, and commands say how to trust it', async () => {
   const directory = join(await temporaryDirectory(), 'data');
-  const files = join(import.meta.dirname, '../end-to-end/certificates');
+  const files = join(import.meta.dirname, '../../support/certificates');
   const certificate = [
     '--http-tls-cert',
     join(files, 'a.crt'),

@@ -4,10 +4,10 @@ import { mkdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
-import { quoted, thisCommand } from '../../src/cli/this-command.ts';
-import { until } from '../end-to-end/condition.ts';
-import { PROGRAM, run } from './started-node.ts';
-import { temporaryDirectory } from './written-directory.ts';
+import { quoted, thisCommand } from '../../../src/cli/terminal/this-command.ts';
+import { until } from '../../support/condition.ts';
+import { PROGRAM, run } from '../started-node.ts';
+import { temporaryDirectory } from '../log/written-directory.ts';
 
 const inShell = promisify(execFile);
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { readTokens, TokenTable } from '../../src/api/access/tokens.ts';
-import { EXIT } from '../../src/cli/exit.ts';
-import { quorate } from './command.ts';
+import { readTokens, TokenTable } from '../../../src/api/access/tokens.ts';
+import { EXIT } from '../../../src/cli/terminal/exit.ts';
+import { quorate } from '../command.ts';
 
 test('a new token is accepted by whoever adds the entry that is printed with it', async () => {
   const words = ['token', 'new', '--actor', 'gpu-7', '--role', 'worker', '-o', 'json'];

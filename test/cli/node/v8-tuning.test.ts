@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { growthPercent } from '../../src/cli/heap.ts';
+import { growthPercent } from '../../../src/cli/node/v8-tuning.ts';
 
 const MIB = 1024 * 1024;
 

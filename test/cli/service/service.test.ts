@@ -1,8 +1,8 @@
 /** The commands that use the service: work, queues, locks, assignments. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { type RunningNode, startNode } from '../api/running-node.ts';
-import { type Ended, quorate } from './command.ts';
+import { connect } from '../../../src/client/client.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
+import { type Ended, quorate } from '../command.ts';
 
 let node: RunningNode;
 let url: string;

@@ -3,12 +3,12 @@ import { writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { cpus, gpus } from '../../src/cli/arguments.ts';
-import { readAddress } from '../../src/cli/node-address.ts';
-import { time } from '../../src/cli/time-argument.ts';
-import { type RunningNode, startNode } from '../api/running-node.ts';
-import { temporaryDirectory } from '../log/fixtures.ts';
-import { type Ended, quorate } from './command.ts';
+import { cpus, gpus } from '../../../src/cli/terminal/arguments.ts';
+import { readAddress } from '../../../src/cli/terminal/node-address.ts';
+import { time } from '../../../src/cli/terminal/time-argument.ts';
+import { type RunningNode, startNode } from '../../support/api/running-node.ts';
+import { temporaryDirectory } from '../../support/log/fixtures.ts';
+import { type Ended, quorate } from '../command.ts';
 
 let node: RunningNode;
 let url: string;

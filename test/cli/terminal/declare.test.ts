@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { takeAsTyped } from '../../src/cli/as-typed.ts';
-import { addressesIn, outputOption } from '../../src/cli/family.ts';
+import { takeAsTyped } from '../../../src/cli/terminal/as-typed.ts';
+import { addressesIn, outputOption } from '../../../src/cli/terminal/declare.ts';
 
 test('quotes of an env file are no part of the addresses', () => {
   expect(addressesIn({ QUORATE_URL: '"http://a:1, http://b:2,"\r' })).toEqual([

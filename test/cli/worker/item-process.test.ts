@@ -2,9 +2,9 @@ import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { array, assert, integer, property, string } from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { runItem } from '../../src/cli/worker/item-process.ts';
-import { lastLineOf, LineTail } from '../../src/cli/worker/line-tail.ts';
-import type { ClaimedWork } from '../../src/client/client.ts';
+import { runItem } from '../../../src/cli/worker/item-process.ts';
+import { lastLineOf, LineTail } from '../../../src/cli/worker/line-tail.ts';
+import type { ClaimedWork } from '../../../src/client/client.ts';
 
 /** The fields that the command is given. */
 const ITEM = {

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { RaftCore } from '../../../src/protocols/raft/core/core.ts';
-import { play, titleOf } from './scenario.ts';
+import { play, titleOf } from '../../support/conformance/scenario.ts';
 
 const FOLDER = join(import.meta.dirname, 'scenarios');
 const scenarios = readdirSync(FOLDER)

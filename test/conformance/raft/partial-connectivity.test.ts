@@ -5,7 +5,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RaftCore } from '../../../src/protocols/raft/core/core.ts';
-import { type Actor, Stage } from './stage.ts';
+import { type Actor, Stage } from '../../support/conformance/stage.ts';
 
 const IDS = ['a', 'b', 'c', 'd', 'e'];
 const LINKS = IDS.flatMap((one, at) => IDS.slice(at + 1).map((other) => [one, other] as const));

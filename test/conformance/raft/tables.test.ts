@@ -11,7 +11,7 @@ import type { Member } from '../../../src/protocols/raft/core/configuration.ts';
 import { RaftCore } from '../../../src/protocols/raft/core/core.ts';
 import type { Place } from '../../../src/protocols/raft/core/entry.ts';
 import { jointReached, jointVote } from '../../../src/protocols/raft/core/quorum.ts';
-import { play } from './scenario.ts';
+import { play } from '../../support/conformance/scenario.ts';
 
 const FOLDER = join(import.meta.dirname, 'tables');
 const EVERYBODY = Array.from('abcdefghijklmnopqrstuvwxyz');

@@ -18,11 +18,11 @@ import {
 } from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { connect as clientOf } from '../../src/client/client.ts';
-import { ask, type Reply } from './raw-http.ts';
-import { within } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { NodeProcess } from './node-process.ts';
+import { connect as clientOf } from '../../../src/client/client.ts';
+import { ask, type Reply } from '../../support/processes/raw-http.ts';
+import { within } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
 
 const PROBLEM_TYPE = 'application/problem+json';
 const BODY_BYTES_MAX = 1024 * 1024;

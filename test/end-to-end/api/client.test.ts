@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { startWorker } from '../client/served.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
+import { connect } from '../../../src/client/client.ts';
+import { startWorker } from '../../client/served.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
 
-const CLIENT = pathToFileURL(join(import.meta.dirname, '../../dist/client/client.js'));
+const CLIENT = pathToFileURL(join(import.meta.dirname, '../../../dist/client/client.js'));
 const PATIENT = { timeoutMs: 120_000 };
 
 /** The leader comes first, so that clients begin there. */

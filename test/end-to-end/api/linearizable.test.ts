@@ -1,21 +1,21 @@
 /**
- * A node that runs alone, where `campaign.test.ts` has three: what its clients see, through kills and freezes, is what one
+ * A node that runs alone, where `campaign.deep.test.ts` has three: what its clients see, through kills and freezes, is what one
  * object at a time would have shown them. I4, I5 and linearizability, judged by a checker that knows nothing of the code.
  */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { nodeFaults, NODE_FAULTS, type Operated } from '../faults/node-faults.ts';
-import { planOf, unleash } from '../faults/nemesis.ts';
-import { Clients, entryOf } from '../linearizability/clients.ts';
-import { readHistory, Recorder } from '../linearizability/history.ts';
-import { findInversion } from '../linearizability/log-order.ts';
-import { modelOf } from '../linearizability/models/models.ts';
-import { tellVerdict } from '../linearizability/picture.ts';
-import { check } from '../linearizability/verdict.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { NodeProcess } from './node-process.ts';
-import { buildWithout, type Removal } from './other-build.ts';
+import { nodeFaults, NODE_FAULTS, type Operated } from '../../support/faults/node-faults.ts';
+import { planOf, unleash } from '../../support/faults/nemesis.ts';
+import { Clients, entryOf } from '../../support/linearizability/clients.ts';
+import { readHistory, Recorder } from '../../support/linearizability/history.ts';
+import { findInversion } from '../../support/linearizability/log-order.ts';
+import { modelOf } from '../../support/linearizability/models/models.ts';
+import { tellVerdict } from '../../support/linearizability/picture.ts';
+import { check } from '../../support/linearizability/verdict.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { buildWithout, type Removal } from '../../support/processes/other-build.ts';
 
 const MILLISECONDS = 30_000;
 const LEASE_MS = 4_000;

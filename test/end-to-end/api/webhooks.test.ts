@@ -2,9 +2,9 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type Client, connect } from '../../src/client/client.ts';
-import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
-import { quorate } from '../cli/command.ts';
+import { type Client, connect } from '../../../src/client/client.ts';
+import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { quorate } from '../../cli/command.ts';
 import {
   answering,
   expectNoSecretIn,
@@ -13,13 +13,13 @@ import {
   SECRET,
   silent,
   verified,
-} from '../webhooks/receiver.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { offlineDigest } from './digest.ts';
-import { temporaryFolder } from './folder.ts';
-import { NodeProcess } from './node-process.ts';
-import { buildWithout } from './other-build.ts';
+} from '../../webhooks/receiver.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { offlineDigest } from '../../support/processes/digest.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { buildWithout } from '../../support/processes/other-build.ts';
 
 const SETTINGS = {
   WEBHOOK_KEY: KEY,

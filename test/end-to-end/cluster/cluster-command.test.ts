@@ -2,12 +2,12 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { runWith } from '../cli/started-node.ts';
-import { ClusterCommand, isAlive, type Row } from './cluster-command.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { quorate } from './quorate-command.ts';
+import { connect } from '../../../src/client/client.ts';
+import { runWith } from '../../cli/started-node.ts';
+import { ClusterCommand, isAlive, type Row } from '../../support/processes/cluster-command.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { quorate } from '../../support/processes/quorate-command.ts';
 
 test('of five nodes, one that is killed is told with its last words and stays away; the others go on', async () => {
   const nodes = ['--nodes', '5'];

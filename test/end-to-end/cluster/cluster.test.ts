@@ -1,17 +1,17 @@
 /**
  * How nodes come into a cluster and leave it, as processes: joining, leaving, coming back, and growing from one node.
- * `storage-faults.test.ts` has nodes that come back without their disk, `campaign.test.ts` what clients are promised.
+ * `storage-faults.test.ts` has nodes that come back without their disk, `campaign.deep.test.ts` what clients are promised.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { isReady } from './refused.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { flipInLog } from './damaging.ts';
-import { NodeProcess } from './node-process.ts';
-import { expectOneClearLine } from './one-clear-line.ts';
+import { connect } from '../../../src/client/client.ts';
+import { isReady } from '../../support/processes/refused.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { flipInLog } from '../storage/damaging.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 
 const CLEAN = { code: 0, signal: null };
 

@@ -2,16 +2,16 @@
 import { spawn } from 'node:child_process';
 import { resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { type Client, connect, type QuorateError } from '../../src/client/client.ts';
-import { CampaignCluster } from '../../tools/campaign/cluster.ts';
-import { CampaignDirectory } from '../../tools/campaign/directory.ts';
-import { Listening } from '../api/listening.ts';
-import { HELD } from '../faults/proxy.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { unlessRefused } from './refused.ts';
+import { type Client, connect, type QuorateError } from '../../../src/client/client.ts';
+import { CampaignCluster } from '../../support/faulty-cluster/cluster.ts';
+import { CampaignDirectory } from '../../support/faulty-cluster/directory.ts';
+import { Listening } from '../../support/api/listening.ts';
+import { HELD } from '../../support/faults/proxy.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { unlessRefused } from '../../support/processes/refused.ts';
 
-const PROGRAM = resolve(import.meta.dirname, '../../dist/cli/main.js');
+const PROGRAM = resolve(import.meta.dirname, '../../../dist/cli/main.js');
 const JOB = 'job/7';
 const PATIENT = { timeoutMs: 120_000 };
 const ONCE = { ...PATIENT, retry: false };

@@ -6,12 +6,12 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { DAMAGE_FILE, damageIn } from '../../src/log/set-aside.ts';
-import { connect } from '../../src/client/client.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { expectOneClearLine } from './one-clear-line.ts';
-import { buildWithout, type Removal } from './other-build.ts';
+import { DAMAGE_FILE, damageIn } from '../../../src/log/recovery/quarantine.ts';
+import { connect } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
+import { buildWithout, type Removal } from '../../support/processes/other-build.ts';
 
 const INTERNAL = 70;
 

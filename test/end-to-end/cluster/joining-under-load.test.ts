@@ -1,11 +1,11 @@
 /** A node that joins a busy cluster with a long log: what it is given, and that writes go on. */
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { Ledger } from './ledger.ts';
-import { Load } from './load.ts';
-import { ask } from './raw-http.ts';
+import { connect } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { Ledger } from '../../support/processes/ledger.ts';
+import { Load } from '../../support/processes/load.ts';
+import { ask } from '../../support/processes/raw-http.ts';
 
 /** So many that copying what lies below the snapshot takes several rounds. */
 const ENTRIES = 20_000;

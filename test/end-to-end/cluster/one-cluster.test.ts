@@ -1,10 +1,10 @@
 /** The first node of a grown cluster starts on an empty directory with its old settings. */
 import { describe, expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { freePorts } from './free-ports.ts';
-import { NodeProcess } from './node-process.ts';
+import { connect } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { freePorts } from '../../support/processes/free-ports.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
 
 type Settings = Readonly<Record<string, string>>;
 

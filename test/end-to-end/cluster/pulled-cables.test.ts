@@ -1,14 +1,14 @@
 /** Nodes in network namespaces of their own: what loses packets is no proxy that holds them. */
 import { resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { CampaignCluster, type NodeReport } from '../../tools/campaign/cluster.ts';
-import { CampaignDirectory } from '../../tools/campaign/directory.ts';
-import { seeded } from '../../tools/random.ts';
-import type { Heal } from '../faults/nemesis.ts';
-import { HELD, OPEN } from '../faults/proxy.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { lacks } from './machine-permits.ts';
+import { CampaignCluster, type NodeReport } from '../../support/faulty-cluster/cluster.ts';
+import { CampaignDirectory } from '../../support/faulty-cluster/directory.ts';
+import { seeded } from '../../support/random.ts';
+import type { Heal } from '../../support/faults/nemesis.ts';
+import { HELD, OPEN } from '../../support/faults/proxy.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
 
 type Begin = (id: string) => Promise<Heal>;
 
@@ -21,7 +21,7 @@ test.skipIf(lacks('network namespaces'))(
       network: 'namespaces',
       random: seeded(1),
       place: await CampaignDirectory.open(await temporaryFolder()),
-      program: resolve(import.meta.dirname, '../../dist/cli/main.js'),
+      program: resolve(import.meta.dirname, '../../../dist/cli/main.js'),
       hasDisks: false,
       onEnd: (line) => ended.push(line),
     });

@@ -1,9 +1,9 @@
 /** A node that was removed from the members and goes on running: what it is told, and that it is quiet. */
 import { expect, test } from 'vitest';
-import { type Client, connect } from '../../src/client/client.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { quorate } from './quorate-command.ts';
+import { type Client, connect } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { quorate } from '../../support/processes/quorate-command.ts';
 
 /** How often the node looks, once a second, whether it still takes part: the length of the observation. */
 const LOOKS = 5;

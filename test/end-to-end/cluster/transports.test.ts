@@ -1,13 +1,13 @@
 /** The ways between nodes: websockets on the HTTP port, TLS, and who is not let in by either. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freePorts } from './free-ports.ts';
-import { connect } from '../../src/client/client.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
+import { freePorts } from '../../support/processes/free-ports.ts';
+import { connect } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
 
 const CLEAN = { code: 0, signal: null };
-const CERTIFICATES = join(import.meta.dirname, 'certificates');
+const CERTIFICATES = join(import.meta.dirname, '../../support/certificates');
 const CLUSTER_SECRET = 'the secret of these tests';
 
 type Settings = Readonly<Record<string, string>>;

@@ -1,12 +1,12 @@
 /**
- * Settings that are older than the log name other voters: the node says so, and follows the log. `test/cli/raft.test.ts` has
+ * Settings that are older than the log name other voters: the node says so, and follows the log. `test/cli/cluster/raft.test.ts` has
  * the command that changes the voters, `removed.test.ts` what becomes of those that no longer vote.
  */
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { quorate } from './quorate-command.ts';
+import { connect } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { quorate } from '../../support/processes/quorate-command.ts';
 
 /** Another change is in progress, there is no leader, or the outcome is not known. */
 const LATER = /another change is in progress|no leader|leader has changed|before you repeat it/;

@@ -1,10 +1,10 @@
 /** A node whose wall clock is an hour ahead: it says so, and leaves leading to others. */
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { unlessRefused } from './refused.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { quorate } from './quorate-command.ts';
+import { connect } from '../../../src/client/client.ts';
+import { unlessRefused } from '../../support/processes/refused.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { quorate } from '../../support/processes/quorate-command.ts';
 
 const HOUR = 3_600_000;
 /** Only what the process takes for the time; how fast it passes stays as it is. */

@@ -1,12 +1,12 @@
 /** I1 as the kernel sees it: an answer leaves only after a sync that began after its request had come in. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { temporaryFolder } from './folder.ts';
-import { Ledger } from './ledger.ts';
-import { Load } from './load.ts';
-import { lacks } from './machine-permits.ts';
-import { NodeProcess } from './node-process.ts';
-import { buildWithout, SYNC } from './other-build.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { Ledger } from '../../support/processes/ledger.ts';
+import { Load } from '../../support/processes/load.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { buildWithout, SYNC } from '../../support/processes/other-build.ts';
 import { type Acknowledgement, acknowledgements, traceOf, tracer } from './trace.ts';
 
 const ANSWERS = 300;

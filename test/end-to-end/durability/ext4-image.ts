@@ -9,9 +9,9 @@
 import { mkdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { until } from './condition.ts';
-import { memoryFolder } from './folder.ts';
-import { tool } from './tool.ts';
+import { until } from '../../support/condition.ts';
+import { memoryFolder } from '../../support/folder.ts';
+import { tool } from '../../support/processes/tool.ts';
 
 const OPTIONS = 'loop,commit=600,noatime';
 

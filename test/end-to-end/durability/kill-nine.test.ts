@@ -4,12 +4,18 @@
  */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { random } from '../seed.ts';
-import { temporaryFolder } from './folder.ts';
-import { audited, auditedLog, Ledger, NO_BREACHES, NO_LOG_BREACHES } from './ledger.ts';
-import { Load, resolveDoubts } from './load.ts';
-import { NodeProcess } from './node-process.ts';
-import { digestOf, offlineDigest } from './digest.ts';
+import { random } from '../../seed.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import {
+  audited,
+  auditedLog,
+  Ledger,
+  NO_BREACHES,
+  NO_LOG_BREACHES,
+} from '../../support/processes/ledger.ts';
+import { Load, resolveDoubts } from '../../support/processes/load.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { digestOf, offlineDigest } from '../../support/processes/digest.ts';
 
 /** Two nodes at a time, each with half of the kills: most of a round is waiting. */
 const NODES = ['node-1', 'node-2'];

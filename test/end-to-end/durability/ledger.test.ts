@@ -1,10 +1,10 @@
 /** The audit against the ledger would notice: each kind of breach, made up, is found. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { temporaryFolder } from './folder.ts';
-import { audited, doubledIn, Ledger, logged, NO_BREACHES } from './ledger.ts';
-import { Load } from './load.ts';
-import { NodeProcess } from './node-process.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { audited, doubledIn, Ledger, logged, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { Load } from '../../support/processes/load.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
 
 test('an audit finds what is lost, what is different, what is there twice and what had no effect', async () => {
   const node = await NodeProcess.start({ directory: join(await temporaryFolder(), 'data') });

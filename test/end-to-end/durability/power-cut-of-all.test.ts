@@ -3,8 +3,8 @@
  * says how often; a few times show that it works, many are for a night.
  */
 import { expect, test } from 'vitest';
-import { lacks } from './machine-permits.ts';
-import { NO_BREACHES } from './ledger.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { NO_BREACHES } from '../../support/processes/ledger.ts';
 import { PoweredCluster } from './powered-cluster.ts';
 
 const CUTS = Number(process.env['TEST_POWER_CUTS_OF_ALL'] ?? 2);

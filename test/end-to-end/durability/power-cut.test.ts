@@ -4,8 +4,8 @@
  * would notice a missing fsync is shown in `without-sync.test.ts`.
  */
 import { expect, test } from 'vitest';
-import { lacks } from './machine-permits.ts';
-import { NO_BREACHES } from './ledger.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { NO_BREACHES } from '../../support/processes/ledger.ts';
 import { PoweredNode } from './power-cut.ts';
 
 const CUTS_PER_DISK = 5;

@@ -1,11 +1,11 @@
 /** The power fails in the middle of everything, and comes back. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { random } from '../seed.ts';
+import { random } from '../../seed.ts';
 import { Ext4Image } from './ext4-image.ts';
-import { audited, type Breaches, Ledger } from './ledger.ts';
-import { Load } from './load.ts';
-import { NodeProcess } from './node-process.ts';
+import { audited, type Breaches, Ledger } from '../../support/processes/ledger.ts';
+import { Load } from '../../support/processes/load.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
 
 /** Room for a LevelDB with its log, and quick to copy. */
 const DISK_MEBIBYTES = 64;

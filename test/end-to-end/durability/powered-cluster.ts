@@ -7,12 +7,12 @@
  */
 import { mkdir, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { random } from '../seed.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
+import { random } from '../../seed.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { Ext4Image } from './ext4-image.ts';
-import { temporaryFolder } from './folder.ts';
-import { audited, type Breaches, Ledger } from './ledger.ts';
-import { Load, resolveDoubts } from './load.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { audited, type Breaches, Ledger } from '../../support/processes/ledger.ts';
+import { Load, resolveDoubts } from '../../support/processes/load.ts';
 
 /** Room for a LevelDB with its log, and quick to copy. */
 const DISK_MEBIBYTES = 64;

@@ -11,8 +11,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
 
 const TRACED = 'read,write,writev,sendto,sendmsg,fdatasync,fsync,close';
 

@@ -3,8 +3,8 @@
  * store, the same procedure finds that acknowledged commands are gone.
  */
 import { expect, test } from 'vitest';
-import { lacks } from './machine-permits.ts';
-import { buildWithout, SYNC } from './other-build.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { buildWithout, SYNC } from '../../support/processes/other-build.ts';
 import { PoweredNode } from './power-cut.ts';
 
 test.skipIf(lacks('loop mounts'))(

@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { onTestFinished } from 'vitest';
-import type { Client } from '../../src/client/client.ts';
-import type { MembershipEvent } from '../../src/projections/nodes/nodes.ts';
-import { PROGRAM } from '../../tools/node-process.ts';
+import type { Client } from '../../../src/client/client.ts';
+import type { MembershipEvent } from '../../../src/projections/nodes/nodes.ts';
+import { PROGRAM } from '../../support/processes/restartable-node.ts';
 
 export function startAgent(words: readonly string[], under: readonly string[] = []) {
   const [program, ...rest] = [...under, process.execPath, PROGRAM, 'agent', ...words];

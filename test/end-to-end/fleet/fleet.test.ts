@@ -3,12 +3,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { type Client, connect, type LogEntry } from '../../src/client/client.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { NodeProcess } from './node-process.ts';
+import { type Client, connect, type LogEntry } from '../../../src/client/client.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
 
-const MAIN = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js');
+const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
 const WORKERS = 20;
 const KILLED = 5;
 /** Twenty processes that start on a busy machine. */

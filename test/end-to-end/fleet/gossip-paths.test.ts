@@ -5,15 +5,15 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { drawTokens, writeTokens } from '../../tools/demo/tokens.ts';
-import { NetworkNamespaces } from '../faults/namespaces.ts';
+import { connect } from '../../../src/client/client.ts';
+import { drawTokens, writeTokens } from '../../support/processes/tokens.ts';
+import { NetworkNamespaces } from '../../support/faults/namespaces.ts';
 import { aliveMembers, loggedEvents, startAgent } from './agent-process.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { lacks } from './machine-permits.ts';
-import { NodeProcess } from './node-process.ts';
-import { tool } from './tool.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { tool } from '../../support/processes/tool.ts';
 
 const VOTERS = ['n1', 'n2', 'n3'];
 const MACHINES = [...VOTERS, 'gpu', 'told', 'untold'];

@@ -4,12 +4,12 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { type Client, connect, type WorkItem } from '../../src/client/client.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until, within } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
+import { type Client, connect, type WorkItem } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until, within } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
 
-const MAIN = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js');
+const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
 
 /** Says that it runs, and goes on when it is allowed to. It takes SIGTERM for a request to save its state. */
 const SCRIPT = `

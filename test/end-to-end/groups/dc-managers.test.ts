@@ -1,10 +1,10 @@
 /** The DC-manager map on three nodes: one answer everywhere, through the loss of a leader and a replay. */
 import { expect, test } from 'vitest';
-import { type Client, connect, type DcManager, QuorateError } from '../../src/client/client.ts';
-import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { offlineDigest } from './digest.ts';
+import { type Client, connect, type DcManager, QuorateError } from '../../../src/client/client.ts';
+import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { offlineDigest } from '../../support/processes/digest.ts';
 
 const JOBS = ['j1', 'j2', 'j3', 'j4', 'j5', 'j6'];
 const PLACES = JOBS.flatMap((job_id) => ['east', 'west'].map((dc_id) => ({ job_id, dc_id })));

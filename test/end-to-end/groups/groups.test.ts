@@ -1,13 +1,13 @@
 /** Groups besides `main` on real processes: made, used, resting, led again, ended, and made anew. */
 import { expect, test } from 'vitest';
-import { Archive } from '../../src/log/offline/archive.ts';
-import { cloneStopped } from '../../src/log/offline/clone.ts';
-import type { GroupId } from '../../src/log/group.ts';
-import { type Client, connect, type Written } from '../../src/client/client.ts';
-import { unlessRefused } from './refused.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { quorate } from './quorate-command.ts';
+import { Archive } from '../../../src/log/offline/archive.ts';
+import { cloneStopped } from '../../../src/log/offline/clone.ts';
+import type { GroupId } from '../../../src/log/format/group.ts';
+import { type Client, connect, type Written } from '../../../src/client/client.ts';
+import { unlessRefused } from '../../support/processes/refused.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { quorate } from '../../support/processes/quorate-command.ts';
 
 const JOB = 'job/1';
 const OTHER = 'job/2';

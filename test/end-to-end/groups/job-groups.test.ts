@@ -1,12 +1,12 @@
 /** A job in a group of its own on real processes, from its submission to its audit. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type Client, connect } from '../../src/client/client.ts';
-import { asked, quorate } from '../cli/command.ts';
-import { listening, start } from '../cli/started-node.ts';
-import { temporaryDirectory } from '../cli/written-directory.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
+import { type Client, connect } from '../../../src/client/client.ts';
+import { asked, quorate } from '../../cli/command.ts';
+import { listening, start } from '../../cli/started-node.ts';
+import { temporaryDirectory } from '../../cli/log/written-directory.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
 
 const group = 'job/7';
 const EAST = { job_id: '7', dc_id: 'east' };

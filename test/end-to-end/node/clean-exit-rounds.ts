@@ -6,11 +6,11 @@ import assert from 'node:assert/strict';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { loadConfig } from '../../src/config/config.ts';
-import { Node } from '../../src/node/node.ts';
-import { connect } from '../../src/client/client.ts';
-import { Ledger } from './ledger.ts';
-import { Load } from './load.ts';
+import { loadConfig } from '../../../src/config/config.ts';
+import { Node } from '../../../src/node/node.ts';
+import { connect } from '../../../src/client/client.ts';
+import { Ledger } from '../../support/processes/ledger.ts';
+import { Load } from '../../support/processes/load.ts';
 
 const [directory = '', rounds = '20'] = process.argv.slice(2);
 /** Nothing that goes by itself takes so long. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import type { Remains } from './clean-exit-rounds.ts';
-import { temporaryFolder } from './folder.ts';
+import { temporaryFolder } from '../../support/folder.ts';
 
 const ROUNDS = 20;
 const SCRIPT = join(import.meta.dirname, 'clean-exit-rounds.ts');

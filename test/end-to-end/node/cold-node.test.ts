@@ -8,9 +8,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { NodeProcess } from '../../tools/node-process.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
+import { NodeProcess } from '../../support/processes/restartable-node.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
 
 const CALLS_MAX = 1_000_000;
 

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
-import { cpuSeconds } from '../../tools/process-figures.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
+import { cpuSeconds } from '../../support/processes/process-figures.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
 
 /** Of one processor. */
 const IDLE_SHARE_MAX = 0.05;

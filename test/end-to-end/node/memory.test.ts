@@ -4,9 +4,9 @@
  */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { temporaryFolder } from './folder.ts';
-import { NodeProcess } from './node-process.ts';
-import { ask, type Reply } from './raw-http.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { ask, type Reply } from '../../support/processes/raw-http.ts';
 
 const PATIENCE_MS = 240_000;
 const HEAP = '--max-old-space-size=256';

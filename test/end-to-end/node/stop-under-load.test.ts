@@ -1,13 +1,13 @@
 /** A node that is told to stop finishes what it took, refuses what is new, and is gone within its limit. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connect, type QuorateError } from '../../src/client/client.ts';
-import { isReady } from './refused.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { audited, Ledger, NO_BREACHES } from './ledger.ts';
-import { Load, resolveDoubts } from './load.ts';
-import { NodeProcess } from './node-process.ts';
+import { connect, type QuorateError } from '../../../src/client/client.ts';
+import { isReady } from '../../support/processes/refused.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { Load, resolveDoubts } from '../../support/processes/load.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
 
 /** Generous: on a machine that stands still for a while nobody is cut off who was to be waited for. */
 const STOP_TIMEOUT_MS = 60_000;

@@ -4,13 +4,13 @@
  */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { until } from './condition.ts';
-import { Ext4Image } from './ext4-image.ts';
-import { lacks } from './machine-permits.ts';
-import { NodeProcess } from './node-process.ts';
-import { type Answer, StreamProposer } from './proposer.ts';
-import { ask, type Reply } from './raw-http.ts';
+import { connect } from '../../../src/client/client.ts';
+import { until } from '../../support/condition.ts';
+import { Ext4Image } from '../durability/ext4-image.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { type Answer, StreamProposer } from '../../support/processes/proposer.ts';
+import { ask, type Reply } from '../../support/processes/raw-http.ts';
 
 /** More than the queue holds, over as many sockets as their own limits need. */
 const SOCKETS = 4;

@@ -1,13 +1,13 @@
 /** A backup of a busy cluster: whatever was acknowledged before it began is there after a restore. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { audited, Ledger, NO_BREACHES } from './ledger.ts';
-import { Load } from './load.ts';
-import { quorate } from './quorate-command.ts';
+import { connect } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { Load } from '../../support/processes/load.ts';
+import { quorate } from '../../support/processes/quorate-command.ts';
 
 const JOB = 'job/1';
 const IDS = ['a', 'b', 'c'] as const;

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { groupKeys, linkKey, numberedRange, numberOf } from '../../src/log/keys.ts';
-import { openStore } from '../../src/log/open-store.ts';
-import { SnapshotStore } from '../../src/log/snapshot-file.ts';
-import { type Pair, pairs, type Store } from '../../src/log/store.ts';
+import { groupKeys, linkKey, numberedRange, numberOf } from '../../../src/log/store/keys.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import { SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
+import { type Pair, pairs, type Store } from '../../../src/log/store/store.ts';
 import { recordsIn } from './leveldb-records.ts';
 
 export type Damaging = (directory: string) => Promise<void>;

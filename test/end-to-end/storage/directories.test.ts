@@ -2,17 +2,17 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { FORMAT_VERSION, readIdentity } from '../../src/log/identity.ts';
-import { IDENTITY_KEY } from '../../src/log/keys.ts';
-import { openStore } from '../../src/log/open-store.ts';
-import { sealed } from '../../src/log/sealed-value.ts';
-import { pairs } from '../../src/log/store.ts';
-import { isReady } from './refused.ts';
+import { FORMAT_VERSION, readIdentity } from '../../../src/log/store/identity.ts';
+import { IDENTITY_KEY } from '../../../src/log/store/keys.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import { sealed } from '../../../src/log/format/checked-value.ts';
+import { pairs } from '../../../src/log/store/store.ts';
+import { isReady } from '../../support/processes/refused.ts';
 import { contentOf, copyOf } from './directory-copy.ts';
-import { temporaryFolder } from './folder.ts';
-import { lacks } from './machine-permits.ts';
-import { type NodeOptions, NodeProcess } from './node-process.ts';
-import { expectOneClearLine } from './one-clear-line.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { type NodeOptions, NodeProcess } from '../../support/processes/node-process.ts';
+import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 import { smallDisk } from './tmpfs.ts';
 
 async function founded(directory: string): Promise<string> {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { cp, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from './folder.ts';
+import { temporaryFolder } from '../../support/folder.ts';
 
 /** Every file below `directory` with the hash of its bytes. */
 export async function contentOf(directory: string): Promise<Readonly<Record<string, string>>> {

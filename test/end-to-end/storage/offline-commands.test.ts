@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { temporaryFolder } from './folder.ts';
-import { NodeProcess } from './node-process.ts';
+import { connect } from '../../../src/client/client.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
 
-const MAIN = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js');
+const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
 
 test('neither a reader that has seen enough nor a key that ends the command leaves a clone behind', async () => {
   const folder = await temporaryFolder();

@@ -5,14 +5,14 @@
 import { readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { openStore } from '../../src/log/open-store.ts';
-import { groupKeys, numbered } from '../../src/log/keys.ts';
-import { pageOf } from '../../src/log/outcome-page.ts';
-import { connect, type QuorateError } from '../../src/client/client.ts';
-import { unlessRefused } from './refused.ts';
-import { until } from './condition.ts';
-import { digestOf, offlineDigest, type DigestAt } from './digest.ts';
-import { temporaryFolder } from './folder.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import { groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { pageOf } from '../../../src/log/format/outcome-page.ts';
+import { connect, type QuorateError } from '../../../src/client/client.ts';
+import { unlessRefused } from '../../support/processes/refused.ts';
+import { until } from '../../support/condition.ts';
+import { digestOf, offlineDigest, type DigestAt } from '../../support/processes/digest.ts';
+import { temporaryFolder } from '../../support/folder.ts';
 import {
   audited,
   auditedLog,
@@ -21,9 +21,9 @@ import {
   NO_BREACHES,
   NO_LOG_BREACHES,
   unseen,
-} from './ledger.ts';
-import { Load } from './load.ts';
-import { NodeProcess } from './node-process.ts';
+} from '../../support/processes/ledger.ts';
+import { Load } from '../../support/processes/load.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
 
 const SETTINGS = { RAFT_SNAPSHOT_INTERVAL: '1s' };
 /** Enough for a snapshot to be worth it, in a second or two. */

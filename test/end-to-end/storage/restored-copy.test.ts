@@ -5,13 +5,13 @@
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type Client, connect, type QuorateError } from '../../src/client/client.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { NodeProcess } from './node-process.ts';
-import { quorate } from './quorate-command.ts';
-import { ask } from './raw-http.ts';
+import { type Client, connect, type QuorateError } from '../../../src/client/client.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { quorate } from '../../support/processes/quorate-command.ts';
+import { ask } from '../../support/processes/raw-http.ts';
 
 /** What a client has of a log. */
 interface Known {

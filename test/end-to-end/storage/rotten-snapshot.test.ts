@@ -4,13 +4,13 @@
  */
 import { access } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { unlessRefused } from './refused.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
+import { connect } from '../../../src/client/client.ts';
+import { unlessRefused } from '../../support/processes/refused.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
 import { flipInSnapshot } from './damaging.ts';
-import { audited, Ledger, NO_BREACHES } from './ledger.ts';
-import { Load } from './load.ts';
+import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { Load } from '../../support/processes/load.ts';
 
 /** @returns its index */
 async function taken(url: string): Promise<number> {

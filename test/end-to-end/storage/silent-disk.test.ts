@@ -1,9 +1,9 @@
 /** A disk that does not answer: its node leads no longer, says so, and goes on when the disk does. */
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { until } from './condition.ts';
-import { lacks } from './machine-permits.ts';
-import { foundedOnDisks } from './powered-cluster.ts';
+import { connect } from '../../../src/client/client.ts';
+import { until } from '../../support/condition.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { foundedOnDisks } from '../durability/powered-cluster.ts';
 
 test.skipIf(lacks('loop mounts'))(
   'B16: a leader whose disk hangs hands over and says why, is not ready, and follows when the disk answers again',

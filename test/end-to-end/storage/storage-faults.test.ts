@@ -7,10 +7,10 @@ import { randomUUID } from 'node:crypto';
 import { access, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { unlessRefused } from './refused.ts';
-import { ClusterProcesses } from './cluster-processes.ts';
-import { until } from './condition.ts';
+import { connect } from '../../../src/client/client.ts';
+import { unlessRefused } from '../../support/processes/refused.ts';
+import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { until } from '../../support/condition.ts';
 import {
   type Damaging,
   flipInLog,
@@ -22,12 +22,12 @@ import {
   misfile,
   tearInLog,
 } from './damaging.ts';
-import { audited, auditedLog, Ledger, NO_BREACHES } from './ledger.ts';
-import { Load } from './load.ts';
-import { markDamaged } from '../../src/log/set-aside.ts';
-import { lastBatchFile } from '../../src/log/last-batch-marker.ts';
-import { NodeProcess } from './node-process.ts';
-import { expectOneClearLine } from './one-clear-line.ts';
+import { audited, auditedLog, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { Load } from '../../support/processes/load.ts';
+import { markDamaged } from '../../../src/log/recovery/quarantine.ts';
+import { lastBatchFile } from '../../../src/log/store/last-batch-marker.ts';
+import { NodeProcess } from '../../support/processes/node-process.ts';
+import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 
 const DISK_FAULT = 74;
 /** Generous: what is waited for takes some seconds, and machines are busy. */

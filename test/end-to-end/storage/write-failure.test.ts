@@ -5,17 +5,17 @@
 import { writeFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { ask, type Reply } from './raw-http.ts';
-import { until } from './condition.ts';
-import { temporaryFolder } from './folder.ts';
-import { audited, Ledger, NO_BREACHES } from './ledger.ts';
-import { Load, resolveDoubts } from './load.ts';
-import { lacks } from './machine-permits.ts';
-import { type NodeOptions, NodeProcess } from './node-process.ts';
-import { expectOneClearLine } from './one-clear-line.ts';
+import { connect } from '../../../src/client/client.ts';
+import { ask, type Reply } from '../../support/processes/raw-http.ts';
+import { until } from '../../support/condition.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { Load, resolveDoubts } from '../../support/processes/load.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { type NodeOptions, NodeProcess } from '../../support/processes/node-process.ts';
+import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 import { smallDisk } from './tmpfs.ts';
-import { acknowledgements, firstInjection, traceOf, tracer } from './trace.ts';
+import { acknowledgements, firstInjection, traceOf, tracer } from '../durability/trace.ts';
 
 const DISK_FAULT = 74;
 const MEBIBYTE = 1024 * 1024;

@@ -1,8 +1,8 @@
 /** What only time and silence do to an object. */
 import { expect, test } from 'vitest';
-import type { Operation } from '../history.ts';
-import { findOrder } from '../wgl.ts';
-import { modelOf } from './models.ts';
+import type { Operation } from '../../support/linearizability/history.ts';
+import { findOrder } from '../../support/linearizability/wgl.ts';
+import { modelOf } from '../../support/linearizability/models/models.ts';
 
 const SECOND = 1_000_000;
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { packOften, packr } from '../../src/log/command.ts';
+import { packOften, packr } from '../../../src/log/format/command.ts';
 
 test('short values lie in small buffers again after a long one, and none overwrites another', () => {
   const long = packOften('x'.repeat(100_000));

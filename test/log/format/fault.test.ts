@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest';
-import { faultOf, LogFault } from '../../src/log/fault.ts';
-import { frame, framesOf, MAIN, openedLog, temporaryDirectory } from './fixtures.ts';
+import { faultOf, LogFault } from '../../../src/log/format/fault.ts';
+import {
+  frame,
+  framesOf,
+  MAIN,
+  openedLog,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
 
 const coded = (code: string, message: string): Error => Object.assign(new Error(message), { code });
 

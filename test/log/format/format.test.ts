@@ -2,10 +2,17 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { FORMAT_VERSION } from '../../src/log/identity.ts';
-import type { Member } from '../../src/log/members.ts';
-import { decodeOutcomePage } from '../../src/log/outcome-page.ts';
-import { frame, framesOf, JOB, MAIN, openedLog, temporaryDirectory } from './fixtures.ts';
+import { FORMAT_VERSION } from '../../../src/log/store/identity.ts';
+import type { Member } from '../../../src/log/format/members.ts';
+import { decodeOutcomePage } from '../../../src/log/format/outcome-page.ts';
+import {
+  frame,
+  framesOf,
+  JOB,
+  MAIN,
+  openedLog,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
 
 function member(n: number): Member {
   return { id: `node-${n}`, store: `store-${n}`, addresses: [`10.0.0.${n}:4321`] };

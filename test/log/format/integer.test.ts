@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readUint64, writeUint64 } from '../../src/log/integer.ts';
+import { readUint64, writeUint64 } from '../../../src/log/format/integer.ts';
 
 function roundTrip(value: number): number {
   const bytes = Buffer.alloc(10, 0xff);

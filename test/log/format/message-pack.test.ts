@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { packr } from '../../src/log/command.ts';
-import { unpack } from '../../src/log/message-pack.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import { unpack } from '../../../src/log/format/message-pack.ts';
 
 /** What a reader makes of bytes: a value, or what it throws. */
 function readBy(reader: (bytes: Buffer) => unknown, bytes: Buffer): unknown {

@@ -8,7 +8,7 @@ import {
   PAGE_ENTRIES,
   pageDigest,
   pageOf,
-} from '../../src/log/outcome-page.ts';
+} from '../../../src/log/format/outcome-page.ts';
 
 const outcomes = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: PAGE_ENTRIES });
 

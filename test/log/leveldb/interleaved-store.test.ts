@@ -2,13 +2,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { join } from 'node:path';
-import { Archive } from '../../src/log/offline/archive.ts';
-import { examine } from '../../src/log/examining.ts';
-import { LogFault } from '../../src/log/fault.ts';
-import type { GroupId } from '../../src/log/group.ts';
-import { FORMAT_VERSION, foundIdentity, readIdentity } from '../../src/log/identity.ts';
-import { InterleavedStore } from '../../src/log/interleaved-store.ts';
-import { keyAt, placeOf } from '../../src/log/interleaving.ts';
+import { Archive } from '../../../src/log/offline/archive.ts';
+import { examine } from '../../../src/log/recovery/store-check.ts';
+import { LogFault } from '../../../src/log/format/fault.ts';
+import type { GroupId } from '../../../src/log/format/group.ts';
+import { FORMAT_VERSION, foundIdentity, readIdentity } from '../../../src/log/store/identity.ts';
+import { InterleavedStore } from '../../../src/log/leveldb/interleaved-store.ts';
+import { keyAt, placeOf } from '../../../src/log/leveldb/interleaving.ts';
 import {
   CLEAN_EXIT_KEY,
   EVERY_LINK,
@@ -20,15 +20,21 @@ import {
   linkKey,
   numbered,
   numberedRange,
-} from '../../src/log/keys.ts';
-import { LevelStore } from '../../src/log/leveldb/level-store.ts';
-import { openStore } from '../../src/log/open-store.ts';
-import { type Pair, pairs, type Range, type Store } from '../../src/log/store.ts';
-import { groupsIn } from '../../src/log/recovery.ts';
-import { repairLog } from '../../src/log/offline/repair.ts';
-import { sealed } from '../../src/log/sealed-value.ts';
-import { appendRange, JOB, MAIN, openedLog, temporaryDirectory } from './fixtures.ts';
-import { MemoryStore } from './memory-store.ts';
+} from '../../../src/log/store/keys.ts';
+import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import { type Pair, pairs, type Range, type Store } from '../../../src/log/store/store.ts';
+import { groupsIn } from '../../../src/log/recovery/recovery.ts';
+import { repairLog } from '../../../src/log/offline/repair.ts';
+import { sealed } from '../../../src/log/format/checked-value.ts';
+import {
+  appendRange,
+  JOB,
+  MAIN,
+  openedLog,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
+import { MemoryStore } from '../../support/log/memory-store.ts';
 
 const [MAIN_KEYS, JOB_KEYS] = [groupKeys(MAIN), groupKeys(JOB)];
 const PREFIXES = [MAIN_KEYS, JOB_KEYS].flatMap(({ block, page }) => [block, page]);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
 import { scanStore } from '../../../src/log/leveldb/scanner.ts';
-import { temporaryDirectory } from '../fixtures.ts';
+import { temporaryDirectory } from '../../support/log/fixtures.ts';
 
 test('a .log file older than the manifest counts on is no evidence: LevelDB removes it unread', async () => {
   const directory = await temporaryDirectory();

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
-import { temporaryDirectory } from '../fixtures.ts';
+import { temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const KEYS = 10_000;
 const keyOf = (at: number): Buffer => Buffer.from(`h/${String(at).padStart(8, '0')}`);

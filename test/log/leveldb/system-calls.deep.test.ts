@@ -4,8 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
-import { lacks } from '../../end-to-end/machine-permits.ts';
-import { temporaryDirectory } from '../fixtures.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
+import { temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const PROGRAM = [process.execPath, '--import', 'tsx', join(import.meta.dirname, 'traced-store.ts')];
 

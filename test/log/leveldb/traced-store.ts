@@ -1,7 +1,7 @@
 /** A program for strace to watch: `write DIRECTORY` or `scan DIRECTORY`. */
 import { randomBytes } from 'node:crypto';
 import { writeSync } from 'node:fs';
-import { faultOf } from '../../../src/log/fault.ts';
+import { faultOf } from '../../../src/log/format/fault.ts';
 import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
 import { assertUnflawed, scanStore } from '../../../src/log/leveldb/scanner.ts';
 

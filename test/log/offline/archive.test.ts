@@ -2,14 +2,21 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Archive } from '../../../src/log/offline/archive.ts';
-import { encodeChunk } from '../../../src/log/block.ts';
-import { foundIdentity } from '../../../src/log/identity.ts';
-import { CHAIN_LINKS, everyNumber, groupKeys, numbered } from '../../../src/log/keys.ts';
-import { openStore } from '../../../src/log/open-store.ts';
+import { encodeChunk } from '../../../src/log/store/block.ts';
+import { foundIdentity } from '../../../src/log/store/identity.ts';
+import { CHAIN_LINKS, everyNumber, groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { Rewriter } from '../../../src/log/offline/rewriter.ts';
 import { Log } from '../../../src/log/log.ts';
-import { type Pair, pairs, type Store } from '../../../src/log/store.ts';
-import { appendRange, frame, JOB, MAIN, optionsFor, temporaryDirectory } from '../fixtures.ts';
+import { type Pair, pairs, type Store } from '../../../src/log/store/store.ts';
+import {
+  appendRange,
+  frame,
+  JOB,
+  MAIN,
+  optionsFor,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
 
 test('a group that was quiet while others wrote tens of thousands of batches ends where its last block does', async () => {
   const directory = await temporaryDirectory();

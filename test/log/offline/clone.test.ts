@@ -5,7 +5,13 @@ import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { cloneStopped } from '../../../src/log/offline/clone.ts';
 import { Log } from '../../../src/log/log.ts';
-import { appendRange, MAIN, openedLog, optionsFor, temporaryDirectory } from '../fixtures.ts';
+import {
+  appendRange,
+  MAIN,
+  openedLog,
+  optionsFor,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
 
 const nobodyRuns = (): boolean => false;
 

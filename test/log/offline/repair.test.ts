@@ -2,15 +2,15 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { decodeBlock } from '../../../src/log/block.ts';
-import { placeOf } from '../../../src/log/interleaving.ts';
+import { decodeBlock } from '../../../src/log/store/block.ts';
+import { placeOf } from '../../../src/log/leveldb/interleaving.ts';
 import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
-import { openStore } from '../../../src/log/open-store.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { Log } from '../../../src/log/log.ts';
-import { everyNumber, groupKeys, linkKey, numbered } from '../../../src/log/keys.ts';
+import { everyNumber, groupKeys, linkKey, numbered } from '../../../src/log/store/keys.ts';
 import { type RepairRecord, repairLog } from '../../../src/log/offline/repair.ts';
-import { encodeOutcomePage, GENESIS_DIGEST } from '../../../src/log/outcome-page.ts';
-import type { Store } from '../../../src/log/store.ts';
+import { encodeOutcomePage, GENESIS_DIGEST } from '../../../src/log/format/outcome-page.ts';
+import type { Store } from '../../../src/log/store/store.ts';
 import {
   killedCopy,
   appendRange,
@@ -21,7 +21,7 @@ import {
   openedLog,
   optionsFor,
   temporaryDirectory,
-} from '../fixtures.ts';
+} from '../../support/log/fixtures.ts';
 
 const BLOCK = groupKeys(MAIN).block;
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Chunk } from '../../src/log/block.ts';
-import { RecentBlocks, Window } from '../../src/log/window.ts';
+import type { Chunk } from '../../../src/log/store/block.ts';
+import { RecentBlocks, Window } from '../../../src/log/read/block-cache.ts';
 
 const block = (first: number, last: number, bytes = 10): Chunk => ({
   first,

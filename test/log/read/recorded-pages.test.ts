@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { groupKeys, numbered } from '../../src/log/keys.ts';
-import { openStore } from '../../src/log/open-store.ts';
-import { RecordedPages } from '../../src/log/recorded-pages.ts';
-import { JOB, MAIN, temporaryDirectory } from './fixtures.ts';
-import { MemoryStore } from './memory-store.ts';
+import { groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import { RecordedPages } from '../../../src/log/read/recorded-pages.ts';
+import { JOB, MAIN, temporaryDirectory } from '../../support/log/fixtures.ts';
+import { MemoryStore } from '../../support/log/memory-store.ts';
 
 const PREFIX = groupKeys(MAIN).page;
 const contentOf = (page: number): Buffer => Buffer.from(`page ${page}`);

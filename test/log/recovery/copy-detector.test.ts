@@ -2,8 +2,8 @@
 import { cp, link, mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { markPlace, originOf } from '../../src/log/place-mark.ts';
-import { temporaryDirectory } from './fixtures.ts';
+import { markPlace, originOf } from '../../../src/log/recovery/copy-detector.ts';
+import { temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const storeId = 'store-1';
 let folder: string;

@@ -2,10 +2,10 @@
 import { copyFile, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { openStore } from '../../src/log/open-store.ts';
-import { Log } from '../../src/log/log.ts';
-import { type ScanBounds, scanStore } from '../../src/log/leveldb/scanner.ts';
-import { pairs } from '../../src/log/store.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import { Log } from '../../../src/log/log.ts';
+import { type ScanBounds, scanStore } from '../../../src/log/leveldb/scanner.ts';
+import { pairs } from '../../../src/log/store/store.ts';
 import {
   frame,
   framesOf,
@@ -14,7 +14,7 @@ import {
   openedLog,
   optionsFor,
   temporaryDirectory,
-} from './fixtures.ts';
+} from '../../support/log/fixtures.ts';
 
 const ENTRIES = 60;
 

@@ -1,13 +1,13 @@
 import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { examine } from '../../src/log/examining.ts';
-import type { LogFault } from '../../src/log/fault.ts';
-import { GroupLogs } from '../../src/log/group-log.ts';
-import { groupKeys, numbered, numberedRange } from '../../src/log/keys.ts';
-import { openStore } from '../../src/log/open-store.ts';
-import { Log } from '../../src/log/log.ts';
-import { recoverGroups } from '../../src/log/recovery.ts';
+import { examine } from '../../../src/log/recovery/store-check.ts';
+import type { LogFault } from '../../../src/log/format/fault.ts';
+import { GroupLogs } from '../../../src/log/read/group-log.ts';
+import { groupKeys, numbered, numberedRange } from '../../../src/log/store/keys.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import { Log } from '../../../src/log/log.ts';
+import { recoverGroups } from '../../../src/log/recovery/recovery.ts';
 import {
   allSetAside,
   DAMAGE_FILE,
@@ -16,9 +16,15 @@ import {
   SET_ASIDE_MAX,
   setAside,
   unmark,
-} from '../../src/log/set-aside.ts';
-import { blocksBetween } from '../../src/log/stored-blocks.ts';
-import { frame, framesOf, MAIN, optionsFor, temporaryDirectory } from './fixtures.ts';
+} from '../../../src/log/recovery/quarantine.ts';
+import { blocksBetween } from '../../../src/log/read/stored-blocks.ts';
+import {
+  frame,
+  framesOf,
+  MAIN,
+  optionsFor,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
 
 const DAMAGE = { found_at: Date.UTC(2026, 10, 20, 16, 0, 0), reason: 'a bit was flipped' };
 

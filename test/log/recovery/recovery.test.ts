@@ -1,11 +1,18 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { FORMAT_VERSION } from '../../src/log/identity.ts';
-import { sealed } from '../../src/log/sealed-value.ts';
-import { IDENTITY_KEY } from '../../src/log/keys.ts';
-import { Log } from '../../src/log/log.ts';
-import { appendRange, JOB, MAIN, openedLog, optionsFor, temporaryDirectory } from './fixtures.ts';
-import { type Contents, memoryStore } from './memory-store.ts';
+import { FORMAT_VERSION } from '../../../src/log/store/identity.ts';
+import { sealed } from '../../../src/log/format/checked-value.ts';
+import { IDENTITY_KEY } from '../../../src/log/store/keys.ts';
+import { Log } from '../../../src/log/log.ts';
+import {
+  appendRange,
+  JOB,
+  MAIN,
+  openedLog,
+  optionsFor,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
+import { type Contents, memoryStore } from '../../support/log/memory-store.ts';
 
 const saved = (term: number): Parameters<Log['saveHardState']>[1] => ({
   term,

@@ -1,9 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { retention as setting } from '../../src/config/values.ts';
-import type { Log } from '../../src/log/log.ts';
-import { retainedFrom, type Retention } from '../../src/log/retention.ts';
-import { appendRange, frame, MAIN, openedLog, temporaryDirectory } from './fixtures.ts';
-import { memoryStore } from './memory-store.ts';
+import { retention as setting } from '../../../src/config/values.ts';
+import type { Log } from '../../../src/log/log.ts';
+import { retainedFrom, type Retention } from '../../../src/log/snapshots/retention.ts';
+import {
+  appendRange,
+  frame,
+  MAIN,
+  openedLog,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
+import { memoryStore } from '../../support/log/memory-store.ts';
 
 describe('a retention policy', () => {
   test.each<[string, Retention]>([

@@ -3,11 +3,11 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { faultOf } from '../../src/log/fault.ts';
-import { fileSystem } from '../../src/log/files.ts';
-import { groupBytes } from '../../src/log/group.ts';
-import { groupDirectory, SnapshotStore } from '../../src/log/snapshot-file.ts';
-import { JOB, MAIN, openedLog, temporaryDirectory } from './fixtures.ts';
+import { faultOf } from '../../../src/log/format/fault.ts';
+import { fileSystem } from '../../../src/log/store/files.ts';
+import { groupBytes } from '../../../src/log/format/group.ts';
+import { groupDirectory, SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
+import { JOB, MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 async function written(
   snapshots: SnapshotStore,

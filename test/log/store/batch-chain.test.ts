@@ -1,11 +1,16 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { CHAIN_START, type ChainEnd, decodeLink, nextLink } from '../../src/log/batch-chain.ts';
-import { readChain, touchKey } from '../../src/log/chain-reading.ts';
-import { groupBytes } from '../../src/log/group.ts';
-import { CHAIN_LINKS, linkKey } from '../../src/log/keys.ts';
-import { JOB, MAIN } from './fixtures.ts';
-import { MemoryStore } from './memory-store.ts';
+import {
+  CHAIN_START,
+  type ChainEnd,
+  decodeLink,
+  nextLink,
+} from '../../../src/log/store/batch-chain.ts';
+import { readChain, touchKey } from '../../../src/log/recovery/chain-check.ts';
+import { groupBytes } from '../../../src/log/format/group.ts';
+import { CHAIN_LINKS, linkKey } from '../../../src/log/store/keys.ts';
+import { JOB, MAIN } from '../../support/log/fixtures.ts';
+import { MemoryStore } from '../../support/log/memory-store.ts';
 
 const touched = (last: number, hardState = 0): Parameters<typeof nextLink>[1][number] => ({
   group: groupBytes(MAIN),

@@ -11,10 +11,10 @@ import {
   lastPlace,
   pieces,
   slice,
-} from '../../src/log/block.ts';
-import { groupKeys, numbered } from '../../src/log/keys.ts';
-import { splitFrames } from '../../src/log/split-frames.ts';
-import { frame, JOB, MAIN } from './fixtures.ts';
+} from '../../../src/log/store/block.ts';
+import { groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { splitFrames } from '../../../src/log/format/split-frames.ts';
+import { frame, JOB, MAIN } from '../../support/log/fixtures.ts';
 
 const keys = groupKeys(MAIN);
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type GroupId, groupBytes, groupName, readGroup } from '../../src/log/group.ts';
+import { type GroupId, groupBytes, groupName, readGroup } from '../../../src/log/format/group.ts';
 import {
   CHAIN_LINKS,
   everyGroup,
@@ -11,8 +11,8 @@ import {
   linkKey,
   numbered,
   numberOf,
-} from '../../src/log/keys.ts';
-import { JOB, MAIN } from './fixtures.ts';
+} from '../../../src/log/store/keys.ts';
+import { JOB, MAIN } from '../../support/log/fixtures.ts';
 
 const anyGroup: fc.Arbitrary<GroupId> = fc.record({
   id: fc.string({ unit: 'binary', minLength: 1, maxLength: 60 }),

@@ -2,15 +2,15 @@
 import { cp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { Archive } from '../../src/log/offline/archive.ts';
-import { examine } from '../../src/log/examining.ts';
-import { type Files, fileSystem } from '../../src/log/files.ts';
-import { Log } from '../../src/log/log.ts';
+import { Archive } from '../../../src/log/offline/archive.ts';
+import { examine } from '../../../src/log/recovery/store-check.ts';
+import { type Files, fileSystem } from '../../../src/log/store/files.ts';
+import { Log } from '../../../src/log/log.ts';
 import {
   assertNothingGone,
   LastBatchMarker,
   lastBatchFile,
-} from '../../src/log/last-batch-marker.ts';
+} from '../../../src/log/store/last-batch-marker.ts';
 import {
   appendRange,
   CountingClock,
@@ -19,7 +19,7 @@ import {
   openedLog,
   optionsFor,
   temporaryDirectory,
-} from './fixtures.ts';
+} from '../../support/log/fixtures.ts';
 
 const ENTRIES = 20;
 const GONE =

@@ -1,6 +1,6 @@
 /** What every store promises. One call in each implementation's test. */
 import { describe, expect, test } from 'vitest';
-import { type Pair, pairs, type Store } from '../../src/log/store.ts';
+import { type Pair, pairs, type Store } from '../../../src/log/store/store.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const range = (from: string, to: string): { from: Buffer; to: Buffer } => ({

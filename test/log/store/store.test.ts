@@ -1,8 +1,8 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { LevelStore } from '../../src/log/leveldb/level-store.ts';
-import { openStore } from '../../src/log/open-store.ts';
-import { temporaryDirectory } from './fixtures.ts';
-import { MemoryStore } from './memory-store.ts';
+import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import { temporaryDirectory } from '../../support/log/fixtures.ts';
+import { MemoryStore } from '../../support/log/memory-store.ts';
 import { storeContract } from './store-contract.ts';
 
 describe('in memory', () => {

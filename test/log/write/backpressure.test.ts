@@ -5,8 +5,8 @@ import {
   QUEUE_BYTES_MAX,
   QUEUE_ENTRIES_MAX,
   worse,
-} from '../../src/log/backpressure.ts';
-import { TRAFFIC } from '../../src/log/traffic.ts';
+} from '../../../src/log/write/backpressure.ts';
+import { TRAFFIC } from '../../../src/log/format/traffic.ts';
 
 const SHARED = QUEUE_ENTRIES_MAX * 0.9;
 

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Chunk } from '../../src/log/block.ts';
-import { Compacted } from '../../src/log/fault.ts';
-import { Log } from '../../src/log/log.ts';
-import { encodeOutcomePage, GENESIS_DIGEST } from '../../src/log/outcome-page.ts';
-import { Settlement } from '../../src/log/work.ts';
+import type { Chunk } from '../../../src/log/store/block.ts';
+import { Compacted } from '../../../src/log/format/fault.ts';
+import { Log } from '../../../src/log/log.ts';
+import { encodeOutcomePage, GENESIS_DIGEST } from '../../../src/log/format/outcome-page.ts';
+import { Settlement } from '../../../src/log/write/work.ts';
 import {
   appendRange,
   frame,
@@ -14,8 +14,8 @@ import {
   openedLog,
   optionsFor,
   temporaryDirectory,
-} from './fixtures.ts';
-import { type Contents, memoryStore } from './memory-store.ts';
+} from '../../support/log/fixtures.ts';
+import { type Contents, memoryStore } from '../../support/log/memory-store.ts';
 
 const anyPage = (page: number): Buffer =>
   encodeOutcomePage({ page, outcomes: [Buffer.of(page)], previousDigest: GENESIS_DIGEST });

@@ -3,12 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { everyNumber, groupKeys, numbered } from '../../src/log/keys.ts';
-import { Log } from '../../src/log/log.ts';
-import { Reclaimer } from '../../src/log/reclaimer.ts';
-import type { Range } from '../../src/log/store.ts';
-import { frame, optionsFor, temporaryDirectory } from './fixtures.ts';
-import { memoryStore } from './memory-store.ts';
+import { everyNumber, groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { Log } from '../../../src/log/log.ts';
+import { Reclaimer } from '../../../src/log/write/reclaimer.ts';
+import type { Range } from '../../../src/log/store/store.ts';
+import { frame, optionsFor, temporaryDirectory } from '../../support/log/fixtures.ts';
+import { memoryStore } from '../../support/log/memory-store.ts';
 
 const MIB = 1024 * 1024;
 const job = (number: number) => ({ id: `job/${100 + number}`, incarnation: 1 });

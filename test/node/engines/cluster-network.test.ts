@@ -3,15 +3,15 @@ import { performance } from 'node:perf_hooks';
 import { setImmediate as turn, setTimeout as rest } from 'node:timers/promises';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
-import { startNetwork } from '../../src/node/cluster-network.ts';
-import { timingOf } from '../../src/protocols/raft/timing.ts';
-import type { ClusterConfig } from '../../src/config/cluster.ts';
-import { loadConfig } from '../../src/config/config.ts';
-import { StallAdjustedClock } from '../../src/protocols/stall-adjusted-clock.ts';
-import { TickScheduler } from '../../src/protocols/raft/tick-scheduler.ts';
-import { TimerWheel } from '../../src/protocols/timer-wheel.ts';
-import { yieldTurn } from '../../src/node/real-clock.ts';
-import { VirtualClock } from '../protocols/virtual-clock.ts';
+import { startNetwork } from '../../../src/node/engines/cluster-network.ts';
+import { timingOf } from '../../../src/protocols/raft/timing.ts';
+import type { ClusterConfig } from '../../../src/config/cluster.ts';
+import { loadConfig } from '../../../src/config/config.ts';
+import { StallAdjustedClock } from '../../../src/base/stall-adjusted-clock.ts';
+import { TickScheduler } from '../../../src/protocols/raft/tick-scheduler.ts';
+import { TimerWheel } from '../../../src/base/timer-wheel.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const TICK_MS = 1_000;
 

@@ -8,9 +8,9 @@ import {
   mustJoin,
   repairsFromOthers,
   toBeJoined,
-} from '../../src/node/known-peers.ts';
-import { type Member, type Members, NO_MEMBERS } from '../../src/log/members.ts';
-import { temporaryDirectory } from '../log/fixtures.ts';
+} from '../../../src/node/engines/known-peers.ts';
+import { type Member, type Members, NO_MEMBERS } from '../../../src/log/format/members.ts';
+import { temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const ALONE = { repairsFromPeers: true, peers: [], join: [] };
 

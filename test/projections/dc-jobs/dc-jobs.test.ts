@@ -19,7 +19,7 @@ import {
   WORKFLOWS_MAX,
 } from '../../../src/projections/dc-jobs/dc-job-table.ts';
 import { JOB_STATUSES, type JobStatus } from '../../../src/projections/jobs/job-states.ts';
-import { World } from '../world.ts';
+import { World } from '../../support/projections/world.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const JOB = { job_id: 'j' };

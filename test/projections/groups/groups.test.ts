@@ -7,7 +7,7 @@ import {
 } from '../../../src/projections/groups/group-table.ts';
 import { SEALED_LOGS, sealedLogNamed } from '../../../src/projections/groups/sealed-logs.ts';
 import { GROUP_SUMMARIES } from '../../../src/projections/groups/summaries.ts';
-import { World } from '../world.ts';
+import { World } from '../../support/projections/world.ts';
 
 const ROOT = 'a'.repeat(64);
 const MEMBERS = ['n1', 'n2', 'n3'].map((id) => ({ id, store: `s-${id}`, addresses: [`${id}:1`] }));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { sealOf } from '../../../src/projections/groups/seal.ts';
 import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
-import { World } from '../world.ts';
+import { World } from '../../support/projections/world.ts';
 
 const LOCK = { name: 'door', owner: 'ann', ttl_seconds: 5 };
 

@@ -1,9 +1,9 @@
 /** A log in memory, as a machine recorded it: evidence without a disk. */
-import { NO_MEMBERS } from '../../../src/log/members.ts';
-import { type Command, encodeCommand } from '../../../src/log/command.ts';
-import { type Place, sealFrame } from '../../../src/log/frame.ts';
-import type { SeenEntry, Sighting } from '../../../src/log/sighting.ts';
-import { decodeEntry } from '../../../src/log/command.ts';
+import { NO_MEMBERS } from '../../../src/log/format/members.ts';
+import { type Command, encodeCommand } from '../../../src/log/format/command.ts';
+import { type Place, sealFrame } from '../../../src/log/format/frame.ts';
+import type { SeenEntry, Sighting } from '../../../src/log/format/audit-record.ts';
+import { decodeEntry } from '../../../src/log/format/command.ts';
 import type { Evidence, SnapshotEvidence } from '../../../src/projections/history/evidence.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';

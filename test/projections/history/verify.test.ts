@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { decodeEntry, packr } from '../../../src/log/command.ts';
-import { sealFrame } from '../../../src/log/frame.ts';
-import type { SeenEntry, Sighting } from '../../../src/log/sighting.ts';
+import { decodeEntry, packr } from '../../../src/log/format/command.ts';
+import { sealFrame } from '../../../src/log/format/frame.ts';
+import type { SeenEntry, Sighting } from '../../../src/log/format/audit-record.ts';
 import { type Evidence, FINDINGS_MAX } from '../../../src/projections/history/evidence.ts';
 import { replay, type ReplayOptions } from '../../../src/projections/history/replay.ts';
 import { survey } from '../../../src/projections/history/survey.ts';

@@ -1,10 +1,10 @@
 /** The commands of gates and managers are the same in every kind of group, and so is what follows from a death. */
 import { expect, test } from 'vitest';
-import { holdersIn } from '../../../src/projections/jobs/gone-holders.ts';
+import { holdersIn } from '../../../src/projections/groups/gone-holders.ts';
 import { cutSnapshot, encodeSnapshot } from '../../../src/projections/machine/snapshot.ts';
-import { NO_MEMBERS } from '../../../src/log/members.ts';
+import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { projectionsOf } from '../../../src/projections/registry.ts';
-import { World } from '../world.ts';
+import { World } from '../../support/projections/world.ts';
 
 const COMMANDS =
   `create_job track_remote_job complete_job register_workflow register_sub_workflow update_workflow_progress

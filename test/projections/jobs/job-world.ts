@@ -1,6 +1,6 @@
 /** A world with words for jobs: what the tests of this folder say most. */
 import { dcManager, type JobView, jobView } from '../../../src/projections/jobs/job-queries.ts';
-import { World } from '../world.ts';
+import { World } from '../../support/projections/world.ts';
 
 export class JobWorld extends World {
   constructor(rules?: number) {

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { SlotMark } from '../../../src/log/command.ts';
+import type { SlotMark } from '../../../src/base/session-key.ts';
 import {
   CLIENT_IDLE_MS,
   CLIENT_SESSIONS,
@@ -11,7 +11,7 @@ import { rules } from '../../../src/projections/machine/rules.ts';
 import { KEY_WINDOW_MS, KEYS, sessions } from '../../../src/projections/machine/sessions.ts';
 import { cutSnapshot } from '../../../src/projections/machine/snapshot.ts';
 import { encoded, restoredFrom } from '../chronicle.ts';
-import { tally, TALLIES } from '../tally.ts';
+import { tally, TALLIES } from '../../support/projections/tally.ts';
 import { stateOf, Timeline } from '../timeline.ts';
 
 const PROJECTIONS = [rules, sessions, tally];

@@ -1,14 +1,14 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { packr } from '../../../src/log/command.ts';
-import { decodeOutcomePage, PAGE_ENTRIES } from '../../../src/log/outcome-page.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import { decodeOutcomePage, PAGE_ENTRIES } from '../../../src/log/format/outcome-page.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import { TOKEN_EPOCH } from '../../../src/projections/machine/token.ts';
 import type { Outcome } from '../../../src/projections/machine/outcome.ts';
 import { command, projection } from '../../../src/projections/machine/projection.ts';
 import { rules } from '../../../src/projections/machine/rules.ts';
 import { sessions } from '../../../src/projections/machine/sessions.ts';
-import { DEFECTS, tally, TALLIES } from '../tally.ts';
+import { DEFECTS, tally, TALLIES } from '../../support/projections/tally.ts';
 import { expectDerivedFromRows, START, stateOf, Timeline } from '../timeline.ts';
 
 const PROJECTIONS = [rules, sessions, tally];

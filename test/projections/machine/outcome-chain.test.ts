@@ -7,7 +7,7 @@ import {
   GENESIS_DIGEST,
   PAGE_ENTRIES,
   pageDigest,
-} from '../../../src/log/outcome-page.ts';
+} from '../../../src/log/format/outcome-page.ts';
 import {
   CHAIN_WINDOW_BYTES,
   OutcomeChain,

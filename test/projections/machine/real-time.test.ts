@@ -5,7 +5,7 @@ import { clockCorrection, realTime } from '../../../src/projections/machine/real
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
-import { VirtualClock } from '../../protocols/virtual-clock.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 import { Timeline } from '../timeline.ts';
 
 const HOUR = 3_600_000;

@@ -8,7 +8,7 @@ import {
   STATE_ROOTS,
 } from '../../../src/projections/machine/rules.ts';
 import { sessions } from '../../../src/projections/machine/sessions.ts';
-import { tally, TALLIES } from '../tally.ts';
+import { tally, TALLIES } from '../../support/projections/tally.ts';
 import { stateOf, Timeline } from '../timeline.ts';
 
 const PROJECTIONS = [rules, sessions, tally];

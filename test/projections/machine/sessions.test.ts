@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { RetryMark } from '../../../src/log/command.ts';
+import type { RetryMark } from '../../../src/log/format/command.ts';
 import type { Outcome, RefusalCode } from '../../../src/projections/machine/outcome.ts';
 import { rules } from '../../../src/projections/machine/rules.ts';
 import {
@@ -15,7 +15,7 @@ import {
 } from '../../../src/projections/machine/sessions.ts';
 import { cutSnapshot } from '../../../src/projections/machine/snapshot.ts';
 import { encoded, restoredFrom } from '../chronicle.ts';
-import { tally, TALLIES } from '../tally.ts';
+import { tally, TALLIES } from '../../support/projections/tally.ts';
 import { expectDerivedFromRows, stateOf, Timeline } from '../timeline.ts';
 
 const PROJECTIONS = [rules, sessions, tally];

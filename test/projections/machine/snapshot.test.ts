@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import { NO_MEMBERS } from '../../../src/log/members.ts';
+import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { open } from 'node:fs/promises';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
-import { SnapshotStore } from '../../../src/log/snapshot-file.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import { SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
@@ -17,9 +17,9 @@ import {
   SnapshotUnusable,
 } from '../../../src/projections/machine/snapshot.ts';
 import { WORK_ITEM } from '../../../src/projections/work-queue/work-item.ts';
-import { MAIN, temporaryDirectory } from '../../log/fixtures.ts';
+import { MAIN, temporaryDirectory } from '../../support/log/fixtures.ts';
 import { Chronicle, encoded, inPieces, knowledgeOf, restoredFrom } from '../chronicle.ts';
-import { tally } from '../tally.ts';
+import { tally } from '../../support/projections/tally.ts';
 
 const OPTIONS = { projections: MAIN_PROJECTIONS };
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Outcome } from '../../../src/projections/machine/outcome.ts';
 import { decodeOutcome } from '../../../src/projections/machine/stored-outcome.ts';
-import { World } from '../world.ts';
+import { World } from '../../support/projections/world.ts';
 
 const TEXT = 'x'.repeat(100_000);
 

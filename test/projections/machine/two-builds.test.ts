@@ -17,7 +17,7 @@ import {
   encodeSnapshot,
   restoreSnapshot,
 } from '../../../src/projections/machine/snapshot.ts';
-import type { TableDefinition } from '../../../src/projections/machine/table.ts';
+import type { TableDefinition } from '../../../src/projections/tables/table.ts';
 import { stateOf, Timeline } from '../timeline.ts';
 
 interface NoteRow {

@@ -4,8 +4,8 @@ import { datacenters } from '../../../src/projections/nodes/datacenters.ts';
 import { listNodes, nodeView } from '../../../src/projections/nodes/node-queries.ts';
 import { NODES, NODES_MAX } from '../../../src/projections/nodes/node-table.ts';
 import { claimable } from '../../../src/projections/work-queue/claiming.ts';
-import { CLAIM_FILTER } from '../../../src/projections/work-queue/work-item.ts';
-import { QueueWorld } from '../work-queue/queue-world.ts';
+import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 class Fleet extends QueueWorld {
   constructor(...ids: readonly string[]) {

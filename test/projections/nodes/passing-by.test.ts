@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ASSIGNMENTS } from '../../../src/projections/assignments/assignment-table.ts';
 import { explainPlacement, PLACEMENTS } from '../../../src/projections/assignments/placement.ts';
 import { PASSED_BY, PASSED_BY_MS } from '../../../src/projections/work-queue/passing-by.ts';
-import { QueueWorld } from '../work-queue/queue-world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const WORKER = { worker: {}, reports: true, cpu_milli: 8000, memory_mib: 8000 };
 

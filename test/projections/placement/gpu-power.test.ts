@@ -4,9 +4,9 @@ import {
   gpuPower,
   gpusWanted,
   UNKNOWN_POWER_MILLI,
-} from '../../src/projections/gpu-power.ts';
-import { WORK } from '../../src/projections/work-queue/work-table.ts';
-import { World } from './world.ts';
+} from '../../../src/projections/placement/gpu-power.ts';
+import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { World } from '../../support/projections/world.ts';
 
 const power = (model: string, world = new World()): number => gpuPower(world.tables, model);
 

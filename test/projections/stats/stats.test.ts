@@ -5,7 +5,7 @@ import { Measuring } from '../../../src/client/measuring.ts';
 import { statsSteps } from '../../../src/projections/stats/stat-queries.ts';
 import { STATS_WINDOWS, WINDOWS_MAX } from '../../../src/projections/stats/stats.ts';
 import { runs } from '../../property-runs.ts';
-import { World } from '../world.ts';
+import { World } from '../../support/projections/world.ts';
 
 class Measured extends World {
   isLeaderless = false;

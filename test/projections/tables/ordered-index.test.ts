@@ -7,7 +7,7 @@ import {
   distinct,
   type IndexKey,
   OrderedIndex,
-} from '../../../src/projections/machine/ordered-index.ts';
+} from '../../../src/projections/tables/ordered-index.ts';
 
 /** One row after another, each with a tuple that its key ends. */
 function indexOf(...keys: readonly IndexKey[]): OrderedIndex {

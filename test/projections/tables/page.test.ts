@@ -4,8 +4,8 @@ import {
   PAGE_BYTES_MAX,
   PAGE_ROWS_MAX,
   pageOfRows,
-} from '../../../src/projections/machine/page.ts';
-import { Table } from '../../../src/projections/machine/table.ts';
+} from '../../../src/projections/tables/page.ts';
+import { Table } from '../../../src/projections/tables/table.ts';
 
 interface Book {
   readonly id: string;

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { PartitionedTuples } from '../../../src/projections/machine/partitioned-tuples.ts';
-import { SortedTuples } from '../../../src/projections/machine/sorted-tuples.ts';
+import { PartitionedTuples } from '../../../src/projections/tables/partitioned-tuples.ts';
+import { SortedTuples } from '../../../src/projections/tables/sorted-tuples.ts';
 
 const step = fc.record({
   act: fc.constantFrom('add', 'add', 'delete'),

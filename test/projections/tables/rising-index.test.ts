@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { AFTER_TEXT, OrderedIndex } from '../../../src/projections/machine/ordered-index.ts';
-import { Table, type TableDefinition } from '../../../src/projections/machine/table.ts';
-import { UndoRing } from '../../../src/projections/machine/undo-ring.ts';
+import { AFTER_TEXT, OrderedIndex } from '../../../src/projections/tables/ordered-index.ts';
+import { Table, type TableDefinition } from '../../../src/projections/tables/table.ts';
+import { UndoRing } from '../../../src/projections/tables/undo-ring.ts';
 
 interface Lease {
   readonly id: string;

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { bytesOf } from '../../../src/projections/machine/row-bytes.ts';
-import { Table, type TableDefinition } from '../../../src/projections/machine/table.ts';
+import { bytesOf } from '../../../src/projections/tables/row-bytes.ts';
+import { Table, type TableDefinition } from '../../../src/projections/tables/table.ts';
 import { runs } from '../../property-runs.ts';
 
 interface Note {

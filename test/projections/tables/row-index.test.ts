@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Table, type TableDefinition } from '../../../src/projections/machine/table.ts';
-import { UndoRing } from '../../../src/projections/machine/undo-ring.ts';
+import { Table, type TableDefinition } from '../../../src/projections/tables/table.ts';
+import { UndoRing } from '../../../src/projections/tables/undo-ring.ts';
 
 interface Boat {
   readonly id: string;

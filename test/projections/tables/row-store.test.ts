@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { KeptRows, type Packing } from '../../../src/projections/machine/kept-rows.ts';
-import { Table, type TableDefinition } from '../../../src/projections/machine/table.ts';
-import { UndoRing } from '../../../src/projections/machine/undo-ring.ts';
+import { KeptRows, type Packing } from '../../../src/projections/tables/row-store.ts';
+import { Table, type TableDefinition } from '../../../src/projections/tables/table.ts';
+import { UndoRing } from '../../../src/projections/tables/undo-ring.ts';
 
 interface Parcel {
   readonly id: string;

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type Keyed, sortInSlices } from '../../../src/projections/machine/slice-sort.ts';
+import { type Keyed, sortInSlices } from '../../../src/projections/tables/slice-sort.ts';
 
 interface Item {
   readonly key: string;

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { compareKeys } from '../../../src/projections/machine/ordered-index.ts';
+import { compareKeys } from '../../../src/projections/tables/ordered-index.ts';
 import {
   BLOCK_TUPLES,
   SortedTuples,
   type Tuple,
-} from '../../../src/projections/machine/sorted-tuples.ts';
+} from '../../../src/projections/tables/sorted-tuples.ts';
 
 function tuplesOf(count: number): Tuple[] {
   return Array.from({ length: count }, (_, number) => [number, `k${number}`]);

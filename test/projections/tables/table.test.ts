@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Table, type TableDefinition } from '../../../src/projections/machine/table.ts';
+import { Table, type TableDefinition } from '../../../src/projections/tables/table.ts';
 import { Tables } from '../../../src/projections/machine/tables.ts';
-import { UndoRing } from '../../../src/projections/machine/undo-ring.ts';
+import { UndoRing } from '../../../src/projections/tables/undo-ring.ts';
 
 interface Parcel {
   readonly id: string;

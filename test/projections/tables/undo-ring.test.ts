@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Table, type TableDefinition } from '../../../src/projections/machine/table.ts';
-import { UndoRing, weightOf } from '../../../src/projections/machine/undo-ring.ts';
+import { Table, type TableDefinition } from '../../../src/projections/tables/table.ts';
+import { UndoRing, weightOf } from '../../../src/projections/tables/undo-ring.ts';
 
 interface Light {
   readonly id: string;

@@ -6,7 +6,7 @@ import {
 } from '../../../src/projections/training/training-table.ts';
 import { OUTBOX } from '../../../src/projections/webhooks/outbox.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
-import { DAWN, rowsOf, World } from '../world.ts';
+import { DAWN, rowsOf, World } from '../../support/projections/world.ts';
 
 const HOUR = 3_600_000;
 const config = 'hex8';

@@ -8,7 +8,7 @@ import {
 } from '../../../src/projections/webhooks/outbox.ts';
 import { webhookView } from '../../../src/projections/webhooks/webhook-queries.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
-import { World } from '../world.ts';
+import { World } from '../../support/projections/world.ts';
 
 const url = 'https://hooks.example';
 

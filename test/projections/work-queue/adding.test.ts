@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { DEPENDENTS_MAX } from '../../../src/projections/work-queue/dependencies.ts';
 import { QUEUES_MAX } from '../../../src/projections/work-queue/queues.ts';
 import { WORK_ITEM } from '../../../src/projections/work-queue/work-item.ts';
-import { DAWN } from '../world.ts';
-import { QueueWorld } from './queue-world.ts';
+import { DAWN } from '../../support/projections/world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 describe('add_work', () => {
   test('fills in what the caller leaves out', () => {

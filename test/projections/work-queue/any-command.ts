@@ -2,8 +2,8 @@
 import * as fc from 'fast-check';
 import type { Outcome } from '../../../src/projections/machine/outcome.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
-import { DAWN } from '../world.ts';
-import type { QueueWorld } from './queue-world.ts';
+import { DAWN } from '../../support/projections/world.ts';
+import type { QueueWorld } from '../../support/projections/queue-world.ts';
 
 /** What is done to a world; undefined where it is no command. */
 export type Step = (world: QueueWorld) => Outcome | undefined;

@@ -1,16 +1,16 @@
 /** Claim order, said a second time: sort everything, take the first, begin again. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { gpuNames, gpuPower, gpusWanted } from '../../../src/projections/gpu-power.ts';
+import { gpuNames, gpuPower, gpusWanted } from '../../../src/projections/placement/gpu-power.ts';
 import { claimable } from '../../../src/projections/work-queue/claiming.ts';
 import { TURNS } from '../../../src/projections/work-queue/turns.ts';
 import { rulesInForce } from '../../../src/projections/machine/rules.ts';
 import { LANES } from '../../../src/projections/work-queue/lanes.ts';
 import { QUEUES } from '../../../src/projections/work-queue/queues.ts';
-import { CLAIM_FILTER, type ClaimFilter } from '../../../src/projections/work-queue/work-item.ts';
+import { CLAIM_FILTER, type ClaimFilter } from '../../../src/projections/placement/claim-filter.ts';
 import { WORK, type WorkRow } from '../../../src/projections/work-queue/work-table.ts';
 import { anyFilter, anyItem, anySteps } from './any-command.ts';
-import { QueueWorld } from './queue-world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 import { runs } from '../../property-runs.ts';
 
 interface Left {

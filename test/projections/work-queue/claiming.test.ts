@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { claimable } from '../../../src/projections/work-queue/claiming.ts';
 import { LANES } from '../../../src/projections/work-queue/lanes.ts';
 import { claimerOf, mayHave } from '../../../src/projections/work-queue/shape.ts';
-import { CLAIM_FILTER } from '../../../src/projections/work-queue/work-item.ts';
-import { DAWN } from '../world.ts';
-import { QueueWorld } from './queue-world.ts';
+import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
+import { DAWN } from '../../support/projections/world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 describe('claim order', () => {
   test('is priority, then arrival', () => {

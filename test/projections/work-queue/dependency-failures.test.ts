@@ -6,10 +6,10 @@ import {
   noteGone,
   UNMEETABLE,
 } from '../../../src/projections/work-queue/dependency-failures.ts';
-import type { TableDefinition } from '../../../src/projections/machine/table.ts';
+import type { TableDefinition } from '../../../src/projections/tables/table.ts';
 import { Tables } from '../../../src/projections/machine/tables.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
-import { QueueWorld } from './queue-world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const HOUR_MS = 3_600_000;
 

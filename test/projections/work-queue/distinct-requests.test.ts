@@ -5,8 +5,8 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { claimable } from '../../../src/projections/work-queue/claiming.ts';
 import { ClaimSearch } from '../../../src/projections/work-queue/claim-search.ts';
-import { CLAIM_FILTER } from '../../../src/projections/work-queue/work-item.ts';
-import { QueueWorld } from './queue-world.ts';
+import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const WAITING = 20_000;
 const BATCH = 1_000;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { packEnded, unpackEnded } from '../../../src/projections/work-queue/ended-row.ts';
 import { NO_REQUIREMENTS } from '../../../src/projections/work-queue/work-item.ts';
 import { isEnded, WORK, type WorkRow } from '../../../src/projections/work-queue/work-table.ts';
-import { QueueWorld } from './queue-world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 function completed(columns: Record<string, unknown> = {}): WorkRow {
   const world = new QueueWorld().add('w', columns);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { GRACE_MS } from '../../../src/projections/machine/term-start.ts';
-import { DAWN } from '../world.ts';
-import { QueueWorld } from './queue-world.ts';
+import { DAWN } from '../../support/projections/world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 describe('a claim that is over', () => {
   test('I7: is announced, and the item offered again while attempts are left', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { backoffMs } from '../../../src/projections/work-queue/backoff.ts';
-import { DAWN } from '../world.ts';
-import { QueueWorld } from './queue-world.ts';
+import { DAWN } from '../../support/projections/world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const HELD_COMMANDS = ['start_work', 'complete_work', 'fail_work', 'release_work'] as const;
 

@@ -19,9 +19,9 @@ import {
   WORK,
   type WorkRow,
 } from '../../../src/projections/work-queue/work-table.ts';
-import { rowsOf } from '../world.ts';
+import { rowsOf } from '../../support/projections/world.ts';
 import { anySteps, type Step } from './any-command.ts';
-import { QueueWorld } from './queue-world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 import { runs } from '../../property-runs.ts';
 
 const RUNS = runs(200);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { queueView } from '../../../src/projections/work-queue/queries.ts';
-import { DAWN } from '../world.ts';
-import { QueueWorld } from './queue-world.ts';
+import { DAWN } from '../../support/projections/world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 describe('cancel_work', () => {
   test('ends an item that waits at once', () => {

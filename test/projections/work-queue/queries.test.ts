@@ -7,8 +7,8 @@ import {
   workStats,
   workView,
 } from '../../../src/projections/work-queue/queries.ts';
-import { DAWN } from '../world.ts';
-import { QueueWorld } from './queue-world.ts';
+import { DAWN } from '../../support/projections/world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 describe('the view of an item', () => {
   test('is of what is there', () => {

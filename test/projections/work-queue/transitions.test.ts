@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import type { RefusalCode } from '../../../src/projections/machine/outcome.ts';
 import type { Status } from '../../../src/projections/work-queue/work-table.ts';
-import { DAWN } from '../world.ts';
-import { QueueWorld } from './queue-world.ts';
+import { DAWN } from '../../support/projections/world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 /** Commands as the holder, or whoever may, would say them. */
 const COMMANDS = {

@@ -1,7 +1,7 @@
 /** What went wrong in the systems before this one. */
 import { describe, expect, test } from 'vitest';
 import { queueView } from '../../../src/projections/work-queue/queries.ts';
-import { QueueWorld } from './queue-world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 describe('late and stale words', () => {
   test('trap 10: an item that is completed cannot be failed', () => {

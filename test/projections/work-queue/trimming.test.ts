@@ -5,7 +5,7 @@ import {
   ENDED_MAX,
 } from '../../../src/projections/work-queue/ended-bounds.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
-import { QueueWorld } from './queue-world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const end = (world: QueueWorld, work_id: string) =>
   world.add(work_id).do('cancel_work', { work_id });

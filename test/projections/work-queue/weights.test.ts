@@ -1,7 +1,7 @@
 /** Items count by what they take in memory, whatever their form. */
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { NO_MEMBERS } from '../../../src/log/members.ts';
+import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import {
   cutSnapshot,
@@ -10,7 +10,7 @@ import {
 } from '../../../src/projections/machine/snapshot.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
 import { limited } from '../limited.ts';
-import { QueueWorld } from './queue-world.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const OBJECTS = { list: Array.from({ length: 1000 }, () => ({})) };
 const NAMES = Array.from({ length: 100 }, (_, at) => String(at).padEnd(128, 'x'));

@@ -7,13 +7,19 @@ import {
   GENESIS_DIGEST,
   PAGE_ENTRIES,
   pageDigest,
-} from '../../../src/log/outcome-page.ts';
-import { BackFilling } from '../../../src/protocols/raft/back-filling.ts';
+} from '../../../src/log/format/outcome-page.ts';
+import { BackFilling } from '../../../src/protocols/catch-up/backfill.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { HISTORY_TOPIC, historyTo } from '../../../src/protocols/raft/history-serving.ts';
-import { PAGE_TOPIC, sliceOfPage } from '../../../src/protocols/raft/long-page.ts';
-import { CountingClock, frame, MAIN, openedLog, temporaryDirectory } from '../../log/fixtures.ts';
-import { LocalNetworks } from './local-network.ts';
+import { HISTORY_TOPIC, historyTo } from '../../../src/protocols/catch-up/backfill-server.ts';
+import { PAGE_TOPIC, sliceOfPage } from '../../../src/protocols/catch-up/long-page.ts';
+import {
+  CountingClock,
+  frame,
+  MAIN,
+  openedLog,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
+import { LocalNetworks } from '../../support/protocols/local-network.ts';
 
 const OUTCOMES = Array.from({ length: PAGE_ENTRIES }, (_, at) => Buffer.from(`outcome ${at}`));
 /** Outcome pages, each going on from the one before it. */

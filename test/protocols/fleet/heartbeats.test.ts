@@ -1,11 +1,11 @@
 /** What silence, goodbyes and loads of nodes lead to in the log. Time is virtual, and the table `nodes` is the real one. */
 import { describe, expect, test } from 'vitest';
-import { type Heard, Fleet } from '../../../../src/protocols/membership/heartbeat/fleet.ts';
-import { PROCESSES_MAX } from '../../../../src/protocols/membership/heartbeat/process-signs.ts';
-import { type Report, REPORT } from '../../../../src/protocols/membership/heartbeat/report.ts';
-import { NODES } from '../../../../src/projections/nodes/node-table.ts';
-import { QueueWorld } from '../../../projections/work-queue/queue-world.ts';
-import { VirtualClock } from '../../virtual-clock.ts';
+import { type Heard, Fleet } from '../../../src/protocols/fleet/fleet.ts';
+import { PROCESSES_MAX } from '../../../src/protocols/fleet/process-signs.ts';
+import { type Report, REPORT } from '../../../src/protocols/fleet/report.ts';
+import { NODES } from '../../../src/projections/nodes/node-table.ts';
+import { QueueWorld } from '../../support/projections/queue-world.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const MINUTE = 60_000;
 

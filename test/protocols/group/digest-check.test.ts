@@ -1,7 +1,7 @@
 /** Nodes that compare what they decided: what each says, and who mends itself. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { Comparing, Divergence } from '../../../src/protocols/coordinator/comparing.ts';
-import { VirtualClock } from '../virtual-clock.ts';
+import { Comparing, Divergence } from '../../../src/protocols/group/digest-check.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const ROUND = 1_000;
 

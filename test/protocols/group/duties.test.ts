@@ -8,8 +8,8 @@ import {
   NOTHING_DUE,
 } from '../../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
-import { Duties } from '../../../src/protocols/coordinator/duties.ts';
-import { turns, VirtualClock } from '../virtual-clock.ts';
+import { Duties } from '../../../src/protocols/group/duties.ts';
+import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 
 const DUTY: Duty = { type: 'tidy', data: {} };
 

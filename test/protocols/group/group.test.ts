@@ -4,20 +4,20 @@ import {
   decodeOutcomePage,
   encodeOutcomePage,
   PAGE_ENTRIES,
-} from '../../../src/log/outcome-page.ts';
-import { packr } from '../../../src/log/command.ts';
+} from '../../../src/log/format/outcome-page.ts';
+import { packr } from '../../../src/log/format/command.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
 import { UpgradeRequired } from '../../../src/projections/machine/machine.ts';
 import { KEY_WINDOW_MS } from '../../../src/projections/machine/sessions.ts';
 import { claimable } from '../../../src/projections/work-queue/claiming.ts';
-import { CLAIM_FILTER } from '../../../src/projections/work-queue/work-item.ts';
+import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
-import { OutcomeDivergence } from '../../../src/protocols/coordinator/replayed-pages.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { MAIN, openedLog } from '../../log/fixtures.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
+import { OutcomeDivergence } from '../../../src/protocols/group/replayed-pages.ts';
+import { until } from '../../support/condition.ts';
+import { MAIN, openedLog } from '../../support/log/fixtures.ts';
 import { stateOf } from '../../projections/timeline.ts';
-import { turns } from '../virtual-clock.ts';
+import { turns } from '../../support/virtual-clock.ts';
 import {
   add,
   addMany,
@@ -29,7 +29,7 @@ import {
   replayedTo,
   sumOf,
   untilIn,
-} from './hosted-group.ts';
+} from '../../support/protocols/hosted-group.ts';
 
 /** To a version that this build does not know. */
 const RAISED = Array.from({ length: RULES_VERSION }, (_, place) => ({

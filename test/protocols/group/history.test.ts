@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
-import { Compacted } from '../../../src/log/fault.ts';
-import { placeOf } from '../../../src/log/frame.ts';
-import { KIND } from '../../../src/log/keys.ts';
-import { PAGE_ENTRIES } from '../../../src/log/outcome-page.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import { Compacted } from '../../../src/log/format/fault.ts';
+import { placeOf } from '../../../src/log/format/frame.ts';
+import { KIND } from '../../../src/log/store/keys.ts';
+import { PAGE_ENTRIES } from '../../../src/log/format/outcome-page.ts';
 import type { Log } from '../../../src/log/log.ts';
 import {
   History,
   type HistoryRange,
   type RecordedEntry,
-} from '../../../src/protocols/coordinator/history.ts';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
-import { framesOf, MAIN, openedLog } from '../../log/fixtures.ts';
-import { add, addMany, asked, hosted, memoryDisk } from './hosted-group.ts';
+} from '../../../src/protocols/group/history.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
+import { framesOf, MAIN, openedLog } from '../../support/log/fixtures.ts';
+import { add, addMany, asked, hosted, memoryDisk } from '../../support/protocols/hosted-group.ts';
 
 async function entriesOf(
   history: History,

@@ -1,10 +1,10 @@
 /** I8: one memory limit holds for all groups of a node. `npm run limits` fills real nodes. */
 import { expect, test } from 'vitest';
-import type { RetryMark } from '../../../src/log/command.ts';
-import { UNDO_LIMITS } from '../../../src/projections/machine/undo-ring.ts';
+import type { RetryMark } from '../../../src/log/format/command.ts';
+import { UNDO_LIMITS } from '../../../src/projections/tables/undo-ring.ts';
 import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
-import { ALWAYS_TAKEN, NodeMemory } from '../../../src/protocols/coordinator/node-memory.ts';
-import { World } from '../../projections/world.ts';
+import { ALWAYS_TAKEN, NodeMemory } from '../../../src/protocols/group/node-memory.ts';
+import { World } from '../../support/projections/world.ts';
 
 const LIMIT = 1_000_000;
 const submission = { text: 'x'.repeat(50_000) };

@@ -1,12 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { decodeEntry } from '../../../src/log/command.ts';
+import { decodeEntry } from '../../../src/log/format/command.ts';
 import type { Outcome } from '../../../src/projections/machine/outcome.ts';
-import { Answering, type AnsweringOptions } from '../../../src/protocols/coordinator/answering.ts';
+import { Answering, type AnsweringOptions } from '../../../src/protocols/group/proposals.ts';
 import type { Engine, Proposed } from '../../../src/protocols/engine.ts';
 import { isHeld } from '../../collect.ts';
-import { VirtualClock } from '../virtual-clock.ts';
-import { NodeMemory } from '../../../src/protocols/coordinator/node-memory.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
 
 const UNLIMITED = { memory: new NodeMemory(), machine: { command: () => undefined } };
 

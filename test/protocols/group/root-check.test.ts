@@ -2,9 +2,9 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
-import { NO_MEMBERS } from '../../../src/log/members.ts';
-import type { Clock } from '../../../src/log/time.ts';
-import type { Retention } from '../../../src/log/retention.ts';
+import { NO_MEMBERS } from '../../../src/log/format/members.ts';
+import type { Clock } from '../../../src/base/time.ts';
+import type { Retention } from '../../../src/log/snapshots/retention.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
 import {
@@ -13,11 +13,11 @@ import {
   restoreSnapshot,
   type SnapshotRoots,
 } from '../../../src/projections/machine/snapshot.ts';
-import { Rebuilding } from '../../../src/protocols/coordinator/rebuilding.ts';
-import { RootChecking } from '../../../src/protocols/coordinator/root-checking.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
-import { MAIN } from '../../log/fixtures.ts';
-import { TALLIES } from '../../projections/tally.ts';
+import { Rebuilding } from '../../../src/protocols/group/rebuild.ts';
+import { RootChecking } from '../../../src/protocols/group/root-check.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
+import { MAIN } from '../../support/log/fixtures.ts';
+import { TALLIES } from '../../support/projections/tally.ts';
 import {
   add,
   asked,
@@ -27,7 +27,7 @@ import {
   PROJECTIONS,
   replayedTo,
   sumOf,
-} from './hosted-group.ts';
+} from '../../support/protocols/hosted-group.ts';
 
 const IDENTITY = { group: 'main', incarnation: 0, configuration: NO_MEMBERS };
 

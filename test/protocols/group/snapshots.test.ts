@@ -1,4 +1,4 @@
-import { NO_MEMBERS } from '../../../src/log/members.ts';
+import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { open, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
@@ -10,11 +10,11 @@ import {
   restoreSnapshot,
   type SnapshotRoots,
 } from '../../../src/projections/machine/snapshot.ts';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
-import { NodeMemory } from '../../../src/protocols/coordinator/node-memory.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { MAIN } from '../../log/fixtures.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
+import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
+import { until } from '../../support/condition.ts';
+import { MAIN } from '../../support/log/fixtures.ts';
 import { stateOf } from '../../projections/timeline.ts';
 import {
   add,
@@ -26,7 +26,7 @@ import {
   memoryDisk,
   PROJECTIONS,
   replayedTo,
-} from './hosted-group.ts';
+} from '../../support/protocols/hosted-group.ts';
 
 const BALLAST = 'x'.repeat(100_000);
 const INTERVAL = 60_000;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { isIn } from '../../../src/log/members.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
+import { isIn } from '../../../src/log/format/members.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { type Hosting, hosting, LocalGroups } from './local-groups.ts';
+import { until } from '../../support/condition.ts';
+import { type Hosting, hosting, LocalGroups } from '../../support/protocols/local-groups.ts';
 
 const JOB = 'job/42';
 /** Timers of the host, whatever rests. */

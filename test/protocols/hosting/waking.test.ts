@@ -1,10 +1,10 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
-import { HostedGroup } from '../../../src/protocols/coordinator/hosted-group.ts';
-import { ConcurrencyLimit } from '../../../src/protocols/coordinator/concurrency-limit.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
+import { HostedGroup } from '../../../src/protocols/hosting/hosted-group.ts';
+import { ConcurrencyLimit } from '../../../src/base/concurrency-limit.ts';
 import type { GroupDirectory, Participant } from '../../../src/protocols/transport/router.ts';
-import { VirtualClock } from '../virtual-clock.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const MESSAGE = {} as Parameters<Participant['receive']>[0];
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { AddressUpdate } from '../../../src/protocols/membership/address-update.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { LocalCluster, type Member } from '../raft/local-cluster.ts';
+import { until } from '../../support/condition.ts';
+import { LocalCluster, type Member } from '../../support/protocols/local-cluster.ts';
 
 function whereabouts({ id, engine, exchange, log }: Member, address: string): AddressUpdate {
   const self = { id, store: log.identity.storeId, addresses: [address] };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
-import type { Member } from '../../../src/log/members.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import type { Member } from '../../../src/log/format/members.ts';
 import { Admitting, type AdmittingOptions } from '../../../src/protocols/membership/admitting.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { loopOf } from '../../../src/protocols/membership/checks.ts';
-import { turns, VirtualClock } from '../virtual-clock.ts';
+import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 
 test('a check that fails or hangs keeps no other from its turn, and its error is counted', async () => {
   const clock = new VirtualClock();

@@ -1,9 +1,9 @@
 /** Real engines; only what they take for each other's clocks is said by the test. */
 import { expect, test } from 'vitest';
 import { ClockSkewHandover } from '../../../src/protocols/membership/clock-skew-handover.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { VirtualClock } from '../virtual-clock.ts';
-import { LocalCluster, type Member } from '../raft/local-cluster.ts';
+import { until } from '../../support/condition.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+import { LocalCluster, type Member } from '../../support/protocols/local-cluster.ts';
 
 interface Looking {
   readonly aside: ClockSkewHandover;

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
-import { type Members, NO_MEMBERS } from '../../../src/log/members.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import { type Members, NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { Joining, type JoiningOptions } from '../../../src/protocols/membership/joining.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
-import { VirtualClock } from '../virtual-clock.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const SELF = { id: 'a', store: 'new', addresses: [] };
 const OLD_MEMBERS: Members = {

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import type { HistoryStatus } from '../../../src/protocols/engine.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
 import { HistoryHolders } from '../../../src/protocols/membership/history-holders.ts';
-import { CountingClock, MAIN } from '../../log/fixtures.ts';
-import { LocalNetworks } from '../raft/local-network.ts';
+import { CountingClock, MAIN } from '../../support/log/fixtures.ts';
+import { LocalNetworks } from '../../support/protocols/local-network.ts';
 
 interface State extends HistoryStatus {
   /** The newest entry, if not the hundredth. */

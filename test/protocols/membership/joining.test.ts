@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
-import { NO_MEMBERS } from '../../../src/log/members.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 import { Joining, type JoiningOptions } from '../../../src/protocols/membership/joining.ts';
-import { VirtualClock } from '../virtual-clock.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** A node with an empty store among others that are as empty. */
 async function founding(count: number): Promise<{ readonly told: string[]; founded: number }> {

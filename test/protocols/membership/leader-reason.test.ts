@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ElectionReport } from '../../../src/protocols/engine.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 import { LeaderReason } from '../../../src/protocols/membership/leader-reason.ts';
-import { packr } from '../../../src/log/command.ts';
+import { packr } from '../../../src/log/format/command.ts';
 
 /** Node a, whose leader is b and answers so. */
 function follower(own: Omit<ElectionReport, 'node_id'> | null, answer: readonly unknown[]) {

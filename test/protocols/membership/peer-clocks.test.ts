@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
+import { packr } from '../../../src/log/format/command.ts';
 import type { ClockReport } from '../../../src/protocols/engine.ts';
 import type {
   NodeOrAddress,
@@ -8,7 +8,7 @@ import type {
 } from '../../../src/protocols/transport/router.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 import { medianOf, PeerClocks } from '../../../src/protocols/membership/peer-clocks.ts';
-import { VirtualClock } from '../virtual-clock.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const HOUR = 3_600_000;
 

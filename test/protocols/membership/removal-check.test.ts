@@ -1,11 +1,11 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import type { Member, Members, MembersAt } from '../../../src/log/members.ts';
+import type { Member, Members, MembersAt } from '../../../src/log/format/members.ts';
 import type { Removal } from '../../../src/protocols/engine.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
 import { RemovalCheck } from '../../../src/protocols/membership/removal-check.ts';
-import { CountingClock } from '../../log/fixtures.ts';
-import { LocalNetworks } from '../raft/local-network.ts';
+import { CountingClock } from '../../support/log/fixtures.ts';
+import { LocalNetworks } from '../../support/protocols/local-network.ts';
 
 /** What a node knows: members by index, `store` of node `a` unless said otherwise. */
 interface Knowing {

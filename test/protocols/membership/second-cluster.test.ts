@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
-import type { Identity } from '../../../src/log/identity.ts';
-import type { Members } from '../../../src/log/members.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import type { Identity } from '../../../src/log/store/identity.ts';
+import type { Members } from '../../../src/log/format/members.ts';
 import {
   SecondClusterCheck,
   type SecondClusterOptions,
@@ -9,7 +9,7 @@ import {
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 import type { LinkStatus } from '../../../src/protocols/transport/network.ts';
 import type { QuestionHandler } from '../../../src/protocols/transport/router.ts';
-import { VirtualClock } from '../virtual-clock.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** The id of each voter is the first letter of its store. */
 function votersWith(...stores: readonly string[]): Members {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { voterConfig } from '../../src/protocols/voter-list.ts';
+import { voterConfig } from '../../../src/protocols/membership/voter-list.ts';
 
 test('the order in which voters are named does not matter', () => {
   const same = voterConfig(['c', 'a', 'b'], ['b', 'a', 'c']);

@@ -1,14 +1,20 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Log } from '../../../src/log/log.ts';
-import { groupKeys, numbered } from '../../../src/log/keys.ts';
-import { openStore } from '../../../src/log/open-store.ts';
+import { groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import { Applying } from '../../../src/protocols/raft/applying.ts';
-import { yieldTurn, realClock } from '../../../src/node/real-clock.ts';
-import { until, within } from '../../end-to-end/condition.ts';
-import { appendRange, frame, MAIN, openedLog, temporaryDirectory } from '../../log/fixtures.ts';
+import { yieldTurn, realClock } from '../../../src/base/real-clock.ts';
+import { until, within } from '../../support/condition.ts';
+import {
+  appendRange,
+  frame,
+  MAIN,
+  openedLog,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
 
 /** The directory of a closed log of nine entries, without the block that holds the fourth. */
 async function damaged(): Promise<string> {

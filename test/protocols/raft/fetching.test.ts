@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Log } from '../../../src/log/log.ts';
 import type { Input } from '../../../src/protocols/raft/core/input.ts';
 import { Fetching } from '../../../src/protocols/raft/fetching.ts';
-import { frame, MAIN, openedLog, temporaryDirectory } from '../../log/fixtures.ts';
+import { frame, MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 /** A log that ends at 40, with a snapshot of 39 that is much smaller than what it stands for. */
 async function longLog(floor: number): Promise<Log> {

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
 import { Forwarding } from '../../../src/protocols/raft/forwarding.ts';
-import { yieldTurn, realClock } from '../../../src/node/real-clock.ts';
-import { LocalNetworks } from './local-network.ts';
+import { yieldTurn, realClock } from '../../../src/base/real-clock.ts';
+import { LocalNetworks } from '../../support/protocols/local-network.ts';
 
 const NOBODY = () => Promise.reject(new Error('nobody asks this node'));
 

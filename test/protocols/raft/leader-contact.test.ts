@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { PeerStatus } from '../../../src/protocols/raft/core/status.ts';
 import { leadershipAge, LeaderContact } from '../../../src/protocols/raft/leader-contact.ts';
-import { VirtualClock } from '../virtual-clock.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const ELECTION = 300;
 /** Term 2 began with entry 7. */

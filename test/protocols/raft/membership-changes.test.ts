@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MembersAt } from '../../../src/log/members.ts';
+import type { MembersAt } from '../../../src/log/format/members.ts';
 import {
   MembershipChanges,
   type MembershipChangesOptions,

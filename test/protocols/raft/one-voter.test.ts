@@ -2,12 +2,12 @@
 import type { Engine } from '../../../src/protocols/engine.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
 import { RaftEngine } from '../../../src/protocols/raft/raft-engine.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { MAIN } from '../../log/fixtures.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
+import { until } from '../../support/condition.ts';
+import { MAIN } from '../../support/log/fixtures.ts';
 import { engineContract } from '../engine-contract.ts';
 import { type Around, levelDisk, memoryDisk, worldOn } from '../engine-disk.ts';
-import { LocalNetworks } from './local-network.ts';
+import { LocalNetworks } from '../../support/protocols/local-network.ts';
 
 const NODE = 'node-1';
 const MIB = 1024 * 1024;

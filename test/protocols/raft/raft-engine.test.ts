@@ -1,19 +1,19 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { type Command, encodeCommand } from '../../../src/log/command.ts';
+import { type Command, encodeCommand } from '../../../src/log/format/command.ts';
 import { command, projection } from '../../../src/projections/machine/projection.ts';
-import type { Answer } from '../../../src/protocols/coordinator/answer.ts';
-import { Divergence } from '../../../src/protocols/coordinator/comparing.ts';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
+import type { Answer } from '../../../src/protocols/group/answer.ts';
+import { Divergence } from '../../../src/protocols/group/digest-check.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
 import type { TickReport } from '../../../src/protocols/raft/tick-health.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { framesOf, MAIN } from '../../log/fixtures.ts';
-import { stateRoot } from '../../simulation/whole-node/state-root.ts';
-import * as hosted from '../coordinator/hosted-group.ts';
-import { add, PROJECTIONS, sumOf } from '../coordinator/hosted-group.ts';
-import { TALLIES } from '../../projections/tally.ts';
-import { LocalCluster, type Member } from './local-cluster.ts';
+import { until } from '../../support/condition.ts';
+import { framesOf, MAIN } from '../../support/log/fixtures.ts';
+import { stateRoot } from '../../support/simulation/whole-node/state-root.ts';
+import * as hosted from '../../support/protocols/hosted-group.ts';
+import { add, PROJECTIONS, sumOf } from '../../support/protocols/hosted-group.ts';
+import { TALLIES } from '../../support/projections/tally.ts';
+import { LocalCluster, type Member } from '../../support/protocols/local-cluster.ts';
 
 /** Longer than any change of leaders on a machine that is busy with other things. */
 const TIMEOUT = 120_000;

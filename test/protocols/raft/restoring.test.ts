@@ -1,15 +1,21 @@
 import { expect, test } from 'vitest';
-import { encodeCommand } from '../../../src/log/command.ts';
+import { encodeCommand } from '../../../src/log/format/command.ts';
 import { Log } from '../../../src/log/log.ts';
-import type { Members } from '../../../src/log/members.ts';
+import type { Members } from '../../../src/log/format/members.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import { RaftLog } from '../../../src/protocols/raft/core/log.ts';
 import { restoredFrom } from '../../../src/protocols/raft/restoring.ts';
 import { Writing } from '../../../src/protocols/raft/writing.ts';
-import { realClock } from '../../../src/node/real-clock.ts';
-import { frame, MAIN, openedLog, optionsFor, temporaryDirectory } from '../../log/fixtures.ts';
-import { type Contents, memoryStore } from '../../log/memory-store.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import {
+  frame,
+  MAIN,
+  openedLog,
+  optionsFor,
+  temporaryDirectory,
+} from '../../support/log/fixtures.ts';
+import { type Contents, memoryStore } from '../../support/log/memory-store.ts';
 
 const WRITE = { snapshot: undefined, truncate_from: undefined, hard: undefined, then: [] };
 

@@ -1,16 +1,16 @@
 /** Groups whose disks take longer for each flush than an election timeout: real logs and engines, time that the test moves. */
 import { expect, onTestFinished, test } from 'vitest';
-import type { Members } from '../../../src/log/members.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
+import type { Members } from '../../../src/log/format/members.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
 import { BOUNDS } from '../../../src/protocols/raft/bounds.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
 import { RaftEngine } from '../../../src/protocols/raft/raft-engine.ts';
 import { timingOf } from '../../../src/protocols/raft/timing.ts';
-import { MAIN, openedLog, temporaryDirectory } from '../../log/fixtures.ts';
-import { memoryStore } from '../../log/memory-store.ts';
-import { Gate, GatedStore } from '../gated-store.ts';
-import { VirtualClock } from '../virtual-clock.ts';
-import { LocalNetworks } from './local-network.ts';
+import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
+import { memoryStore } from '../../support/log/memory-store.ts';
+import { Gate, GatedStore } from '../../support/protocols/gated-store.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+import { LocalNetworks } from '../../support/protocols/local-network.ts';
 
 /** Each write takes so long, one after another. */
 class SlowGate extends Gate {

@@ -1,11 +1,11 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
+import { packr } from '../../../src/log/format/command.ts';
 import type { Input } from '../../../src/protocols/raft/core/input.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 import { SnapshotReceiving } from '../../../src/protocols/raft/snapshot-receiving.ts';
-import { MAIN, openedLog, temporaryDirectory } from '../../log/fixtures.ts';
+import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const LEADER = { nodeId: 'n2', storeId: 's2', clusterId: 'c' };
 const MEMBERS = { voters: [], outgoing: [], learners: [] };

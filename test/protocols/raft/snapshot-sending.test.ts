@@ -1,9 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
-import { fileSystem, type Files } from '../../../src/log/files.ts';
-import { NO_MEMBERS } from '../../../src/log/members.ts';
-import type { SnapshotStore } from '../../../src/log/snapshot-file.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import { fileSystem, type Files } from '../../../src/log/store/files.ts';
+import { NO_MEMBERS } from '../../../src/log/format/members.ts';
+import type { SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
 import type { Input } from '../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
 import { SnapshotSending } from '../../../src/protocols/raft/snapshot-sending.ts';
@@ -13,10 +13,10 @@ import {
   PeerRefused,
   Undialled,
 } from '../../../src/protocols/transport/network.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { MAIN, openedLog, temporaryDirectory } from '../../log/fixtures.ts';
-import { turns, VirtualClock } from '../virtual-clock.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
+import { until } from '../../support/condition.ts';
+import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
+import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 
 /** A leader that has no snapshot and cannot take one. */
 async function failing() {

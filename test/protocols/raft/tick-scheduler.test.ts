@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Milliseconds } from '../../../src/log/time.ts';
+import type { Milliseconds } from '../../../src/base/time.ts';
 import { TickScheduler } from '../../../src/protocols/raft/tick-scheduler.ts';
-import { TimerWheel } from '../../../src/protocols/timer-wheel.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
-import { turns, VirtualClock } from '../virtual-clock.ts';
+import { TimerWheel } from '../../../src/base/timer-wheel.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
+import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 
 function scheduler(tick?: number) {
   const clock = new VirtualClock();

@@ -14,23 +14,23 @@
  *  trap 1                  raft-engine.test.ts, ../engine-contract.ts
  *  trap 3                  core/traps.test.ts; the disk under it: test/conformance, `npm run drill`
  *  trap 4                  core/traps.test.ts, here, raft-engine.test.ts
- *  trap 23                 test/end-to-end/idle.test.ts
- *  trap 24                 ../coordinator/groups.test.ts
+ *  trap 23                 test/end-to-end/node/idle.test.ts
+ *  trap 24                 ../hosting/groups.test.ts
  * ```
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeEntry, encodeCommand, packr } from '../../../src/log/command.ts';
-import { ENVELOPE_BYTES, FRAME_HEADER_BYTES } from '../../../src/log/frame.ts';
-import type { Clock } from '../../../src/log/time.ts';
+import { decodeEntry, encodeCommand, packr } from '../../../src/log/format/command.ts';
+import { ENVELOPE_BYTES, FRAME_HEADER_BYTES } from '../../../src/log/format/frame.ts';
+import type { Clock } from '../../../src/base/time.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
-import { realClock } from '../../../src/node/real-clock.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { framesOf, MAIN } from '../../log/fixtures.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import { until } from '../../support/condition.ts';
+import { framesOf, MAIN } from '../../support/log/fixtures.ts';
 import { knowledgeOf } from '../../projections/chronicle.ts';
-import { anyIntent, type Intent, proposed } from '../../projections/command-table.ts';
-import { add, addMany, asked, PROJECTIONS, sumOf } from '../coordinator/hosted-group.ts';
-import { type Life, LocalCluster, type Member } from './local-cluster.ts';
+import { anyIntent, type Intent, proposed } from '../../support/projections/command-table.ts';
+import { add, addMany, asked, PROJECTIONS, sumOf } from '../../support/protocols/hosted-group.ts';
+import { type Life, LocalCluster, type Member } from '../../support/protocols/local-cluster.ts';
 
 /** Longer than any change of leaders on a machine that is busy with other things. */
 const TIMEOUT = 120_000;

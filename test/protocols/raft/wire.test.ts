@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { encodeCommand, packr } from '../../../src/log/command.ts';
-import { sealFrame } from '../../../src/log/frame.ts';
-import type { Members } from '../../../src/log/members.ts';
+import { encodeCommand, packr } from '../../../src/log/format/command.ts';
+import { sealFrame } from '../../../src/log/format/frame.ts';
+import type { Members } from '../../../src/log/format/members.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import type { Message } from '../../../src/protocols/raft/core/messages.ts';
 import { BadMessage } from '../../../src/protocols/transport/fields.ts';

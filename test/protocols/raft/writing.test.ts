@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { encodeCommand } from '../../../src/log/command.ts';
-import { placeOf, sealFrame } from '../../../src/log/frame.ts';
+import { encodeCommand } from '../../../src/log/format/command.ts';
+import { placeOf, sealFrame } from '../../../src/log/format/frame.ts';
 import type { Log } from '../../../src/log/log.ts';
-import type { Members } from '../../../src/log/members.ts';
+import type { Members } from '../../../src/log/format/members.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
 import { Writing } from '../../../src/protocols/raft/writing.ts';
-import { realClock } from '../../../src/node/real-clock.ts';
-import { MAIN, openedLog, temporaryDirectory } from '../../log/fixtures.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 function voters(...ids: string[]): Members {
   const members = ids.map((id) => ({ id, store: `${id}/1`, addresses: [id] }));

@@ -1,12 +1,12 @@
 /** Gossip between simulated members. Times are virtual, so they are the same on every machine. */
 import { describe, expect, test } from 'vitest';
-import { MEMBERS_MAX } from '../../../../src/protocols/membership/swim/core/members.ts';
-import type { Claim } from '../../../../src/protocols/membership/swim/core/messages.ts';
-import { Swim } from '../../../../src/protocols/membership/swim/core/swim.ts';
-import { gossipKey, Seal } from '../../../../src/protocols/membership/swim/seal.ts';
-import { seeded } from '../../../../tools/random.ts';
-import type { Hop } from '../../../simulation/whole-node/datagrams.ts';
-import { KEY, SimulatedFleet, TIMING } from './simulated-fleet.ts';
+import { MEMBERS_MAX } from '../../../src/protocols/swim/core/members.ts';
+import type { Claim } from '../../../src/protocols/swim/core/messages.ts';
+import { Swim } from '../../../src/protocols/swim/core/swim.ts';
+import { gossipKey, Seal } from '../../../src/protocols/swim/seal.ts';
+import { seeded } from '../../support/random.ts';
+import type { Hop } from '../../support/simulation/whole-node/datagrams.ts';
+import { KEY, SimulatedFleet, TIMING } from '../../support/protocols/simulated-fleet.ts';
 
 function whole(size: number, networks = 1): SimulatedFleet {
   const fleet = new SimulatedFleet(size, { networks });

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { PENDING_MAX } from '../../../src/protocols/transport/asks.ts';
 import { BODY_BYTES_MAX } from '../../../src/protocols/transport/frames.ts';
 import { AskTimeout, LinkLost, PeerRefused } from '../../../src/protocols/transport/network.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { VirtualClock } from '../virtual-clock.ts';
-import { stopNodesAfterEach, TalkingNode, type Wishes } from './node.ts';
+import { until } from '../../support/condition.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+import { stopNodesAfterEach, TalkingNode, type Wishes } from '../../support/protocols/node.ts';
 
 stopNodesAfterEach();
 

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readTls } from '../../../src/config/tls-files.ts';
 import { Certificates, type TlsSource } from '../../../src/protocols/transport/certificates.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { VirtualClock } from '../virtual-clock.ts';
+import { until } from '../../support/condition.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 import { CERTIFICATES, certified, identityOf } from './certified.ts';
-import { stopNodesAfterEach, TalkingNode } from './node.ts';
+import { stopNodesAfterEach, TalkingNode } from '../../support/protocols/node.ts';
 
 stopNodesAfterEach();
 

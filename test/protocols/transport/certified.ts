@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TlsIdentity } from '../../../src/protocols/transport/certificates.ts';
-import type { Wishes } from './node.ts';
+import type { Wishes } from '../../support/protocols/node.ts';
 
 export const CERTIFICATES = join(import.meta.dirname, 'certificates');
 

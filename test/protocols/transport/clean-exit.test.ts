@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { until } from '../../end-to-end/condition.ts';
-import { VirtualClock } from '../virtual-clock.ts';
-import { TalkingNode } from './node.ts';
-import { dial, RawPeer } from './raw-peer.ts';
+import { until } from '../../support/condition.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+import { TalkingNode } from '../../support/protocols/node.ts';
+import { dial, RawPeer } from '../../support/protocols/raw-peer.ts';
 import { Wire } from './wire.ts';
 
 /** What keeps the process alive because of networks. */

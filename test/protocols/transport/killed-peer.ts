@@ -1,6 +1,6 @@
 /** A process to be killed: a node that answers no question, and prints its port. */
 import { TcpNetwork } from '../../../src/protocols/transport/tcp-network.ts';
-import { realClock } from '../../../src/node/real-clock.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
 
 const network = await TcpNetwork.start({
   nodeId: 'killed',

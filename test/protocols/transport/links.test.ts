@@ -7,10 +7,10 @@ import { BEAT_MS, SILENT_BEATS } from '../../../src/protocols/transport/channel.
 import { LinkLost } from '../../../src/protocols/transport/network.ts';
 import { QUEUE_BYTES_MAX } from '../../../src/protocols/transport/outbox.ts';
 import { collect } from '../../collect.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { turns, VirtualClock } from '../virtual-clock.ts';
-import { stopNodesAfterEach, TalkingNode, type Wishes } from './node.ts';
-import { dial, RawPeer } from './raw-peer.ts';
+import { until } from '../../support/condition.ts';
+import { turns, VirtualClock } from '../../support/virtual-clock.ts';
+import { stopNodesAfterEach, TalkingNode, type Wishes } from '../../support/protocols/node.ts';
+import { dial, RawPeer } from '../../support/protocols/raw-peer.ts';
 import { Wire } from './wire.ts';
 
 stopNodesAfterEach();

@@ -4,10 +4,10 @@ import { Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { type Lookup, Names } from '../../../src/protocols/transport/names.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { turns, VirtualClock } from '../virtual-clock.ts';
+import { until } from '../../support/condition.ts';
+import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 import { certified } from './certified.ts';
-import { stopNodesAfterEach, TalkingNode, type Wishes } from './node.ts';
+import { stopNodesAfterEach, TalkingNode, type Wishes } from '../../support/protocols/node.ts';
 import { Wire } from './wire.ts';
 
 stopNodesAfterEach();

@@ -6,11 +6,11 @@ import { expect, test } from 'vitest';
 import { frameOf, pack } from '../../../src/protocols/transport/frames.ts';
 import { STRANGERS_MAX } from '../../../src/protocols/transport/listener.ts';
 import { LinkLost } from '../../../src/protocols/transport/network.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { VirtualClock } from '../virtual-clock.ts';
+import { until } from '../../support/condition.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 import { certified } from './certified.ts';
-import { stopNodesAfterEach, TalkingNode, type Wishes } from './node.ts';
-import { dial, RawPeer } from './raw-peer.ts';
+import { stopNodesAfterEach, TalkingNode, type Wishes } from '../../support/protocols/node.ts';
+import { dial, RawPeer } from '../../support/protocols/raw-peer.ts';
 
 stopNodesAfterEach();
 

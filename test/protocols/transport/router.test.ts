@@ -1,6 +1,6 @@
 /** What two nodes say to each other through their routers, as bytes: nodes of other versions have to understand it. */
 import { describe, expect, test } from 'vitest';
-import { packr } from '../../../src/log/command.ts';
+import { packr } from '../../../src/log/format/command.ts';
 import type { Network, PeerIdentity } from '../../../src/protocols/transport/network.ts';
 import { type Participant, Router } from '../../../src/protocols/transport/router.ts';
 

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { LinkLost, PeerRefused } from '../../../src/protocols/transport/network.ts';
 import { TRANSFERS_MAX } from '../../../src/protocols/transport/transfer.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { turns } from '../virtual-clock.ts';
-import { stopNodesAfterEach, TalkingNode, type Wishes } from './node.ts';
-import { RawPeer } from './raw-peer.ts';
+import { until } from '../../support/condition.ts';
+import { turns } from '../../support/virtual-clock.ts';
+import { stopNodesAfterEach, TalkingNode, type Wishes } from '../../support/protocols/node.ts';
+import { RawPeer } from '../../support/protocols/raw-peer.ts';
 
 stopNodesAfterEach();
 

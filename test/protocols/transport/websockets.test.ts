@@ -4,11 +4,11 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { dialWebsocket } from '../../../src/node/dial-websocket.ts';
+import { dialWebsocket } from '../../../src/node/engines/dial-websocket.ts';
 import { WebsocketStream } from '../../../src/protocols/transport/websocket-stream.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { turns } from '../virtual-clock.ts';
-import { stopNodesAfterEach, TalkingNode, type Wishes } from './node.ts';
+import { until } from '../../support/condition.ts';
+import { turns } from '../../support/virtual-clock.ts';
+import { stopNodesAfterEach, TalkingNode, type Wishes } from '../../support/protocols/node.ts';
 import { Wire } from './wire.ts';
 
 stopNodesAfterEach();

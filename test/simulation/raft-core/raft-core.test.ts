@@ -1,10 +1,10 @@
 /** A group of cores under seeded faults: laws hold at every step, and everything gets well afterwards. */
 import { expect, test } from 'vitest';
 import { RaftCore } from '../../../src/protocols/raft/core/core.ts';
-import type { CoreMaker } from './core-under-test.ts';
-import { drawPlan, TIMED } from './plan.ts';
-import { run } from './run.ts';
-import { Figures } from '../story.ts';
+import type { CoreMaker } from '../../support/simulation/raft-core/core-under-test.ts';
+import { drawPlan, TIMED } from '../../support/simulation/raft-core/plan.ts';
+import { run } from '../../support/simulation/raft-core/run.ts';
+import { Figures } from '../../support/simulation/story.ts';
 
 const make: CoreMaker = (options, now) => new RaftCore(options, now);
 const SEEDS = 300;

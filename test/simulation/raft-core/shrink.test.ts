@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import { RaftCore } from '../../../src/protocols/raft/core/core.ts';
 import type { Effects } from '../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../src/protocols/raft/core/messages.ts';
-import type { Core, CoreMaker } from './core-under-test.ts';
-import { drawPlan } from './plan.ts';
-import { run } from './run.ts';
-import { toldStory } from '../shrinking.ts';
-import { shrink } from './shrink.ts';
-import { told } from './trouble.ts';
+import type { Core, CoreMaker } from '../../support/simulation/raft-core/core-under-test.ts';
+import { drawPlan } from '../../support/simulation/raft-core/plan.ts';
+import { run } from '../../support/simulation/raft-core/run.ts';
+import { toldStory } from '../../support/simulation/shrinking.ts';
+import { shrink } from '../../support/simulation/raft-core/shrink.ts';
+import { told } from '../../support/simulation/raft-core/trouble.ts';
 
 /** Says everything at once, whether the disk has it or not. */
 class Hasty implements Core {

@@ -1,9 +1,9 @@
 /** The contract of membership, which holds in all three modes, and where the modes differ. Whole nodes, virtual time. */
 import { describe, expect, test } from 'vitest';
 import { MEMBERSHIP_MODES, type MembershipMode } from '../../../src/config/membership.ts';
-import { PEER_TIMEOUT_MS, WatchedWorld } from './membership.ts';
-import { drawPlan } from './plan.ts';
-import { Recovery } from './recovery.ts';
+import { PEER_TIMEOUT_MS, WatchedWorld } from '../../support/simulation/whole-node/membership.ts';
+import { drawPlan } from '../../support/simulation/whole-node/plan.ts';
+import { Recovery } from '../../support/simulation/whole-node/recovery.ts';
 
 const AGENTS = ['gpu-1', 'gpu-2', 'gpu-3'];
 const SEEDS = Number(process.env['TEST_MEMBERSHIP_SEEDS'] ?? 3);

@@ -1,13 +1,13 @@
 /** Stories of whole nodes that went wrong once, told step by step in virtual time, without chance. */
 import { expect, test } from 'vitest';
-import type { Command } from '../../../src/log/command.ts';
-import type { Reply } from '../../linearizability/questions.ts';
+import type { Command } from '../../../src/log/format/command.ts';
+import type { Reply } from '../../support/linearizability/questions.ts';
 import { GROUPS } from '../../../src/projections/groups/group-table.ts';
-import { placeOf } from '../../../src/log/frame.ts';
-import { MAIN, type Seams, type SimulatedNode } from './node.ts';
-import { drawPlan } from './plan.ts';
-import { deciding } from './planted.ts';
-import { World } from './world.ts';
+import { placeOf } from '../../../src/log/format/frame.ts';
+import { MAIN, type Seams, type SimulatedNode } from '../../support/simulation/whole-node/node.ts';
+import { drawPlan } from '../../support/simulation/whole-node/plan.ts';
+import { deciding } from '../../support/simulation/whole-node/planted.ts';
+import { World } from '../../support/simulation/whole-node/world.ts';
 
 /** Three nodes, nobody who asks, nothing that goes wrong by itself. */
 function quietWorld(spares = 0, seams: Seams = {}): World {

@@ -2,10 +2,13 @@
 import { expect, test } from 'vitest';
 import { sealedLogNamed, type SealedLogRow } from '../../../src/projections/groups/sealed-logs.ts';
 import { JOBS } from '../../../src/projections/jobs/job-table.ts';
-import { isComplete } from '../../../src/protocols/coordinator/sealed-log.ts';
-import { SEALED_RETENTION_MS, type SimulatedNode } from './node.ts';
-import { drawPlan } from './plan.ts';
-import { World } from './world.ts';
+import { isComplete } from '../../../src/protocols/hosting/sealed-log.ts';
+import {
+  SEALED_RETENTION_MS,
+  type SimulatedNode,
+} from '../../support/simulation/whole-node/node.ts';
+import { drawPlan } from '../../support/simulation/whole-node/plan.ts';
+import { World } from '../../support/simulation/whole-node/world.ts';
 
 const JOB = 'job/7';
 

@@ -1,8 +1,8 @@
 /** Whole nodes with the default times, on disks whose every flush takes 2 s. */
 import { expect, test } from 'vitest';
 import { timingOf } from '../../../src/protocols/raft/timing.ts';
-import { drawPlan } from './plan.ts';
-import { World } from './world.ts';
+import { drawPlan } from '../../support/simulation/whole-node/plan.ts';
+import { World } from '../../support/simulation/whole-node/world.ts';
 
 const FLUSH_MS = 2_000;
 /** In seed 9 the first leader is slower than its voters, and two successors ask at the same tick. */

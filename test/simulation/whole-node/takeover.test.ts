@@ -1,9 +1,9 @@
 /** The death of a node that led many groups, all of them at rest: each of them is led again soon, and `main` is served. */
 import { expect, test } from 'vitest';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
-import type { SimulatedNode } from './node.ts';
-import { drawPlan } from './plan.ts';
-import { World } from './world.ts';
+import type { Group } from '../../../src/protocols/group/group.ts';
+import type { SimulatedNode } from '../../support/simulation/whole-node/node.ts';
+import { drawPlan } from '../../support/simulation/whole-node/plan.ts';
+import { World } from '../../support/simulation/whole-node/world.ts';
 
 const GROUPS = 300;
 /** What is looked at seldom costs little. */

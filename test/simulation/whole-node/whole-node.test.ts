@@ -1,11 +1,11 @@
 /** Whole nodes under seeded faults: every law holds, everything gets well again, and what is planted is found. */
 import { expect, test } from 'vitest';
 import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
-import { Figures } from '../story.ts';
-import { drawPlan, TIMED } from './plan.ts';
-import { PLANTED } from './planted.ts';
-import { run } from './run.ts';
-import { shrink } from './shrink.ts';
+import { Figures } from '../../support/simulation/story.ts';
+import { drawPlan, TIMED } from '../../support/simulation/whole-node/plan.ts';
+import { PLANTED } from '../../support/simulation/whole-node/planted.ts';
+import { run } from '../../support/simulation/whole-node/run.ts';
+import { shrink } from '../../support/simulation/whole-node/shrink.ts';
 
 const SEEDS = 24;
 const AT_ONCE = 8;

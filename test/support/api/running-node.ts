@@ -7,18 +7,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance } from 'fastify';
-import type { Access } from '../../src/api/access/access.ts';
-import { buildServer } from '../../src/api/rest/server.ts';
-import type { ServedNode } from '../../src/api/served-node.ts';
-import { Log } from '../../src/log/log.ts';
-import type { BatchReport } from '../../src/log/usage.ts';
-import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
-import { Group } from '../../src/protocols/coordinator/group.ts';
-import { Fleet } from '../../src/protocols/membership/heartbeat/fleet.ts';
-import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
-import { realClock } from '../../src/node/real-clock.ts';
+import type { Access } from '../../../src/api/access/access.ts';
+import { buildServer } from '../../../src/api/server/server.ts';
+import type { ServedNode } from '../../../src/api/state/served-node.ts';
+import { Log } from '../../../src/log/log.ts';
+import type { BatchReport } from '../../../src/log/write/usage.ts';
+import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
+import { Group } from '../../../src/protocols/group/group.ts';
+import { Fleet } from '../../../src/protocols/fleet/fleet.ts';
+import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
 
-export { until } from '../end-to-end/condition.ts';
+export { until } from '../condition.ts';
 
 const NO_GOSSIP: ServedNode['swim'] = {
   config: {

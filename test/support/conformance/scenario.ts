@@ -49,9 +49,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Member } from '../../../src/protocols/raft/core/configuration.ts';
 import type { Entry, Place } from '../../../src/protocols/raft/core/entry.ts';
 import type { Message } from '../../../src/protocols/raft/core/messages.ts';
-import type { CoreMaker } from '../../simulation/raft-core/core-under-test.ts';
-import { frameOf } from '../../simulation/raft-core/frames.ts';
-import { LogImage } from '../../simulation/raft-core/log-image.ts';
+import type { CoreMaker } from '../simulation/raft-core/core-under-test.ts';
+import { frameOf } from '../simulation/raft-core/frames.ts';
+import { LogImage } from '../simulation/raft-core/log-image.ts';
 import { type Actor, Stage } from './stage.ts';
 
 type Words = readonly string[];

@@ -13,10 +13,10 @@ import type {
   Write,
 } from '../../../src/protocols/raft/core/input.ts';
 import type { Message, RequestVote } from '../../../src/protocols/raft/core/messages.ts';
-import type { Core, CoreMaker } from '../../simulation/raft-core/core-under-test.ts';
-import { digestAfter } from '../../simulation/raft-core/chronicle.ts';
-import { frameOf, Numbering } from '../../simulation/raft-core/frames.ts';
-import { LogImage, type Snapshot } from '../../simulation/raft-core/log-image.ts';
+import type { Core, CoreMaker } from '../simulation/raft-core/core-under-test.ts';
+import { digestAfter } from '../simulation/raft-core/chronicle.ts';
+import { frameOf, Numbering } from '../simulation/raft-core/frames.ts';
+import { LogImage, type Snapshot } from '../simulation/raft-core/log-image.ts';
 
 export interface Rules {
   readonly timing: Timing;

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { tool } from '../end-to-end/tool.ts';
+import { tool } from '../processes/tool.ts';
 
 const BALLAST = 'ballast';
 

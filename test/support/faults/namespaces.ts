@@ -16,7 +16,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { tool } from '../end-to-end/tool.ts';
+import { tool } from '../processes/tool.ts';
 
 const NODES_MAX = 250;
 const HOST = 254;

@@ -5,7 +5,7 @@
  * trouble at once than the plan allows, so that a quorum lives if it is told to leave one.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { between, type Random, seeded, weighted } from '../../tools/random.ts';
+import { between, type Random, seeded, weighted } from '../random.ts';
 
 /** Whom a fault needs: a node, two in an order, or nobody in particular (a transfer, a change of voters). */
 export type Reach = 'node' | 'pair' | 'cluster';

@@ -13,7 +13,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
-import { until, within } from '../end-to-end/condition.ts';
+import { until, within } from '../condition.ts';
 
 export interface Launch {
   readonly program: string;

@@ -2,8 +2,8 @@
  * A real cluster in a network whose ways can be cut, and, where it is wanted, with a small disk for each node.
  */
 import { join } from 'node:path';
-import { until } from '../../test/end-to-end/condition.ts';
-import { SmallDisk } from '../../test/faults/disk.ts';
+import { until } from '../condition.ts';
+import { SmallDisk } from '../faults/disk.ts';
 import type { Random } from '../random.ts';
 import type { CampaignDirectory } from './directory.ts';
 import { NamespaceNetwork } from './namespace-network.ts';

@@ -10,9 +10,9 @@
  * that is cut off from all others still hears its clients, as a machine would.
  */
 import { randomBytes } from 'node:crypto';
-import type { Begin } from '../../test/faults/nemesis.ts';
-import { NamespaceWays } from '../../test/faults/namespace-ways.ts';
-import { NetworkNamespaces } from '../../test/faults/namespaces.ts';
+import type { Begin } from '../faults/nemesis.ts';
+import { NamespaceWays } from '../faults/namespace-ways.ts';
+import { NetworkNamespaces } from '../faults/namespaces.ts';
 import { Door } from './door.ts';
 import type { Network, Place } from './network.ts';
 

@@ -9,8 +9,8 @@
  * | dialling over it | is accepted, and nothing comes | gets no answer |
  * | besides | a way that takes time | cables that are pulled or dead, narrow cables |
  */
-import type { Begin, FaultKind } from '../../test/faults/nemesis.ts';
-import type { Ways } from '../../test/faults/ways.ts';
+import type { Begin, FaultKind } from '../faults/nemesis.ts';
+import type { Ways } from '../faults/ways.ts';
 
 export const NETWORKS = ['proxy', 'namespaces'] as const;
 export type NetworkName = (typeof NETWORKS)[number];

@@ -8,10 +8,10 @@
  */
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Call, connect, QuorateError } from '../../src/client/client.ts';
-import { until } from '../../test/end-to-end/condition.ts';
-import type { Operated } from '../../test/faults/node-faults.ts';
-import { ChildUnderTest, type Exit } from '../../test/faults/processes.ts';
+import { type Call, connect, QuorateError } from '../../../src/client/client.ts';
+import { until } from '../condition.ts';
+import type { Operated } from '../faults/node-faults.ts';
+import { ChildUnderTest, type Exit } from '../faults/processes.ts';
 import type { Place } from './network.ts';
 
 /** How long a node may take to answer that it lives, its log read. */

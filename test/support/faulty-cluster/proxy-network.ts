@@ -1,7 +1,7 @@
 /** A proxy on every way between two nodes of one machine. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { Mesh } from '../../test/faults/mesh.ts';
+import { Mesh } from '../faults/mesh.ts';
 import { between, type Random } from '../random.ts';
 import type { Network, Place } from './network.ts';
 import { REROUTE, waysOf } from './reroute.ts';

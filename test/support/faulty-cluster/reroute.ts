@@ -5,7 +5,7 @@
  * Every node names its peers by the addresses they have, as the log does, so that a change of members does
  * not lead around the proxies; only where the bytes go is different, as behind any router.
  */
-import type { Mesh } from '../../test/faults/mesh.ts';
+import type { Mesh } from '../faults/mesh.ts';
 
 const SOURCE = `
   import { Socket } from 'node:net';

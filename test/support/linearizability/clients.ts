@@ -5,7 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { between, type Random, seeded } from '../../tools/random.ts';
+import { between, type Random, seeded } from '../random.ts';
 import type { Asked, Recorder } from './history.ts';
 import { type Meaning, meaningOf, type Question, questionOf, SERVED } from './questions.ts';
 import { keysOf, pick, type Wisher, wisher } from './wishes.ts';

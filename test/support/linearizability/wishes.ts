@@ -2,7 +2,7 @@
  * What a client that knows what it was told wants next of an object: now and then something that must be
  * refused. The same wishes drive simulated objects and real clusters.
  */
-import { between, type Random, weighted } from '../../tools/random.ts';
+import { between, type Random, weighted } from '../random.ts';
 import type { GuardedInput, GuardedOutput } from './models/guarded.ts';
 import type { LockInput, LockOutput } from './models/lock.ts';
 import type { RegisterInput } from './models/register.ts';

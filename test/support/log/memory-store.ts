@@ -1,5 +1,5 @@
 /** A store in memory that keeps the promises of the port, and can be told to be slow or to fail. */
-import type { Pair, Range, Store, StoreBatch, StoreFactory } from '../../src/log/store.ts';
+import type { Pair, Range, Store, StoreBatch, StoreFactory } from '../../../src/log/store/store.ts';
 
 /** What outlives a crash: pass the same contents to a second store to "restart" on it. */
 export type Contents = Map<string, Buffer>;

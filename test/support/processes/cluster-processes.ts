@@ -5,11 +5,11 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePorts } from './free-ports.ts';
-import { type Client, connect } from '../../src/client/client.ts';
+import { type Client, connect } from '../../../src/client/client.ts';
 import { isReady, unlessRefused } from './refused.ts';
-import { until } from './condition.ts';
+import { until } from '../condition.ts';
 import { digestOf, type DigestAt } from './digest.ts';
-import { temporaryFolder } from './folder.ts';
+import { temporaryFolder } from '../folder.ts';
 import { type Exit, type NodeOptions, NodeProcess } from './node-process.ts';
 
 /** Elections are for leaders that are gone here, not for processes that wait for their turn. */

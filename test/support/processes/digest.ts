@@ -1,6 +1,6 @@
 /** What a node says it stands at, and what an independent replay of its directory comes to. */
 import assert from 'node:assert/strict';
-import { connect } from '../../src/client/client.ts';
+import { connect } from '../../../src/client/client.ts';
 import { quorate } from './quorate-command.ts';
 
 export interface DigestAt {

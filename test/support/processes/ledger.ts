@@ -6,9 +6,9 @@
  * not, but never twice, and a retry with its key finds out.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { connect, type LogRange, type WorkItem } from '../../src/client/client.ts';
+import { connect, type LogRange, type WorkItem } from '../../../src/client/client.ts';
 import { unlessRefused } from './refused.ts';
-import { until } from './condition.ts';
+import { until } from '../condition.ts';
 
 const COMPACTED = 410;
 

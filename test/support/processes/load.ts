@@ -7,7 +7,7 @@
  */
 import { Agent } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
-import { until } from './condition.ts';
+import { until } from '../condition.ts';
 import type { Acknowledged, KeyedCommand, Ledger } from './ledger.ts';
 import { type Answer, HttpProposer, type Proposer, StreamProposer } from './proposer.ts';
 

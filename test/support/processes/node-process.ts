@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { untilFrozen } from '../faults/processes.ts';
 import { QUIET_NODE } from '../quiet-node.ts';
-import { until, within } from './condition.ts';
+import { until, within } from '../condition.ts';
 
-const PROJECT = join(import.meta.dirname, '..', '..');
+const PROJECT = join(import.meta.dirname, '../../..');
 /** What takes a second takes many on a machine that has other things to do. */
 const PATIENCE_MS = 120_000;
 /** The line a node writes when it serves and can be stopped. */

@@ -1,5 +1,5 @@
 /** Refusals of the service, for tests that go on until a call is carried out. */
-import { connect, QuorateError } from '../../src/client/client.ts';
+import { connect, QuorateError } from '../../../src/client/client.ts';
 
 /**
  * What a call comes to; undefined where the node refuses it with one of these statuses.

@@ -15,7 +15,7 @@ import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
-export const PROGRAM: string = resolve(import.meta.dirname, '../dist/cli/main.js');
+export const PROGRAM: string = resolve(import.meta.dirname, '../../../dist/cli/main.js');
 const START_MS_MAX = 120_000;
 const STOP_MS_MAX = 120_000;
 const LOOK_MS = 20;

@@ -1,6 +1,6 @@
 /** Histories as they are generated: commands of every type, retries, conditions, time, changes of leader. */
 import * as fc from 'fast-check';
-import type { Command } from '../../src/log/command.ts';
+import type { Command } from '../../../src/log/format/command.ts';
 import { anyIntent, type Intent } from './command-table.ts';
 
 /** One step of a history: time goes by, something may happen by itself, then a command is proposed. */

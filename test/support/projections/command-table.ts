@@ -9,31 +9,31 @@
  * A test proves the table complete: a new command type needs its line here.
  */
 import * as fc from 'fast-check';
-import { ASSIGNMENTS } from '../../src/projections/assignments/assignment-table.ts';
+import { ASSIGNMENTS } from '../../../src/projections/assignments/assignment-table.ts';
 import {
   WORKFLOW_STATUSES,
   type WorkflowStatus,
-} from '../../src/projections/dc-jobs/dc-job-states.ts';
+} from '../../../src/projections/dc-jobs/dc-job-states.ts';
 import {
   DC_JOBS,
   type DcJobRow,
   SUB_WORKFLOWS,
   WORKFLOWS,
-} from '../../src/projections/dc-jobs/dc-job-table.ts';
-import { GROUPS } from '../../src/projections/groups/group-table.ts';
-import { SEALED_LOGS } from '../../src/projections/groups/sealed-logs.ts';
-import { type ClaimKind, JOB_CLAIMS } from '../../src/projections/jobs/claim-table.ts';
-import { JOB_STATUSES } from '../../src/projections/jobs/job-states.ts';
-import { JOBS as JOB_ROWS } from '../../src/projections/jobs/job-table.ts';
-import { DC_STATUSES } from '../../src/projections/jobs/result-table.ts';
-import { LOCKS } from '../../src/projections/locks/lock-table.ts';
-import type { Machine } from '../../src/projections/machine/machine.ts';
-import { rulesInForce } from '../../src/projections/machine/rules.ts';
-import { SESSIONS } from '../../src/projections/machine/sessions.ts';
-import { NODE_LEVELS } from '../../src/projections/nodes/node-table.ts';
-import { UNMEETABLE } from '../../src/projections/work-queue/dependency-failures.ts';
-import { ON_DEPENDENCY_FAILURE } from '../../src/projections/work-queue/work-item.ts';
-import { WORK } from '../../src/projections/work-queue/work-table.ts';
+} from '../../../src/projections/dc-jobs/dc-job-table.ts';
+import { GROUPS } from '../../../src/projections/groups/group-table.ts';
+import { SEALED_LOGS } from '../../../src/projections/groups/sealed-logs.ts';
+import { type ClaimKind, JOB_CLAIMS } from '../../../src/projections/jobs/claim-table.ts';
+import { JOB_STATUSES } from '../../../src/projections/jobs/job-states.ts';
+import { JOBS as JOB_ROWS } from '../../../src/projections/jobs/job-table.ts';
+import { DC_STATUSES } from '../../../src/projections/jobs/result-table.ts';
+import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
+import type { Machine } from '../../../src/projections/machine/machine.ts';
+import { rulesInForce } from '../../../src/projections/machine/rules.ts';
+import { SESSIONS } from '../../../src/projections/machine/sessions.ts';
+import { NODE_LEVELS } from '../../../src/projections/nodes/node-table.ts';
+import { UNMEETABLE } from '../../../src/projections/work-queue/dependency-failures.ts';
+import { ON_DEPENDENCY_FAILURE } from '../../../src/projections/work-queue/work-item.ts';
+import { WORK } from '../../../src/projections/work-queue/work-table.ts';
 import { EVENT_RECIPES, EVENT_WEIGHTS } from './event-recipes.ts';
 
 export type Data = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 /** The part of `command-table.ts` that has training and webhooks. */
 import * as fc from 'fast-check';
-import { WEBHOOKS } from '../../src/projections/webhooks/outbox.ts';
+import { WEBHOOKS } from '../../../src/projections/webhooks/outbox.ts';
 import type { Recipe } from './command-table.ts';
 
 const id = fc.constantFrom('h1', 'h2');

@@ -1,7 +1,7 @@
 /** A world with words for work: what the tests of this folder say most. */
 import type { Claim } from '../../../src/projections/work-queue/claiming.ts';
 import { WORK, type WorkRow } from '../../../src/projections/work-queue/work-table.ts';
-import { World } from '../world.ts';
+import { World } from './world.ts';
 
 export class QueueWorld extends World {
   /** Adds items by id, each with the same columns. */

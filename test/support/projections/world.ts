@@ -2,18 +2,18 @@
  * A group's machine with a clock that a test turns: commands go in as a caller sends them, entries are
  * made of them, outcomes come out. What was applied is kept, so that a second machine can be told.
  */
-import type { Entry } from '../../src/log/command.ts';
-import { packr } from '../../src/log/command.ts';
-import { Machine } from '../../src/projections/machine/machine.ts';
-import type { Fact, Outcome, RefusalCode } from '../../src/projections/machine/outcome.ts';
+import type { Entry } from '../../../src/log/format/command.ts';
+import { packr } from '../../../src/log/format/command.ts';
+import { Machine } from '../../../src/projections/machine/machine.ts';
+import type { Fact, Outcome, RefusalCode } from '../../../src/projections/machine/outcome.ts';
 import type {
   Moment,
   Projection,
   Reading,
   ReadonlyTables,
-} from '../../src/projections/machine/projection.ts';
-import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
-import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
+} from '../../../src/projections/machine/projection.ts';
+import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 
 export interface WorldOptions {
   readonly projections?: readonly Projection[];

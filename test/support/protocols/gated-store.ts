@@ -1,5 +1,5 @@
 /** A store whose writes a test can hold back, let go and make fail: what lies behind it is a real one. */
-import type { Pair, Range, Store, StoreBatch } from '../../src/log/store.ts';
+import type { Pair, Range, Store, StoreBatch } from '../../../src/log/store/store.ts';
 
 /** Stands in front of every write of the stores it is given to. */
 export class Gate {

@@ -1,21 +1,21 @@
 /** A group with everything around it, on a disk that outlives it: lives that follow each other. */
 import { onTestFinished } from 'vitest';
-import { type Command, decodeEntry } from '../../../src/log/command.ts';
+import { type Command, decodeEntry } from '../../../src/log/format/command.ts';
 import type { Log } from '../../../src/log/log.ts';
-import { openStore } from '../../../src/log/open-store.ts';
-import type { StoreFactory } from '../../../src/log/store.ts';
+import { openStore } from '../../../src/log/leveldb/open-store.ts';
+import type { StoreFactory } from '../../../src/log/store/store.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import type { Projection } from '../../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
-import type { Answer } from '../../../src/protocols/coordinator/answer.ts';
-import { Group, type GroupOptions } from '../../../src/protocols/coordinator/group.ts';
+import type { Answer } from '../../../src/protocols/group/answer.ts';
+import { Group, type GroupOptions } from '../../../src/protocols/group/group.ts';
 import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { framesOf, MAIN, openedLog, temporaryDirectory } from '../../log/fixtures.ts';
-import { type Contents, memoryStore } from '../../log/memory-store.ts';
-import { Gate, GatedStore } from '../gated-store.ts';
-import { tally, TALLIES } from '../../projections/tally.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
+import { until } from '../condition.ts';
+import { framesOf, MAIN, openedLog, temporaryDirectory } from '../log/fixtures.ts';
+import { type Contents, memoryStore } from '../log/memory-store.ts';
+import { Gate, GatedStore } from './gated-store.ts';
+import { tally, TALLIES } from '../projections/tally.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 
 export const PROJECTIONS: readonly Projection[] = [...MAIN_PROJECTIONS, tally];

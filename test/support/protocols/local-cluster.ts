@@ -2,18 +2,18 @@
 import { randomUUID } from 'node:crypto';
 import { onTestFinished } from 'vitest';
 import { Log } from '../../../src/log/log.ts';
-import type { Clock, Milliseconds } from '../../../src/log/time.ts';
+import type { Clock, Milliseconds } from '../../../src/base/time.ts';
 import type { Projection } from '../../../src/projections/machine/projection.ts';
-import { Group, type GroupOptions } from '../../../src/protocols/coordinator/group.ts';
+import { Group, type GroupOptions } from '../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
 import { Joining } from '../../../src/protocols/membership/joining.ts';
 import { RaftEngine } from '../../../src/protocols/raft/raft-engine.ts';
-import { TimerWheel } from '../../../src/protocols/timer-wheel.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { CountingClock, MAIN, temporaryDirectory } from '../../log/fixtures.ts';
-import { PROJECTIONS } from '../coordinator/hosted-group.ts';
+import { TimerWheel } from '../../../src/base/timer-wheel.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
+import { until } from '../condition.ts';
+import { CountingClock, MAIN, temporaryDirectory } from '../log/fixtures.ts';
+import { PROJECTIONS } from './hosted-group.ts';
 import { LocalNetworks } from './local-network.ts';
 
 const MIB = 1024 * 1024;

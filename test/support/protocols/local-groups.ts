@@ -1,21 +1,21 @@
 /** Many groups on the nodes of a cluster within one process: hosts above real logs, links that can be cut. */
 import { onTestFinished } from 'vitest';
-import type { Command } from '../../../src/log/command.ts';
-import type { GroupId } from '../../../src/log/group.ts';
-import type { Member as LogMember } from '../../../src/log/members.ts';
+import type { Command } from '../../../src/log/format/command.ts';
+import type { GroupId } from '../../../src/log/format/group.ts';
+import type { Member as LogMember } from '../../../src/log/format/members.ts';
 import type { GroupRow } from '../../../src/projections/groups/group-table.ts';
 import { GROUPS } from '../../../src/projections/groups/group-table.ts';
 import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
-import type { Answer } from '../../../src/protocols/coordinator/answer.ts';
-import { Group } from '../../../src/protocols/coordinator/group.ts';
-import { Groups } from '../../../src/protocols/coordinator/groups.ts';
-import type { HostingTimes } from '../../../src/protocols/coordinator/hosting-times.ts';
+import type { Answer } from '../../../src/protocols/group/answer.ts';
+import { Group } from '../../../src/protocols/group/group.ts';
+import { Groups } from '../../../src/protocols/hosting/groups.ts';
+import type { HostingTimes } from '../../../src/protocols/hosting/hosting-times.ts';
 import { startFounded } from '../../../src/protocols/raft/founding.ts';
 import { askToReturn } from '../../../src/protocols/membership/returning.ts';
-import { yieldTurn } from '../../../src/node/real-clock.ts';
-import { until } from '../../end-to-end/condition.ts';
-import { CountingClock } from '../../log/fixtures.ts';
-import { LocalCluster, type Member } from '../raft/local-cluster.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
+import { until } from '../condition.ts';
+import { CountingClock } from '../log/fixtures.ts';
+import { LocalCluster, type Member } from './local-cluster.ts';
 
 const MIB = 1024 * 1024;
 /** Longer than any change of leaders on a machine that is busy with other things. */

@@ -9,7 +9,7 @@ import {
   NotSent,
   type PeerIdentity,
 } from '../../../src/protocols/transport/network.ts';
-import { realClock } from '../../../src/node/real-clock.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
 
 interface Place {
   readonly identity: PeerIdentity;

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { realClock } from '../../../src/node/real-clock.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
 import { frameOf, pack } from '../../../src/protocols/transport/frames.ts';
 import { type Hello, INSTANCE_BYTES, NONCE_BYTES } from '../../../src/protocols/transport/hello.ts';
 import {

@@ -1,14 +1,11 @@
 /** Many members that gossip under virtual time, with real seals and codecs. Round trips take 1 to 5 ms. */
-import type {
-  Claim,
-  MemberState,
-} from '../../../../src/protocols/membership/swim/core/messages.ts';
-import { Gossip } from '../../../../src/protocols/membership/swim/gossip.ts';
-import { gossipKey } from '../../../../src/protocols/membership/swim/seal.ts';
-import { type Random, seeded } from '../../../../tools/random.ts';
-import { Datagrams, type Hop } from '../../../simulation/whole-node/datagrams.ts';
-import { EventLoop } from '../../../simulation/whole-node/event-loop.ts';
-import { Life } from '../../../simulation/whole-node/life.ts';
+import type { Claim, MemberState } from '../../../src/protocols/swim/core/messages.ts';
+import { Gossip } from '../../../src/protocols/swim/gossip.ts';
+import { gossipKey } from '../../../src/protocols/swim/seal.ts';
+import { type Random, seeded } from '../random.ts';
+import { Datagrams, type Hop } from '../simulation/whole-node/datagrams.ts';
+import { EventLoop } from '../simulation/whole-node/event-loop.ts';
+import { Life } from '../simulation/whole-node/life.ts';
 
 export const TIMING = { interval_ms: 400, suspicion_ms: 1500 };
 export const KEY = gossipKey('the-secret-of-the-fleet', 'fleet');

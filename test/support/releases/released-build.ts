@@ -13,7 +13,7 @@ export const RELEASED = '2c2a2da';
 /** Release 0.2.0, with rules version 2. */
 export const SECOND_RELEASE = 'ce48743';
 
-const PROJECT = join(import.meta.dirname, '..', '..');
+const PROJECT = join(import.meta.dirname, '../../..');
 const CACHE = join(PROJECT, 'node_modules', '.cache', 'quorate');
 
 const run = promisify(execFile);

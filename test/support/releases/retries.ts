@@ -1,10 +1,10 @@
 /** Scripted retries for a golden log. Random histories seldom hit an open session or the edge of a window. */
-import type { Command, RetryMark } from '../../src/log/command.ts';
+import type { Command, RetryMark } from '../../../src/log/format/command.ts';
 import {
   KEY_WINDOW_MS,
   SESSION_IDLE_MS,
   SESSION_WINDOW,
-} from '../../src/projections/machine/sessions.ts';
+} from '../../../src/projections/machine/sessions.ts';
 
 export interface Script {
   /** Proposes a command and returns the fencing token of its entry. */

@@ -12,27 +12,27 @@
  *
  * One seed and a clock that stands still unless it is moved decide everything.
  */
-import { NO_MEMBERS } from '../../src/log/members.ts';
+import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { type Command, decodeEntry, encodeCommand } from '../../src/log/command.ts';
-import { Log } from '../../src/log/log.ts';
-import { splitFrames } from '../../src/log/split-frames.ts';
-import type { Clock } from '../../src/log/time.ts';
-import { Machine } from '../../src/projections/machine/machine.ts';
-import type { Outcome } from '../../src/projections/machine/outcome.ts';
-import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
-import { RULES_VERSION, rulesInForce } from '../../src/projections/machine/rules.ts';
+import { type Command, decodeEntry, encodeCommand } from '../../../src/log/format/command.ts';
+import { Log } from '../../../src/log/log.ts';
+import { splitFrames } from '../../../src/log/format/split-frames.ts';
+import type { Clock } from '../../../src/base/time.ts';
+import { Machine } from '../../../src/projections/machine/machine.ts';
+import type { Outcome } from '../../../src/projections/machine/outcome.ts';
+import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
+import { RULES_VERSION, rulesInForce } from '../../../src/projections/machine/rules.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
   type SnapshotRoots,
-} from '../../src/projections/machine/snapshot.ts';
-import { Group } from '../../src/protocols/coordinator/group.ts';
-import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
-import { yieldTurn } from '../../src/node/real-clock.ts';
+} from '../../../src/projections/machine/snapshot.ts';
+import { Group } from '../../../src/protocols/group/group.ts';
+import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
+import { yieldTurn } from '../../../src/base/real-clock.ts';
 import { anyStep, type Step } from '../projections/any-history.ts';
 import { proposed, RECIPES } from '../projections/command-table.ts';
 import { retryInSessions, retryWithKeys, type Script } from './retries.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Http2Server, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { GrpcConnection } from '../../tools/bench/grpc-connection.ts';
+import { GrpcConnection } from '../../../tools/bench/load/grpc-connection.ts';
 
 const PATH = '/store.KV/Put';
 

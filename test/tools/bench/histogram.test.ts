@@ -1,7 +1,7 @@
 import { assert as always, double, property } from 'fast-check';
 import { expect, test } from 'vitest';
-import { Histogram } from '../../tools/bench/histogram.ts';
-import { series } from '../../tools/bench/series.ts';
+import { Histogram } from '../../../tools/bench/harness/histogram.ts';
+import { series } from '../../../tools/bench/harness/series.ts';
 
 test('a latency is known to two percent, from a microsecond to a minute', () => {
   always(

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { audit, type ReadLog } from '../../tools/campaign/audit.ts';
-import type { Operation } from '../linearizability/history.ts';
+import { audit, type ReadLog } from '../../../tools/campaign/audit.ts';
+import type { Operation } from '../../support/linearizability/history.ts';
 
 /** Acknowledged under this key, as this entry. */
 function acknowledged(once: string, entry: number): Operation {

@@ -2,11 +2,11 @@
 import { appendFile, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { CAMPAIGN_FAULTS, faultsIn } from '../../tools/campaign/faults.ts';
-import { CABLE_FAULTS, type NetworkName } from '../../tools/campaign/network.ts';
-import { campaign, type CampaignResult } from '../../tools/campaign/run.ts';
-import { temporaryFolder } from './folder.ts';
-import { lacks } from './machine-permits.ts';
+import { CAMPAIGN_FAULTS, faultsIn } from '../../../tools/campaign/faults.ts';
+import { CABLE_FAULTS, type NetworkName } from '../../support/faulty-cluster/network.ts';
+import { campaign, type CampaignResult } from '../../../tools/campaign/run.ts';
+import { temporaryFolder } from '../../support/folder.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
 
 const ANSWERS = 200;
 /** What takes long to mend, or needs a disk of its own, is for longer campaigns. */
@@ -29,7 +29,7 @@ async function waged(
     faults,
     gapMs: [400, 1_200],
     directory,
-    program: resolve(import.meta.dirname, '../../dist/cli/main.js'),
+    program: resolve(import.meta.dirname, '../../../dist/cli/main.js'),
   });
   const { reports, tally, failovers, verdict } = result;
   console.log(`${reports.length} faults, ${tally.answered} answers, ${failovers.length} failovers`);

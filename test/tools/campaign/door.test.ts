@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { Door } from '../../tools/demo/door.ts';
-import { Ledger } from '../../tools/demo/ledger.ts';
-import { drawTokens } from '../../tools/demo/tokens.ts';
+import { Door } from '../../../tools/demo/door.ts';
+import { Ledger } from '../../../tools/demo/ledger.ts';
+import { drawTokens } from '../../support/processes/tokens.ts';
 
 type Answering = (request: IncomingMessage, response: ServerResponse) => void;
 

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { progressOn } from '../../tools/campaign/progress.ts';
-import { Series } from '../../tools/campaign/series.ts';
-import { until } from '../end-to-end/condition.ts';
+import { progressOn } from '../../../tools/campaign/progress.ts';
+import { Series } from '../../../tools/campaign/series.ts';
+import { until } from '../../support/condition.ts';
 
 test('a series says every moment what each node costs, and that one does not run', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-series-'));

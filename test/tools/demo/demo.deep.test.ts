@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 
-const PROJECT = join(import.meta.dirname, '..', '..');
+const PROJECT = join(import.meta.dirname, '../../..');
 
 async function demo(...words: readonly string[]): Promise<string> {
   const program = join(PROJECT, 'tools/demo/demo.ts');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { Fleet } from '../../tools/demo/fleet.ts';
-import { arrivals } from '../../tools/demo/pace.ts';
-import { QOS, type Task } from '../../tools/demo/trace.ts';
+import { Fleet } from '../../../tools/demo/fleet.ts';
+import { arrivals } from '../../../tools/demo/pace.ts';
+import { QOS, type Task } from '../../../tools/demo/trace.ts';
 
 const NODE = { name: 'n', cpuMilli: 8000, memoryMib: 4096, gpus: 2, model: 'T4' };
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Job } from '../../src/client/client.ts';
-import { claimsOf, type Outcome } from '../../tools/demo/jobs/claims.ts';
-import type { JobTables } from '../../tools/demo/jobs/tables.ts';
+import type { Job } from '../../../src/client/client.ts';
+import { claimsOf, type Outcome } from '../../../tools/demo/jobs/claims.ts';
+import type { JobTables } from '../../../tools/demo/jobs/tables.ts';
 
 const PLACE = { job_id: 'j1', dc_id: 'east' };
 const aggregate = { total_completed: 9, total_failed: 1 };

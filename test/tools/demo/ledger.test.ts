@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Ledger, type LoggedEntry } from '../../tools/demo/ledger.ts';
+import { Ledger, type LoggedEntry } from '../../../tools/demo/ledger.ts';
 
 const FACTS = [{ type: 'work_started', work_id: 'a', token: 7 }];
 const STARTED: LoggedEntry = {

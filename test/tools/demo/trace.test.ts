@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readNodes } from '../../tools/demo/trace.ts';
-import { temporaryFolder } from '../end-to-end/folder.ts';
+import { readNodes } from '../../../tools/demo/trace.ts';
+import { temporaryFolder } from '../../support/folder.ts';
 
 const HEADER = 'sn,cpu_milli,memory_mib,gpu,model';
 const NODES = [

@@ -4,16 +4,16 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { copyOf, drop } from '../../tools/drill/copies.ts';
-import { judged } from '../../tools/drill/judging.ts';
-import type { Mutation } from '../../tools/drill/mutation.ts';
-import { MUTATIONS } from '../../tools/drill/mutations.ts';
-import { attempted, CORES, failing, type Noticed } from '../../tools/drill/noticing.ts';
-import { ran } from '../../tools/drill/processes.ts';
-import { SoundTree } from '../../tools/drill/sound-tree.ts';
-import { until } from '../end-to-end/condition.ts';
+import { copyOf, drop } from '../../../tools/drill/copies.ts';
+import { judged } from '../../../tools/drill/judging.ts';
+import type { Mutation } from '../../../tools/drill/mutation.ts';
+import { MUTATIONS } from '../../../tools/drill/mutations.ts';
+import { attempted, CORES, failing, type Noticed } from '../../../tools/drill/noticing.ts';
+import { ran } from '../../../tools/drill/processes.ts';
+import { SoundTree } from '../../../tools/drill/sound-tree.ts';
+import { until } from '../../support/condition.ts';
 
-const PROJECT = join(import.meta.dirname, '../..');
+const PROJECT = join(import.meta.dirname, '../../..');
 
 /** The tree as it is. */
 function copied(): string {

@@ -2,12 +2,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { BUGS } from '../../tools/drill/bugs.ts';
-import { type Catcher, recorded } from '../../tools/drill/catchers.ts';
-import { isOfCore } from '../../tools/drill/mutation.ts';
-import { MUTATIONS } from '../../tools/drill/mutations.ts';
+import { BUGS } from '../../../tools/drill/bugs.ts';
+import { type Catcher, recorded } from '../../../tools/drill/catchers.ts';
+import { isOfCore } from '../../../tools/drill/mutation.ts';
+import { MUTATIONS } from '../../../tools/drill/mutations.ts';
 
-const PROJECT = join(import.meta.dirname, '../..');
+const PROJECT = join(import.meta.dirname, '../../..');
 
 test('every mutation still finds its one place in the source', () => {
   const lost = MUTATIONS.flatMap(({ name, patches }) =>

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { judgeAgain } from '../../tools/campaign/judging.ts';
-import { temporaryDirectory } from '../log/fixtures.ts';
+import { judgeAgain } from '../../../tools/campaign/judging.ts';
+import { temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const lines = (token: number): string =>
   [

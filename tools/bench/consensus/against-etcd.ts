@@ -3,13 +3,13 @@
  * websocket here, gRPC there. Over HTTP both have the same client, which is what etcd's JSON gateway is for. Reads are
  * linearizable and go to all nodes alike.
  */
-import type { Benchmark } from './benchmark.ts';
-import type { Side } from './cluster-load.ts';
-import { against as contest, type Contest } from './contest.ts';
-import { etcd, etcdVersion } from './etcd.ts';
-import { keyOf, valueOf } from './put.ts';
-import { quorate } from './quorate.ts';
-import { workload } from './workload.ts';
+import type { Benchmark } from '../harness/benchmark.ts';
+import type { Side } from '../load/cluster-load.ts';
+import { against as contest, type Contest } from '../load/contest.ts';
+import { etcd, etcdVersion } from '../systems/etcd.ts';
+import { keyOf, valueOf } from '../load/put.ts';
+import { quorate } from '../systems/quorate.ts';
+import { workload } from '../load/workload.ts';
 
 const OURS = { found: quorate, isOurs: true } as const;
 const ETCD = { found: etcd(), isOurs: false } as const;

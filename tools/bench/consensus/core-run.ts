@@ -5,10 +5,10 @@
  *
  * Prints one JSON line: entries committed on all three a second, and what it cost.
  */
-import { RaftCore } from '../../src/protocols/raft/core/core.ts';
-import type { Effects, Input } from '../../src/protocols/raft/core/input.ts';
-import type { Message } from '../../src/protocols/raft/core/messages.ts';
-import { seeded } from '../random.ts';
+import { RaftCore } from '../../../src/protocols/raft/core/core.ts';
+import type { Effects, Input } from '../../../src/protocols/raft/core/input.ts';
+import type { Message } from '../../../src/protocols/raft/core/messages.ts';
+import { seeded } from '../../../test/support/random.ts';
 
 const [seconds = '4', bytes = '256', batch = '16'] = process.argv.slice(2);
 const MIB = 1024 * 1024;

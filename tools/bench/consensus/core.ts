@@ -1,10 +1,10 @@
 /** P17: what three Raft cores commit when nothing but them takes time: 256 bytes, 16 at once. */
 import { execFileSync } from 'node:child_process';
-import { figure } from '../table.ts';
-import type { Benchmark } from './benchmark.ts';
-import { compiled } from './compiled.ts';
-import { quiet } from './quiet.ts';
-import { series } from './series.ts';
+import { figure } from '../../table.ts';
+import type { Benchmark } from '../harness/benchmark.ts';
+import { compiled } from '../harness/compiled.ts';
+import { quiet } from '../harness/quiet.ts';
+import { series } from '../harness/series.ts';
 
 const BYTES = 256;
 const BATCH = 16;
@@ -26,9 +26,13 @@ export const core: Benchmark = {
       const words = [settings.seconds, BYTES, BATCH].map(String);
       const options =
         settings.profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', settings.profile];
-      const text = execFileSync(process.execPath, [...options, compiled('core-run'), ...words], {
-        encoding: 'utf8',
-      });
+      const text = execFileSync(
+        process.execPath,
+        [...options, compiled('consensus/core-run'), ...words],
+        {
+          encoding: 'utf8',
+        },
+      );
       const one = JSON.parse(text) as Measured;
       rounds.push(one);
       settings.say(`round ${at + 1}: ${figure(Math.round(one.perSecond))}/s`);

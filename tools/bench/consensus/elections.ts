@@ -5,15 +5,15 @@
  */
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { figure } from '../table.ts';
-import type { Benchmark, Settings } from './benchmark.ts';
-import { clusterRound } from './cluster-load.ts';
-import { asked, type Cluster, type Member, settled, withCluster } from './cluster.ts';
-import type { Orders } from './load.ts';
-import { OthersLoad, quiet } from './quiet.ts';
-import { quorate, quorateWith } from './quorate.ts';
-import { series } from './series.ts';
-import { hear, startLoad } from './under-load.ts';
+import { figure } from '../../table.ts';
+import type { Benchmark, Settings } from '../harness/benchmark.ts';
+import { clusterRound } from '../load/cluster-load.ts';
+import { asked, type Cluster, type Member, settled, withCluster } from '../systems/cluster.ts';
+import type { Orders } from '../load/load.ts';
+import { OthersLoad, quiet } from '../harness/quiet.ts';
+import { quorate, quorateWith } from '../systems/quorate.ts';
+import { series } from '../harness/series.ts';
+import { hear, startLoad } from '../load/under-load.ts';
 
 const SHARE = 0.8;
 const IN_FLIGHT = 256;

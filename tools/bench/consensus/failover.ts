@@ -9,19 +9,25 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { within } from '../../test/end-to-end/condition.ts';
-import { figure } from '../table.ts';
-import type { Benchmark, Settings } from './benchmark.ts';
-import { type Cluster, type Founding, type Member, settled, withCluster } from './cluster.ts';
-import { lostInAll } from './cluster-load.ts';
-import { etcd, etcdVersion } from './etcd.ts';
-import type { FailoverOrder, Strike } from './failover-load.ts';
-import type { Orders } from './load.ts';
-import { quiet } from './quiet.ts';
-import { quorate } from './quorate.ts';
-import type { Figure, Report } from './report.ts';
-import { series } from './series.ts';
-import { hear, startLoad } from './under-load.ts';
+import { within } from '../../../test/support/condition.ts';
+import { figure } from '../../table.ts';
+import type { Benchmark, Settings } from '../harness/benchmark.ts';
+import {
+  type Cluster,
+  type Founding,
+  type Member,
+  settled,
+  withCluster,
+} from '../systems/cluster.ts';
+import { lostInAll } from '../load/cluster-load.ts';
+import { etcd, etcdVersion } from '../systems/etcd.ts';
+import type { FailoverOrder, Strike } from '../load/failover-load.ts';
+import type { Orders } from '../load/load.ts';
+import { quiet } from '../harness/quiet.ts';
+import { quorate } from '../systems/quorate.ts';
+import type { Figure, Report } from '../harness/report.ts';
+import { series } from '../harness/series.ts';
+import { hear, startLoad } from '../load/under-load.ts';
 
 /**
  * Writes a second over all nodes: enough to tell milliseconds apart, and few enough that what was missed meanwhile is

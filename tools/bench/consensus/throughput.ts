@@ -2,11 +2,11 @@
  * P2 and P3: commands per second of one node, every one of them fsynced before it is answered: over one
  * pipelined websocket, and over plain HTTP connections.
  */
-import type { Benchmark, Settings } from './benchmark.ts';
-import { figure } from '../table.ts';
-import type { Figure, Report } from './report.ts';
-import { series } from './series.ts';
-import { type LoadProgram, type LoadRound, underLoad } from './under-load.ts';
+import type { Benchmark, Settings } from '../harness/benchmark.ts';
+import { figure } from '../../table.ts';
+import type { Figure, Report } from '../harness/report.ts';
+import { series } from '../harness/series.ts';
+import { type LoadProgram, type LoadRound, underLoad } from '../load/under-load.ts';
 
 interface Door {
   readonly number: string;

@@ -8,15 +8,27 @@
  * ```
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { cpuSeconds } from '../process-figures.ts';
-import { figure } from '../table.ts';
-import type { Benchmark, Settings } from './benchmark.ts';
-import { asked, type Cluster, type Member, running, settled, withCluster } from './cluster.ts';
-import { quiet } from './quiet.ts';
-import { quorate } from './quorate.ts';
-import type { Figure } from './report.ts';
-import { allAtRest, createGroups, type GroupCounts, groupCounts } from './resting-groups.ts';
-import { series } from './series.ts';
+import { cpuSeconds } from '../../../test/support/processes/process-figures.ts';
+import { figure } from '../../table.ts';
+import type { Benchmark, Settings } from '../harness/benchmark.ts';
+import {
+  asked,
+  type Cluster,
+  type Member,
+  running,
+  settled,
+  withCluster,
+} from '../systems/cluster.ts';
+import { quiet } from '../harness/quiet.ts';
+import { quorate } from '../systems/quorate.ts';
+import type { Figure } from '../harness/report.ts';
+import {
+  allAtRest,
+  createGroups,
+  type GroupCounts,
+  groupCounts,
+} from '../systems/resting-groups.ts';
+import { series } from '../harness/series.ts';
 
 const GROUPS = 5_000;
 const ROUNDS_MAX = 3;

@@ -1,12 +1,12 @@
 /** How fast gossip finds deaths: real processes beside Serf's, and simulated fleets for what takes too long or too many. */
 import { execFileSync } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
-import { SimulatedFleet } from '../../test/protocols/membership/swim/simulated-fleet.ts';
-import { type Benchmark, type Settings, withDirectory } from './benchmark.ts';
+import { SimulatedFleet } from '../../../test/support/protocols/simulated-fleet.ts';
+import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
 import { AGENTS, GossipingFleet, VOTERS } from './gossiping-fleet.ts';
-import { quiet } from './quiet.ts';
-import type { Figure, Report } from './report.ts';
-import { ratios, series } from './series.ts';
+import { quiet } from '../harness/quiet.ts';
+import type { Figure, Report } from '../harness/report.ts';
+import { ratios, series } from '../harness/series.ts';
 
 /** Of each kind, in a round. */
 const LOSSES = 3;

@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { portsFrom } from '../../src/cli/cluster/ports.ts';
-import { Nodes } from '../demo/nodes.ts';
-import { drawTokens, writeTokens } from '../demo/tokens.ts';
+import { portsFrom } from '../../../src/cli/cluster/ports.ts';
+import { Nodes } from '../../demo/nodes.ts';
+import { drawTokens, writeTokens } from '../../../test/support/processes/tokens.ts';
 
 export const VOTERS = 5;
 export const AGENTS = 50;

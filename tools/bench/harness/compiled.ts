@@ -5,13 +5,13 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
-const ROOT = join(import.meta.dirname, '../..');
+const ROOT = join(import.meta.dirname, '../../..');
 const OUTPUT = join(ROOT, 'node_modules/.cache/quorate-bench');
 const COMPILER = join(ROOT, 'node_modules/typescript/bin/tsc');
 
 let isCompiled = false;
 
-/** @param program like `replay-run` @returns the file to run */
+/** @param program like `log/replay-run` @returns the file to run */
 export function compiled(program: string): string {
   if (!isCompiled)
     execFileSync(

@@ -3,7 +3,7 @@
  * a round begins when the machine is quiet, and says how much others used while it ran.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { busySeconds, cpuSeconds } from '../process-figures.ts';
+import { busySeconds, cpuSeconds } from '../../../test/support/processes/process-figures.ts';
 
 /** The share of one core that others may use; the kernel's own writeback takes up to a quarter. */
 export const OTHERS_MAX = 0.3;

@@ -1,6 +1,6 @@
 /** What a benchmark says: figures with their goals, as a table for people and as JSON for programs. */
-import type { MachineFacts } from '../process-figures.ts';
-import { figure, markdownTable, plainTable, type TextTable } from '../table.ts';
+import type { MachineFacts } from '../../../test/support/processes/process-figures.ts';
+import { figure, markdownTable, plainTable, type TextTable } from '../../table.ts';
 import type { Series } from './series.ts';
 
 export interface Figure {

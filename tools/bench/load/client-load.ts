@@ -1,6 +1,6 @@
 /** Load through the exported client with its defaults: one worker with many slots, or many calls of `work.add` in flight. */
 import { WebSocket } from 'ws';
-import { connect, type WorkEvent } from '../../src/client/client.ts';
+import { connect, type WorkEvent } from '../../../src/client/client.ts';
 import { LoadCounter, ordersReceived } from './load.ts';
 import { BENCH_QUEUE, jobNumber } from './workload.ts';
 

@@ -5,9 +5,9 @@
  */
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
-import { until } from '../../test/end-to-end/condition.ts';
-import { diskFlushes } from '../process-figures.ts';
-import type { Settings } from './benchmark.ts';
+import { until } from '../../../test/support/condition.ts';
+import { diskFlushes } from '../../../test/support/processes/process-figures.ts';
+import type { Settings } from '../harness/benchmark.ts';
 import {
   asked,
   type Cluster,
@@ -19,9 +19,9 @@ import {
   running,
   settled,
   withCluster,
-} from './cluster.ts';
+} from '../systems/cluster.ts';
 import type { Orders } from './load.ts';
-import { OthersLoad, quiet } from './quiet.ts';
+import { OthersLoad, quiet } from '../harness/quiet.ts';
 import { type Counters, type Rates, ratesOf } from './rates.ts';
 import { hear, type LoadProgram, lostJobsOf, lostOf, startLoad } from './under-load.ts';
 import { jobId, RENEWED } from './workload.ts';

@@ -2,12 +2,12 @@
  * Ours against a peer, or several, in alternating rounds on the same disk: what each reaches, what it costs, and the ratio of
  * what was measured side by side.
  */
-import { figure } from '../table.ts';
-import type { Benchmark, Settings } from './benchmark.ts';
+import { figure } from '../../table.ts';
+import type { Benchmark, Settings } from '../harness/benchmark.ts';
 import { clusterRound, type ClusterRound, type Pressure, type Side } from './cluster-load.ts';
-import { Busy } from './quiet.ts';
-import type { Figure, Report } from './report.ts';
-import { ratios, type Series, series } from './series.ts';
+import { Busy } from '../harness/quiet.ts';
+import type { Figure, Report } from '../harness/report.ts';
+import { ratios, type Series, series } from '../harness/series.ts';
 
 export interface Contest extends Pressure {
   readonly number: string;

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect, type WorkEvent } from '../../src/client/client.ts';
+import { connect, type WorkEvent } from '../../../src/client/client.ts';
 import { BENCH_QUEUE } from './workload.ts';
 
 export interface Tally {

@@ -10,7 +10,7 @@
  * command number, 0 where none came.
  */
 import { writeFileSync } from 'node:fs';
-import { Histogram } from './histogram.ts';
+import { Histogram } from '../harness/histogram.ts';
 import { type BenchCommand, workload } from './workload.ts';
 
 export interface Orders {

@@ -5,14 +5,18 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { connect } from '../../src/client/client.ts';
-import { NodeProcess } from '../node-process.ts';
-import { cpuSeconds, diskFlushes, memoryOf } from '../process-figures.ts';
-import { entriesOf, openLog } from '../read-log.ts';
-import { type Settings, withDirectory } from './benchmark.ts';
-import { compiled } from './compiled.ts';
+import { connect } from '../../../src/client/client.ts';
+import { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
+import {
+  cpuSeconds,
+  diskFlushes,
+  memoryOf,
+} from '../../../test/support/processes/process-figures.ts';
+import { entriesOf, openLog } from '../../read-log.ts';
+import { type Settings, withDirectory } from '../harness/benchmark.ts';
+import { compiled } from '../harness/compiled.ts';
 import type { LoadNews, Orders } from './load.ts';
-import { OthersLoad, quiet } from './quiet.ts';
+import { OthersLoad, quiet } from '../harness/quiet.ts';
 import { type Counters, type Rates, ratesOf } from './rates.ts';
 import { jobNumber, OPENING, workload } from './workload.ts';
 
@@ -57,7 +61,7 @@ export function hear<Kind extends LoadNews['kind']>(
 }
 
 export function startLoad(program: LoadProgram): ChildProcess {
-  return fork(compiled(program), { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  return fork(compiled(`load/${program}`), { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
 }
 
 export async function fsyncsOf(node: NodeProcess): Promise<number> {

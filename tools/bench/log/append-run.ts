@@ -10,11 +10,11 @@
 import { writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
-import { encodeCommand } from '../../src/log/command.ts';
-import { sealFrame } from '../../src/log/frame.ts';
-import { writeUint64 } from '../../src/log/integer.ts';
-import { MAIN, openLog } from '../read-log.ts';
-import { Histogram } from './histogram.ts';
+import { encodeCommand } from '../../../src/log/format/command.ts';
+import { sealFrame } from '../../../src/log/format/frame.ts';
+import { writeUint64 } from '../../../src/log/format/integer.ts';
+import { MAIN, openLog } from '../../read-log.ts';
+import { Histogram } from '../harness/histogram.ts';
 
 const [kind = '', directory = '', seconds = '', callers = '', bytes = ''] = process.argv.slice(2);
 const WARM_UP_MS = 500;

@@ -7,13 +7,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { join } from 'node:path';
 import { Level } from 'level';
-import { readUint64 } from '../../src/log/integer.ts';
-import { figure } from '../table.ts';
-import { MAIN, openLog } from '../read-log.ts';
-import { type Benchmark, type Settings, withDirectory } from './benchmark.ts';
-import { compiled } from './compiled.ts';
-import { OthersLoad, quiet } from './quiet.ts';
-import { ratios, series } from './series.ts';
+import { readUint64 } from '../../../src/log/format/integer.ts';
+import { figure } from '../../table.ts';
+import { MAIN, openLog } from '../../read-log.ts';
+import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
+import { compiled } from '../harness/compiled.ts';
+import { OthersLoad, quiet } from '../harness/quiet.ts';
+import { ratios, series } from '../harness/series.ts';
 
 const CALLERS = 64;
 const BYTES = 1024;
@@ -84,7 +84,7 @@ function round(kind: Kind, settings: Settings): Promise<Round> {
     const callers = settings.inFlight ?? CALLERS;
     const options = [kind, directory, settings.seconds, callers, BYTES].map(String);
     const others = await OthersLoad.start([]);
-    const child = spawn(process.execPath, [compiled('append-run'), ...options], {
+    const child = spawn(process.execPath, [compiled('log/append-run'), ...options], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     const { measured, acknowledged, used } = await heard(child);

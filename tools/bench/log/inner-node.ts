@@ -2,13 +2,13 @@
  * The group `main` on a directory, in this process and without sockets: for figures of the machine and
  * the log alone, and to prepare directories that real nodes are then started on.
  */
-import { Group } from '../../src/protocols/coordinator/group.ts';
-import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
-import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
-import { yieldTurn, realClock } from '../../src/node/real-clock.ts';
-import type { Log } from '../../src/log/log.ts';
-import { MAIN, NODE_ID, openLog } from '../read-log.ts';
-import { type BenchCommand, OPENING, workload } from './workload.ts';
+import { Group } from '../../../src/protocols/group/group.ts';
+import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
+import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
+import { yieldTurn, realClock } from '../../../src/base/real-clock.ts';
+import type { Log } from '../../../src/log/log.ts';
+import { MAIN, NODE_ID, openLog } from '../../read-log.ts';
+import { type BenchCommand, OPENING, workload } from '../load/workload.ts';
 
 const IN_FLIGHT = 512;
 /** The first commands of a load may be named by later ones. */

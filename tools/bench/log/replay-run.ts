@@ -4,14 +4,14 @@
  *
  *     replay-run <directory>
  */
-import { decodeEntry } from '../../src/log/command.ts';
-import { readFrame } from '../../src/log/frame.ts';
-import { decodeOutcomePage, firstOfPage, pageOf } from '../../src/log/outcome-page.ts';
-import type { RecordedPages } from '../../src/log/recorded-pages.ts';
-import { AUDIT } from '../../src/projections/history/replay.ts';
-import { Machine } from '../../src/projections/machine/machine.ts';
-import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
-import { MAIN, openLog } from '../read-log.ts';
+import { decodeEntry } from '../../../src/log/format/command.ts';
+import { readFrame } from '../../../src/log/format/frame.ts';
+import { decodeOutcomePage, firstOfPage, pageOf } from '../../../src/log/format/outcome-page.ts';
+import type { RecordedPages } from '../../../src/log/read/recorded-pages.ts';
+import { AUDIT } from '../../../src/projections/history/replay.ts';
+import { Machine } from '../../../src/projections/machine/machine.ts';
+import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
+import { MAIN, openLog } from '../../read-log.ts';
 
 const [directory = ''] = process.argv.slice(2);
 

@@ -5,12 +5,12 @@
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { type Benchmark, type Settings, withDirectory } from './benchmark.ts';
-import { compiled } from './compiled.ts';
+import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
+import { compiled } from '../harness/compiled.ts';
 import { prepareLog } from './prepared.ts';
-import { quiet } from './quiet.ts';
-import type { Figure } from './report.ts';
-import { series } from './series.ts';
+import { quiet } from '../harness/quiet.ts';
+import type { Figure } from '../harness/report.ts';
+import { series } from '../harness/series.ts';
 
 /** What `quorate log replay -o json` says, as far as it matters here. */
 interface Replay {
@@ -35,7 +35,7 @@ function replayCommand(directory: string, program: string): readonly string[] {
 const MODES: readonly Mode[] = [
   {
     label: 'read, checked, decoded, folded',
-    command: (directory) => [compiled('replay-run'), directory],
+    command: (directory) => [compiled('log/replay-run'), directory],
     bounds: { must: 250_000, goal: 400_000 },
   },
   { label: '`quorate log replay`, roots and all', command: replayCommand, bounds: {} },

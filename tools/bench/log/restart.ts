@@ -1,13 +1,13 @@
 /** P20: how long a node takes from its start to being ready, on a log of a million entries. */
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { connect } from '../../src/client/client.ts';
-import { memoryOf } from '../process-figures.ts';
-import { type Benchmark, type Settings, withDirectory } from './benchmark.ts';
+import { connect } from '../../../src/client/client.ts';
+import { memoryOf } from '../../../test/support/processes/process-figures.ts';
+import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
 import { prepareLog } from './prepared.ts';
-import { quiet } from './quiet.ts';
-import { series } from './series.ts';
-import { nodeOn } from './under-load.ts';
+import { quiet } from '../harness/quiet.ts';
+import { series } from '../harness/series.ts';
+import { nodeOn } from '../load/under-load.ts';
 
 interface Start {
   readonly ms: number;

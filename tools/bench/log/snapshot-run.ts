@@ -8,7 +8,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type InnerNode, openInnerNode, proposeMany, proposeOrThrow } from './inner-node.ts';
-import { workload } from './workload.ts';
+import { workload } from '../load/workload.ts';
 
 const [directory = '', rows = '', seconds = ''] = process.argv.slice(2);
 /** A twentieth of the rows are locks, which the writers take again and again: the rows stay as many. */

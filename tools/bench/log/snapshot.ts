@@ -1,10 +1,10 @@
 /** P21: what a snapshot of a million rows costs those who write meanwhile. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { type Benchmark, type Settings, withDirectory } from './benchmark.ts';
-import { compiled } from './compiled.ts';
-import { quiet } from './quiet.ts';
-import { ratios, series } from './series.ts';
+import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
+import { compiled } from '../harness/compiled.ts';
+import { quiet } from '../harness/quiet.ts';
+import { ratios, series } from '../harness/series.ts';
 import type { Stretch } from './snapshot-run.ts';
 
 interface Run {
@@ -22,7 +22,7 @@ function runOnce(settings: Settings): Promise<Run> {
     const rows = Math.min(ROWS_MAX, settings.entries);
     const profile =
       settings.profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', settings.profile];
-    const options = [...profile, compiled('snapshot-run'), directory, rows, settings.seconds];
+    const options = [...profile, compiled('log/snapshot-run'), directory, rows, settings.seconds];
     const { stdout } = await promisify(execFile)(process.execPath, options.map(String));
     return JSON.parse(stdout) as Run;
   });

@@ -1,15 +1,19 @@
 /** P18: what nodes cost while nothing happens: one alone, three together, three with 1 000 groups at rest. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { cpuSeconds, memoryOf, switchesOf } from '../process-figures.ts';
-import { type Benchmark, type Settings, withDirectory } from './benchmark.ts';
-import { type Cluster, withCluster } from './cluster.ts';
-import { etcd, etcdVersion } from './etcd.ts';
-import { quiet } from './quiet.ts';
-import { quorate } from './quorate.ts';
-import type { Figure, Report } from './report.ts';
-import { allAtRest, createGroups } from './resting-groups.ts';
-import { series } from './series.ts';
-import { nodeOn } from './under-load.ts';
+import {
+  cpuSeconds,
+  memoryOf,
+  switchesOf,
+} from '../../../test/support/processes/process-figures.ts';
+import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
+import { type Cluster, withCluster } from '../systems/cluster.ts';
+import { etcd, etcdVersion } from '../systems/etcd.ts';
+import { quiet } from '../harness/quiet.ts';
+import { quorate } from '../systems/quorate.ts';
+import type { Figure, Report } from '../harness/report.ts';
+import { allAtRest, createGroups } from '../systems/resting-groups.ts';
+import { series } from '../harness/series.ts';
+import { nodeOn } from '../load/under-load.ts';
 
 /**
  * Start-up is over: what it left to be collected was collected, what it left to be compiled is compiled. Of two minutes from

@@ -12,15 +12,15 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { NodeProcess } from '../node-process.ts';
-import { cpuSeconds, memoryOf } from '../process-figures.ts';
-import { type Benchmark, type Settings, withDirectory } from './benchmark.ts';
-import type { Orders } from './load.ts';
-import { figure } from '../table.ts';
-import type { Figure } from './report.ts';
-import { series } from './series.ts';
-import { hear, nodeOn, proposeOpening, startLoad } from './under-load.ts';
-import { CYCLE_COMMANDS } from './workload.ts';
+import type { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
+import { cpuSeconds, memoryOf } from '../../../test/support/processes/process-figures.ts';
+import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
+import type { Orders } from '../load/load.ts';
+import { figure } from '../../table.ts';
+import type { Figure } from '../harness/report.ts';
+import { series } from '../harness/series.ts';
+import { hear, nodeOn, proposeOpening, startLoad } from '../load/under-load.ts';
+import { CYCLE_COMMANDS } from '../load/workload.ts';
 
 const MILLION = 1_000_000;
 /** Items between two samples: a million commands. */

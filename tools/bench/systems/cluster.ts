@@ -5,9 +5,9 @@
  *  found ──▶ settled: all answer, one leads ── load, faults ──▶ settled again ── withCluster ends ──▶ nothing left
  * ```
  */
-import { until } from '../../test/end-to-end/condition.ts';
-import { cpuSeconds, memoryOf } from '../process-figures.ts';
-import { type Settings, withDirectory } from './benchmark.ts';
+import { until } from '../../../test/support/condition.ts';
+import { cpuSeconds, memoryOf } from '../../../test/support/processes/process-figures.ts';
+import { type Settings, withDirectory } from '../harness/benchmark.ts';
 
 const ASK_MS_MAX = 2_000;
 const SETTLED_MS_MAX = 120_000;

@@ -4,9 +4,9 @@
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { portsFrom } from '../../src/cli/cluster/ports.ts';
-import { until } from '../../test/end-to-end/condition.ts';
-import { ChildUnderTest, type Exit } from '../../test/faults/processes.ts';
+import { portsFrom } from '../../../src/cli/cluster/ports.ts';
+import { until } from '../../../test/support/condition.ts';
+import { ChildUnderTest, type Exit } from '../../../test/support/faults/processes.ts';
 import { asked, type Founding, type Member, type NodeReport } from './cluster.ts';
 
 const PROGRAM = 'etcd';

@@ -1,10 +1,10 @@
 /** Three of our nodes, as an operator would start them: their defaults, and a list of peers. */
 import { join } from 'node:path';
-import { portsFrom } from '../../src/cli/cluster/ports.ts';
-import { NodeProcess } from '../node-process.ts';
-import { NODE_ID } from '../read-log.ts';
+import { portsFrom } from '../../../src/cli/cluster/ports.ts';
+import { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
+import { NODE_ID } from '../../read-log.ts';
 import { asked, type Cluster, type Founding, type Member, type NodeReport } from './cluster.ts';
-import type { Settings } from './benchmark.ts';
+import type { Settings } from '../harness/benchmark.ts';
 
 const NODES = 3;
 const ALONE: Readonly<Record<string, string>> = { QUORATE_NODE_ID: NODE_ID };

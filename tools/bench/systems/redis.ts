@@ -5,9 +5,9 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { portsFrom } from '../../src/cli/cluster/ports.ts';
-import { until } from '../../test/end-to-end/condition.ts';
-import { ChildUnderTest, type Exit } from '../../test/faults/processes.ts';
+import { portsFrom } from '../../../src/cli/cluster/ports.ts';
+import { until } from '../../../test/support/condition.ts';
+import { ChildUnderTest, type Exit } from '../../../test/support/faults/processes.ts';
 import type { Founding, Member, NodeReport } from './cluster.ts';
 
 const PROGRAMS = ['redis-server', 'valkey-server'] as const;

@@ -1,5 +1,5 @@
 /** Groups besides `main` that nobody uses: created, and left alone until all nodes have put them out of memory. */
-import { until } from '../../test/end-to-end/condition.ts';
+import { until } from '../../../test/support/condition.ts';
 import { answered, asked, type Cluster, type Member, running, settled } from './cluster.ts';
 
 const AT_ONCE = 20;

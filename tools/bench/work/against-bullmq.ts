@@ -4,16 +4,16 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Queue } from 'bullmq';
-import type { SnapshotsStatus } from '../../src/protocols/coordinator/snapshots.ts';
-import { until } from '../../test/end-to-end/condition.ts';
-import type { Benchmark } from './benchmark.ts';
-import { BULLMQ_QUEUE } from './bullmq-queue.ts';
-import { answered, type Cluster, cpuOf, type Member } from './cluster.ts';
-import type { Side } from './cluster-load.ts';
-import { against } from './contest.ts';
-import { quorate, quorateAlone } from './quorate.ts';
-import { redis, redisVersion } from './redis.ts';
-import { BENCH_QUEUE, jobId, OPENING } from './workload.ts';
+import type { SnapshotsStatus } from '../../../src/protocols/group/snapshots.ts';
+import { until } from '../../../test/support/condition.ts';
+import type { Benchmark } from '../harness/benchmark.ts';
+import { BULLMQ_QUEUE } from '../load/bullmq-queue.ts';
+import { answered, type Cluster, cpuOf, type Member } from '../systems/cluster.ts';
+import type { Side } from '../load/cluster-load.ts';
+import { against } from '../load/contest.ts';
+import { quorate, quorateAlone } from '../systems/quorate.ts';
+import { redis, redisVersion } from '../systems/redis.ts';
+import { BENCH_QUEUE, jobId, OPENING } from '../load/workload.ts';
 
 const WORKERS = 64;
 const WARM_UP_MS = 8_000;

@@ -1,9 +1,9 @@
 /** How long one claim blocks the event loop while 20 000 different requests wait. */
 import { execFileSync } from 'node:child_process';
-import type { Benchmark } from './benchmark.ts';
-import { compiled } from './compiled.ts';
-import { quiet } from './quiet.ts';
-import { series } from './series.ts';
+import type { Benchmark } from '../harness/benchmark.ts';
+import { compiled } from '../harness/compiled.ts';
+import { quiet } from '../harness/quiet.ts';
+import { series } from '../harness/series.ts';
 
 const CLAIMS = 20;
 
@@ -12,7 +12,7 @@ export const claims: Benchmark = {
   name: 'claims',
   title: 'one claim among 20 000 different requests',
   run: async ({ force }) => {
-    const program = compiled('claims-run');
+    const program = compiled('work/claims-run');
     await quiet(force);
     const text = execFileSync(process.execPath, [program, String(CLAIMS)], { encoding: 'utf8' });
     const kinds = JSON.parse(text) as readonly (readonly [string, number[]])[];

@@ -5,18 +5,18 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from '../../src/client/client.ts';
-import { until } from '../../test/end-to-end/condition.ts';
-import { memoryOf } from '../process-figures.ts';
-import { figure } from '../table.ts';
-import type { Benchmark, Settings } from './benchmark.ts';
-import { type Cluster, type Member, withCluster } from './cluster.ts';
-import type { Tally } from './endurance-load.ts';
-import { quorate } from './quorate.ts';
-import type { Figure, Report } from './report.ts';
-import { series } from './series.ts';
-import { startLoad } from './under-load.ts';
-import { BENCH_QUEUE } from './workload.ts';
+import { connect } from '../../../src/client/client.ts';
+import { until } from '../../../test/support/condition.ts';
+import { memoryOf } from '../../../test/support/processes/process-figures.ts';
+import { figure } from '../../table.ts';
+import type { Benchmark, Settings } from '../harness/benchmark.ts';
+import { type Cluster, type Member, withCluster } from '../systems/cluster.ts';
+import type { Tally } from '../load/endurance-load.ts';
+import { quorate } from '../systems/quorate.ts';
+import type { Figure, Report } from '../harness/report.ts';
+import { series } from '../harness/series.ts';
+import { startLoad } from '../load/under-load.ts';
+import { BENCH_QUEUE } from '../load/workload.ts';
 
 const NAMES = {
   number: 'P12+',

@@ -3,15 +3,15 @@
  * seconds; afterwards the counts of some jobs are read back.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { connect } from '../../src/client/client.ts';
-import { cpuSeconds } from '../process-figures.ts';
-import { seeded } from '../random.ts';
-import type { Benchmark, Settings } from './benchmark.ts';
-import { answered, type Cluster, settled, withCluster } from './cluster.ts';
-import { quiet } from './quiet.ts';
-import { quorate } from './quorate.ts';
-import type { Report } from './report.ts';
-import { series } from './series.ts';
+import { connect } from '../../../src/client/client.ts';
+import { cpuSeconds } from '../../../test/support/processes/process-figures.ts';
+import { seeded } from '../../../test/support/random.ts';
+import type { Benchmark, Settings } from '../harness/benchmark.ts';
+import { answered, type Cluster, settled, withCluster } from '../systems/cluster.ts';
+import { quiet } from '../harness/quiet.ts';
+import { quorate } from '../systems/quorate.ts';
+import type { Report } from '../harness/report.ts';
+import { series } from '../harness/series.ts';
 
 const JOBS = Array.from({ length: 1000 }, (_, at) => `job-${at}`);
 const COLLECTORS = 4;

@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Client } from '../../../src/client/client.ts';
-import { between, type Random } from '../../random.ts';
+import { between, type Random } from '../../../test/support/random.ts';
 import type { Nodes } from '../nodes.ts';
 import type { Screen } from '../screen.ts';
 import type { PartyProcess } from './parties.ts';

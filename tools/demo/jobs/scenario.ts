@@ -11,7 +11,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
-import { seeded } from '../../random.ts';
+import { seeded } from '../../../test/support/random.ts';
 import { Screen } from '../screen.ts';
 import { claimLines } from '../summary.ts';
 import { Cast, type CastOptions, WORKERS } from './cast.ts';

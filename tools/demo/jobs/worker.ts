@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Client, LogEntry, Measuring } from '../../../src/client/client.ts';
-import { between, type Random } from '../../random.ts';
+import { between, type Random } from '../../../test/support/random.ts';
 import { type Made, sumOf } from './manager.ts';
 import { attend } from './party.ts';
 

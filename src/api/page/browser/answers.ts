@@ -3,7 +3,7 @@ import type { AssignmentRow } from '../../../projections/assignments/assignment-
 import type { DcManager as DcManagerView, JobView } from '../../../projections/jobs/job-queries.ts';
 import type { LockView } from '../../../projections/locks/lock-queries.ts';
 import type { QueueView, WorkStats, WorkView } from '../../../projections/work-queue/queries.ts';
-import type { ListedNode } from '../../rest/nodes.ts';
+import type { ListedNode } from '../../routes/nodes.ts';
 import type { EntryJson } from '../../wire/entry.ts';
 
 export type { StatsStep } from '../../../projections/stats/stat-queries.ts';

@@ -32,7 +32,7 @@ import type { Entry } from './entry.ts';
 import { ForwardedReads } from './forwarded-reads.ts';
 import type { CoreOptions, Effects, HardState, Input } from './input.ts';
 import { conclude, openReads } from './leading.ts';
-import { StallAdjustedClock } from '../../stall-adjusted-clock.ts';
+import { StallAdjustedClock } from '../../../base/stall-adjusted-clock.ts';
 import { RaftLog } from './log.ts';
 import { Outbox } from './outbox.ts';
 import { isAtRest, stir } from './quiescence.ts';

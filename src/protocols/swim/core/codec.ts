@@ -10,8 +10,8 @@
  */
 import { Packr } from 'msgpackr';
 import { z } from 'zod';
-import { unpack } from '../../../../log/message-pack.ts';
-import { IDENTIFIER } from '../../../../projections/machine/identifier.ts';
+import { unpack } from '../../../log/format/message-pack.ts';
+import { IDENTIFIER } from '../../../projections/machine/identifier.ts';
 import {
   ADDRESSES_MAX,
   type Claim,

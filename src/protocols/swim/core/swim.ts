@@ -4,7 +4,7 @@
  *
  * `now` is a monotonic clock in milliseconds. Time in which this process was stalled does not count against others.
  */
-import { StallAdjustedClock } from '../../../stall-adjusted-clock.ts';
+import { StallAdjustedClock } from '../../../base/stall-adjusted-clock.ts';
 import { Beliefs } from './beliefs.ts';
 import { type Member, Members } from './members.ts';
 import {

@@ -7,15 +7,15 @@ import {
   encode,
   OVERHEAD_BYTES,
   STREAM_BYTES_MAX,
-} from '../../../../src/protocols/membership/swim/core/codec.ts';
+} from '../../../../src/protocols/swim/core/codec.ts';
 import {
   MEMBER_ID_MAX,
   MEMBER_STATES,
   type Message,
-} from '../../../../src/protocols/membership/swim/core/messages.ts';
-import { ReplayWindow, Seal } from '../../../../src/protocols/membership/swim/seal.ts';
-import { framed, PacketReader } from '../../../../src/protocols/membership/swim/sockets.ts';
-import { KEY } from './simulated-fleet.ts';
+} from '../../../../src/protocols/swim/core/messages.ts';
+import { ReplayWindow, Seal } from '../../../../src/protocols/swim/seal.ts';
+import { framed, PacketReader } from '../../../../src/protocols/swim/sockets.ts';
+import { KEY } from '../../../support/protocols/simulated-fleet.ts';
 
 const SEEDED = { seed: 7947, numRuns: 200 };
 

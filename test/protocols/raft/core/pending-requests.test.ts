@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { TIMING } from './cores.ts';
-import { StallAdjustedClock } from '../../../../src/protocols/stall-adjusted-clock.ts';
+import { StallAdjustedClock } from '../../../../src/base/stall-adjusted-clock.ts';
 import { ForwardedReads } from '../../../../src/protocols/raft/core/forwarded-reads.ts';
 import { ReadRounds } from '../../../../src/protocols/raft/core/read-rounds.ts';
 import { PendingRequests } from '../../../../src/protocols/raft/core/pending-requests.ts';

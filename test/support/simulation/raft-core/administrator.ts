@@ -6,8 +6,8 @@ import {
   type Configuration,
   type Member,
   VOTERS_MAX,
-} from '../../../src/protocols/raft/core/configuration.ts';
-import type { Settled, WantedMembers } from '../../../src/protocols/raft/core/input.ts';
+} from '../../../../src/protocols/raft/core/configuration.ts';
+import type { Settled, WantedMembers } from '../../../../src/protocols/raft/core/input.ts';
 import type { Asked } from './asked.ts';
 import { Chance } from './chance.ts';
 import type { Host } from './host.ts';

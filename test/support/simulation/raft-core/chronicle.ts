@@ -2,7 +2,7 @@
  * What is committed, as seen from outside: the first host that was told an index is committed decides
  * what everybody else must find there. No node of the world ever reads it.
  */
-import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
+import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
 import { numberOf } from './frames.ts';
 import type { Host } from './host.ts';
 

@@ -3,7 +3,7 @@
  * then, and not know yet that it does not lead any more. One that hears nothing for a while gives up
  * waiting and asks elsewhere; what it asked may still be settled later.
  */
-import type { Settled } from '../../../src/protocols/raft/core/input.ts';
+import type { Settled } from '../../../../src/protocols/raft/core/input.ts';
 import type { Asked } from './asked.ts';
 import type { Chance } from './chance.ts';
 import type { Host } from './host.ts';

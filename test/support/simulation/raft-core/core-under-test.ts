@@ -1,7 +1,7 @@
 /** The core as a host sees it. Whatever looks like this can be put into the simulated world: the core, or a broken copy. */
-import type { CoreStatus } from '../../../src/protocols/raft/core/status.ts';
-import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
-import type { CoreOptions, Effects, Input } from '../../../src/protocols/raft/core/input.ts';
+import type { CoreStatus } from '../../../../src/protocols/raft/core/status.ts';
+import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
+import type { CoreOptions, Effects, Input } from '../../../../src/protocols/raft/core/input.ts';
 
 export interface Core {
   step(input: Input, now: number): void;

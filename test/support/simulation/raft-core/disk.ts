@@ -8,7 +8,7 @@
  *                              hard state only, or cut off before some of its entries
  * ```
  */
-import type { Write } from '../../../src/protocols/raft/core/input.ts';
+import type { Write } from '../../../../src/protocols/raft/core/input.ts';
 import type { Chance } from './chance.ts';
 import { LogImage, type Snapshot } from './log-image.ts';
 import type { Scheduler } from './scheduler.ts';

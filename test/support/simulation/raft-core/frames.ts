@@ -8,7 +8,7 @@
  *  └────────┴──────────┴──────────────┘
  * ```
  */
-import type { FrameMaker } from '../../../src/protocols/raft/core/entry.ts';
+import type { FrameMaker } from '../../../../src/protocols/raft/core/entry.ts';
 
 export type FrameKind = 'command' | 'no_op' | 'configuration';
 const KINDS: readonly FrameKind[] = ['command', 'no_op', 'configuration'];

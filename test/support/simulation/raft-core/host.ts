@@ -13,8 +13,8 @@
  * A process that dies takes its core, its machine and its unwritten writes with it; a paused one hears
  * everything late, messages first.
  */
-import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
-import { NOBODY as NO_MEMBERS } from '../../../src/protocols/raft/core/configuration.ts';
+import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
+import { NOBODY as NO_MEMBERS } from '../../../../src/protocols/raft/core/configuration.ts';
 import type {
   Bounds,
   Effects,
@@ -22,9 +22,9 @@ import type {
   Input,
   Settled,
   Write,
-} from '../../../src/protocols/raft/core/input.ts';
-import type { Message } from '../../../src/protocols/raft/core/messages.ts';
-import type { CoreStatus } from '../../../src/protocols/raft/core/status.ts';
+} from '../../../../src/protocols/raft/core/input.ts';
+import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
+import type { CoreStatus } from '../../../../src/protocols/raft/core/status.ts';
 import type { Chance } from './chance.ts';
 import { digestAfter } from './chronicle.ts';
 import type { Core } from './core-under-test.ts';

@@ -2,9 +2,9 @@
  * A law watches what happens in a simulated world and says when it was broken. Laws never change
  * anything and never look into a core: they see what a host sees, and the disks.
  */
-import type { Effects, Role, Settled, Write } from '../../../src/protocols/raft/core/input.ts';
-import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
-import type { Message } from '../../../src/protocols/raft/core/messages.ts';
+import type { Effects, Role, Settled, Write } from '../../../../src/protocols/raft/core/input.ts';
+import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
+import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Asked } from './asked.ts';
 import type { Chronicle } from './chronicle.ts';
 import type { Host } from './host.ts';

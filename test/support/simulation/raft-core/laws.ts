@@ -1,7 +1,7 @@
 /** All laws together: each moment is told to those that watch for it, and what they find broken is collected. */
-import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
-import type { Effects, Role, Settled, Write } from '../../../src/protocols/raft/core/input.ts';
-import type { Message } from '../../../src/protocols/raft/core/messages.ts';
+import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
+import type { Effects, Role, Settled, Write } from '../../../../src/protocols/raft/core/input.ts';
+import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Asked } from './asked.ts';
 import type { Host } from './host.ts';
 import type { Law, LawMaker, Observed } from './law.ts';

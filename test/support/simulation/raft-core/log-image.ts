@@ -8,10 +8,10 @@
  *   (gone)    │ entries ─────────────────────▶
  * ```
  */
-import type { Configuration } from '../../../src/protocols/raft/core/configuration.ts';
-import type { Entry, Place } from '../../../src/protocols/raft/core/entry.ts';
-import type { HardState, Restored, Write } from '../../../src/protocols/raft/core/input.ts';
-import type { SnapshotPlace } from '../../../src/protocols/raft/core/messages.ts';
+import type { Configuration } from '../../../../src/protocols/raft/core/configuration.ts';
+import type { Entry, Place } from '../../../../src/protocols/raft/core/entry.ts';
+import type { HardState, Restored, Write } from '../../../../src/protocols/raft/core/input.ts';
+import type { SnapshotPlace } from '../../../../src/protocols/raft/core/messages.ts';
 
 /** A snapshot of the machine; `digest` stands for everything that was applied up to its place. */
 export interface Snapshot {

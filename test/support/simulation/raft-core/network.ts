@@ -2,7 +2,7 @@
  * A network that loses, delays, repeats and reorders messages, and whose links can be cut one way.
  * A message needs its link both when it is sent and when it arrives, so a cut takes what is on its way.
  */
-import type { Message } from '../../../src/protocols/raft/core/messages.ts';
+import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Chance } from './chance.ts';
 import type { Scheduler } from './scheduler.ts';
 

@@ -5,7 +5,7 @@
  * Each seed draws which kinds of faults take part at all (swarm testing, Groce et al. 2012): a run with
  * everything at once hides what needs one kind alone.
  */
-import type { Bounds, Timing } from '../../../src/protocols/raft/core/input.ts';
+import type { Bounds, Timing } from '../../../../src/protocols/raft/core/input.ts';
 import {
   faultsOf,
   type Happening,

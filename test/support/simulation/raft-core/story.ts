@@ -1,5 +1,5 @@
 /** The story of a run of cores: every input of every core is a part of it. */
-import type { Input } from '../../../src/protocols/raft/core/input.ts';
+import type { Input } from '../../../../src/protocols/raft/core/input.ts';
 import { Story } from '../story.ts';
 
 export class CoreStory extends Story {

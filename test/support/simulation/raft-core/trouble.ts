@@ -2,8 +2,8 @@
  * What goes wrong, one small rule per kind of fault. Nothing here breaks what Raft is promised: disks keep
  * what they said they keep, and never so many are lost that no majority is left of those who voted.
  */
-import type { Configuration } from '../../../src/protocols/raft/core/configuration.ts';
-import type { Message } from '../../../src/protocols/raft/core/messages.ts';
+import type { Configuration } from '../../../../src/protocols/raft/core/configuration.ts';
+import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import { Chance } from './chance.ts';
 import type { Host } from './host.ts';
 import { LogImage } from './log-image.ts';

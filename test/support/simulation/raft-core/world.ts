@@ -2,9 +2,9 @@
  * A whole group of cores in one process under virtual time, as one plan says. Everything that happens
  * follows from the plan; laws look on, and the first that is broken ends the run.
  */
-import type { Configuration } from '../../../src/protocols/raft/core/configuration.ts';
-import type { Input, Settled } from '../../../src/protocols/raft/core/input.ts';
-import type { Message } from '../../../src/protocols/raft/core/messages.ts';
+import type { Configuration } from '../../../../src/protocols/raft/core/configuration.ts';
+import type { Input, Settled } from '../../../../src/protocols/raft/core/input.ts';
+import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import { Administrator } from './administrator.ts';
 import type { Asked, AskedKind } from './asked.ts';
 import { Chance } from './chance.ts';

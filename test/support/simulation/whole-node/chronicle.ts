@@ -2,7 +2,7 @@
  * What was agreed, as seen from outside: the first node that applied an index decides what everybody else
  * must find there, and what it must lead to. No node of the world ever reads it.
  */
-import type { GroupId } from '../../../src/log/group.ts';
+import type { GroupId } from '../../../../src/log/format/group.ts';
 
 export interface Decided {
   readonly frame: Buffer;

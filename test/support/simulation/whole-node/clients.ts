@@ -3,13 +3,13 @@
  * and writes down what it asked and heard. Who did not hear may ask again under the same key, elsewhere, and
  * gives up at last. What they want, and what replies mean, is as with real clients of real clusters.
  */
-import { type Command, type RetryMark } from '../../../src/log/command.ts';
-import { answered } from '../../../src/api/proposal.ts';
-import { now } from '../../../src/api/rest/query.ts';
-import { problem } from '../../../src/api/wire/problem.ts';
-import { lockView } from '../../../src/projections/locks/lock-queries.ts';
-import { queueView, workView } from '../../../src/projections/work-queue/queries.ts';
-import type { Answer } from '../../../src/protocols/coordinator/answer.ts';
+import { type Command, type RetryMark } from '../../../../src/log/format/command.ts';
+import { answered } from '../../../../src/api/endpoint/proposal.ts';
+import { now } from '../../../../src/api/endpoint/query.ts';
+import { problem } from '../../../../src/api/wire/problem.ts';
+import { lockView } from '../../../../src/projections/locks/lock-queries.ts';
+import { queueView, workView } from '../../../../src/projections/work-queue/queries.ts';
+import type { Answer } from '../../../../src/protocols/group/answer.ts';
 import type { Operation } from '../../linearizability/history.ts';
 import {
   type Members,

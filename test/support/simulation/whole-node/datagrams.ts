@@ -2,12 +2,8 @@
  * The network of gossip between simulated machines: datagrams that get lost, connections that are refused where no process
  * listens, and links to relays. A machine has one address on each of several networks.
  */
-import { DATAGRAM_BYTES_MAX } from '../../../src/protocols/membership/swim/core/codec.ts';
-import type {
-  GossipNetwork,
-  Receiver,
-  RelayLink,
-} from '../../../src/protocols/membership/swim/network.ts';
+import { DATAGRAM_BYTES_MAX } from '../../../../src/protocols/swim/core/codec.ts';
+import type { GossipNetwork, Receiver, RelayLink } from '../../../../src/protocols/swim/network.ts';
 import type { EventLoop } from './event-loop.ts';
 import type { Life } from './life.ts';
 

@@ -13,9 +13,9 @@
  * A batch is there as a whole or not at all; a file that was not synced may be cut off anywhere; a name
  * whose directory was not synced may be the old one. All waiting goes through the life of the process.
  */
-import { faultOf } from '../../../src/log/fault.ts';
-import type { Files, Note, OpenFile } from '../../../src/log/files.ts';
-import type { Pair, Range, Store, StoreBatch } from '../../../src/log/store.ts';
+import { faultOf } from '../../../../src/log/format/fault.ts';
+import type { Files, Note, OpenFile } from '../../../../src/log/store/files.ts';
+import type { Pair, Range, Store, StoreBatch } from '../../../../src/log/store/store.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { Latency } from '../raft-core/disk.ts';
 import type { EventLoop } from './event-loop.ts';

@@ -1,9 +1,15 @@
 /** What a disk holds durably of a group, read as recovery would read it: for checkers. */
-import { blockOf } from '../../../src/log/block.ts';
-import { decodeFloor } from '../../../src/log/floor.ts';
-import type { GroupId } from '../../../src/log/group.ts';
-import { decodeHardState, type HardState } from '../../../src/log/hard-state.ts';
-import { type GroupKeys, groupKeys, groupOfKey, KIND, numbered } from '../../../src/log/keys.ts';
+import { blockOf } from '../../../../src/log/store/block.ts';
+import { decodeFloor } from '../../../../src/log/store/floor.ts';
+import type { GroupId } from '../../../../src/log/format/group.ts';
+import { decodeHardState, type HardState } from '../../../../src/log/store/hard-state.ts';
+import {
+  type GroupKeys,
+  groupKeys,
+  groupOfKey,
+  KIND,
+  numbered,
+} from '../../../../src/log/store/keys.ts';
 import type { SimulatedDisk } from './disk.ts';
 
 const KEYS = new Map<string, GroupKeys>();

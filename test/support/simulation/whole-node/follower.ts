@@ -4,9 +4,9 @@
  * the source; only the websocket is simulated. Now and then he is slow to read.
  */
 import { WebSocket } from 'ws';
-import { Hub } from '../../../src/api/stream/hub.ts';
-import { Outlet, type Socket } from '../../../src/api/stream/outlet.ts';
-import { Subscription, type SubscriptionEnd } from '../../../src/api/stream/subscription.ts';
+import { Hub } from '../../../../src/api/stream/hub.ts';
+import { Outlet, type Socket } from '../../../../src/api/stream/outlet.ts';
+import { Subscription, type SubscriptionEnd } from '../../../../src/api/stream/subscription.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { Told } from './law.ts';
 import type { Life } from './life.ts';

@@ -1,7 +1,7 @@
 /** Groups besides main that are created, used and ended while things go wrong; at the end only sealed logs are left. */
-import type { Command } from '../../../src/log/command.ts';
-import { type GroupRow, GROUPS } from '../../../src/projections/groups/group-table.ts';
-import { SEALED_LOGS, type SealedLogRow } from '../../../src/projections/groups/sealed-logs.ts';
+import type { Command } from '../../../../src/log/format/command.ts';
+import { type GroupRow, GROUPS } from '../../../../src/projections/groups/group-table.ts';
+import { SEALED_LOGS, type SealedLogRow } from '../../../../src/projections/groups/sealed-logs.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { Running, SimulatedNode } from './node.ts';
 import type { World } from './world.ts';

@@ -2,14 +2,14 @@
  * A law watches what happens in a simulated world of whole nodes and says when it was broken. Laws change
  * nothing; they see messages, disks, what is applied and what callers hear.
  */
-import type { EntryJson } from '../../../src/api/wire/entry.ts';
-import type { Command, Entry } from '../../../src/log/command.ts';
-import type { GroupId } from '../../../src/log/group.ts';
-import type { Outcome } from '../../../src/projections/machine/outcome.ts';
-import type { Answer } from '../../../src/protocols/coordinator/answer.ts';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
-import type { Trace } from '../../../src/protocols/raft/core/input.ts';
-import type { Message } from '../../../src/protocols/raft/core/messages.ts';
+import type { EntryJson } from '../../../../src/api/wire/entry.ts';
+import type { Command, Entry } from '../../../../src/log/format/command.ts';
+import type { GroupId } from '../../../../src/log/format/group.ts';
+import type { Outcome } from '../../../../src/projections/machine/outcome.ts';
+import type { Answer } from '../../../../src/protocols/group/answer.ts';
+import type { Group } from '../../../../src/protocols/group/group.ts';
+import type { Trace } from '../../../../src/protocols/raft/core/input.ts';
+import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Operation } from '../../linearizability/history.ts';
 import type { Chronicles } from './chronicle.ts';
 import type { Life } from './life.ts';

@@ -1,7 +1,7 @@
 /** All laws together: each moment is told to those that watch for it, and what they find broken is collected. */
-import { decodeEntry } from '../../../src/log/command.ts';
-import type { Outcome } from '../../../src/projections/machine/outcome.ts';
-import { unpack } from '../../../src/log/message-pack.ts';
+import { decodeEntry } from '../../../../src/log/format/command.ts';
+import type { Outcome } from '../../../../src/projections/machine/outcome.ts';
+import { unpack } from '../../../../src/log/format/message-pack.ts';
 import type { Violation } from '../raft-core/laws.ts';
 import type { Applied, Law, LawMaker, Observed } from './law.ts';
 import { acknowledgedIsKept } from './laws/acknowledged-is-kept.ts';
@@ -25,7 +25,7 @@ import { oneLeaderPerTerm } from './laws/one-leader-per-term.ts';
 import { oneVotePerTerm } from './laws/one-vote-per-term.ts';
 import { replayedIsLive } from './laws/replayed-is-live.ts';
 import { samePrefix } from './laws/same-prefix.ts';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
+import type { Group } from '../../../../src/protocols/group/group.ts';
 import type { SimulatedNode } from './node.ts';
 
 export const LAWS: readonly LawMaker[] = [

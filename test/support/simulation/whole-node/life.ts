@@ -10,8 +10,8 @@
  *
  * Its clocks run a little fast or slow, and its wall clock may be set; the monotonic one never jumps.
  */
-import type { Clock, Milliseconds } from '../../../src/log/time.ts';
-import { TimerWheel } from '../../../src/protocols/timer-wheel.ts';
+import type { Clock, Milliseconds } from '../../../../src/base/time.ts';
+import { TimerWheel } from '../../../../src/base/timer-wheel.ts';
 import type { EventLoop } from './event-loop.ts';
 
 /** What a machine's clocks are like. */

@@ -1,21 +1,21 @@
 /**
  * Membership in a simulated world: whole nodes that report, gossip and log what they find, and agents without a log. It is put
- * together as `src/node/fleet-side.ts` and `src/cli/worker/reporting.ts` do it.
+ * together as `src/node/services/fleet.ts` and `src/cli/worker/reporting.ts` do it.
  */
 import assert from 'node:assert/strict';
-import type { MembershipMode } from '../../../src/config/membership.ts';
-import { RULES_VERSION, rulesInForce } from '../../../src/projections/machine/rules.ts';
-import { NODES } from '../../../src/projections/nodes/node-table.ts';
-import { type NodeFacts, REGISTRATION } from '../../../src/projections/nodes/nodes.ts';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
-import { Loop } from '../../../src/protocols/loop.ts';
-import { Fleet } from '../../../src/protocols/membership/heartbeat/fleet.ts';
-import { LOAD } from '../../../src/protocols/membership/heartbeat/report.ts';
-import { Reporter } from '../../../src/protocols/membership/heartbeat/reporter.ts';
-import { Gossip } from '../../../src/protocols/membership/swim/gossip.ts';
-import { answerWithSeed, askForSeed } from '../../../src/protocols/membership/swim/invitation.ts';
-import type { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { KEY, TIMING } from '../../protocols/membership/swim/simulated-fleet.ts';
+import type { MembershipMode } from '../../../../src/config/membership.ts';
+import { RULES_VERSION, rulesInForce } from '../../../../src/projections/machine/rules.ts';
+import { NODES } from '../../../../src/projections/nodes/node-table.ts';
+import { type NodeFacts, REGISTRATION } from '../../../../src/projections/nodes/nodes.ts';
+import type { Group } from '../../../../src/protocols/group/group.ts';
+import { Loop } from '../../../../src/base/loop.ts';
+import { Fleet } from '../../../../src/protocols/fleet/fleet.ts';
+import { LOAD } from '../../../../src/protocols/fleet/report.ts';
+import { Reporter } from '../../../../src/protocols/fleet/reporter.ts';
+import { Gossip } from '../../../../src/protocols/swim/gossip.ts';
+import { answerWithSeed, askForSeed } from '../../../../src/protocols/swim/invitation.ts';
+import type { Exchange } from '../../../../src/protocols/raft/exchange.ts';
+import { KEY, TIMING } from '../../protocols/simulated-fleet.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import { Datagrams } from './datagrams.ts';
 import { Life } from './life.ts';

@@ -16,7 +16,7 @@ import {
   type Network,
   type NetworkEvents,
   type PeerIdentity,
-} from '../../../src/protocols/transport/network.ts';
+} from '../../../../src/protocols/transport/network.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import { type Noise, REPLAY_MS_MOST } from '../raft-core/network.ts';
 import type { EventLoop } from './event-loop.ts';

@@ -3,27 +3,27 @@
  * source puts together, above a simulated disk, network and clock. What is left out is what faces people:
  * HTTP, the command line, the configuration.
  */
-import { Log } from '../../../src/log/log.ts';
-import type { GroupId } from '../../../src/log/group.ts';
-import type { Retention } from '../../../src/log/retention.ts';
-import type { Projection } from '../../../src/projections/machine/projection.ts';
-import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
-import { Group } from '../../../src/protocols/coordinator/group.ts';
-import type { StartEngine } from '../../../src/protocols/coordinator/start-engine.ts';
-import { Groups } from '../../../src/protocols/coordinator/groups.ts';
-import type { HostingTimes } from '../../../src/protocols/coordinator/hosting-times.ts';
-import { Loop } from '../../../src/protocols/loop.ts';
-import type { EngineSink } from '../../../src/protocols/engine.ts';
-import type { Bounds, Timing, Trace } from '../../../src/protocols/raft/core/input.ts';
-import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { startFounded } from '../../../src/protocols/raft/founding.ts';
-import { askToReturn } from '../../../src/protocols/membership/returning.ts';
-import { Joining } from '../../../src/protocols/membership/joining.ts';
-import { PeerClocks } from '../../../src/protocols/membership/peer-clocks.ts';
-import { RaftEngine, type RaftOptions } from '../../../src/protocols/raft/raft-engine.ts';
-import { hardStateIn } from '../../../src/protocols/raft/restoring.ts';
-import { RemovalCheck } from '../../../src/protocols/membership/removal-check.ts';
-import type { Store } from '../../../src/log/store.ts';
+import { Log } from '../../../../src/log/log.ts';
+import type { GroupId } from '../../../../src/log/format/group.ts';
+import type { Retention } from '../../../../src/log/snapshots/retention.ts';
+import type { Projection } from '../../../../src/projections/machine/projection.ts';
+import { GROUP_PROJECTIONS } from '../../../../src/projections/registry.ts';
+import { Group } from '../../../../src/protocols/group/group.ts';
+import type { StartEngine } from '../../../../src/protocols/start-engine.ts';
+import { Groups } from '../../../../src/protocols/hosting/groups.ts';
+import type { HostingTimes } from '../../../../src/protocols/hosting/hosting-times.ts';
+import { Loop } from '../../../../src/base/loop.ts';
+import type { EngineSink } from '../../../../src/protocols/engine.ts';
+import type { Bounds, Timing, Trace } from '../../../../src/protocols/raft/core/input.ts';
+import { Exchange } from '../../../../src/protocols/raft/exchange.ts';
+import { startFounded } from '../../../../src/protocols/raft/founding.ts';
+import { askToReturn } from '../../../../src/protocols/membership/returning.ts';
+import { Joining } from '../../../../src/protocols/membership/joining.ts';
+import { PeerClocks } from '../../../../src/protocols/membership/peer-clocks.ts';
+import { RaftEngine, type RaftOptions } from '../../../../src/protocols/raft/raft-engine.ts';
+import { hardStateIn } from '../../../../src/protocols/raft/restoring.ts';
+import { RemovalCheck } from '../../../../src/protocols/membership/removal-check.ts';
+import type { Store } from '../../../../src/log/store/store.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { SimulatedDisk } from './disk.ts';
 import type { EventLoop } from './event-loop.ts';

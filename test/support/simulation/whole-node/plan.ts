@@ -4,8 +4,8 @@
  *
  * Each seed draws which kinds of faults take part at all (swarm testing, Groce et al. 2012).
  */
-import type { Retention } from '../../../src/log/retention.ts';
-import type { Bounds, Timing } from '../../../src/protocols/raft/core/input.ts';
+import type { Retention } from '../../../../src/log/snapshots/retention.ts';
+import type { Bounds, Timing } from '../../../../src/protocols/raft/core/input.ts';
 import {
   faultsOf,
   type Happening,

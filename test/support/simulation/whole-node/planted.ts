@@ -2,16 +2,16 @@
  * Nodes with one promise taken away each, built from the seams of a simulated node: what the laws must notice.
  * Nothing of them is in the source.
  */
-import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
+import { LOCKS } from '../../../../src/projections/locks/lock-table.ts';
 import type {
   CommandRule,
   Projection,
   Ruling,
-} from '../../../src/projections/machine/projection.ts';
-import { KEYS } from '../../../src/projections/machine/sessions.ts';
-import { placeOf } from '../../../src/log/frame.ts';
-import { History } from '../../../src/protocols/coordinator/history.ts';
-import type { Store, StoreBatch } from '../../../src/log/store.ts';
+} from '../../../../src/projections/machine/projection.ts';
+import { KEYS } from '../../../../src/projections/machine/sessions.ts';
+import { placeOf } from '../../../../src/log/format/frame.ts';
+import { History } from '../../../../src/protocols/group/history.ts';
+import type { Store, StoreBatch } from '../../../../src/log/store/store.ts';
 import type { Seams, SimulatedNode } from './node.ts';
 import { STUMBLE } from './stumbling.ts';
 

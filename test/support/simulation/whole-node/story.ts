@@ -1,5 +1,5 @@
 /** The story of a run of whole nodes: bytes that were sent, applied or answered are a part of it. */
-import { checksum } from '../../../src/log/checksum.ts';
+import { checksum } from '../../../../src/log/format/checksum.ts';
 import { Story } from '../story.ts';
 
 export class NodeStory extends Story {

@@ -8,9 +8,9 @@ import {
   type FoldsOf,
   projection,
   type Projection,
-} from '../../../src/projections/machine/projection.ts';
-import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
-import type { TableDefinition } from '../../../src/projections/machine/table.ts';
+} from '../../../../src/projections/machine/projection.ts';
+import { MAIN_PROJECTIONS } from '../../../../src/projections/registry.ts';
+import type { TableDefinition } from '../../../../src/projections/tables/table.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { World } from './world.ts';
 

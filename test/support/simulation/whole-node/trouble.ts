@@ -3,8 +3,8 @@
  * keep what they said they keep, and never so many are lost that no majority is left of those who voted, nor
  * that nobody is left who holds the whole log.
  */
-import { KIND } from '../../../src/log/keys.ts';
-import type { Members } from '../../../src/log/members.ts';
+import { KIND } from '../../../../src/log/store/keys.ts';
+import type { Members } from '../../../../src/log/format/members.ts';
 import { Chance } from '../raft-core/chance.ts';
 import { QUIET } from '../raft-core/network.ts';
 import { durableBounds, durableHardState, groupsOn } from './durable.ts';

@@ -2,14 +2,14 @@
  * A cluster of whole nodes in one process under virtual time, as one plan says. Everything that happens
  * follows from the plan; laws look on, and the first that is broken ends the run.
  */
-import { type Command, encodeCommand } from '../../../src/log/command.ts';
-import { placeOf } from '../../../src/log/frame.ts';
-import type { GroupId } from '../../../src/log/group.ts';
-import { LogFault } from '../../../src/log/fault.ts';
-import type { Answer } from '../../../src/protocols/coordinator/answer.ts';
-import type { Group } from '../../../src/protocols/coordinator/group.ts';
-import type { Trace } from '../../../src/protocols/raft/core/input.ts';
-import { decodeMessages } from '../../../src/protocols/raft/wire.ts';
+import { type Command, encodeCommand } from '../../../../src/log/format/command.ts';
+import { placeOf } from '../../../../src/log/format/frame.ts';
+import type { GroupId } from '../../../../src/log/format/group.ts';
+import { LogFault } from '../../../../src/log/format/fault.ts';
+import type { Answer } from '../../../../src/protocols/group/answer.ts';
+import type { Group } from '../../../../src/protocols/group/group.ts';
+import type { Trace } from '../../../../src/protocols/raft/core/input.ts';
+import { decodeMessages } from '../../../../src/protocols/raft/wire.ts';
 import { Chance } from '../raft-core/chance.ts';
 import { Administrator } from './administrator.ts';
 import { Chronicles } from './chronicle.ts';

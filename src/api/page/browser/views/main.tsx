@@ -1,21 +1,21 @@
 /** The dashboard. A view is a line in VIEWS and its file in `views/`. */
 import { type JSX, render } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { useSampling } from './history.ts';
-import { type Route, linkTo, useRoute } from './route.ts';
-import { SignedIn, WhoIsIn } from './session.tsx';
-import './style.css';
-import { AssignmentsView } from './views/assignments.tsx';
-import { JobsView } from './views/jobs.tsx';
-import { LocksView } from './views/locks.tsx';
-import { LogView } from './views/log.tsx';
-import { MeasurementsView } from './views/measurements.tsx';
-import { NodesView } from './views/nodes.tsx';
-import { Overview } from './views/overview.tsx';
-import { QueuesView } from './views/queues.tsx';
-import { TrainingView } from './views/training.tsx';
-import { WebhooksView } from './views/webhooks.tsx';
-import { WorkView } from './views/work.tsx';
+import { useSampling } from '../history.ts';
+import { type Route, linkTo, useRoute } from '../route.ts';
+import { SignedIn, WhoIsIn } from '../session.tsx';
+import '../style.css';
+import { AssignmentsView } from './assignments.tsx';
+import { JobsView } from './jobs.tsx';
+import { LocksView } from './locks.tsx';
+import { LogView } from './log.tsx';
+import { MeasurementsView } from './measurements.tsx';
+import { NodesView } from './nodes.tsx';
+import { Overview } from './overview.tsx';
+import { QueuesView } from './queues.tsx';
+import { TrainingView } from './training.tsx';
+import { WebhooksView } from './webhooks.tsx';
+import { WorkView } from './work.tsx';
 
 interface View {
   /** Its place in the address: `#/work`. */

@@ -1,5 +1,5 @@
 /** I8: what a core sends and keeps waiting stays within its bounds, and a wake-up leaves nothing that is due. */
-import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
+import type { Message } from '../../../../../src/protocols/raft/core/messages.ts';
 import type { Host } from '../host.ts';
 import type { Law } from '../law.ts';
 

@@ -3,8 +3,11 @@
  * who vote, of both halves while the members change. What a disk holds is looked up by store, so an
  * empty disk under an old name counts for nothing.
  */
-import type { Configuration, Member } from '../../../../src/protocols/raft/core/configuration.ts';
-import type { Place } from '../../../../src/protocols/raft/core/entry.ts';
+import type {
+  Configuration,
+  Member,
+} from '../../../../../src/protocols/raft/core/configuration.ts';
+import type { Place } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Law, Observed } from '../law.ts';
 
 export function committedIsDurable(

@@ -3,7 +3,7 @@
  * applies is on its own disk: a restart never finds tables ahead of their log. A request for votes promises nothing: the
  * candidate's own vote is given when it leads.
  */
-import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
+import type { Message } from '../../../../../src/protocols/raft/core/messages.ts';
 import type { Host } from '../host.ts';
 import type { Law, Observed } from '../law.ts';
 

@@ -2,7 +2,7 @@
  * A leader's log is at least as up to date as that of everybody who voted for it (Raft §5.4.1): the last entry
  * of a later term, or of the same term and no lower index. What counts is the log it has, not the one it claims.
  */
-import type { Place } from '../../../../src/protocols/raft/core/entry.ts';
+import type { Place } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Law } from '../law.ts';
 import type { LogImage } from '../log-image.ts';
 

@@ -2,7 +2,7 @@
  * Log matching (Raft, figure 3): equal index and term mean equal entry and equal predecessor, in every log
  * that ever was. By induction all that comes before is equal too.
  */
-import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
+import type { Entry } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Law } from '../law.ts';
 import { numberOf } from '../frames.ts';
 

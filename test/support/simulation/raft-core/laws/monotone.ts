@@ -1,5 +1,5 @@
 /** What never runs backwards: terms on a disk, commit and applied index of a life, what a leader knows a follower has. */
-import type { PeerStatus } from '../../../../src/protocols/raft/core/status.ts';
+import type { PeerStatus } from '../../../../../src/protocols/raft/core/status.ts';
 import type { Host } from '../host.ts';
 import type { Law } from '../law.ts';
 

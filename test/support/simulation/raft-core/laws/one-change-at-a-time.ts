@@ -2,7 +2,10 @@
  * Members change one step at a time (Raft §6): a leader appends the next change when the one before is
  * committed, voters change only through a joint configuration, and a core holds to the newest its log has.
  */
-import type { Configuration, Member } from '../../../../src/protocols/raft/core/configuration.ts';
+import type {
+  Configuration,
+  Member,
+} from '../../../../../src/protocols/raft/core/configuration.ts';
 import type { Law } from '../law.ts';
 
 function same(some: readonly Member[], others: readonly Member[]): boolean {

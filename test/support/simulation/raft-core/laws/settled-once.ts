@@ -2,7 +2,7 @@
  * Every id is settled once, in the life that was asked, and truly: what is said to be committed stands
  * where it is said to; what was refused or superseded never does.
  */
-import type { Place } from '../../../../src/protocols/raft/core/entry.ts';
+import type { Place } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Asked } from '../asked.ts';
 import { kindOf, numberOf } from '../frames.ts';
 import type { Law, Observed } from '../law.ts';

@@ -2,9 +2,9 @@
  * I1: when a caller hears of an entry, it is durable on a majority of the voters. An answer that comes after `main`
  * has said that its group is over is about a log that its nodes have removed.
  */
-import type { GroupId } from '../../../../src/log/group.ts';
-import { type Member, type Members, NO_MEMBERS } from '../../../../src/log/members.ts';
-import { GROUPS, isOver } from '../../../../src/projections/groups/group-table.ts';
+import type { GroupId } from '../../../../../src/log/format/group.ts';
+import { type Member, type Members, NO_MEMBERS } from '../../../../../src/log/format/members.ts';
+import { GROUPS, isOver } from '../../../../../src/projections/groups/group-table.ts';
 import { MAIN, type SimulatedNode } from '../node.ts';
 import { holdsDurably } from '../durable.ts';
 import type { Law, Observed } from '../law.ts';

@@ -2,8 +2,8 @@
  * I1: no vote and no acknowledgement leaves a node before what it promises survives a power cut there. A disk on
  * which something has rotted is not asked: what it holds cannot be told from its blocks any more.
  */
-import type { GroupId } from '../../../../src/log/group.ts';
-import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
+import type { GroupId } from '../../../../../src/log/format/group.ts';
+import type { Message } from '../../../../../src/protocols/raft/core/messages.ts';
 import { durableHardState, holdsDurably } from '../durable.ts';
 import type { Law, Observed } from '../law.ts';
 import type { SimulatedNode } from '../node.ts';

@@ -1,5 +1,5 @@
 /** I3: a node applies the entries of a group in order, each once in a life. */
-import type { Group } from '../../../../src/protocols/coordinator/group.ts';
+import type { Group } from '../../../../../src/protocols/group/group.ts';
 import type { Law } from '../law.ts';
 
 export function inOrder(_observed: unknown, broken: (how: string) => void): Law {

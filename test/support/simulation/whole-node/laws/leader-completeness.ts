@@ -1,5 +1,5 @@
 /** I2: leader completeness (Raft, figure 3): a new leader's log has everything that was committed before its term. */
-import { placeOf } from '../../../../src/log/frame.ts';
+import { placeOf } from '../../../../../src/log/format/frame.ts';
 import type { Chronicle } from '../chronicle.ts';
 import type { Law, Observed } from '../law.ts';
 

@@ -1,6 +1,6 @@
 /** I2: log matching (Raft, figure 3): an entry of one index and term is the same wherever it is sent from. */
-import type { GroupId } from '../../../../src/log/group.ts';
-import { checksum } from '../../../../src/log/checksum.ts';
+import type { GroupId } from '../../../../../src/log/format/group.ts';
+import { checksum } from '../../../../../src/log/format/checksum.ts';
 import type { Law } from '../law.ts';
 
 export function logMatching(_observed: unknown, broken: (how: string) => void): Law {

@@ -1,5 +1,5 @@
 /** I2: what a store knows durably of the terms of a group never goes back, over all lives of its node. */
-import type { GroupId } from '../../../../src/log/group.ts';
+import type { GroupId } from '../../../../../src/log/format/group.ts';
 import { durableHardState } from '../durable.ts';
 import type { Law } from '../law.ts';
 import type { SimulatedNode } from '../node.ts';

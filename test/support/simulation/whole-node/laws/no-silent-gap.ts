@@ -2,8 +2,8 @@
  * I6: whoever follows the log is told every entry once, in order, the same as everybody else, or that it is
  * compacted, and then rightly; and never that he has seen what he has not.
  */
-import { recordedEntryJson } from '../../../../src/api/wire/entry.ts';
-import { decodeEntry } from '../../../../src/log/command.ts';
+import { recordedEntryJson } from '../../../../../src/api/wire/entry.ts';
+import { decodeEntry } from '../../../../../src/log/format/command.ts';
 import type { Decided } from '../chronicle.ts';
 import type { Law, Observed } from '../law.ts';
 import { MAIN } from '../node.ts';

@@ -1,0 +1,37 @@
+/** The schema with which a worker describes itself in a claim, and the parts that it shares with work items. */
+import { z } from 'zod';
+import { IDENTIFIER } from '../machine/identifier.ts';
+import { GPU_MODEL } from './gpu-power.ts';
+
+export const LIST_MAX = 100;
+
+/** Labels that are compared and never shown as a path: types, capabilities, keys. */
+export const LABEL = z.string().regex(/^[\x21-\x7e]{1,128}$/);
+
+/** In thousandths: of a CPU, of a GPU, of an H100. */
+export const MILLI = z.int().min(0).max(1_000_000_000);
+
+const CLAIM_MAX = 100;
+
+export const CLAIM_FILTER = z.strictObject({
+  queues: z.array(IDENTIFIER).min(1).max(LIST_MAX).default(['default']),
+  /** Null: any. */
+  work_types: z.array(LABEL).max(LIST_MAX).nullable().default(null),
+  capabilities: z.array(LABEL).max(LIST_MAX).default([]),
+  /** Null: none. `count` GPUs are wholly free unless `milli`, what the best one has left, is below 1000. */
+  gpu: z
+    .strictObject({
+      model: GPU_MODEL,
+      count: z.int().min(0).max(1024).default(1),
+      milli: z.int().min(0).max(1000).default(1000),
+    })
+    .nullable()
+    .default(null),
+  /** What is free. Null: not said, then only work that asks for neither is offered. */
+  resources: z
+    .strictObject({ cpu_milli: MILLI, memory_mib: z.int().min(0).max(1_000_000_000) })
+    .nullable()
+    .default(null),
+  max: z.int().min(1).max(CLAIM_MAX).default(1),
+});
+export type ClaimFilter = Readonly<z.output<typeof CLAIM_FILTER>>;

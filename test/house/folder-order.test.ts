@@ -1,0 +1,90 @@
+/** Folders import each other in one direction only. ARCHITECTURE.md describes each folder. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+
+const ROOT = join(import.meta.dirname, '../..');
+
+/** A folder may import only the folders before it. A parent folder stands for the files directly in it. */
+const ORDER = `
+  base
+  log/format log/proofs log/store log/leveldb log/read log/write log/snapshots log/recovery log/offline log
+  projections/tables projections/machine projections/placement projections/nodes projections/work-queue
+  projections/locks projections/assignments projections/jobs projections/dc-jobs projections/stats
+  projections/webhooks projections/training projections/groups projections projections/history
+  protocols protocols/transport protocols/membership protocols/catch-up protocols/solo protocols/raft/core
+  protocols/raft protocols/group protocols/hosting protocols/swim/core protocols/swim protocols/fleet
+  protocols/upgrade protocols/webhooks
+  config
+  api/wire api/responses api/state api/validation api/access api/metrics api/endpoint api/stream api/openapi
+  api/admin api/routes api/compat api/page/browser api/page/browser/views api/page api/server
+  node/engines node/services node
+  client
+  cli/terminal cli/log cli/backup cli/cluster cli/node cli/service cli/worker cli
+`
+  .trim()
+  .split(/\s+/)
+  .map((folder) => join('src', folder));
+
+interface Import {
+  readonly from: string;
+  readonly to: string;
+  /** `import type`, which the compiler removes. */
+  readonly isType: boolean;
+}
+
+const RELATIVE_IMPORT =
+  /^(?:import|export) (type )?(?:[^;']*? from )?'(\.[^']+)';|\bimport\('(\.[^']+)'\)/gm;
+
+function sourceFiles(folder: string): readonly string[] {
+  return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : sourceFiles(path);
+    return /\.tsx?$/.test(path) ? [path] : [];
+  });
+}
+
+function importsOf(from: string): readonly Import[] {
+  const matches = readFileSync(join(ROOT, from), 'utf8').matchAll(RELATIVE_IMPORT);
+  return [...matches].map(([, type, path, dynamicPath]) => ({
+    from,
+    to: join(dirname(from), path ?? dynamicPath!),
+    isType: type !== undefined,
+  }));
+}
+
+const IMPORTS = ['src', 'test', 'tools'].flatMap(sourceFiles).flatMap(importsOf);
+
+function importsIn(folder: string): readonly Import[] {
+  return IMPORTS.filter(({ from }) => from.startsWith(`${folder}/`));
+}
+
+function outside(imports: readonly Import[], ...folders: readonly string[]): readonly Import[] {
+  return imports.filter(({ to }) => !folders.some((folder) => to.startsWith(`${folder}/`)));
+}
+
+test('the order lists every folder of src once', () => {
+  const folders = new Set(sourceFiles('src').map((file) => dirname(file)));
+  expect(ORDER.toSorted()).toEqual([...folders].toSorted());
+});
+
+test('a folder of src imports only the folders before it', () => {
+  const rank = (file: string): number => ORDER.indexOf(dirname(file));
+  const imports = importsIn('src');
+  expect(imports.length).toBeGreaterThan(1000);
+  expect(outside(imports, 'src')).toEqual([]);
+  expect(imports.filter(({ from, to }) => rank(to) > rank(from))).toEqual([]);
+});
+
+test('the client imports only types from the server, and base', () => {
+  const fromServer = outside(importsIn('src/client'), 'src/client', 'src/base');
+  expect(fromServer.length).toBeGreaterThan(0);
+  expect(fromServer.filter(({ isType }) => !isType)).toEqual([]);
+});
+
+test('what tests and tools share is in test/support', () => {
+  expect(outside(importsIn('test/support'), 'src', 'test/support')).toEqual([]);
+  expect(outside(importsIn('tools'), 'src', 'tools', 'test/support')).toEqual([]);
+  const ofProduct = importsIn('test').filter(({ from }) => !from.startsWith('test/tools/'));
+  expect(ofProduct.filter(({ to }) => to.startsWith('tools/'))).toEqual([]);
+});
