@@ -8,7 +8,7 @@ import { decodeEntry, type Entry } from '../src/log/format/command.ts';
 import type { GroupId } from '../src/log/format/group.ts';
 import { Log } from '../src/log/log.ts';
 import { decodeOutcomePage, firstOfPage, pageOf } from '../src/log/format/outcome-page.ts';
-import { splitFrames } from '../src/log/format/split-frames.ts';
+import { splitFrames } from '../src/log/format/frame.ts';
 import { realClock } from '../src/base/real-clock.ts';
 
 export const MAIN: GroupId = { id: 'main', incarnation: 0 };

@@ -5,7 +5,7 @@
 import { Argument, type Command, type Option } from 'commander';
 import { type Ends, examples } from './terminal/declare.ts';
 import { EXIT } from './terminal/exit.ts';
-import type { Invocation } from './terminal/invocation.ts';
+import type { Invocation } from './terminal/screen.ts';
 
 interface Choice {
   readonly word: string;

@@ -5,7 +5,7 @@
 import { Command, CommanderError, Option } from 'commander';
 import { isSettingName, type SettingName } from '../config/settings.ts';
 import { VERSION } from '../base/version.ts';
-import { addAgentCommand, addCheckCommand } from './worker/agent-command.ts';
+import { addAgentCommand, addCheckCommand, addWorkerCommand } from './worker/commands.ts';
 import { takeAsTyped } from './terminal/as-typed.ts';
 import { addBackupCommands } from './backup/commands.ts';
 import { type ConfigOptions, SETTING_FLAGS, showConfig } from './node/config.ts';
@@ -20,10 +20,9 @@ import {
 } from './terminal/declare.ts';
 import { endingOf, EXIT, type Exit } from './terminal/exit.ts';
 import { addCompletion } from './completion.ts';
-import type { Invocation } from './terminal/invocation.ts';
+import { type Invocation, Screen, type Streams } from './terminal/screen.ts';
 import { addClusterCommands } from './cluster/commands.ts';
 import { addLogCommands } from './log/commands.ts';
-import { Screen, type Streams } from './terminal/screen.ts';
 import { addHoldingCommands } from './service/holdings.ts';
 import { addNodeCommands } from './service/nodes.ts';
 import { addGroupCommands } from './service/groups.ts';
@@ -34,7 +33,6 @@ import { addWorkCommands } from './service/work-commands.ts';
 import { showStatus } from './cluster/status.ts';
 import { addTokenCommands } from './node/token.ts';
 import { addUpgradeCommands } from './cluster/upgrade.ts';
-import { addWorkerCommand } from './worker/commands.ts';
 
 const EXIT_CODES = `
 Exit codes:

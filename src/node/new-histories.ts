@@ -33,11 +33,11 @@ import {
   HISTORIES,
   historyOfGroup,
   historyOfGroupIn,
+  type NewHistory,
 } from '../projections/machine/histories.ts';
 import type { ReadonlyTables } from '../projections/machine/projection.ts';
 import { rulesInForce } from '../projections/machine/rules.ts';
 import type { Group } from '../protocols/group/group.ts';
-import type { NewHistory } from '../projections/machine/new-history.ts';
 import type { Check } from '../protocols/membership/checks.ts';
 
 const MAIN = { id: 'main', incarnation: 0 } as const;

@@ -4,17 +4,17 @@ import type { Config } from '../config/config.ts';
 import type { Log } from '../log/log.ts';
 import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../projections/registry.ts';
 import { Group, type GroupOptions } from '../protocols/group/group.ts';
-import { Groups } from '../protocols/hosting/groups.ts';
-import { HOSTING_TIMES } from '../protocols/hosting/hosting-times.ts';
+import { Groups, HOSTING_TIMES } from '../protocols/hosting/groups.ts';
 import { NO_DIRECTORY } from '../protocols/hosting/hosted-group.ts';
 import { NodeMemory } from '../protocols/group/node-memory.ts';
 import type { ClusterSide } from './engines/raft.ts';
 import type { Feed } from '../base/emitter.ts';
-import { HeapGauge, realHeap } from './heap-gauge.ts';
+import { HeapGauge, realHeap, stateShare } from './heap-gauge.ts';
 import type { NewHistories } from './new-histories.ts';
 import { realClock, yieldTurn } from '../base/real-clock.ts';
 import { startAlone } from './engines/solo.ts';
-import { stateShare } from './state-share.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { queueRow } from '../projections/work-queue/queues.ts';
 
 const MAIN = { id: 'main', incarnation: 0 } as const;
 
@@ -88,4 +88,17 @@ function openGroup({ config, logger, log, faults }: MainParts, own: OwnOfGroup):
     onFault: (fault) => faults.tell(fault),
     onLoopError: (loop, error) => logger.error({ loop, err: error }, 'loop_failed'),
   });
+}
+
+/* The limits of a queue that the settings of a node say. */
+
+/** The queue that work goes to when nobody says which; the one the settings speak of. */
+const DEFAULT_QUEUE = 'default';
+
+/** Limits said in the configuration become an entry, so that every replay decides with them. */
+export async function putQueueLimits(main: Group, { workQueue: limits }: Config): Promise<void> {
+  const { soft, hard, recovery } = queueRow(main.machine.tables, DEFAULT_QUEUE);
+  if (limits === undefined || isDeepStrictEqual(limits, { soft, hard, recovery })) return;
+  const data = { queue: DEFAULT_QUEUE, ...limits };
+  await main.propose({ type: 'set_queue', data, actor: 'configuration' }, 'control');
 }

@@ -32,7 +32,7 @@ import type { Milliseconds } from '../base/time.ts';
 import { Node } from './node.ts';
 import { Loop } from '../base/loop.ts';
 import { askToConfirm, type Confirmation } from '../protocols/membership/confirming.ts';
-import { upgradeAlone } from '../protocols/upgrade/upgrades.ts';
+import { upgradeAlone } from '../protocols/upgrade/upgrade.ts';
 import { realClock } from '../base/real-clock.ts';
 import { VERSION } from '../base/version.ts';
 

@@ -12,6 +12,7 @@
 import type { Member, Members } from '../log/format/members.ts';
 import type { Milliseconds } from '../base/time.ts';
 import type { Traffic } from '../log/format/traffic.ts';
+import type { GroupId } from '../log/format/group.ts';
 
 /** Why an engine does not take a proposal. Nothing was appended, nothing will be applied. */
 export type EngineRefusal =
@@ -189,4 +190,25 @@ export interface MemberEngine extends Engine {
   areMembersCommitted(): boolean;
   /** Time since a peer last answered this leader; undefined where that is not known. */
   silenceOf(id: string): Milliseconds | undefined;
+}
+
+/* The options that a group passes to its engine. */
+
+export interface StartEngine {
+  (start: {
+    readonly group: GroupId;
+    readonly sink: EngineSink;
+    readonly applied: number;
+    readonly appliedAt: number;
+    readonly yieldTurn: () => Promise<void>;
+    /** Sees to it that the store holds a snapshot of what is applied. @returns its index */
+    readonly takeSnapshot: () => Promise<number>;
+    /** Our digest of all outcomes up to an applied index, as hex. */
+    readonly digestAt: (index: number) => Promise<string>;
+    /** The digest an outcome page begins with; undefined where it is not known here. */
+    readonly digestBefore: (page: number) => Promise<Buffer | undefined>;
+    /** Whether the whole log is kept. */
+    readonly keepsHistory: boolean;
+    readonly opening: TermOpening;
+  }): Promise<Engine>;
 }

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Endpoint } from '../../src/api/endpoint/endpoint.ts';
 import { ENDPOINTS } from '../../src/api/server/server.ts';
 import { SOURCE_ENDPOINTS } from '../../src/api/compat/source-endpoints.ts';
-import { sealFor } from '../../src/api/endpoint/sealing.ts';
+import { sealFor } from '../../src/api/endpoint/proposal.ts';
 import { Keyring } from '../../src/protocols/webhooks/keyring.ts';
 import { type RunningNode, startNode } from '../support/api/running-node.ts';
 import type { Method } from '../api/ask.ts';

@@ -1,7 +1,10 @@
 /** Which rules version is in force, which versions the nodes can decide by, and finishing an upgrade. */
 import { z } from 'zod';
-import type { Finished, UpgradeStatus } from '../../protocols/upgrade/upgrade.ts';
-import { upgradeAlone } from '../../protocols/upgrade/upgrades.ts';
+import {
+  type Finished,
+  upgradeAlone,
+  type UpgradeStatus,
+} from '../../protocols/upgrade/upgrade.ts';
 import type { ServedNode, Upgrading } from '../state/served-node.ts';
 import { Upgrade } from '../responses/upgrade.ts';
 import { problem } from '../wire/problem.ts';

@@ -1,12 +1,12 @@
 /** How a reply leaves: with the headers every reply has, and problems naming the request they answer. */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { ByteBudget } from '../../base/byte-budget.ts';
+import { type ByteBudget, inMib } from '../../base/byte-budget.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { refusalOfRead } from './untaken.ts';
 import { LONG_LENGTH, offHeap } from '../wire/off-heap.ts';
-import { PROBLEM_TYPE, type Problem } from '../wire/problem.ts';
-import { refusal, type Reply } from './endpoint.ts';
+import { type Problem, problem, PROBLEM_TYPE } from '../wire/problem.ts';
+import { type Body, type Incoming, refusal, type Reply, unescaped } from './endpoint.ts';
 import { historyHeader } from '../wire/history.ts';
+import type { Caller } from '../access/roles.ts';
 
 /** The path of a request, without its query. */
 export function pathOf({ url }: FastifyRequest): string {
@@ -77,4 +77,74 @@ function challenge({ code }: Problem): Readonly<Record<string, string>> {
 
 function retryAfter({ retry_after_seconds: wait }: Problem): Readonly<Record<string, string>> {
   return wait === undefined ? {} : { 'retry-after': String(wait) };
+}
+
+/* Long answers to reads are refused, over HTTP and on websockets, while the clients of a node leave too much untaken. */
+
+/** Metrics and status must get through while other clients hold the node up. */
+const ALWAYS_SENT_LENGTH = 256 * 1024;
+
+/** @returns undefined if an answer of this length may be sent */
+export function refusalOfRead(length: number, { isFull, limit }: ByteBudget): Problem | undefined {
+  if (length <= ALWAYS_SENT_LENGTH || !isFull) return undefined;
+  return problem(
+    'backpressure',
+    `the answers that clients of this node have not taken yet have reached their limit of ${inMib(limit)}; try again later, or ask another node`,
+    { limit_bytes: limit },
+  );
+}
+
+/* A request of fastify as endpoints see it: what they do not ask for is not looked up. */
+
+export interface Exchange {
+  readonly request: FastifyRequest;
+  readonly reply: FastifyReply;
+}
+
+export class Received implements Incoming {
+  readonly #exchange: Exchange;
+
+  constructor(exchange: Exchange) {
+    this.#exchange = exchange;
+  }
+
+  get method(): string {
+    return this.#exchange.request.method;
+  }
+
+  get path(): string {
+    return pathOf(this.#exchange.request);
+  }
+
+  get params(): unknown {
+    return unescaped(this.#exchange.request.params);
+  }
+
+  get query(): unknown {
+    return this.#exchange.request.query;
+  }
+
+  get headers(): Incoming['headers'] {
+    return this.#exchange.request.headers;
+  }
+
+  get body(): Body | undefined {
+    return this.#exchange.request.body as Body | undefined;
+  }
+
+  get caller(): Caller {
+    return this.#exchange.request.caller;
+  }
+
+  get address(): string {
+    return this.#exchange.request.ip;
+  }
+
+  gone(): AbortSignal {
+    const controller = new AbortController();
+    const { raw } = this.#exchange.reply;
+    if (raw.destroyed) controller.abort();
+    else raw.once('close', () => controller.abort());
+    return controller.signal;
+  }
 }

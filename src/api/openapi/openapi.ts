@@ -4,14 +4,15 @@
  */
 import type { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
-import { Problem } from '../responses/parts.ts';
+import { Problem, Written } from '../responses/parts.ts';
 import { PROBLEM_TYPE, PROBLEMS, type ProblemCode } from '../wire/problem.ts';
 import { documentationPage, PAGE_HEADERS } from './docs-page.ts';
 import { content, type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { exampleBody, exampleOfSample } from './examples.ts';
 import { type JsonSchema, JsonSchemas, withDescription } from './json-schemas.ts';
 import { AREAS, areaOf, operationIdOf } from './operations.ts';
-import { responseOf } from './response-of.ts';
+import { BatchWritten, Commands } from '../responses/log.ts';
+import { WRITE_HEADERS } from '../endpoint/fields.ts';
 
 /** Each may do what those before it may. */
 const ROLES: readonly Role[] = ['reader', 'worker', 'operator', 'admin'];
@@ -220,4 +221,23 @@ export function documentation(
   // The endpoints stay the same while a node runs.
   const once = (): Description => (description ??= openApi(all, version));
   return [described, shown];
+}
+
+/* The schema of an endpoint's answer. */
+
+/** Answers of endpoints whose tables do not say them. */
+const ANSWERS: Readonly<Record<string, z.ZodType>> = {
+  'GET /v1/commands': Commands,
+  'POST /v1/commands/batch': BatchWritten,
+};
+
+/** @returns undefined where the answer is not JSON */
+export function responseOf(endpoint: Endpoint): z.ZodType | undefined {
+  const { method, path, response } = endpoint;
+  return response ?? ANSWERS[`${method} ${path}`] ?? answerOfWrite(endpoint);
+}
+
+/** Every single command is answered with its outcome. */
+function answerOfWrite({ headers }: Endpoint): z.ZodType | undefined {
+  return headers === WRITE_HEADERS ? Written : undefined;
 }

@@ -15,7 +15,7 @@ import { permittedReads } from '../endpoint/permitted-reads.ts';
 import { SESSION_ENDPOINTS } from '../admin/session.ts';
 import { AppliedIndex } from '../state/applied-index.ts';
 import { Contacts } from '../state/contacts.ts';
-import type { FaultLog } from '../wire/fault-log.ts';
+import type { FaultLog, Problem } from '../wire/problem.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { PAGE } from '../page/page.ts';
 import { ParkedClaims } from '../state/parked-claims.ts';
@@ -28,7 +28,6 @@ import {
   STREAM_ROLE,
   Streams,
 } from '../stream/stream.ts';
-import type { Problem } from '../wire/problem.ts';
 import { acceptInBursts } from './accept-burst.ts';
 import { ASSIGNMENTS } from '../routes/assignments.ts';
 import { bodyOf, decoded, type UnreadableBody } from '../endpoint/body.ts';
@@ -55,15 +54,13 @@ import { PEERS_PATH, servePeers } from './peers.ts';
 import { QUEUES } from '../routes/queues.ts';
 import { RAFT } from '../admin/raft.ts';
 import { serveRelay } from './relay.ts';
-import { type Exchange, Received } from '../endpoint/received.ts';
-import { send } from '../endpoint/sending.ts';
+import { type Exchange, Received, send } from '../endpoint/sending.ts';
 import { SERVICE } from '../admin/service.ts';
 import { NODES } from '../routes/nodes.ts';
 import { UPGRADE } from '../admin/upgrade.ts';
 import { STATS } from '../routes/stats.ts';
 import { TRAINING } from '../routes/training.ts';
-import { hangUp } from './unparsed.ts';
-import { answerFaults, faultAnswer, refuseOtherMethods } from './fallbacks.ts';
+import { answerFaults, faultAnswer, hangUp, refuseOtherMethods } from './fallbacks.ts';
 import { WEBHOOKS } from '../routes/webhooks.ts';
 import { WORK } from '../routes/work.ts';
 

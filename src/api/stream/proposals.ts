@@ -15,17 +15,17 @@ import type { Group } from '../../protocols/group/group.ts';
 import { Waiters } from '../../base/waiters.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
 import { below } from '../validation/field-errors.ts';
-import { fingerprint } from '../endpoint/fingerprint.ts';
-import { inexactNumbers } from '../validation/lossy-input.ts';
-import { BRIEFLY } from '../validation/parse.ts';
 import {
   answered,
   type Answered,
   commitUnknown,
+  fingerprint,
   type NamedPlaces,
   prepareNamed,
   type Written,
 } from '../endpoint/proposal.ts';
+import { inexactNumbers } from '../validation/lossy-input.ts';
+import { BRIEFLY } from '../validation/parse.ts';
 import type { Problem } from '../wire/problem.ts';
 import { parseSessionKey } from '../../base/session-key.ts';
 import type { Propose, Ref } from './messages.ts';

@@ -11,7 +11,7 @@
 import type { ByteBudget } from '../../base/byte-budget.ts';
 import type { Reply } from '../endpoint/endpoint.ts';
 import type { AskPath } from '../endpoint/query-router.ts';
-import { refusalOfRead } from '../endpoint/untaken.ts';
+import { refusalOfRead } from '../endpoint/sending.ts';
 import type { Get, Ref } from './messages.ts';
 import type { Outlet } from './outlet.ts';
 import { FAILED, type Replies } from './replies.ts';

@@ -122,3 +122,8 @@ function without(
 ): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(members).filter(([name]) => !names.includes(name)));
 }
+
+/** Where faults of this side are told: what a caller did wrong is in their answer, and nowhere else. */
+export interface FaultLog {
+  error(what: object, name: string): void;
+}

@@ -20,7 +20,7 @@ import { type GroupRow, GROUPS } from '../../projections/groups/group-table.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
 import type { Asking } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { grouped } from '../terminal/layout.ts';
 import { openNode } from '../log/online.ts';
 import { understood } from '../terminal/node-address.ts';

@@ -13,7 +13,7 @@ import {
   type Reporting,
   shown,
 } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 
 export function addBackupCommands(program: Command, invocation: Invocation, ends: Ends): void {
   asksNode(program.command('backup'), invocation)

@@ -20,18 +20,20 @@ import { markPlace } from '../../log/recovery/copy-detector.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
-import { baseHistory, historyOfGroupIn } from '../../projections/machine/histories.ts';
-import { historyFrames } from '../../projections/machine/new-history.ts';
+import {
+  baseHistory,
+  historyFrames,
+  historyOfGroupIn,
+} from '../../projections/machine/histories.ts';
 import { RULES_VERSION } from '../../projections/machine/rules.ts';
 import { sealedLog } from '../../projections/groups/sealed-logs.ts';
 import { readManifest } from '../../projections/machine/snapshot.ts';
 import { CLOSED } from '../../protocols/hosting/sealed-log.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation, Screen } from '../terminal/screen.ts';
 import { grouped } from '../terminal/layout.ts';
 import { progressOf } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import type { Screen } from '../terminal/screen.ts';
 import { ownCommand, quoted } from '../terminal/this-command.ts';
 import { intact, livingGroups } from './backup.ts';
 import { diskFault } from './disk-fault.ts';

@@ -1,13 +1,12 @@
 /** `quorate check`: is the fleet as it should be? One line for each thing that has to hold, with a tick or the reason. */
 import { z } from 'zod';
 import type { FleetNode } from '../../client/client.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation, Screen } from '../terminal/screen.ts';
 import { EXIT } from '../terminal/exit.ts';
 import type { Asking } from '../terminal/declare.ts';
 import { columns } from '../terminal/layout.ts';
 import { understood } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
-import type { Screen } from '../terminal/screen.ts';
 import { askNode } from '../terminal/connection.ts';
 import { harmless } from '../terminal/text.ts';
 

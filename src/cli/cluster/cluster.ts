@@ -2,7 +2,7 @@
 import { join, resolve } from 'node:path';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Reporting } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { columns } from '../terminal/layout.ts';
 import { type Report, show } from '../terminal/report.ts';
 import { LocalCluster, type NodePlan } from './local-cluster.ts';

@@ -2,11 +2,10 @@
 import { z } from 'zod';
 import { EXIT } from '../terminal/exit.ts';
 import type { Asking } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation, Screen } from '../terminal/screen.ts';
 import { columns, grouped, moment } from '../terminal/layout.ts';
 import { understood } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
-import type { Screen } from '../terminal/screen.ts';
 import { askNode, type Service } from '../terminal/connection.ts';
 
 const MEMBER = z.object({ id: z.string(), store: z.string(), addresses: z.array(z.string()) });

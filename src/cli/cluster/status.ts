@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Asking } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation, Screen } from '../terminal/screen.ts';
 import { columns, grouped } from '../terminal/layout.ts';
 import {
   HISTORY,
@@ -14,7 +14,6 @@ import {
   wordsOfPeer,
 } from './raft.ts';
 import type { Report } from '../terminal/report.ts';
-import type { Screen } from '../terminal/screen.ts';
 import { askNode } from '../terminal/connection.ts';
 
 const LOOP = z.object({

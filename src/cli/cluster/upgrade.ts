@@ -10,11 +10,10 @@ import {
   type Reporting,
   shown,
 } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation, Screen } from '../terminal/screen.ts';
 import { columns, moment } from '../terminal/layout.ts';
 import { understood } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
-import type { Screen } from '../terminal/screen.ts';
 import { askNode } from '../terminal/connection.ts';
 
 const UPGRADE = z.object({

@@ -5,7 +5,7 @@ import type { StoreFault } from '../../log/offline/archive.ts';
 import type { Finding } from '../../projections/history/evidence.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
 import { addressesIn, type Asking } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { askNode } from '../terminal/connection.ts';
 import { openDirectory } from './offline.ts';
 import { openNode } from './online.ts';

@@ -1,7 +1,16 @@
 /** The family `quorate log …`: reads and audits of a log, in the directory of a stopped node or on a running node. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { Ends } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import {
+  asksNode,
+  type Ends,
+  examples,
+  outputOption,
+  readAddresses,
+  type Reporting,
+  shown,
+  tokenOption,
+} from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { type DumpOptions, logDump } from './dump.ts';
 import { EXPORT_FORMATS } from './export-file.ts';
 import { type ExportOptions, logExport } from './export.ts';
@@ -13,15 +22,6 @@ import type { LogOptions } from './choose.ts';
 import type { Exit } from '../terminal/exit.ts';
 import { names } from '../terminal/arguments.ts';
 import type { FollowOptions } from './follow.ts';
-import {
-  asksNode,
-  examples,
-  outputOption,
-  readAddresses,
-  type Reporting,
-  shown,
-  tokenOption,
-} from '../terminal/declare.ts';
 
 const EVERY = Number.MAX_SAFE_INTEGER;
 /** Switches that were not given. */

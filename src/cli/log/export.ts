@@ -5,10 +5,9 @@
 import type { SeenEntry, Sighting } from '../../log/format/audit-record.ts';
 import type { Evidence } from '../../projections/history/evidence.ts';
 import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation, Screen } from '../terminal/screen.ts';
 import { counted, size } from '../terminal/layout.ts';
 import { type Course, progressOf } from '../terminal/progress.ts';
-import type { Screen } from '../terminal/screen.ts';
 import { withLog, type LogOptions } from './choose.ts';
 import { entryLine } from './entry-line.ts';
 import {

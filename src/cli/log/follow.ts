@@ -6,8 +6,7 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import type { LogEntry, QuorateError, SubscribeOptions } from '../../client/client.ts';
 import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Asking, Reporting } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
-import type { Screen } from '../terminal/screen.ts';
+import type { Invocation, Screen } from '../terminal/screen.ts';
 import { clipped, harmless } from '../terminal/text.ts';
 import { askService, type Service } from '../terminal/connection.ts';
 

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { REPAIR_FILE, repairLog, type RepairRecord } from '../../log/offline/repair.ts';
 import { EXIT } from '../terminal/exit.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { columns } from '../terminal/layout.ts';
 import { isLiving } from '../terminal/living-node.ts';
 import type { Report } from '../terminal/report.ts';

@@ -7,7 +7,7 @@ import { replay, type Replayed, type Stop } from '../../projections/history/repl
 import { firstStart } from '../../projections/history/verify.ts';
 import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
 import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { columns, grouped, seconds } from '../terminal/layout.ts';
 import { progressOf } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';

@@ -3,7 +3,7 @@ import type { Entry } from '../../log/format/command.ts';
 import type { Evidence } from '../../projections/history/evidence.ts';
 import { survey, type Survey } from '../../projections/history/survey.ts';
 import { EXIT } from '../terminal/exit.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { columns, grouped, moment, size } from '../terminal/layout.ts';
 import { progressOf } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';

@@ -2,7 +2,7 @@
 import { verify, type Verified } from '../../projections/history/verify.ts';
 import type { Finding } from '../../projections/history/evidence.ts';
 import { EXIT } from '../terminal/exit.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { columns, counted } from '../terminal/layout.ts';
 import { Courses } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';

@@ -12,7 +12,7 @@ import type { Fault } from '../../config/sources.ts';
 import { misreadLine, textOf } from '../../config/text-file.ts';
 import { flag as SWITCH, isList, path as PATH } from '../../config/values.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { columns } from '../terminal/layout.ts';
 import { readFile } from 'node:fs/promises';
 import type { Report } from '../terminal/report.ts';

@@ -23,10 +23,9 @@ import { startRepairing } from '../../node/self-repair.ts';
 import { type ConfigOptions, configured, faultLines } from './config.ts';
 import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
 import { boundHeapGrowth } from './v8-tuning.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation, Screen } from '../terminal/screen.ts';
 import { isLiving } from '../terminal/living-node.ts';
 import { LogOutput } from './log-output.ts';
-import type { Screen } from '../terminal/screen.ts';
 import { welcome } from './welcome.ts';
 
 export async function start(invocation: Invocation, options: ConfigOptions): Promise<Exit> {

@@ -6,7 +6,7 @@ import { ACTOR, digestOf } from '../../api/access/tokens.ts';
 import type { Role } from '../../projections/machine/projection.ts';
 import { EXIT } from '../terminal/exit.ts';
 import { type Ends, examples, outputOption, type Reporting, shown } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import type { Report } from '../terminal/report.ts';
 
 /** Tells people, and programs that look for secrets in the wrong places, what it is. */

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import type { Config } from '../../config/config.ts';
 import type { Node } from '../../node/node.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { ownCommand } from '../terminal/this-command.ts';
 
 const POLL_MS = 200;

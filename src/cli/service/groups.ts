@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import type { GroupSummary } from '../../client/client.ts';
 import { names } from '../terminal/arguments.ts';
 import { type Ends, examples } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { fromNow, grouped } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
 import { acts, type Service, type Surroundings } from '../terminal/connection.ts';

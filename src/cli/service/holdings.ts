@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import type { Assignment, Lock, Queue } from '../../client/client.ts';
 import { seconds, wholeNumber } from '../terminal/arguments.ts';
 import { type Ends, examples } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { fromNow, grouped } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
 import { acts, type Service, type Surroundings } from '../terminal/connection.ts';

@@ -4,7 +4,7 @@ import type { Training, TrainingReport } from '../../client/training-calls.ts';
 import { type JsonObject, jsonObject, wholeNumber } from '../terminal/arguments.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
 import { type Ends, examples } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { fromNow, grouped } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
 import { acts, type Service, type Surroundings } from '../terminal/connection.ts';

@@ -8,7 +8,7 @@ import { EVENT_TYPES, FORMATS } from '../../projections/webhooks/events.ts';
 import { names, wholeNumber } from '../terminal/arguments.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
 import { type Ends, examples } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { fromNow, grouped, moment } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
 import { acts, type Service, type Surroundings } from '../terminal/connection.ts';

@@ -10,7 +10,7 @@ import {
   wholeNumber,
 } from '../terminal/arguments.ts';
 import { type Ends, examples } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { time } from '../terminal/time-argument.ts';
 import { acts, type Surroundings } from '../terminal/connection.ts';
 import { lists } from '../terminal/listing.ts';

@@ -1,10 +1,10 @@
 /** Reads the values of options and arguments as people write them. What is wrong is told with an example. */
 import { InvalidArgumentError } from 'commander';
-import type { z } from 'zod';
-import { isParent } from '../../base/json.ts';
+import { z } from 'zod';
+import { isParent, readJson } from '../../base/json.ts';
 import { isBare, parseDuration, parseList, parseSize } from '../../base/quantities.ts';
 import { unquoted } from '../../config/env-value.ts';
-import { faultOfJson } from './exact-json.ts';
+import { inexactNumbers, misreadIn } from '../../api/validation/lossy-input.ts';
 
 /** @param wanted reads on after "write" */
 function argument<Value>(
@@ -109,4 +109,14 @@ function readGpus(text: string): Gpus | undefined {
   const found = GPU_FORMS.map((form) => form.exec(text)?.groups).find(Boolean);
   const { model, count } = { model: '', count: '1', ...found };
   return /^[^,|]+$/.test(model) ? { model, count: Number(count) } : undefined;
+}
+
+/* JSON that the command passes on. The node cannot refuse a number that has lost its digits here already. */
+
+/** @returns why the text is no JSON, or what parsing it would change; undefined where it is read exactly */
+export function faultOfJson(text: string): string | undefined {
+  const read = readJson(text);
+  if (read.kind === 'malformed') return read.detail;
+  const [fault] = misreadIn(z.unknown(), read.value, { inexact: inexactNumbers(() => text) });
+  return fault && `${fault.pointer}: ${fault.detail}`;
 }

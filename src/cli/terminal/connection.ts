@@ -12,11 +12,10 @@ import type { Milliseconds } from '../../base/time.ts';
 import { type Problem, type ProblemCode, PROBLEMS } from '../../api/wire/problem.ts';
 import { CommandFault, EXIT } from './exit.ts';
 import { type Asking, asksNode, type Ends, type Reporting, shown } from './declare.ts';
-import type { Invocation } from './invocation.ts';
+import type { Invocation, Screen } from './screen.ts';
 import { readAddress, readToken, unreachable } from './node-address.ts';
 import { refusedBy } from './refusal.ts';
 import type { Report } from './report.ts';
-import type { Screen } from './screen.ts';
 
 /** Long enough for an election. */
 const TIMEOUT_MS: Milliseconds = 15_000;

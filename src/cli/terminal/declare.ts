@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseList } from '../../base/quantities.ts';
 import { envValue, unquoted } from '../../config/env-value.ts';
 import type { Exit } from './exit.ts';
-import type { Invocation } from './invocation.ts';
+import type { Invocation } from './screen.ts';
 import { type Format, FORMATS, type Report, show } from './report.ts';
 
 /** Takes how a command ends. */

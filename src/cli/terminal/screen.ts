@@ -95,3 +95,10 @@ export class Screen {
     this.stderr.write(`${line}\n`);
   }
 }
+
+/* What a command gets besides its own options. */
+
+export interface Invocation {
+  readonly screen: Screen;
+  readonly env: NodeJS.ProcessEnv;
+}

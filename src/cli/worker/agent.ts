@@ -6,7 +6,7 @@ import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 import type { Registration } from '../../protocols/fleet/registration.ts';
 import { EXIT, type Exit } from '../terminal/exit.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
 import { faultOf } from './fault.ts';
 import { type GossipFlags, Gossiping } from './gossiping.ts';

@@ -1,12 +1,33 @@
 /** Declares `quorate worker`. */
 import { type Command, Option } from 'commander';
-import { addGossipOptions } from './agent-command.ts';
-import { cpus, gpus, memory, names, numberFrom, pause, seconds } from '../terminal/arguments.ts';
-import { type Ends, examples, tokenOption, urlOption } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/invocation.ts';
+import {
+  cpus,
+  gpus,
+  like,
+  memory,
+  names,
+  numberFrom,
+  pause,
+  seconds,
+  wholeNumber,
+} from '../terminal/arguments.ts';
+import {
+  asksNode,
+  type Ends,
+  examples,
+  readAddresses,
+  type Reporting,
+  shown,
+  tokenOption,
+  urlOption,
+} from '../terminal/declare.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { startWorker, type WorkerOptions } from './worker.ts';
+import { MEMBERSHIP_SETTINGS, SWIM_PORT } from '../../config/membership.ts';
+import { checkFleet, type CheckOptions } from '../cluster/check.ts';
+import { type AgentOptions, startAgent } from './agent.ts';
 
-const HELP = `
+const WORKER_HELP = `
 The command gets the item as JSON on stdin, and its id, type, queue, attempt and fencing token in QUORATE_WORK_ID,
 QUORATE_WORK_TYPE, QUORATE_WORK_QUEUE, QUORATE_WORK_ATTEMPT and QUORATE_WORK_TOKEN. If it exits with 0, the item is
 completed with the last line of stdout as its result. Otherwise the item fails, and is tried again while attempts are
@@ -34,7 +55,7 @@ export function addWorkerCommand(program: Command, invocation: Invocation, ends:
     )
     .addOption(duration('--drain <duration>', 'time for commands to finish after SIGTERM', 15))
     .addOption(duration('--grace <duration>', 'time between SIGTERM and SIGKILL for a command', 10))
-    .addHelpText('after', HELP)
+    .addHelpText('after', WORKER_HELP)
     .addHelpText(
       'after',
       examples(
@@ -52,4 +73,81 @@ export function addWorkerCommand(program: Command, invocation: Invocation, ends:
 
 function duration(flags: string, description: string, byDefault: number): Option {
   return new Option(flags, description).argParser(pause).default(byDefault, `${byDefault}s`);
+}
+
+/* Declares `quorate agent` and `quorate check`. */
+
+const AGENT_HELP = `
+The agent reports to one of the nodes, at the interval that the cluster sets. If the cluster gossips, it joins in.
+If the machine is found dead, its work is given to others. After SIGTERM it reports that the machine left.
+A machine that runs \`quorate worker\` needs no agent.`;
+
+export function addAgentCommand(program: Command, invocation: Invocation, ends: Ends): void {
+  const agent = program
+    .command('agent')
+    .description('report this machine and its load to the fleet')
+    .requiredOption(
+      '--join <addresses>',
+      'nodes to report to, with commas between them',
+      readAddresses,
+    )
+    .option('--as <node>', 'name of this node (default: the host name)')
+    .option('--role <names>', 'roles of the machine (default: agent)', names)
+    .option('--gpu <model>', 'GPUs of this node, like H100 or 8xH100', gpus)
+    .option('--cpus <number>', 'CPUs (default: all)', cpus)
+    .option('--memory <size>', 'memory, like 64GiB (default: all)', memory)
+    .option('--datacenter <name>', 'datacenter of the machine')
+    .addOption(tokenOption(invocation))
+    .addHelpText('after', AGENT_HELP)
+    .addHelpText(
+      'after',
+      examples(
+        'quorate agent --join http://10.0.0.1:8770,http://10.0.0.2:8770',
+        'quorate agent --join http://10.0.0.1:8770 --as gpu-7 --gpu 8xH100',
+      ),
+    )
+    .action((options: AgentOptions) => ends(startAgent(invocation, options)));
+  addGossipOptions(agent);
+}
+
+/** For agents and workers. They count if the nodes of the cluster gossip. */
+function addGossipOptions(command: Command): void {
+  command
+    .option(
+      '--address <addresses>',
+      'addresses of the machine, best first (default: those that lead to the nodes)',
+      names,
+    )
+    .option(
+      '--swim-port <port>',
+      `UDP and TCP port for gossip (default: ${SWIM_PORT}, or a free one)`,
+      like(MEMBERSHIP_SETTINGS.SWIM_PORT.schema),
+    )
+    .option(
+      '--relay-peers <addresses>',
+      'nodes that relay gossip to a machine that can only dial out',
+      like(MEMBERSHIP_SETTINGS.RELAY_PEERS.schema),
+    )
+    .option('--show-members', 'print each change of a member that gossip reports');
+}
+
+/** As many nodes as the fleets of the source systems have at least. */
+const PEERS_MIN = 20;
+
+export function addCheckCommand(program: Command, invocation: Invocation, ends: Ends): void {
+  asksNode(program.command('check'), invocation)
+    .description('check the health of the fleet; exits with 1 if a check fails')
+    .option('--min-peers <count>', 'least number of alive nodes', wholeNumber, PEERS_MIN)
+    .option(
+      '--expect <names>',
+      'nodes that must be alive (default: all except those that left)',
+      names,
+    )
+    .addHelpText(
+      'after',
+      examples('quorate check', 'quorate check --min-peers 3 --expect node-1,gpu-7'),
+    )
+    .action((options: CheckOptions & Reporting) =>
+      ends(shown(invocation, options, checkFleet(invocation, options))),
+    );
 }

@@ -13,7 +13,7 @@ import type { Readable, Writable } from 'node:stream';
 import { parseList } from '../../base/quantities.ts';
 import { type ClaimedWork, type WorkContext, WorkFailure } from '../../client/client.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { faultOfJson } from '../terminal/exact-json.ts';
+import { faultOfJson } from '../terminal/arguments.ts';
 import { lastLineOf, LineTail } from './line-tail.ts';
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>;

@@ -112,3 +112,16 @@ export function frameBytes(bytes: Buffer, offset: number): number {
   assert(length >= COUNTED_HEADER_BYTES, 'a checked frame has a possible length');
   return UNCOUNTED_HEADER_BYTES + length;
 }
+
+/* Sealed frames that lie one behind the other, as blocks and chunks hold them, one by one and uncopied. */
+
+/** @param frames checked bytes: a whole number of sealed frames */
+export function splitFrames(frames: Buffer): Buffer[] {
+  const split: Buffer[] = [];
+  for (let offset = 0; offset < frames.length;) {
+    const end = offset + frameBytes(frames, offset);
+    split.push(frames.subarray(offset, end));
+    offset = end;
+  }
+  return split;
+}

@@ -10,9 +10,42 @@ import type { GroupLog } from '../read/group-log.ts';
 import { encodeHardState, type HardState } from '../store/hard-state.ts';
 import { numbered } from '../store/keys.ts';
 import { sealOf } from '../format/checked-value.ts';
-import type { Pair, StoreBatch } from '../store/store.ts';
+import type { Pair, Range, StoreBatch } from '../store/store.ts';
 import type { Window } from '../read/block-cache.ts';
-import { Settlement, type Work } from './work.ts';
+
+/*
+ * Work for the writer: something that becomes durable at once or not at all, in the order it was handed
+ * over. A `Batch` gathers what arrives (`batch.ts`); an `Edit` rearranges one group's log (`edit.ts`).
+ */
+
+/** A promise and the means to settle it. Nobody need listen: a rejection without listeners is no crash. */
+export class Settlement {
+  readonly promise: Promise<void>;
+  resolve: () => void = () => undefined;
+  reject: (cause: Error) => void = () => undefined;
+
+  constructor() {
+    this.promise = new Promise((resolve, reject) => {
+      this.resolve = resolve;
+      this.reject = reject;
+    });
+    this.promise.catch(() => undefined);
+  }
+}
+
+export interface Work {
+  readonly durable: Settlement;
+  readonly entries: number;
+  readonly bytes: number;
+  /** Lays its changes into `writes`. @returns where the groups it touches will stand. */
+  lay(writes: StoreBatch): Promise<readonly Touched[]>;
+  /** What may be long comes behind the link of the batch: LevelDB copies all it has been given when more is added. */
+  layLast?(writes: StoreBatch): void;
+  /** It is on the disk: memory follows. */
+  settle(window: Window): void;
+  /** Ranges nobody can reach any more, cleared some time after the work is on the disk. */
+  readonly leftovers: readonly Range[];
+}
 
 /** Entries in one batch; what is beyond waits for the next. */
 export const BATCH_ENTRIES_MAX = 1_000;

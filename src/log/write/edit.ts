@@ -14,7 +14,7 @@
  * that is written later may lie there, but for history from a peer, which waits for it.
  */
 import assert from 'node:assert/strict';
-import { layHardState } from './batch.ts';
+import { layHardState, Settlement, type Work } from './batch.ts';
 import type { Touched } from '../store/batch-chain.ts';
 import { type Chunk, encodeChunk, lastPlace, slice } from '../store/block.ts';
 import { encodeFloor, ORIGIN, type Position } from '../store/floor.ts';
@@ -24,7 +24,6 @@ import { everyNumber, type GroupKeys, numbered, numberedRange } from '../store/k
 import { PAGE_ENTRIES } from '../format/outcome-page.ts';
 import { keysIn, type Pair, type Range, type Store, type StoreBatch } from '../store/store.ts';
 import { blockAt, blockKey, blockKeysFrom } from '../read/stored-blocks.ts';
-import { Settlement, type Work } from './work.ts';
 
 /** What an edit changes, worked out when everything before it is on the disk. */
 export interface Plan {

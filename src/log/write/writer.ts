@@ -21,7 +21,7 @@
  */
 import { Backpressure } from './backpressure.ts';
 import { type ChainEnd, nextLink } from '../store/batch-chain.ts';
-import { Batch } from './batch.ts';
+import { Batch, Settlement, type Work } from './batch.ts';
 import { Deque } from '../../base/deque.ts';
 import { faultOf, type LogFault } from '../format/fault.ts';
 import type { GroupLog } from '../read/group-log.ts';
@@ -33,7 +33,6 @@ import type { Clock } from '../../base/time.ts';
 import type { Traffic } from '../format/traffic.ts';
 import { type BatchReport, Tally } from './usage.ts';
 import type { Window } from '../read/block-cache.ts';
-import { Settlement, type Work } from './work.ts';
 
 export interface WriterOptions {
   readonly store: Store;

@@ -2,11 +2,13 @@
 import type { Logger } from 'pino';
 import type { ClusterConfig } from '../../config/cluster.ts';
 import { readTls } from '../../config/tls-files.ts';
-import { dialWebsocket } from './dial-websocket.ts';
 import { Exchange } from '../../protocols/raft/exchange.ts';
 import type { TlsSource } from '../../protocols/transport/certificates.ts';
 import { TcpNetwork } from '../../protocols/transport/tcp-network.ts';
 import { yieldTurn, realClock } from '../../base/real-clock.ts';
+import { WebSocket } from 'ws';
+import type { Route } from '../../protocols/transport/names.ts';
+import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
 
 export interface ClusterNetworkOptions {
   readonly nodeId: string;
@@ -58,4 +60,13 @@ function tlsOf(options: ClusterNetworkOptions): { readonly tls?: TlsSource } {
       renewed: (valid_to) => logger.info({ valid_to }, 'certificate_renewed'),
     },
   };
+}
+
+/* Opens websockets to peers: the form of the transport between nodes that passes where only HTTP does. */
+
+/** Nodes send each other messages of at most 128 KiB (`websocket-stream.ts`); a longer one ends the connection. */
+const MESSAGE_BYTES_MAX = 256 * 1024;
+
+export function dialWebsocket(url: string, route?: Route): Websocket {
+  return new WebSocket(url, { ...route, perMessageDeflate: false, maxPayload: MESSAGE_BYTES_MAX });
 }

@@ -19,10 +19,15 @@ import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { type Member, type Members, type MembersAt, NO_MEMBERS } from '../../log/format/members.ts';
 import { Group } from '../../protocols/group/group.ts';
-import type { StartEngine } from '../../protocols/start-engine.ts';
+import type {
+  ClockReport,
+  ElectionReport,
+  Engine,
+  Removal,
+  StartEngine,
+} from '../../protocols/engine.ts';
 import type { Loop, LoopStatus } from '../../base/loop.ts';
-import type { ClockReport, ElectionReport, Engine, Removal } from '../../protocols/engine.ts';
-import { BOUNDS, GROUP_BOUNDS } from '../../protocols/raft/bounds.ts';
+import { BOUNDS, GROUP_BOUNDS, RESTING, timingOf } from '../../protocols/raft/timing.ts';
 import type { Trace } from '../../protocols/raft/core/input.ts';
 import type { Exchange } from '../../protocols/raft/exchange.ts';
 import { startFounded } from '../../protocols/raft/founding.ts';
@@ -42,9 +47,7 @@ import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { TcpNetwork } from '../../protocols/transport/tcp-network.ts';
 import type { GroupDirectory, NodeQuestions } from '../../protocols/transport/router.ts';
 import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
-import type { Upgrade } from '../../protocols/upgrade/upgrade.ts';
-import { upgradeTogether } from '../../protocols/upgrade/upgrades.ts';
-import { RESTING, timingOf } from '../../protocols/raft/timing.ts';
+import { type Upgrade, upgradeTogether } from '../../protocols/upgrade/upgrade.ts';
 import { type VoterConfig, voterConfig } from '../../protocols/membership/voter-list.ts';
 import { yieldTurn, realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';

@@ -3,7 +3,7 @@ import type { Config } from '../../config/config.ts';
 import { LogFault } from '../../log/format/fault.ts';
 import type { Log } from '../../log/log.ts';
 import { NO_MEMBERS } from '../../log/format/members.ts';
-import type { StartEngine } from '../../protocols/start-engine.ts';
+import type { StartEngine } from '../../protocols/engine.ts';
 import { SoloEngine } from '../../protocols/solo/solo-engine.ts';
 import { realClock } from '../../base/real-clock.ts';
 

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import type { Logger } from 'pino';
 import { answeredWithin } from '../../base/deadline.ts';
-import { sealFor } from '../../api/endpoint/sealing.ts';
+import { sealFor } from '../../api/endpoint/proposal.ts';
 import type { WebhookConfig } from '../../config/webhooks.ts';
 import {
   allWebhooks,

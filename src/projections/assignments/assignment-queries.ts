@@ -1,7 +1,12 @@
 /** What can be asked about assignments. Rows are the answer: nothing in them depends on the moment. */
-import { countsByName } from '../tables/counts-by-name.ts';
+import {
+  countsByName,
+  type Page,
+  pageOfRows,
+  type PageRequest,
+  type Selection,
+} from '../tables/page.ts';
 import type { IndexPart } from '../tables/ordered-index.ts';
-import { type Page, pageOfRows, type PageRequest, type Selection } from '../tables/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
 import {
   type AssignmentRow,

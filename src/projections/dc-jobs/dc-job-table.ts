@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
-import { counted } from '../tables/counted.ts';
+import { counted } from '../tables/row-bytes.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import type { WorkflowStatus } from './dc-job-states.ts';
 

@@ -4,7 +4,7 @@ import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { GATES, isLive } from './gate-table.ts';
 import { JOBS } from './job-table.ts';
-import { counted } from '../tables/counted.ts';
+import { counted } from '../tables/row-bytes.ts';
 
 /** All claims of all jobs; beyond, the next one is refused. */
 export const CLAIMS_MAX = 100_000;

@@ -2,7 +2,7 @@
 import { type Grant, isVoid } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { counted } from '../tables/counted.ts';
+import { counted } from '../tables/row-bytes.ts';
 
 /** Gates that are remembered; beyond, the one that has been gone for longest makes room. */
 export const GATES_MAX = 1000;

@@ -1,7 +1,7 @@
 /** The rows of jobs, as gates coordinate them across datacenters. */
 import { assert } from '../../base/assert.ts';
 import type { Moment, WritableTables } from '../machine/projection.ts';
-import { counted } from '../tables/counted.ts';
+import { counted } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import { isEnd, type JobStatus } from './job-states.ts';

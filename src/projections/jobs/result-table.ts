@@ -1,7 +1,7 @@
 /** What came of a job in each datacenter, and the aggregate of it. */
 import type { TableDefinition } from '../tables/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
-import { counted } from '../tables/counted.ts';
+import { counted } from '../tables/row-bytes.ts';
 
 /** All results of workflows; beyond, the next one is refused. */
 export const WORKFLOW_RESULTS_MAX = 100_000;

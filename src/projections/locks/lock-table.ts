@@ -7,7 +7,7 @@
 import { type Grant, isVoid, voidAt } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { counted } from '../tables/counted.ts';
+import { counted } from '../tables/row-bytes.ts';
 
 export interface LockRow extends Grant {
   readonly name: string;

@@ -12,7 +12,7 @@
  * A log that never did so has no rows here. Its only history is its `base`, which every node derives from what it knows.
  */
 import { z } from 'zod';
-import type { Entry } from '../../log/format/command.ts';
+import { encodeCommand, type Entry } from '../../log/format/command.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import { type Outcome, refuse } from './outcome.ts';
 import {
@@ -177,3 +177,26 @@ export const histories = projection<Begun>({
     },
   },
 });
+
+/* How a log begins a new history, where it goes on from an older copy: in the first entries of a leader's term. */
+
+export interface NewHistory {
+  readonly history: string;
+  /** The history of the log if it has no other yet. */
+  readonly base: string;
+  /** The rules version in force does not know histories, and nobody needs that version any more. */
+  readonly raisesRules: boolean;
+}
+
+/** The rules version that came with histories. */
+const RULES_NEEDED = 2;
+
+/** @param after the last entry that is as it was */
+export function historyFrames(wanted: NewHistory | undefined, after: number): readonly Buffer[] {
+  if (wanted === undefined) return [];
+  const { history, base, raisesRules } = wanted;
+  const begin = encodeCommand({ type: BEGIN_HISTORY, data: { history, base, after } });
+  if (!raisesRules) return [begin];
+  const data = { version: RULES_NEEDED };
+  return [encodeCommand({ type: 'raise_rules_version', data }), begin];
+}

@@ -19,7 +19,7 @@ import { assert } from '../../base/assert.ts';
 import { EntryRuling } from './entry-ruling.ts';
 import { isNewHistory, tokenOffset } from './histories.ts';
 import { type ChainState, type FinishedPage, OutcomeChain } from './outcome-chain.ts';
-import { foldOf } from './migrations.ts';
+import { foldOf, RULES, RULES_VERSION, rulesInForce, type RulesRow } from './rules.ts';
 import { type Fact, type Outcome, refuse, type Refusal } from './outcome.ts';
 import {
   type CommandRule,
@@ -33,7 +33,6 @@ import {
   type Reading,
   type ReadonlyTables,
 } from './projection.ts';
-import { RULES, RULES_VERSION, rulesInForce, type RulesRow } from './rules.ts';
 import { recognise, remember } from './sessions.ts';
 import { decodeOutcome, encodeOutcome } from './stored-outcome.ts';
 import type { Table } from '../tables/table.ts';

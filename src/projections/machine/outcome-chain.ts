@@ -7,11 +7,12 @@
  *
  * One hash for each page costs 0.06 µs an entry, and still names the exact index at which two nodes first differ.
  */
-import { LONG_PAGE_BYTES, LongPage } from '../../log/format/long-page.ts';
 import {
   digestIn,
   encodeOutcomePage,
   GENESIS_DIGEST,
+  LONG_PAGE_BYTES,
+  LongPage,
   outcomeIn,
   PAGE_ENTRIES,
   pageDigest,

@@ -19,8 +19,15 @@
  * `state_root` records, after a snapshot, what the state at its index hashes to: auditable for ever.
  */
 import { z } from 'zod';
-import { refuse } from './outcome.ts';
-import { command, type Moment, projection, type ReadonlyTables } from './projection.ts';
+import { type Fact, refuse } from './outcome.ts';
+import {
+  command,
+  type Fold,
+  type Moment,
+  projection,
+  type Projection,
+  type ReadonlyTables,
+} from './projection.ts';
 import { catchUp, CLOCK, type ClockCorrected, correctClock, foldCorrection } from './real-time.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
@@ -153,3 +160,22 @@ export const rules = projection<Facts>({
     },
   },
 });
+
+/* Rewrites the tables in the entry that puts a rules version in force: see `Migrations`. */
+
+type Raised = Fact & { readonly version: number };
+
+/** The fold of a fact. That of a new rules version is followed by what each projection makes of its tables. */
+export function foldOf(
+  type: string,
+  { folds }: Projection,
+  projections: readonly Projection[],
+): Fold {
+  const fold = folds[type] as Fold;
+  if (type !== 'rules_version_raised') return fold;
+  return (tables, fact, moment) => {
+    fold(tables, fact, moment);
+    const { version } = fact as Raised;
+    for (const { migrations } of projections) migrations?.[version]?.(tables);
+  };
+}

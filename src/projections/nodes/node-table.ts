@@ -2,7 +2,7 @@
 import type { ReadonlyTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { ClaimFilter } from '../placement/claim-filter.ts';
-import { counted } from '../tables/counted.ts';
+import { counted } from '../tables/row-bytes.ts';
 
 /** Nodes that are remembered; beyond, the one that has been gone for longest makes room. */
 export const NODES_MAX = 10_000;

@@ -163,3 +163,8 @@ export function addedBy(
 function valueIn(row: unknown, name: string): unknown {
   return row === undefined ? undefined : (row as Readonly<Record<string, unknown>>)[name];
 }
+
+/** Columns whose length callers choose. They count against the memory limit of a node until their row is deleted. */
+export function counted<Row>(...columns: readonly (keyof Row & string)[]): Heavy<Row> {
+  return { columns, isOver: () => false };
+}

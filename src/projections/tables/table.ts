@@ -9,9 +9,16 @@ import { assert } from '../../base/assert.ts';
 import { type Kept, KeptRows, type Packing } from './row-store.ts';
 import type { IndexKey, ReadonlyOrderedIndex } from './ordered-index.ts';
 import { RisingIndex } from './rising-index.ts';
-import { type Sparse, SparseIndexes } from './sparse-indexes.ts';
+import {
+  type IndexOf,
+  type OwnIndex,
+  rowIndex,
+  type RowIndex,
+  type Shared,
+  type Sparse,
+  SparseIndexes,
+} from './row-index.ts';
 import { type Heavy, RowBytes } from './row-bytes.ts';
-import { type IndexOf, type OwnIndex, rowIndex, type RowIndex, type Shared } from './row-index.ts';
 
 /**
  * A column that came with a later rules version. Until that is in force every row holds `before`, and the column is

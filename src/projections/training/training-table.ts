@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.ts';
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { Json, Requirements } from '../work-queue/work-item.ts';
-import { counted } from '../tables/counted.ts';
+import { counted } from '../tables/row-bytes.ts';
 
 /** The leader looks at each of them whenever it asks what is due. */
 export const CONFIGS_MAX = 256;

@@ -14,7 +14,7 @@ import type { Moment, ReadonlyTables, WritableTables } from '../machine/projecti
 import { realTime } from '../machine/real-time.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { EventType, Format, WebhookEvent } from './events.ts';
-import { counted } from '../tables/counted.ts';
+import { counted } from '../tables/row-bytes.ts';
 
 export const WEBHOOKS_MAX = 32;
 /** Of all webhooks together. A receiver that is gone must not stop the cluster, so beyond it events are dropped and counted. */

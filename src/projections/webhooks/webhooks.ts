@@ -2,7 +2,7 @@
  * Webhooks: who is told of which events, and how far each has been told. The leader sends (`protocols/webhooks`) and
  * records each delivery, so the next leader goes on where it ended.
  *
- * No rule sees a secret: the API seals `put_webhook` before it is proposed (`api/endpoint/sealing.ts`).
+ * No rule sees a secret: the API seals `put_webhook` before it is proposed (`api/endpoint/proposal.ts`).
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';

@@ -2,9 +2,14 @@
  * What can be asked about work. Who holds what is as of the last entry, so that all nodes say the same of
  * it; what is left of a claim is by the clock.
  */
-import { countsByName } from '../tables/counts-by-name.ts';
+import {
+  countsByName,
+  type Page,
+  pageOfRows,
+  type PageRequest,
+  type Selection,
+} from '../tables/page.ts';
 import { voidAt } from '../machine/grants.ts';
-import { type Page, pageOfRows, type PageRequest, type Selection } from '../tables/page.ts';
 import type { Reading, ReadonlyTables } from '../machine/projection.ts';
 import type { Claim } from './claiming.ts';
 import {

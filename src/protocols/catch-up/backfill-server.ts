@@ -1,5 +1,5 @@
 /** What a node answers to a peer that fetches history it does not have (`backfill.ts` draws it). */
-import { termOf } from '../../log/format/frame.ts';
+import { splitFrames, termOf } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import {
@@ -8,7 +8,6 @@ import {
   PAGE_ENTRIES,
   pageOf,
 } from '../../log/format/outcome-page.ts';
-import { splitFrames } from '../../log/format/split-frames.ts';
 import { alongWith } from './long-page.ts';
 
 export const HISTORY_TOPIC = 'history';

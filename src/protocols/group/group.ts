@@ -12,10 +12,10 @@ import { type Command, decodeEntry } from '../../log/format/command.ts';
 import { COMMAND_BYTES_MAX } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Members } from '../../log/format/members.ts';
-import type { Milliseconds } from '../../base/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type AppliedEntry, Machine } from '../../projections/machine/machine.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
-import type { Duty } from '../../projections/machine/projection.ts';
+import type { Duty, Projection, ReadonlyTables } from '../../projections/machine/projection.ts';
 import { rulesInForce, type StateRootRow } from '../../projections/machine/rules.ts';
 import type { Traffic } from '../../log/format/traffic.ts';
 import type {
@@ -27,22 +27,24 @@ import type {
   EngineSink,
   EngineStatus,
   ReadPoint,
+  StartEngine,
 } from '../engine.ts';
 import { type Agreement, agreementOf } from './divergence.ts';
 import type { Answer } from './answer.ts';
 import { Answering } from './proposals.ts';
 import type { Comparing } from './digest-check.ts';
 import { Duties } from './duties.ts';
-import { historyFrames } from '../../projections/machine/new-history.ts';
-import type { GroupOptions } from './group-options.ts';
+import { historyFrames, type NewHistory } from '../../projections/machine/histories.ts';
 import { History } from './history.ts';
 import { Lineage } from './lineage.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { ReplayedPages } from './replayed-pages.ts';
 import { Snapshots, type SnapshotsStatus } from './snapshots.ts';
 import { NodeMemory } from './node-memory.ts';
+import type { Log } from '../../log/log.ts';
+import type { Retention } from '../../log/snapshots/retention.ts';
+import type { UndoLimits } from '../../projections/tables/undo-ring.ts';
 
-export type { GroupOptions };
 export type AppliedListener = (applied: AppliedEntry, frame: Buffer) => void;
 type LeapListener = (index: number) => void;
 
@@ -361,4 +363,29 @@ export class Group implements EngineSink {
     const data = { ...root, rules: rulesInForce(this.machine.tables) };
     await this.propose({ type: 'state_root', data, actor: 'engine' }, 'control');
   }
+}
+
+/* The parts and settings with which a group is opened. */
+
+export interface GroupOptions {
+  readonly id: GroupId;
+  readonly log: Log;
+  readonly clock: Clock;
+  readonly projections: readonly Projection[];
+  readonly startEngine: StartEngine;
+  /** The history that the log has to begin before it goes on; undefined: it goes on as it was. */
+  readonly newHistory?: (tables: ReadonlyTables) => NewHistory | undefined;
+  /** The log is sealed: no loop runs, and nothing is written when it stops. */
+  readonly isReadOnly?: boolean;
+  readonly undo?: UndoLimits;
+  /** Shared by all groups of a node; left out: no limit. */
+  readonly memory?: NodeMemory;
+  readonly snapshotInterval: Milliseconds;
+  readonly retention: Retention;
+  readonly historyBytes: number;
+  /** Lets other work run between slices of long work. */
+  readonly yieldTurn: () => Promise<void>;
+  /** A fault that no caller can be told: apply cannot go on. The node stops serving. */
+  readonly onFault: (fault: Error) => void;
+  readonly onLoopError: (loop: string, error: unknown) => void;
 }

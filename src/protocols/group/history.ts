@@ -14,8 +14,7 @@ import {
   pageDigest,
   pageOf,
 } from '../../log/format/outcome-page.ts';
-import { splitFrames } from '../../log/format/split-frames.ts';
-import { indexOf } from '../../log/format/frame.ts';
+import { indexOf, splitFrames } from '../../log/format/frame.ts';
 import type { RecordedPages } from '../../log/read/recorded-pages.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';

@@ -11,7 +11,12 @@
  * A command that the engine refused was not appended, so it may be proposed again. A command that may have been appended
  * is proposed again only if it has an idempotency key or a session: then the log recognizes the duplicate.
  */
-import { type Command, decodeEntry, encodeCommand } from '../../log/format/command.ts';
+import {
+  type Command,
+  decodeEntry,
+  encodeCommand,
+  type RetryMark,
+} from '../../log/format/command.ts';
 import { Compacted } from '../../log/format/fault.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Traffic } from '../../log/format/traffic.ts';
@@ -22,9 +27,40 @@ import { isKeysFull } from '../../projections/machine/sessions.ts';
 import type { Engine, EngineRefusal, Proposed, ReadPoint } from '../engine.ts';
 import type { Answer } from './answer.ts';
 import type { History } from './history.ts';
-import { InFlight } from './in-flight.ts';
 import { LeaderWait } from './leader-wait.ts';
 import { commandBytes, type NodeMemory } from './node-memory.ts';
+
+/*
+ * The idempotency keys and session numbers of commands in flight. If a retry arrives before its first attempt is decided,
+ * it has to wait, and is not proposed twice. Bounded by the number of commands in flight.
+ */
+
+export class InFlight {
+  readonly #marks = new Set<string>();
+
+  /** @returns false when the same command is already under way */
+  enter(command: Command): boolean {
+    const mark = markOf(command);
+    if (mark === undefined) return true;
+    if (this.#marks.has(mark)) return false;
+    this.#marks.add(mark);
+    return true;
+  }
+
+  leave(command: Command): void {
+    const mark = markOf(command);
+    if (mark !== undefined) this.#marks.delete(mark);
+  }
+}
+
+function markOf({ once, actor = '' }: Command): string | undefined {
+  return once === undefined ? undefined : textOf(once, actor);
+}
+
+function textOf(once: RetryMark, actor: string): string {
+  if ('client' in once) return `${once.client}/${once.slot}/${once.seq}`;
+  return 'session' in once ? `${once.session}/${once.seq}` : `${actor}\u0000${once.key}`;
+}
 
 /** Outcomes kept for the callers that are about to be answered: more than one batch of the log can hold. Others are looked up. */
 const RECENT = 2048;

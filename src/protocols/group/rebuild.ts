@@ -3,7 +3,7 @@ import { decodeEntry } from '../../log/format/command.ts';
 import { Compacted } from '../../log/format/fault.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { splitFrames } from '../../log/format/split-frames.ts';
+import { splitFrames } from '../../log/format/frame.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
 import type { Restoring } from './restore.ts';

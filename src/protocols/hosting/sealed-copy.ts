@@ -8,12 +8,11 @@
  *  ["sealed-snapshot", group, incarnation, snapshot, offset] ─▶ [bytes in all, sha-256, part]
  * ```
  */
-import { indexOf, readFrame, termOf } from '../../log/format/frame.ts';
+import { indexOf, readFrame, splitFrames, termOf } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { CHUNK_BYTES } from '../../log/read/reader.ts';
 import type { SnapshotWriter } from '../../log/snapshots/snapshot-file.ts';
-import { splitFrames } from '../../log/format/split-frames.ts';
 import type { SealedLogRow } from '../../projections/groups/sealed-logs.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { NodeQuestions } from '../transport/router.ts';

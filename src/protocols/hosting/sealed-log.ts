@@ -18,7 +18,9 @@ import { projectionsOf } from '../../projections/registry.ts';
 import type { NodeQuestions } from '../transport/router.ts';
 import { Group } from '../group/group.ts';
 import { holdsSeal, NoCopy, SealedCopy } from './sealed-copy.ts';
-import { startSealed } from './sealed-engine.ts';
+import { NO_MEMBERS } from '../../log/format/members.ts';
+import { splitFrames } from '../../log/format/frame.ts';
+import type { ConfigurationChange, Engine, EngineStatus, StartEngine } from '../engine.ts';
 
 export const CLOSED = '(closed)';
 const SEALED = '(sealed)';
@@ -125,4 +127,67 @@ function outcomesIn(page: Buffer | undefined): number {
   if (page === undefined) return 0;
   const read = decodeOutcomePage(page);
   return read.kind === 'page' ? read.outcomes.length : 0;
+}
+
+/* The engine of a sealed group: it delivers the log up to the seal, and then needs no leader, no peer and no timer. */
+
+const FIXED: ConfigurationChange = {
+  kind: 'refused',
+  code: 'fixed',
+  reason: 'the group is sealed',
+};
+
+/** The log must hold the seal. */
+function startSealed(log: Log, row: SealedLogRow): StartEngine {
+  return async ({ group, sink, applied, yieldTurn }) => {
+    // A snapshot may have been taken just after the seal.
+    const last = Math.max(applied, row.sealed_index);
+    log.setCommitted(group, last);
+    const chunks = applied < last ? log.read(group, applied + 1, { to: last }) : [];
+    for await (const { frames } of chunks) {
+      sink.committed(splitFrames(frames));
+      await yieldTurn();
+    }
+    return engineOf(row, statusOf(row, last, log.floor(group).index));
+  };
+}
+
+function engineOf({ sealed_at }: SealedLogRow, status: EngineStatus): Engine {
+  return {
+    leader: undefined,
+    isLeader: false,
+    propose: () => Promise.resolve({ kind: 'refused', code: 'sealed' }),
+    read: () => Promise.resolve({ kind: 'at', index: status.commit_index }),
+    change: () => Promise.resolve(FIXED),
+    transfer: () => Promise.resolve(FIXED),
+    digestOf: () => Promise.resolve(undefined),
+    whilePaused: (work) => work(),
+    report: () => ({ peers: [] }),
+    status: () => status,
+    members: () => NO_MEMBERS,
+    // Its time stands still, so queries answer as they did at the seal.
+    now: () => sealed_at,
+    wallClock: () => sealed_at,
+    isQuiet: () => true,
+    stop: () => Promise.resolve(),
+  };
+}
+
+function statusOf(
+  { sealed_term: term }: SealedLogRow,
+  last: number,
+  missing: number,
+): EngineStatus {
+  return {
+    engine: 'solo',
+    role: 'stopped',
+    term,
+    leader_id: undefined,
+    commit_index: last,
+    last_index: last,
+    voters: [],
+    learners: [],
+    age_ms: 0,
+    history: { state: missing === 0 ? 'whole' : 'trimmed', missing },
+  };
 }

@@ -11,7 +11,7 @@
 import { Compacted } from '../../log/format/fault.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { splitFrames } from '../../log/format/split-frames.ts';
+import { splitFrames } from '../../log/format/frame.ts';
 import type { EngineSink } from '../engine.ts';
 import type { LogTime } from '../log-time.ts';
 import type { Entry } from './core/entry.ts';

@@ -5,7 +5,7 @@
 import type { GroupId } from '../../log/format/group.ts';
 import { Compacted } from '../../log/format/fault.ts';
 import type { Log } from '../../log/log.ts';
-import { splitFrames } from '../../log/format/split-frames.ts';
+import { splitFrames } from '../../log/format/frame.ts';
 import type { Entry } from './core/entry.ts';
 import type { Fetch, Input } from './core/input.ts';
 import { entryOf } from './frames.ts';

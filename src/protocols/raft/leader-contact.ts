@@ -7,7 +7,7 @@
  * So a node that still replays its log has no contact yet, although messages arrive.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { PeerStatus } from './core/status.ts';
+import type { CoreStatus, PeerStatus } from './core/status.ts';
 import type { Role, Trace } from './core/input.ts';
 
 export interface LeaderContactReport {
@@ -124,4 +124,15 @@ export function leadershipAge(
   // The leader itself is one of the majority.
   const others = Math.floor(voters.length / 2);
   return others === 0 ? 0 : (silences[others - 1] ?? Number.POSITIVE_INFINITY);
+}
+
+/* A leader's view of a peer, for people. */
+
+/** How far a peer is, for people. Of one that does not answer nobody knows: null. */
+export function progressFor({ last }: Pick<CoreStatus, 'last'>): (peer: PeerStatus) => object {
+  return ({ last_contact, ...peer }) => ({
+    ...peer,
+    lag: peer.recent_active ? last.index - peer.match : null,
+    last_contact_ms: Math.round(last_contact),
+  });
 }

@@ -41,12 +41,11 @@ import { frameMaker } from './frames.ts';
 import { MembershipChanges } from './membership-changes.ts';
 import { answerOf, type QuestionHandler } from '../transport/router.ts';
 import { PeerHistory } from './peer-history.ts';
-import { progressFor } from './peer-report.ts';
+import { LeaderContact, leadershipAge, progressFor } from './leader-contact.ts';
 import { lastStamp, restoredFrom } from './restoring.ts';
 import { proposedOf, readPointOf, refusing, PendingRequests } from './pending-requests.ts';
 import { SnapshotReceiving } from './snapshot-receiving.ts';
 import { SnapshotSending } from './snapshot-sending.ts';
-import { leadershipAge, LeaderContact } from './leader-contact.ts';
 
 export interface RaftOptions {
   readonly log: Log;

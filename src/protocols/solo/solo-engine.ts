@@ -16,13 +16,13 @@ import {
   COMMAND_BYTES_MAX,
   FRAME_HEADER_BYTES,
   sealFrame,
+  splitFrames,
   stampOf,
 } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import type { Members } from '../../log/format/members.ts';
 import type { Traffic } from '../../log/format/traffic.ts';
-import { splitFrames } from '../../log/format/split-frames.ts';
 import type {
   ConfigurationChange,
   Engine,

@@ -16,7 +16,8 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import { RULES_VERSION, rulesInForce } from '../../projections/machine/rules.ts';
 import type { Group } from '../group/group.ts';
 import type { Check } from '../membership/checks.ts';
-import type { Support } from './rules-support.ts';
+import { RulesSupport, type Support } from './rules-support.ts';
+import type { NodeQuestions } from '../transport/router.ts';
 
 /** How long every node has to run a newer build before the leader finishes by itself. */
 export const FINISHED_AFTER_MS: Milliseconds = 24 * 60 * 60 * 1000;
@@ -263,4 +264,32 @@ async function stampOfFirst(history: UpgradedGroup['history']): Promise<Millisec
   for await (const chunk of history.read(1, { to: 1 }))
     stamps.push(...chunk.map(({ frame }) => stampOf(frame)));
   return Math.max(...stamps);
+}
+
+/* The upgrade of a node in a cluster, which has to ask the others, and of one that is alone. */
+
+interface TogetherOptions extends Omit<UpgradeOptions, 'supportOf'> {
+  readonly exchange: NodeQuestions;
+}
+
+export function upgradeTogether({ exchange, ...options }: TogetherOptions): Upgrade {
+  const { build } = options;
+  const support = new RulesSupport(exchange, { rules_version: RULES_VERSION, build });
+  return new Upgrade({ ...options, supportOf: (nodeId) => support.of(nodeId) });
+}
+
+interface AloneOptions extends Omit<UpgradeOptions, 'supportOf' | 'group'> {
+  readonly group: UpgradedGroup;
+}
+
+/** One for each group: the loop that finishes it and whoever asks go by the same time. */
+const ALONE = new WeakMap<UpgradedGroup, Upgrade>();
+
+export function upgradeAlone({ group, ...options }: AloneOptions): Upgrade {
+  const known = ALONE.get(group);
+  if (known !== undefined) return known;
+  const supportOf = (): Promise<undefined> => Promise.resolve(undefined);
+  const upgrade = new Upgrade({ ...options, group: () => group, supportOf });
+  ALONE.set(group, upgrade);
+  return upgrade;
 }

@@ -1,8 +1,13 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeEntry, encodeCommand } from '../../../src/log/format/command.ts';
-import { COMMAND_BYTES_MAX, placeOf, readFrame, sealFrame } from '../../../src/log/format/frame.ts';
-import { splitFrames } from '../../../src/log/format/split-frames.ts';
+import {
+  COMMAND_BYTES_MAX,
+  placeOf,
+  readFrame,
+  sealFrame,
+  splitFrames,
+} from '../../../src/log/format/frame.ts';
 import { frame } from '../../support/log/fixtures.ts';
 
 const place = fc.record({

@@ -13,7 +13,7 @@ import {
   slice,
 } from '../../../src/log/store/block.ts';
 import { groupKeys, numbered } from '../../../src/log/store/keys.ts';
-import { splitFrames } from '../../../src/log/format/split-frames.ts';
+import { splitFrames } from '../../../src/log/format/frame.ts';
 import { frame, JOB, MAIN } from '../../support/log/fixtures.ts';
 
 const keys = groupKeys(MAIN);

@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Chunk } from '../../../src/log/store/block.ts';
-import { blockOf, encodeBlock } from '../../../src/log/store/block.ts';
+import { blockOf, type Chunk, encodeBlock, Slab } from '../../../src/log/store/block.ts';
 import { numbered } from '../../../src/log/store/keys.ts';
-import { Slab } from '../../../src/log/store/slab.ts';
 
 const KIB = 1024;
 

@@ -4,7 +4,7 @@ import type { Chunk } from '../../../src/log/store/block.ts';
 import { Compacted } from '../../../src/log/format/fault.ts';
 import { Log } from '../../../src/log/log.ts';
 import { encodeOutcomePage, GENESIS_DIGEST } from '../../../src/log/format/outcome-page.ts';
-import { Settlement } from '../../../src/log/write/work.ts';
+import { Settlement } from '../../../src/log/write/batch.ts';
 import {
   appendRange,
   frame,

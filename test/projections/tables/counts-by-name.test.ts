@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { countsByName } from '../../../src/projections/tables/counts-by-name.ts';
+import { countsByName } from '../../../src/projections/tables/page.ts';
 
 test('counts are in the order of their names', () => {
   const counts = new Map(Object.entries({ b: 9, c: 1, a: 2 }));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Command } from '../../../src/log/format/command.ts';
-import { InFlight } from '../../../src/protocols/group/in-flight.ts';
+import { InFlight } from '../../../src/protocols/group/proposals.ts';
 
 function keyed(key: string, actor?: string): Command {
   const command = { type: 'say', data: {}, once: { key, print: 'p' } };

@@ -2,10 +2,9 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Members } from '../../../src/log/format/members.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
-import { BOUNDS } from '../../../src/protocols/raft/bounds.ts';
+import { BOUNDS, timingOf } from '../../../src/protocols/raft/timing.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
 import { RaftEngine } from '../../../src/protocols/raft/raft-engine.ts';
-import { timingOf } from '../../../src/protocols/raft/timing.ts';
 import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 import { memoryStore } from '../../support/log/memory-store.ts';
 import { Gate, GatedStore } from '../../support/protocols/gated-store.ts';

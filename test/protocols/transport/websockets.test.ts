@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { dialWebsocket } from '../../../src/node/engines/dial-websocket.ts';
+import { dialWebsocket } from '../../../src/node/engines/cluster-network.ts';
 import { WebsocketStream } from '../../../src/protocols/transport/websocket-stream.ts';
 import { until } from '../../support/condition.ts';
 import { turns } from '../../support/virtual-clock.ts';

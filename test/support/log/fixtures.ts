@@ -6,11 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { encodeCommand } from '../../../src/log/format/command.ts';
-import { sealFrame } from '../../../src/log/format/frame.ts';
+import { sealFrame, splitFrames } from '../../../src/log/format/frame.ts';
 import type { GroupId } from '../../../src/log/format/group.ts';
 import { Log, type ReadOptions } from '../../../src/log/log.ts';
 import type { LogOptions } from '../../../src/log/log-options.ts';
-import { splitFrames } from '../../../src/log/format/split-frames.ts';
 import type { Clock } from '../../../src/base/time.ts';
 
 export const MAIN: GroupId = { id: 'main', incarnation: 0 };

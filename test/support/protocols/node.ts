@@ -1,7 +1,7 @@
 /** A node that only talks: a network on a free port of this machine, and everything it has heard. */
 import { afterEach } from 'vitest';
 import { realClock } from '../../../src/base/real-clock.ts';
-import { dialWebsocket } from '../../../src/node/engines/dial-websocket.ts';
+import { dialWebsocket } from '../../../src/node/engines/cluster-network.ts';
 import type {
   NetworkEvents,
   Peer,

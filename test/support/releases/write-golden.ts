@@ -18,7 +18,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { type Command, decodeEntry, encodeCommand } from '../../../src/log/format/command.ts';
 import { Log } from '../../../src/log/log.ts';
-import { splitFrames } from '../../../src/log/format/split-frames.ts';
+import { splitFrames } from '../../../src/log/format/frame.ts';
 import type { Clock } from '../../../src/base/time.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import type { Outcome } from '../../../src/projections/machine/outcome.ts';

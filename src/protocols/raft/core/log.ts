@@ -11,7 +11,7 @@
  * subtraction, and no counter can leak. What is on the disk is `disk.ts`.
  *
  * A leader drops applied entries from memory as soon as all followers it sends to have them. Of `main` it keeps up to 1 MiB
- * for one that lags, and a follower keeps 64 KiB (`bounds.ts`). Older entries are read from the window or from the disk.
+ * for one that lags, and a follower keeps 64 KiB (`timing.ts`). Older entries are read from the window or from the disk.
  */
 import { invariant } from './bug.ts';
 import type { Entry, Place } from './entry.ts';
