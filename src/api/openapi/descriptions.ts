@@ -1,9 +1,9 @@
 /**
- * Descriptions of fields that mean the same wherever they stand. OpenAPI and the documentation page use them
- * for each field whose schema has no description of its own.
+ * Default descriptions by field name, for fields that have the same meaning in every schema. The OpenAPI document and
+ * the documentation page use them for any field whose schema has no description.
  */
 export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
-  // Places in the log.
+  // Log entries and positions.
   index: 'The index of the entry.',
   term: 'The term of the leader.',
   at: 'The time of the entry, in milliseconds since 1970.',
@@ -101,7 +101,7 @@ export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
   max: 'The most items to claim.',
   statuses: 'The statuses to delete.',
 
-  // Machines of the fleet.
+  // Fleet machines.
   roles: 'The roles of the node. Its operator chooses the names.',
   gpu_count: 'The number of GPUs.',
   datacenter: 'The datacenter of the node.',

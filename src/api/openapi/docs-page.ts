@@ -1,6 +1,6 @@
 /**
- * The documentation page: each operation with its fields, an example, and a form that sends it if it is a read.
- * It is made of the OpenAPI description and asks no other site for anything.
+ * Renders the documentation page: each operation with its fields, an example and, for reads, a form that sends the
+ * request. The page is generated from the OpenAPI document and loads nothing from other sites.
  */
 import { createHash } from 'node:crypto';
 import { PROBLEMS } from '../wire/problem.ts';
@@ -24,7 +24,7 @@ export const PAGE_HEADERS = {
   'referrer-policy': 'no-referrer',
 };
 
-/** An operation with its place in the description. */
+/** An operation with its method and path, and the named schemas of the document. */
 interface Placed {
   readonly method: string;
   readonly path: string;
@@ -32,7 +32,10 @@ interface Placed {
   readonly schemas: Readonly<Record<string, JsonSchema>>;
 }
 
-/** A read changes nothing, so that anybody may try it. The stream is a websocket, which a form cannot open. */
+/**
+ * Reports whether the operation gets a "Try it" form. Only reads do, because they change nothing. The stream is
+ * excluded because a form cannot open a websocket.
+ */
 function canBeTried({ method, path, operation }: Placed): boolean {
   const { 'x-quorate-role': role = 'reader' } = operation;
   return method === 'get' && role === 'reader' && path !== '/v1/stream';
@@ -73,7 +76,9 @@ function parametersHtml({ parameters }: Operation): string {
   return `<h3>Parameters</h3><dl>${fields.join('')}</dl>`;
 }
 
-/** The fields of a schema. One that is named is shown in full here, too: it is what a reader came for. */
+/**
+ * Renders the type and fields of a schema. A named schema is expanded inline, so that the user need not follow a link.
+ */
 function shown(schema: JsonSchema, schemas: Placed['schemas']): string {
   const name = nameOf(schema);
   return `<p class="soft">${typeOf(schema)}</p>${fieldsHtml(name === undefined ? schema : (schemas[name] ?? {}))}`;

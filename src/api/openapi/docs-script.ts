@@ -1,6 +1,6 @@
 /**
- * The script of the documentation page: finds operations, and sends reads. It is text, since the page has to
- * work without a build. Answers are only ever set as text.
+ * The script of the documentation page, which filters the operations and sends read requests. It is a string because
+ * the page must work without a build step. Responses are inserted only as text, never as HTML.
  */
 export const SCRIPT = `
 'use strict';

@@ -1,4 +1,4 @@
-/** The style of the documentation page. */
+/** The style sheet of the documentation page. */
 export const STYLE = `
 :root { color-scheme: light dark; --text: #1c2127; --soft: #566069; --back: #fff; --card: #f5f6f8;
   --line: #d9dde2; --link: #0a58b5; --write: #855300; }

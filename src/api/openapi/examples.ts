@@ -1,10 +1,10 @@
 /**
- * Examples of request bodies, made from their schemas: the fields that must be sent, and those worth showing.
- * A test holds each of them against the schema that validates requests.
+ * Generates example request bodies from their schemas, with the required fields and selected optional ones. A test
+ * checks each example against the schema that validates the request.
  */
 import { choicesOf, type JsonSchema, valuesOf } from './json-schemas.ts';
 
-/** Values of fields by name. Optional fields are shown only if they are here. */
+/** Example values by field name. An optional field appears in an example only if it is listed here. */
 const VALUES: Readonly<Record<string, unknown>> = {
   work_id: 'train-17',
   work_type: 'training',
@@ -32,7 +32,7 @@ const VALUES: Readonly<Record<string, unknown>> = {
   voters: ['node-1', 'node-2', 'node-3'],
 };
 
-/** Whole bodies, where the fields alone would mislead. */
+/** Complete example bodies by operation id, for operations whose generated example would be misleading. */
 const BODIES: Readonly<Record<string, unknown>> = {
   claimWork: {
     node_id: 'gpu-7',
@@ -59,12 +59,15 @@ function pick(...names: readonly string[]): object {
   return Object.fromEntries(names.map((name) => [name, VALUES[name]]));
 }
 
-/** An example of a body, for the operation with this id. */
+/** Returns an example request body for the operation. */
 export function exampleBody(operationId: string, schema: JsonSchema): unknown {
   return BODIES[operationId] ?? exampleOf(schema);
 }
 
-/** A sample request as a body: without the fields of the path, and with an id where it names an earlier answer. */
+/**
+ * Converts a sample request into an example body. Drops the path parameters, and replaces each placeholder for an
+ * earlier response with an example value.
+ */
 export function exampleOfSample(path: string, sample: Readonly<Record<string, unknown>>): unknown {
   const fields = Object.entries(sample).filter(([name]) => !path.includes(`{${name}}`));
   return Object.fromEntries(

@@ -1,8 +1,8 @@
 /**
- * JSON Schema for OpenAPI, from zod.
+ * Converts zod schemas to JSON Schema for OpenAPI.
  *
- * zod puts named schemas under `$defs` of each schema that uses them. References in an OpenAPI document start
- * at its root, so they are moved to `components.schemas`.
+ * zod puts named schemas under the `$defs` of each schema that uses them. References in an OpenAPI document are
+ * relative to the document root, so named schemas are moved to `components.schemas`.
  */
 import { z } from 'zod';
 import { FIELD_DESCRIPTIONS } from './descriptions.ts';
@@ -16,11 +16,14 @@ export interface JsonSchema {
 
 const DEFS = '#/$defs/';
 const COMPONENTS = '#/components/schemas/';
-/** zod names recursive schemas so. The only one here is "any JSON", which OpenAPI writes as `{}`. */
+/**
+ * The prefix that zod gives to unnamed recursive schemas. The only such schema here is "any JSON", which is `{}` in
+ * OpenAPI.
+ */
 const UNNAMED = '__schema';
 
 export class JsonSchemas {
-  /** Named schemas that were met so far. */
+  /** The named schemas collected so far. */
   readonly components: Record<string, JsonSchema> = {};
 
   of(schema: z.ZodType): JsonSchema {
@@ -39,7 +42,10 @@ export class JsonSchemas {
   }
 }
 
-/** Tokens are larger than 32 bits, which generators assume where no format is given. */
+/**
+ * Marks unbounded integers as `int64`. Code generators assume 32 bits if no format is given, and fencing tokens are
+ * larger.
+ */
 function nameFormat(schema: z.core.JSONSchema.BaseSchema): void {
   if (schema.type !== 'integer') return;
   if (schema.maximum === Number.MAX_SAFE_INTEGER) {
@@ -51,7 +57,7 @@ function nameFormat(schema: z.core.JSONSchema.BaseSchema): void {
 
 /** Keywords whose values are data, not schemas. */
 const DATA: ReadonlySet<string> = new Set(['default', 'examples', 'enum', 'const', 'required']);
-/** `id` is the name, which is the key under `components` already. */
+/** Keywords to omit. `id` holds the schema's name, which is already its key under `components`. */
 const DROPPED: ReadonlySet<string> = new Set(['$schema', 'id', '~standard']);
 
 function rooted(schema: JsonSchema): JsonSchema {
@@ -87,18 +93,18 @@ function described(
   );
 }
 
-/** A field's own description counts, then that of its name. */
+/** Adds the default description for the field name, unless the schema has its own description. */
 export function withDescription(name: string, schema: JsonSchema): JsonSchema {
   const description = schema.description ?? FIELD_DESCRIPTIONS[name];
   return description === undefined ? schema : { ...schema, description };
 }
 
-/** The alternatives of a schema. */
+/** Returns the alternatives of a schema (`anyOf` or `oneOf`). */
 export function choicesOf(schema: JsonSchema): readonly JsonSchema[] {
   return (schema['anyOf'] ?? schema['oneOf'] ?? []) as readonly JsonSchema[];
 }
 
-/** The values that a schema names one by one. */
+/** Returns the values that a schema enumerates (`enum` or `const`). */
 export function valuesOf(schema: JsonSchema): readonly unknown[] {
   return (schema['enum'] ?? ('const' in schema ? [schema['const']] : [])) as readonly unknown[];
 }

@@ -1,6 +1,6 @@
 /**
- * The description of this API (OpenAPI 3.1), made from the tables of endpoints and the schemas that validate
- * their requests and answers.
+ * Generates the OpenAPI 3.1 document of the API from the endpoint tables and from the schemas that validate requests
+ * and responses.
  */
 import type { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
@@ -14,10 +14,10 @@ import { AREAS, areaOf, operationIdOf } from './operations.ts';
 import { BatchWritten, Commands } from '../responses/log.ts';
 import { WRITE_HEADERS } from '../endpoint/fields.ts';
 
-/** Each may do what those before it may. */
+/** Roles in ascending order. Each role includes the permissions of the roles before it. */
 const ROLES: readonly Role[] = ['reader', 'worker', 'operator', 'admin'];
 
-/** Problems that any request can meet. */
+/** Problem codes that any request can return. */
 const ALWAYS: readonly ProblemCode[] = [
   'validation-failed',
   'forbidden',
@@ -25,7 +25,7 @@ const ALWAYS: readonly ProblemCode[] = [
   'shutting-down',
 ];
 
-/** Problems of requests that need a role. */
+/** Additional problem codes of requests that require a role. */
 const WITH_ROLE: readonly ProblemCode[] = ['unauthenticated'];
 
 const SECURITY_SCHEMES = {
@@ -70,7 +70,7 @@ interface Content {
   >;
 }
 
-/** By status. */
+/** Responses by HTTP status. */
 type Responses = Readonly<Record<string, { readonly description: string } & Partial<Content>>>;
 
 export interface Description {
@@ -79,7 +79,7 @@ export interface Description {
   readonly components: { readonly schemas: Readonly<Record<string, JsonSchema>> };
 }
 
-/** Describes endpoints, and keeps the named schemas that they use. */
+/** Builds OpenAPI operations from endpoints, and collects the named schemas that they use. */
 class Describing {
   readonly schemas = new JsonSchemas();
 
@@ -126,7 +126,7 @@ class Describing {
     return { content: { 'application/json': { schema: this.schemas.of(schema) } } };
   }
 
-  /** Responses by status; codes that share a status are named together. */
+  /** Returns the responses by HTTP status. Problem codes with the same status share one response. */
   #responses(endpoint: Endpoint): Responses {
     const answer = responseOf(endpoint);
     const responses: Record<string, Responses[string]> = {
@@ -145,7 +145,7 @@ class Describing {
   }
 }
 
-/** The routes of the source systems bring a request of their own. */
+/** Returns an example request body. Compatibility routes supply their own sample request. */
 function exampleOf(endpoint: Endpoint, schema: JsonSchema): unknown {
   return 'sample' in endpoint
     ? exampleOfSample(endpoint.path, endpoint.sample as Readonly<Record<string, unknown>>)
@@ -173,7 +173,7 @@ function roleInWords(role: Role | null): string {
     : `Needs the role \`${role}\` or a higher one (${higher.join(', ')}).`;
 }
 
-/** The whole description. */
+/** Builds the complete OpenAPI document. */
 export function openApi(endpoints: readonly Endpoint[], version: string): Description {
   const describing = new Describing();
   const paths: Record<string, Record<string, Operation>> = {};
@@ -197,7 +197,7 @@ export function openApi(endpoints: readonly Endpoint[], version: string): Descri
   } as Description;
 }
 
-/** The description and the page as endpoints; they describe themselves too. */
+/** Returns the endpoints `/openapi.json` and `/docs`. Both are included in the document that they serve. */
 export function documentation(
   endpoints: readonly Endpoint[],
   version: string,
@@ -218,26 +218,24 @@ export function documentation(
   };
   const all = [...endpoints, described, shown];
   let description: Description | undefined;
-  // The endpoints stay the same while a node runs.
+  // Cached, because the endpoints do not change while a node runs.
   const once = (): Description => (description ??= openApi(all, version));
   return [described, shown];
 }
 
-/* The schema of an endpoint's answer. */
-
-/** Answers of endpoints whose tables do not say them. */
+/** Response schemas of endpoints that declare none in their endpoint table. */
 const ANSWERS: Readonly<Record<string, z.ZodType>> = {
   'GET /v1/commands': Commands,
   'POST /v1/commands/batch': BatchWritten,
 };
 
-/** @returns undefined where the answer is not JSON */
+/** Returns the schema of the endpoint's response, or undefined if the response is not JSON. */
 export function responseOf(endpoint: Endpoint): z.ZodType | undefined {
   const { method, path, response } = endpoint;
   return response ?? ANSWERS[`${method} ${path}`] ?? answerOfWrite(endpoint);
 }
 
-/** Every single command is answered with its outcome. */
+/** Returns the response schema of an endpoint that proposes a single command. The response is the command's outcome. */
 function answerOfWrite({ headers }: Endpoint): z.ZodType | undefined {
   return headers === WRITE_HEADERS ? Written : undefined;
 }

@@ -1,14 +1,14 @@
-/** The name and the area of each endpoint, for OpenAPI and the documentation page. */
+/** Assigns each endpoint an operation id and an area, for the OpenAPI document and the documentation page. */
 import type { Endpoint } from '../endpoint/endpoint.ts';
 
 interface Area {
   readonly name: string;
   readonly description: string;
-  /** Paths that belong to it; the first area that matches counts. */
+  /** Matches the paths of this area. The first matching area wins. */
   readonly paths: RegExp;
 }
 
-/** In the order of the documentation. */
+/** The areas, in the order of the documentation page. */
 export const AREAS: readonly Area[] = [
   {
     name: 'Work',
@@ -71,7 +71,7 @@ export function areaOf({ path }: Endpoint): string {
   return area === undefined ? 'Node' : area.name;
 }
 
-/** The operation id: a name that generators make a function of. */
+/** Returns the operation id, which code generators use as the function name. */
 export function operationIdOf({ operation, method, path }: Endpoint): string {
   return operation ?? camelCase([method.toLowerCase(), ...wordsOf(path)]);
 }
@@ -80,7 +80,7 @@ function wordsOf(path: string): readonly string[] {
   return path.split(/[^A-Za-z0-9]+/).filter((word) => word !== '' && word !== 'v1');
 }
 
-/** `add_work` → `addWork`. */
+/** Joins words in camel case. For example, `add` and `work` become `addWork`. */
 export function camelCase(words: readonly string[]): string {
   return words.map((word, place) => (place === 0 ? word : capitalised(word))).join('');
 }

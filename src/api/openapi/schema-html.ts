@@ -1,4 +1,4 @@
-/** Schemas as HTML for the documentation page: the fields with their types and descriptions. */
+/** Renders schemas as HTML for the documentation page, listing each field with its type and description. */
 import { choicesOf, type JsonSchema, valuesOf } from './json-schemas.ts';
 
 const COMPONENT = /^#\/components\/schemas\//;
@@ -13,17 +13,17 @@ export function escaped(text: string): string {
   return text.replaceAll(/[&<>"]/g, (sign) => ENTITIES[sign] ?? sign);
 }
 
-/** Descriptions have words in backticks. */
+/** Escapes a description for HTML, and renders text in backticks as code. */
 export function prose(text = ''): string {
   return escaped(text).replaceAll(/`([^`]+)`/g, '<code>$1</code>');
 }
 
-/** The name of a schema that stands for itself. */
+/** Returns the name of the referenced schema, or undefined if the schema is not a reference. */
 export function nameOf({ $ref }: JsonSchema): string | undefined {
   return typeof $ref === 'string' ? $ref.replace(COMPONENT, '') : undefined;
 }
 
-/** The type in words, with links to named schemas. */
+/** Renders the type of a schema, with links to named schemas. */
 export function typeOf(schema: JsonSchema): string {
   const name = nameOf(schema);
   if (name !== undefined) return `<a href="#schema-${escaped(name)}">${escaped(name)}</a>`;
@@ -39,7 +39,7 @@ function typeOfUnnamed(schema: JsonSchema): string {
   return escaped([types].flat().join(' or '));
 }
 
-/** What a value must be besides its type. */
+/** Renders the bounds and the default value of a schema. */
 function limitsOf(schema: JsonSchema): string {
   const { default: standard, minimum, maximum, maxItems } = schema as Record<string, unknown>;
   const limits = { 'at least': minimum, 'at most': maximum, 'most items': maxItems };
@@ -65,7 +65,10 @@ export function fieldHtml({ name, schema, isRequired }: Field): string {
   );
 }
 
-/** The fields of an object, of the objects in a list, or of each alternative. Named schemas have a place of their own. */
+/**
+ * Renders the fields of an object, of the objects in an array, or of each alternative. Named schemas are not expanded,
+ * because they have their own section.
+ */
 export function fieldsHtml(schema: JsonSchema): string {
   const inner = [
     ...choicesOf(schema),

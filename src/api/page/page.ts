@@ -1,6 +1,6 @@
 /**
- * The dashboard at `/`: one page, one script and one style sheet, made from `browser/` by the build. It reads
- * the public API like any other client, so the files themselves are open to everybody.
+ * Serves the dashboard at `/`: one HTML page, one script and one style sheet, which the build bundles from `browser/`.
+ * The dashboard reads the public API like any other client, so these files need no authentication.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { join, sep } from 'node:path';
 import { content, type Endpoint, type Reply, refusal } from '../endpoint/endpoint.ts';
 import { problem } from '../wire/problem.ts';
 
-/** Where the build puts them, whether this file runs compiled or as source. */
+/** The directory of the built assets. It is the same whether this file runs compiled or from source. */
 const ASSETS = join(import.meta.dirname.replace(`${sep}src${sep}`, `${sep}dist${sep}`), 'assets');
 
 const SECURITY = {
@@ -39,7 +39,7 @@ interface Asset {
 
 const read = new Map<string, Asset>();
 
-/** Read once; undefined where the build has not run. */
+/** Reads and caches an asset. Returns undefined if the dashboard has not been built. */
 function assetOf(name: string): Asset | undefined {
   const known = read.get(name);
   if (known !== undefined) return known;
@@ -67,7 +67,7 @@ function asset(name: string, type: string): Endpoint {
       const found = assetOf(name);
       if (found === undefined)
         return refusal(problem('not-found', 'the dashboard is not built; run `npm run build`'));
-      // A node may be upgraded at any time: browsers ask each time, and are told that nothing changed.
+      // A node may be upgraded at any time, so browsers must revalidate on every load. They get 304 if nothing changed.
       const shared = { ...SECURITY, etag: found.etag, 'cache-control': 'no-cache' };
       if (headers['if-none-match'] === found.etag)
         return { kind: 'content', status: 304, headers: shared, body: '' };

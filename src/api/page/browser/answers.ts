@@ -1,4 +1,4 @@
-/** What the API answers to the questions of the page. */
+/** Types of the API responses that the dashboard reads. */
 import type { AssignmentRow } from '../../../projections/assignments/assignment-table.ts';
 import type { DcManager as DcManagerView, JobView } from '../../../projections/jobs/job-queries.ts';
 import type { LockView } from '../../../projections/locks/lock-queries.ts';
@@ -17,7 +17,7 @@ export type FleetNode = ListedNode;
 export type Job = JobView;
 export type DcManager = DcManagerView;
 
-/** The statuses to choose from. As keys of a record, the compiler notices when one is missing. */
+/** Options of the status filter. They are written as record keys so that the compiler reports a missing status. */
 export const WORK_STATUSES = Object.keys({
   scheduled: true,
   pending: true,
@@ -57,7 +57,7 @@ export const ASSIGNMENT_STATUSES = Object.keys({
   failed: true,
 } satisfies Record<Assignment['status'], true>);
 
-/** One page of a list, and where the next one begins. */
+/** One page of a list, with the cursor of the next page. */
 export interface List<Item> {
   readonly items: readonly Item[];
   readonly cursor: string | null;
@@ -68,13 +68,13 @@ interface Member {
   readonly addresses: readonly string[];
 }
 
-/** What a leader knows of another node. */
+/** The replication progress of a peer, as tracked by the leader. */
 interface PeerProgress {
   readonly node_id: string;
   readonly match_index?: number | null;
 }
 
-/** `GET /v1/raft`, as far as it is shown. */
+/** The fields of `GET /v1/raft` that the dashboard uses. */
 export interface Agreement {
   readonly node_id: string;
   readonly role: string;

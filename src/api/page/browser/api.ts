@@ -1,9 +1,9 @@
-/** Requests of the page to the node that served it: the public API and nothing else. */
+/** Sends the dashboard's requests to the node that served it. The dashboard uses only the public API. */
 
-/** A refusal (RFC 9457), or that nobody answered. */
+/** An error response (RFC 9457), or a request that got no response. */
 export class ApiProblem extends Error {
   override readonly name = 'ApiProblem';
-  /** 0: no answer came. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -34,14 +34,14 @@ async function ask<Answer>(path: string, request: RequestInit): Promise<Answer> 
   const response = await answerTo(path, request);
   const text = await response.text();
   if (!response.ok) throw new ApiProblem(response.status, wordsOf(text, response.status));
-  // The page and the API are of one build, and the API's answers have its types.
+  // The cast is safe because the dashboard and the API come from the same build and share their types.
   return (text === '' ? undefined : JSON.parse(text)) as Answer;
 }
 
 async function answerTo(path: string, request: RequestInit): Promise<Response> {
   const ends = [request.signal ?? [], AbortSignal.timeout(ANSWER_MS_MAX)].flat();
   const asked = { ...request, signal: AbortSignal.any(ends), credentials: 'same-origin' } as const;
-  // Whoever aborted the request no longer listens.
+  // An aborted request needs no error of its own, because its caller ignores the result.
   return fetch(path, asked).catch(() => {
     throw new ApiProblem(0, 'The node does not answer. It may be restarting.');
   });
@@ -61,7 +61,7 @@ function problemIn(text: string): ProblemBody {
   }
 }
 
-/** A path with its query; members that are undefined or empty are left out. */
+/** Appends a query string to the path. Parameters that are undefined or empty are omitted. */
 export function withQuery(
   path: string,
   query: Readonly<Record<string, string | number | undefined>>,

@@ -1,4 +1,4 @@
-/** Lines over time, such as depth and throughput of a queue. */
+/** Time-series line charts, such as the depth and throughput of a queue. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
@@ -8,11 +8,11 @@ import { amount, timeOfDay } from './words.ts';
 
 const HEIGHT = 180;
 
-/** Shown around a single sample, which has no range of its own. */
+/** Margin on each side of a single sample, which spans no time range by itself. */
 const MARGIN_SECONDS = 5;
 
 interface Timed {
-  /** Seconds since the epoch. */
+  /** The sample time, in seconds since the epoch. */
   readonly at: number;
 }
 
@@ -80,7 +80,7 @@ export function Chart<Point extends Timed>({
   );
 }
 
-/** The newest values, for people who do not see the lines. */
+/** Formats the newest values as text for screen readers. */
 function wordsOf<Point>(lines: readonly Line<Point>[], newest: Point | undefined): string {
   if (newest === undefined) return 'no data yet';
   return lines.map(({ label, of }) => `${label} ${amount(of(newest))}`).join(', ');
@@ -96,7 +96,10 @@ const SCALES: uPlot.Scales = {
 
 const TICK = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 
-/** The legend shows the values under the pointer, and the newest ones while there is none. */
+/**
+ * Returns a legend formatter that shows the value under the pointer, or the newest value if the pointer is outside the
+ * plot.
+ */
 function legend(write: (value: number) => string): uPlot.Series.Value {
   return (plot, pointed: number | null, series) => {
     // The first call comes before the plot has data.

@@ -1,4 +1,7 @@
-/** How full queues were since the page was opened: one sample every two seconds, for half an hour. */
+/**
+ * Records queue depths while the dashboard is open. Takes one sample every two seconds and keeps half an hour of
+ * samples.
+ */
 import { useEffect, useState } from 'preact/hooks';
 import type { List, Queue } from './answers.ts';
 import { get } from './api.ts';
@@ -8,11 +11,11 @@ const SAMPLES_MAX = 900;
 const QUEUES_MAX = 1000;
 
 export interface Sample {
-  /** Seconds since the epoch, as charts want them. */
+  /** Seconds since the epoch, the unit that the charts use. */
   readonly at: number;
   readonly waiting: number;
   readonly held: number;
-  /** Items completed a second since the sample before. */
+  /** Items completed per second since the previous sample. */
   readonly rate: number;
 }
 
@@ -23,7 +26,7 @@ interface Reading extends Omit<Sample, 'rate'> {
 const readings = new Map<string, Reading[]>();
 const listeners = new Set<() => void>();
 
-/** Named so that no queue can have its name: identifiers hold no spaces. */
+/** The key of the sum over all queues. It cannot collide with a queue name, because identifiers contain no spaces. */
 export const ALL_QUEUES = 'all queues';
 
 function note(queue: string, reading: Reading): void {
@@ -59,9 +62,9 @@ async function sample(): Promise<void> {
   for (const tell of listeners) tell();
 }
 
-/** For the whole page, so that a chart has a past when it is opened. */
+/** Starts sampling. Called once for the whole dashboard, so that a chart already has data when it is opened. */
 export function useSampling(): void {
-  // A node that does not answer leaves a hole in the chart; the views say why.
+  // A failed request leaves a gap in the chart. The views display the error.
   useEffect(() => repeating(() => sample().catch(() => undefined), REFRESH_MS), []);
 }
 

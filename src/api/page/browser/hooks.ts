@@ -1,11 +1,11 @@
-/** Data that stays fresh while a view shows it. */
+/** Hooks that poll the API while a view is mounted, and that run user actions. */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { get } from './api.ts';
 
 export interface Fresh<Answer> {
-  /** The newest answer; undefined before the first. */
+  /** The latest response, or undefined before the first one arrives. */
   readonly data: Answer | undefined;
-  /** Why the newest question was not answered. */
+  /** The error of the latest request, if it failed. */
   readonly error: Error | undefined;
   readonly reload: () => void;
 }
@@ -15,9 +15,10 @@ export const REFRESH_MS = 2_000;
 const NO_ANSWER = { data: undefined, error: undefined } as const;
 
 /**
- * Asks again and again; the last answer stays while the next is on its way. A hidden page asks only once.
+ * Polls `path`, and keeps the last response while the next request is in flight. A hidden page sends only the first
+ * request.
  *
- * @param complete adds to the path what changes with each request, such as the time
+ * @param complete adds the parameters that change with each request, such as the time, to the path
  */
 export function useAnswer<Answer>(
   path: string,
@@ -52,11 +53,11 @@ export function useAnswer<Answer>(
     };
   }, [path, every, turn]);
   const reload = useCallback(() => setTurn((before) => before + 1), []);
-  // An answer to another question is not shown under this one.
+  // Never return a response that belongs to a previous path.
   return state.path === path ? { ...state, reload } : { ...NO_ANSWER, reload };
 }
 
-/** Runs `work` now and `every` ms after it ended. @returns the way to stop */
+/** Runs `work` immediately, and again `every` ms after each run ends. Returns a function that stops the loop. */
 export function repeating(work: () => Promise<void>, every: number): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isStopped = false;
@@ -71,7 +72,7 @@ export function repeating(work: () => Promise<void>, every: number): () => void 
   };
 }
 
-/** Runs an action of the user once at a time, and keeps why it failed. */
+/** Wraps a user action, and tracks whether it is running and the error of its last run. */
 export function useAction(action: () => Promise<unknown>): {
   readonly run: () => void;
   readonly isRunning: boolean;

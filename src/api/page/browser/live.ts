@@ -1,13 +1,13 @@
 /**
- * Committed entries as they happen, over the stream. After a lost connection it resumes with the last index
- * it has. A node that is cut off from the majority refuses the stream: then its entries are read over HTTP, and the
- * view shows the reason.
+ * Subscribes to committed entries over the websocket stream. After a lost connection, the subscription resumes from the
+ * last index it received. A node that is cut off from the majority rejects the stream. In that case entries are read
+ * over HTTP, and the view shows the reason.
  */
 import { useEffect, useState } from 'preact/hooks';
 import type { Entry } from './answers.ts';
 import { get, withQuery } from './api.ts';
 
-/** Older ones leave the page; the log has them. */
+/** Maximum number of entries in the live view. Older entries remain available in the log. */
 export const LIVE_ENTRIES_MAX = 200;
 const RETRY_MS = 1_500;
 
@@ -22,16 +22,16 @@ export interface LogPage {
 }
 
 export interface Live {
-  /** Newest first. */
+  /** The entries, newest first. */
   readonly entries: readonly Entry[];
-  /** Why new entries may be missing; undefined while the stream is open. */
+  /** The reason why new entries may be missing, or undefined while the stream is open. */
   readonly error: string | undefined;
 }
 
 const NOT_CONNECTED = 'Not connected. Trying again…';
 const NOTHING: Live = { entries: [], error: NOT_CONNECTED };
 
-/** @param after the entry to begin behind; undefined: not yet known, so nothing is asked */
+/** Subscribes to the entries after index `after`. Sends no request while `after` is undefined. */
 export function useLive(after: number | undefined, type: string): Live {
   const [live, setLive] = useState(NOTHING);
   useEffect(() => {
@@ -87,7 +87,10 @@ class Subscription {
     });
   };
 
-  /** A browser hides why a websocket was refused. A long poll gets the same refusal. @returns the text to show */
+  /**
+   * Long-polls the log, and returns the status text to show. Browsers hide the reason why a websocket was rejected, but
+   * the long poll fails with the same error.
+   */
   async #poll(): Promise<string> {
     const path = withQuery('/v1/log', { after: this.#after, type: this.#options.type, wait: '1s' });
     try {

@@ -1,4 +1,4 @@
-/** What every view is made of: tables, badges, buttons, and what is said when there is nothing to show. */
+/** Components shared by all views: tables, badges, buttons, filters, and empty and error states. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { List } from './answers.ts';
@@ -6,7 +6,7 @@ import { withQuery } from './api.ts';
 import { useAction, useAnswer, type Fresh } from './hooks.ts';
 import { visible } from './words.ts';
 
-/** Plain text may come from users. */
+/** Escapes invisible characters in string content, which may come from users. */
 function shown(content: ComponentChildren): ComponentChildren {
   return typeof content === 'string' ? visible(content) : content;
 }
@@ -18,16 +18,16 @@ export interface Column<Row> {
 }
 
 interface TableProps<Row> {
-  /** Says what the table holds, for screen readers. */
+  /** The table's label for screen readers. */
   readonly label: string;
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
-  /** Shown instead of a table without rows. */
+  /** Shown instead of the table if there are no rows. */
   readonly empty: ComponentChildren;
 }
 
-/** On a phone each row becomes a block of labelled lines, so nothing scrolls sideways. */
+/** Renders a table. On a phone, each row becomes a block of labelled lines to avoid horizontal scrolling. */
 export function Table<Row>(props: TableProps<Row>): JSX.Element {
   const { label, columns, rows, keyOf, empty } = props;
   if (rows.length === 0) return <p class="empty">{empty}</p>;
@@ -64,10 +64,10 @@ interface PagedProps<Row> extends Omit<TableProps<Row>, 'rows'> {
 
 const PAGE_ROWS = 50;
 
-/** A list of any length, page by page: every row the API has can be reached. */
+/** Renders a list of any length page by page, so that every row of the API is reachable. */
 export function PagedTable<Row>({ path, query = {}, ...table }: PagedProps<Row>): JSX.Element {
   const asked = withQuery(path, { limit: PAGE_ROWS, ...query });
-  // Another question starts at its own first page.
+  // The key resets the table to its first page when the query changes.
   return <Pages key={asked} asked={asked} {...table} />;
 }
 
@@ -75,7 +75,7 @@ function Pages<Row>({
   asked,
   ...table
 }: Omit<TableProps<Row>, 'rows'> & { readonly asked: string }): JSX.Element {
-  /** Where each page after the first begins. */
+  /** The cursors of the visited pages after the first. */
   const [cursors, setCursors] = useState<readonly string[]>([]);
   const cursor = cursors.at(-1);
   const at = cursor === undefined ? asked : `${asked}&cursor=${encodeURIComponent(cursor)}`;
@@ -111,7 +111,7 @@ function Pages<Row>({
   );
 }
 
-/** The newest answer, with a note above it when the node has stopped answering. */
+/** Renders the latest response, with an error message above it if the latest request failed. */
 export function Answered<Answer>({
   of: { data, error },
   children,
@@ -169,7 +169,7 @@ export function Badge({ children }: { readonly children: string }): JSX.Element 
 interface ActionProps {
   readonly children: ComponentChildren;
   readonly act: () => Promise<unknown>;
-  /** Asked before anything is done that cannot be undone. */
+  /** A confirmation prompt for actions that cannot be undone. */
   readonly confirm?: string | undefined;
 }
 
@@ -196,7 +196,7 @@ interface ChoiceProps {
   readonly label: string;
   readonly value: string;
   readonly options: readonly string[];
-  /** Leaves out the option `any`. */
+  /** If true, the option `any` is omitted. */
   readonly isRequired?: boolean;
   readonly onChange: (value: string) => void;
 }
@@ -224,7 +224,7 @@ interface TextFilterProps {
   readonly onChange: (value: string) => void;
 }
 
-/** Takes effect on Enter or when the field is left, not with every letter. */
+/** Renders a text filter that takes effect on Enter or on blur, not on every keystroke. */
 export function TextFilter({ label, value, example, onChange }: TextFilterProps): JSX.Element {
   return (
     <label>
@@ -244,7 +244,7 @@ interface FactProps {
   readonly children: ComponentChildren;
 }
 
-/** A line of a `<dl class="facts">`. */
+/** Renders one row of a `<dl class="facts">`. */
 export function Fact({ name, children }: FactProps): JSX.Element {
   return (
     <div>

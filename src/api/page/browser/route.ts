@@ -1,11 +1,11 @@
-/** The address of a view: `#/work/w1?status=failed`. Links and the back button work by themselves. */
+/** Hash-based routing, such as `#/work/w1?status=failed`. Links and the back button need no extra handling. */
 import { useEffect, useState } from 'preact/hooks';
 import { withQuery } from './api.ts';
 
 export interface Route {
-  /** `work` */
+  /** The name of the view, such as `work`. */
   readonly view: string;
-  /** `w1`; empty: the list. */
+  /** The id of the selected object, such as `w1`. Empty for the list. */
   readonly id: string;
   readonly query: URLSearchParams;
 }

@@ -1,6 +1,6 @@
 /**
- * A sample for newcomers: some items in a queue of their own, and a worker that lives in the page. It does
- * what any worker does: claim, work for a moment, complete; one item in eight fails and is tried again.
+ * A demo for new users, with items in a dedicated queue and workers that run in the page. Each worker claims an item,
+ * waits briefly and completes it. One attempt in eight fails and is retried.
  */
 import type { Work } from './answers.ts';
 import { send } from './api.ts';
@@ -12,7 +12,7 @@ const WORK_MS = 700;
 const WORKERS = 3;
 const FAILS_ONE_IN = 8;
 
-/** Adds the items and works them off. Resolves when none is left. */
+/** Adds the sample items and processes them. Resolves when no item is left. */
 export async function runSample(): Promise<void> {
   const items = Array.from({ length: ITEMS }, (_nothing, number) => ({
     work_type: TYPES[number % TYPES.length],

@@ -1,6 +1,6 @@
 /**
- * Signing in: a token is traded for a cookie, since browsers cannot send headers with a websocket. A node
- * without tokens asks for none, and everybody on its machine may do everything.
+ * Sign-in for the dashboard. A token is exchanged for a session cookie, because browsers cannot set headers on a
+ * websocket. A node without tokens requires no sign-in, and grants full access to every user on its machine.
  */
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
@@ -22,7 +22,7 @@ const NOBODY: Session = { actor: null, role: null, required: true };
 const SessionContext = createContext<Session>(NOBODY);
 const SignInContext = createContext<() => void>(() => undefined);
 
-/** Whether the person who looks may do what takes at least `role`. */
+/** Reports whether the current user has `role` or a higher role. */
 export function useMay(role: Role): boolean {
   const { role: own } = useContext(SessionContext);
   return own !== null && ROLES.indexOf(own) >= ROLES.indexOf(role);
@@ -48,7 +48,7 @@ export function SignedIn({ children }: { readonly children: ComponentChildren })
   );
 }
 
-/** Nobody without a token may even read. */
+/** Reports whether the user must sign in even to read. */
 function isRefused({ data, error }: Fresh<Session>): boolean {
   return data?.role === null || (error instanceof ApiProblem && error.status === 401);
 }
@@ -90,7 +90,7 @@ function SignIn({ onDone }: { readonly onDone: () => void }): JSX.Element {
   );
 }
 
-/** The name of the signed-in person and the way out; for a visitor who may only read, the way in. */
+/** Renders the signed-in user's name and a sign-out button, or a sign-in button for an anonymous reader. */
 export function WhoIsIn(): JSX.Element | null {
   const { actor, role, required } = useContext(SessionContext);
   const signIn = useContext(SignInContext);

@@ -1,4 +1,4 @@
-/** Numbers, times and text, written for people. */
+/** Formats numbers, times and text for display. */
 
 const NUMBER = new Intl.NumberFormat('en');
 
@@ -8,7 +8,7 @@ export function count(value: number): string {
 
 const SMALL = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
 
-/** A measured value of any size: `0.00123`, `12.3`, `12,345`. */
+/** Formats a measured value of any magnitude, such as `0.00123`, `12.3` or `12,345`. */
 export function amount(value: number): string {
   return Math.abs(value) < 100 ? SMALL.format(value) : count(Math.round(value));
 }
@@ -16,7 +16,7 @@ export function amount(value: number): string {
 /** Control characters other than tab and newline, and characters that reorder text. */
 const INVISIBLE = /(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu;
 
-/** Writes out what a browser would hide or obey, for example as `\u202e`. */
+/** Escapes the characters that a browser would hide or interpret, for example as `\u202e`. */
 export function visible(text: string): string {
   return text.replaceAll(
     INVISIBLE,
@@ -31,7 +31,7 @@ const UNITS: readonly (readonly [string, number])[] = [
   ['s', 1],
 ];
 
-/** `3 min`: the largest unit that fits, rounded down. */
+/** Formats a duration in the largest unit that fits, rounded down, such as `3 min`. */
 export function span(milliseconds: number): string {
   const seconds = Math.floor(milliseconds / 1000);
   const [unit, size] = UNITS.find(([, least]) => seconds >= least) ?? ['s', 1];
@@ -42,7 +42,7 @@ export function ago(at: number, now = Date.now()): string {
   return now - at < 1_000 ? 'just now' : `${span(now - at)} ago`;
 }
 
-/** A moment in full, for the tooltip of a short one. */
+/** Formats the full date and time, for example for the tooltip of a relative time. */
 export function moment(at: number): string {
   return new Date(at).toLocaleString();
 }

@@ -1,4 +1,4 @@
-/** Job assignments: which node runs which job. */
+/** The assignments view, which lists jobs with the nodes that run them. */
 import type { JSX } from 'preact';
 import { type Assignment, ASSIGNMENT_STATUSES } from '../answers.ts';
 import { Badge, Choice, type Column, PagedTable, TextFilter } from '../parts.tsx';

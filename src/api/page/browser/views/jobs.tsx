@@ -1,4 +1,7 @@
-/** Jobs across datacenters, and the DC-manager map: which manager has which job where. */
+/**
+ * The jobs view, which lists jobs across datacenters and the manager of each job in each datacenter (the DC-manager
+ * map).
+ */
 import type { JSX } from 'preact';
 import { type DcManager, type Job, JOB_STATUSES } from '../answers.ts';
 import { useAnswer } from '../hooks.ts';

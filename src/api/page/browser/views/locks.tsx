@@ -1,4 +1,4 @@
-/** Locks: who holds them, and until when. */
+/** The locks view, which lists locks with their owners and expiry times. */
 import type { JSX } from 'preact';
 import type { Lock } from '../answers.ts';
 import { Badge, type Column, PagedTable, TextFilter } from '../parts.tsx';

@@ -1,4 +1,4 @@
-/** The log: entries as they happen, older ones page by page, and what each of them led to. */
+/** The log view, which shows new entries live and older entries page by page, each with its outcome. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Agreement, Entry } from '../answers.ts';
@@ -10,7 +10,7 @@ import { linkTo, type Route } from '../route.ts';
 import { moment, timeOfDay } from '../words.ts';
 
 const PAGE_ENTRIES = 100;
-/** So many are shown when the live view opens, before anything new happens. */
+/** Number of existing entries that the live view shows when it opens. */
 const RECENT = 50;
 const NEVER_MS = 3_600_000;
 
@@ -49,7 +49,10 @@ function entryAfter(before: string): string {
   return before === '' ? '' : String(Number(before) + 1);
 }
 
-/** Entries are asked for by the one before them. Anything that is no entry means the newest. */
+/**
+ * Converts an entry index to the `after` parameter, which is the preceding index. Returns '' for invalid input, which
+ * selects the live view.
+ */
 function beforeEntry(text: string): string {
   const index = Number(text);
   return text !== '' && Number.isSafeInteger(index) && index > 0 ? String(index - 1) : '';

@@ -1,4 +1,4 @@
-/** The dashboard. A view is a line in VIEWS and its file in `views/`. */
+/** The entry point of the dashboard. To add a view, create a file in `views/` and list it in VIEWS. */
 import { type JSX, render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { useSampling } from '../history.ts';
@@ -18,7 +18,7 @@ import { WebhooksView } from './webhooks.tsx';
 import { WorkView } from './work.tsx';
 
 interface View {
-  /** Its place in the address: `#/work`. */
+  /** The view's segment in the URL, such as `work` in `#/work`. */
   readonly name: string;
   readonly title: string;
   readonly show: (props: { readonly route: Route }) => JSX.Element;
@@ -40,7 +40,7 @@ const VIEWS: readonly View[] = [
   { name: 'log', title: 'Log', show: LogView },
 ];
 
-/** What a person sees who may read. */
+/** The dashboard for a user with at least the reader role. */
 function Page(): JSX.Element {
   useSampling();
   const route = useRoute();

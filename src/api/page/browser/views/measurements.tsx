@@ -1,4 +1,6 @@
-/** Stats windows of a job, merged over all nodes: percentiles and rate over time. */
+/**
+ * The measurements view, which charts the percentiles and rate of a job from its stats windows, merged over all nodes.
+ */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Job, StatsStep } from '../answers.ts';
@@ -9,7 +11,7 @@ import { Answered, Choice, type Column, PagedTable, Table, TextFilter } from '..
 import { linkTo, type Route } from '../route.ts';
 import { amount, count, moment, span } from '../words.ts';
 
-/** Seconds in a step, by the range that `STEPS` of them cover. Nodes close a window every 5 s. */
+/** Step length in seconds for each time range. A range has `STEPS` steps. Nodes close a window every 5 s. */
 const STEP_SECONDS = { '5 min': 5, '15 min': 15, '1 h': 60, '6 h': 360, '24 h': 1440 } as const;
 type Range = keyof typeof STEP_SECONDS;
 const STEPS = 60;
@@ -39,7 +41,10 @@ const JOBS: readonly Column<Job>[] = [
   { title: 'Created', cell: ({ created_at: at }) => moment(at) },
 ];
 
-/** Programs may measure under any id, also one that no gate has set as a job. */
+/**
+ * Renders the view. The job id is free text, because clients may record measurements under an id that no gate has
+ * registered as a job.
+ */
 export function MeasurementsView({ route: { id, query } }: { readonly route: Route }): JSX.Element {
   const group = query.get('group') ?? '';
   return (
@@ -80,9 +85,9 @@ export function MeasurementsView({ route: { id, query } }: { readonly route: Rou
 
 interface MeasurementsProps {
   readonly job: string;
-  /** Empty or left out: `main`. */
+  /** The job's group. Empty or undefined means `main`. */
   readonly group?: string;
-  /** The end of the range; null: the range follows the clock. */
+  /** The end of the time range, or null to follow the current time. */
   readonly endedAt: number | null;
 }
 
@@ -110,7 +115,10 @@ export function Measurements({ job, group, endedAt }: MeasurementsProps): JSX.El
   );
 }
 
-/** On whole steps, so that a step holds the same windows after each refresh. */
+/**
+ * Returns the `from` and `to` query parameters. They are aligned to whole steps, so that each step covers the same
+ * windows after a refresh.
+ */
 function boundsOf(end: number, stepMs: number): string {
   const to = (Math.floor(end / stepMs) + 1) * stepMs;
   return `from=${to - STEPS * stepMs}&to=${to}`;

@@ -1,4 +1,4 @@
-/** The nodes of the fleet, as the log knows them. */
+/** The nodes view, which lists the fleet's nodes as recorded in the log. */
 import type { JSX } from 'preact';
 import { type FleetNode, NODE_STATES } from '../answers.ts';
 import { send } from '../api.ts';
@@ -30,14 +30,14 @@ const COLUMNS: readonly Column<FleetNode>[] = [
   { title: 'Action', cell: (node) => <Drain node={node} /> },
 ];
 
-/** What keeps it from getting work, before how it is. */
+/** Returns the state to display. A condition that keeps the node from getting work takes precedence over `alive`. */
 function stateOf({ state, is_drained: isDrained, level }: FleetNode): string {
   if (state !== 'alive') return state;
   if (isDrained) return 'drained';
   return level === 'normal' ? state : level;
 }
 
-/** Of the last heartbeat, which only the leader knows. */
+/** Formats a load figure from the last heartbeat. Only the leader has these figures. */
 function percent(share: number | undefined): string {
   return share === undefined ? '–' : `${Math.round(share)} %`;
 }

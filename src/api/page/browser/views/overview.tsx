@@ -1,4 +1,4 @@
-/** The first view: whether the cluster is well, what is waiting, and what needs somebody soon. */
+/** The overview, which shows cluster health, queue depths, the leases that expire next and the latest entries. */
 import type { JSX } from 'preact';
 import type { Agreement, List, Queue, Stats, Work } from '../answers.ts';
 import { QueueCharts } from '../chart.tsx';
@@ -102,7 +102,7 @@ function Sample(): JSX.Element | null {
 }
 
 const SHOWN = 5;
-/** The largest page there is: leases are not listed by their end. */
+/** The API's maximum page size. The API does not sort by lease expiry, so the view fetches a full page and sorts it. */
 const HELD_MAX = 1000;
 
 function Busy(): JSX.Element {
@@ -136,12 +136,12 @@ const ENDING_COLUMNS: readonly Column<Work>[] = [
   { title: 'Lease ends', cell: (item) => `in ${span(leftOf(item) * 1000)}` },
 ];
 
-/** Seconds. */
+/** Returns the remaining lease time in seconds. */
 function leftOf({ expires_in: left }: Work): number {
   return left ?? 0;
 }
 
-/** A lease that is not extended ends, and the item is given to another worker. */
+/** Lists the leases that expire next. Unless such a lease is extended, its item goes to another worker. */
 function Ending(): JSX.Element {
   const claimed = useAnswer<List<Work>>(`/v1/work?status=claimed&limit=${HELD_MAX}`);
   const running = useAnswer<List<Work>>(`/v1/work?status=running&limit=${HELD_MAX}`);

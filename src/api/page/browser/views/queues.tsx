@@ -1,4 +1,4 @@
-/** Queues: how full they are, how fast they empty, and the operator's hand on them. */
+/** The queues view, which shows the depth and throughput of each queue, and lets operators pause and resume it. */
 import type { JSX } from 'preact';
 import type { Queue } from '../answers.ts';
 import { send } from '../api.ts';
@@ -23,7 +23,7 @@ export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   { title: 'Failed', cell: ({ totals }) => count(totals.failed + totals.dead), isNumber: true },
 ];
 
-/** Backpressure matters only where items may come in. */
+/** Returns the state to display. `paused` takes precedence over the backpressure level. */
 function stateOf({ paused, level }: Queue): string {
   if (paused) return 'paused';
   return level === 'none' ? 'open' : level;

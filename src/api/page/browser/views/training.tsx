@@ -1,4 +1,4 @@
-/** Training: the games and models of each configuration, and what its next run waits for. */
+/** The training view, which lists the games and model of each configuration, and the state of its next run. */
 import type { JSX } from 'preact';
 import type { TrainingView as Training } from '../../../../projections/training/training-queries.ts';
 import { send } from '../api.ts';

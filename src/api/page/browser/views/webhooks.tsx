@@ -1,4 +1,4 @@
-/** Webhooks: how far each has got its events, and why it gets no further. */
+/** The webhooks view, which lists the delivery progress and the last error of each webhook. */
 import type { JSX } from 'preact';
 import type { WebhookView as Webhook } from '../../../../projections/webhooks/webhook-queries.ts';
 import { send } from '../api.ts';

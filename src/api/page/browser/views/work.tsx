@@ -1,4 +1,4 @@
-/** Items of work: a list with filters, and one item with what may be done to it. */
+/** The work view, which shows a filtered list of items, or one item with its actions. */
 import type { JSX } from 'preact';
 import { type Work, WORK_STATUSES } from '../answers.ts';
 import { send } from '../api.ts';
@@ -110,7 +110,7 @@ interface Verb {
 const CANCEL: Verb = { name: 'cancel', role: 'worker', words: 'Cancel this item' };
 const RETRY: Verb = { name: 'retry', role: 'operator', words: 'Try it again' };
 
-/** What may be done to an item, by its status. */
+/** The action available for an item in each status. */
 const VERBS: Readonly<Partial<Record<Work['status'], Verb>>> = {
   scheduled: CANCEL,
   pending: CANCEL,
@@ -123,7 +123,7 @@ const VERBS: Readonly<Partial<Record<Work['status'], Verb>>> = {
 };
 
 function WorkItem({ id }: { readonly id: string }): JSX.Element {
-  // The tilde tells an item called stats from the path of that name.
+  // The tilde distinguishes an item named `stats` from the route `/v1/work/stats`.
   const answer = useAnswer<Work>(`/v1/work/~${encodeURIComponent(id)}`);
   return (
     <>
