@@ -1,16 +1,16 @@
 /**
- * A backup: the logs of all groups in one file, `main` first.
+ * Defines and reads the backup file format. A backup holds the logs of all groups in one file, `main` first.
  *
  * ```
  *  "quorate backup 2\n"  [header]  ( [group]  [snapshot] … []  [entries with outcomes] … [] ) …  [end]
  *
- *  [ ]      4 bytes of length, big-endian, and so many bytes
+ *  [ ]      a part: a 4-byte big-endian length, followed by that many bytes
  *  header   {cluster_id, created_at}
- *  group    {group, incarnation, after, last, digest, snapshot}       a log that was trimmed has a snapshot of entry `after`
- *  end      {groups}                                                  how many there are
+ *  group    {group, incarnation, after, last, digest, snapshot}    a trimmed log has a snapshot at index `after`
+ *  end      {groups}                                               the number of groups
  * ```
  *
- * The digest is that of all outcomes up to the last entry. Replaying the file must come to it.
+ * `digest` covers all outcomes up to the last entry. Replaying the file must produce the same digest.
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -27,7 +27,7 @@ import { jsonOf } from '../terminal/text.ts';
 
 export const MAGIC = Buffer.from('quorate backup 2\n');
 export const LENGTH_BYTES = 4;
-/** A part is one answer of a node, which is far smaller. */
+/** Maximum size of a part. A part holds one response from a node, which is far smaller. */
 const PART_BYTES_MAX = 64 * 1024 * 1024;
 
 export const MAIN = { id: 'main', incarnation: 0 } as const;
@@ -38,11 +38,11 @@ export type Header = z.output<typeof HEADER>;
 const GROUP = z.object({
   group: z.string(),
   incarnation: z.int().min(0),
-  /** The entry that the log begins after. */
+  /** The index before the first entry in the backup. */
   after: z.int().min(0),
   last: z.int().min(0),
   digest: z.string(),
-  /** The sha-256 that its file ends in; null: the log is whole. */
+  /** The SHA-256 at the end of the snapshot file, or null if the log is untrimmed. */
   snapshot: z.string().nullable(),
 });
 export type GroupHeader = z.output<typeof GROUP>;
@@ -58,12 +58,15 @@ export interface Section {
 export interface Backup {
   readonly header: Header;
   readonly sections: readonly Section[];
-  /** False: the file was cut off. */
+  /** False if the file is truncated. */
   readonly isWhole: boolean;
   close(): Promise<void>;
 }
 
-/** @throws CommandFault where the file is no backup */
+/**
+ * Opens a backup file and locates its sections.
+ * @throws CommandError if the file is unreadable or is not a backup.
+ */
 export async function openBackup(path: string): Promise<Backup> {
   const file = await open(path, 'r').catch((error: Error) => {
     throw new CommandFault(
@@ -83,7 +86,7 @@ export async function openBackup(path: string): Promise<Backup> {
   return { header, ...(await sectionsFrom(file, next)), close: () => file.close() };
 }
 
-/** Finds the groups; their content is passed over. */
+/** Locates the section of each group, skipping over the content. */
 async function sectionsFrom(
   file: FileHandle,
   start: number,
@@ -101,7 +104,7 @@ async function sectionsFrom(
   return { sections, isWhole: end.value?.groups === sections.length };
 }
 
-/** Where the parts of a group begin. */
+/** The file offsets of a group's snapshot and entries. */
 interface Places {
   readonly snapshot: number;
   readonly entries: number;
@@ -125,7 +128,10 @@ function sectionOf(file: FileHandle, header: GroupHeader, places: Places): Secti
   return { header, evidence };
 }
 
-/** @throws LogFault `damaged`, after the last part, where it is not what the node had */
+/**
+ * Yields the parts of a group's snapshot.
+ * @throws LogError `damaged`, after the last part, if the content does not match the SHA-256 in the group header.
+ */
 async function* snapshotContent(
   file: FileHandle,
   { group: id, incarnation, after, snapshot }: GroupHeader,
@@ -158,7 +164,10 @@ interface Part {
   readonly next: number;
 }
 
-/** Parts up to an empty one, or to where the file was cut off: the entries that follow are missed then. */
+/**
+ * Yields parts up to the next empty part. If the file is truncated, stops there, and the remaining entries are reported
+ * as missing.
+ */
 async function* run(file: FileHandle, start: number): AsyncGenerator<Part> {
   let part = await partAt(file, start);
   while (part.bytes.length > 0) {
@@ -186,7 +195,7 @@ async function jsonAt<Value>(
   return { value: schema.safeParse(jsonOf(bytes.toString())).data, next };
 }
 
-/** Nothing at the end of the file, and where it was cut off. */
+/** Reads the part at `offset`. Returns an empty part at the end of the file, or if the part is truncated. */
 async function partAt(file: FileHandle, offset: number): Promise<Part> {
   const length = await lengthAt(file, offset);
   const bytes = await bytesAt(file, offset + LENGTH_BYTES, length);

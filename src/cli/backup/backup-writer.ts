@@ -1,4 +1,4 @@
-/** Writes a backup file, as `backup-file.ts` draws it. */
+/** Writes a backup file in the format described in `backup-file.ts`. */
 import type { FileHandle } from 'node:fs/promises';
 import type { SeenEntry } from '../../log/format/audit-record.ts';
 import { recordedBytes } from '../log/recorded-bytes.ts';
@@ -6,7 +6,7 @@ import { type GroupHeader, type Header, LENGTH_BYTES, MAGIC } from './backup-fil
 
 const NOTHING = Buffer.alloc(0);
 
-/** What a group has, in parts that are not empty. */
+/** The content of a group, as sequences of non-empty parts. */
 export interface GroupContent {
   readonly snapshot: AsyncIterable<Buffer>;
   readonly entries: AsyncIterable<readonly SeenEntry[]>;
@@ -26,7 +26,7 @@ export class BackupWriter {
     await this.#json(header);
   }
 
-  /** Where this throws, the group can be written again. */
+  /** Writes one group. On error, truncates the partial section, so that the caller can retry. */
   async group(header: GroupHeader, content: GroupContent): Promise<void> {
     const start = this.#end;
     try {

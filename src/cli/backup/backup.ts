@@ -1,11 +1,12 @@
 /**
- * `quorate backup`: copies the logs of a running cluster to one file.
+ * `quorate backup` copies the logs of a running cluster to one file.
  *
  * ```
- *  main, up to everything that was acknowledged ─▶ the other groups ─▶ replayed ─▶ the file gets its name
+ *  copy main, with all acknowledged entries ─▶ copy the other groups ─▶ verify by replay ─▶ rename to the final name
  * ```
  *
- * A node has the groups in which it votes. Of several addresses, each is asked for those that are still missing.
+ * A node stores only the groups in which it votes. If several addresses are given, each node supplies the groups that
+ * are still missing.
  */
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -33,7 +34,7 @@ import { diskFault } from './disk-fault.ts';
 import { type VerifiedBackup, withVerified } from './verified-backup.ts';
 
 const STATUS = z.object({ cluster: z.object({ cluster_id: z.string() }) });
-/** The log may be trimmed while it is read. Then a newer snapshot is taken. */
+/** Maximum attempts per group. If the log is trimmed while it is read, the copy restarts from a newer snapshot. */
 const TRIES_MAX = 5;
 
 export async function backUp(
@@ -91,7 +92,7 @@ async function copyAll(
   await writer.end();
 }
 
-/** Whether something is missing without that node is seen in the end. */
+/** Ignores an unreachable node. `assertComplete` later detects any group that is missing as a result. */
 function passOver(error: unknown): void {
   if (!(error instanceof CommandFault && error.exit === EXIT.unreachable)) throw error;
 }
@@ -107,7 +108,8 @@ async function copyOthers(
     await copyGroup(service, writer, { id, incarnation });
     copied.add(incarnation);
   }
-  // Asked second, so that a group that is sealed meanwhile is in one of the lists. Release 0.1.0 has no such list.
+  // Sealed groups are listed second, so that a group sealed in the meantime is in at least one list. Release 0.1.0 has
+  // no list of sealed groups.
   await copySealed(service, writer, copied).catch(unless('not-found'));
 }
 
@@ -125,7 +127,10 @@ async function copySealed(
   }
 }
 
-/** A sealed log that is lost must not keep everything else from being backed up. */
+/**
+ * Reports whether the node has the sealed log, and prints a warning if not. A lost sealed log must not fail the whole
+ * backup.
+ */
 async function isReadable({ client, call, screen }: Service, group: string): Promise<boolean> {
   const stats = await client.log
     .stats({ group }, { ...call, retry: false })
@@ -144,11 +149,11 @@ function unless(code: QuorateError['code']): (error: unknown) => undefined {
 }
 
 interface Copied extends GroupId {
-  /** How the node is asked for it; left out: by its id. */
+  /** The group name to use in requests. Default: the group id. */
   readonly name?: string;
 }
 
-/** Tries again where the log was trimmed meanwhile. */
+/** Copies a group, and retries if its log is trimmed during the copy. */
 async function copyGroup(service: Service, writer: BackupWriter, group: Copied): Promise<void> {
   for (let tries = 1; !(await isCopied(service, writer, group)); tries += 1)
     if (tries === TRIES_MAX)
@@ -158,7 +163,7 @@ async function copyGroup(service: Service, writer: BackupWriter, group: Copied):
       );
 }
 
-/** @returns false where entries that come next are no longer kept */
+/** Makes one attempt to copy the group. Returns false if the log was trimmed during the copy. */
 async function isCopied(service: Service, writer: BackupWriter, group: Copied): Promise<boolean> {
   try {
     await copyOnce(service, writer, group);
@@ -169,14 +174,14 @@ async function isCopied(service: Service, writer: BackupWriter, group: Copied): 
   }
 }
 
-/** Entries, or the snapshot that was being read. */
+/** Reports whether the error means that the entries or the snapshot being read have been deleted. */
 function isTrimmed(error: unknown): boolean {
   return error instanceof QuorateError && ['compacted', 'not-found'].includes(error.code);
 }
 
 async function copyOnce(service: Service, writer: BackupWriter, group: Copied): Promise<void> {
   const { id, incarnation, name = id } = group;
-  // The snapshot comes first: what is asked for afterwards is not older.
+  // Get the snapshot first, so that the last index read afterwards is never older than the snapshot.
   const { snapshot, after, parts } = await beginningOf(service, name);
   const { evidence, live } = await openNode(service, name, 'linearizable');
   const { last } = evidence;
@@ -186,9 +191,9 @@ async function copyOnce(service: Service, writer: BackupWriter, group: Copied): 
   await writer.group(header, { snapshot: parts, entries });
 }
 
-/** What a log begins with. */
+/** The start of a log: its snapshot, if any, and the index before its first entry. */
 interface Beginning {
-  /** The sha-256 of the snapshot; null: the log is whole. */
+  /** The SHA-256 of the snapshot, or null if the log is untrimmed. */
   readonly snapshot: string | null;
   readonly after: number;
   readonly parts: AsyncIterable<Buffer>;
@@ -232,7 +237,7 @@ async function* entriesOf(
 
 interface SnapshotPart {
   readonly index: number;
-  /** Of the whole content. */
+  /** The total size of the snapshot content. */
   readonly bytes: number;
   readonly sha256: string;
   readonly content: Buffer;
@@ -241,7 +246,7 @@ interface SnapshotPart {
 const SHA_AT = 16;
 const CONTENT_AT = SHA_AT + 32;
 
-/** As `api/admin/snapshot.ts` draws it. */
+/** Fetches one part of a snapshot. `api/admin/snapshot.ts` describes the format. */
 async function snapshotPart(
   { client, call }: Service,
   group: string,
@@ -279,12 +284,15 @@ export function intact(sighting: Sighting): SeenEntry {
   );
 }
 
-/** Groups that lived when `main` was copied. */
+/** Returns the groups that were live when `main` was copied. */
 export function livingGroups(main: ReadonlyTables): readonly GroupRow[] {
   return [...main.of(GROUPS).select('by_state', ['founded'])];
 }
 
-/** @throws CommandFault where groups are missing that only other nodes have */
+/**
+ * Checks that the backup contains every live group.
+ * @throws CommandError if it lacks a group that only other nodes store.
+ */
 function assertComplete({ main, sections }: VerifiedBackup): void {
   const copied = new Set(sections.map(({ header: { incarnation } }) => incarnation));
   const missing = livingGroups(main).filter(({ incarnation }) => !copied.has(incarnation));

@@ -1,4 +1,4 @@
-/** What a person is told where a file or directory cannot be written. */
+/** Converts file system write errors into messages for the user. */
 import { codeOf } from '../../log/format/fault.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
 
@@ -11,7 +11,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EIO: 'the disk failed',
 };
 
-/** The error in words, where it is one of the disk; any other stays what it is. */
+/** Wraps a known file system error in a CommandError. Returns any other error unchanged. */
 export function diskFault(path: string, error: unknown): unknown {
   const reason = error instanceof Error ? REASONS[codeOf(error)] : undefined;
   return reason === undefined

@@ -1,11 +1,11 @@
 /**
- * `quorate restore`: a new cluster from a backup file.
+ * `quorate restore` creates a new cluster from a backup file.
  *
  * ```
- *  snapshot, where the log was trimmed ─▶ entries as they were ─▶ begin_history: old cursors and tokens end here
+ *  snapshot, if the log was trimmed ─▶ entries, unchanged ─▶ begin_history, which invalidates old cursors and tokens
  * ```
  *
- * The new directory belongs to a cluster of its own, which no node of the old one joins by mistake.
+ * The new directory gets a new cluster id, so that no node of the old cluster joins it by mistake.
  */
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
@@ -77,7 +77,7 @@ async function assertEmpty(directory: string): Promise<void> {
   throw new CommandFault(EXIT.usage, `${directory} is not empty; name a new directory`);
 }
 
-/** What was written before something went wrong is removed again. */
+/** Writes the backup to the data directory. On error, removes everything that it has written. */
 async function restored(
   backup: VerifiedBackup,
   { dataDir, nodeId }: RestoreOptions,
@@ -110,7 +110,7 @@ async function written(
   const history = randomUUID();
   try {
     await writeAll(backup, history, { log, nodeId, screen });
-    // Its new history has begun: the first start need not begin another.
+    // The restore has begun a new history. Record the store's location, so that the first start does not begin another.
     await markPlace({ directory, storeId: log.identity.storeId });
   } finally {
     await log.close();
@@ -137,7 +137,10 @@ function unhostedBy(nodeId: string, { main }: VerifiedBackup): readonly string[]
 
 type Wanted = Parameters<typeof historyFrames>[0];
 
-/** Nobody goes back to an older release with a new cluster, so it may have the newest rules. A sealed log does not go on. */
+/**
+ * Returns the new history for a group, or undefined for a sealed log, which takes no more entries. The rules version
+ * may be raised, because a new cluster is never downgraded to an older release.
+ */
 function wantedHistory(
   { header, main }: VerifiedBackup,
   { evidence: { group }, rules }: VerifiedSection,
@@ -180,7 +183,10 @@ class GroupRestoring {
     await log.saveHardState(this.#group, { ...this.#onlyMember(term), vote });
   }
 
-  /** A finished snapshot never lies beyond its log, so the log comes first. */
+  /**
+   * Restores the snapshot. The log's start is written first, because a finished snapshot must never be ahead of its
+   * log.
+   */
   async #beginAfter(snapshot: SnapshotEvidence): Promise<void> {
     const { log } = this.#options;
     const { index } = snapshot;
@@ -223,10 +229,13 @@ class GroupRestoring {
     await log.appendAll(this.#group, frames, 'control');
   }
 
-  /** A restored cluster is a new one, so `main` gets the newest rules. Other groups follow `main` by themselves. */
+  /**
+   * Returns the frames that raise `main` to the newest rules version, as for any new cluster. Other groups follow
+   * `main` automatically.
+   */
   #rulesFrames(): readonly Buffer[] {
     if (this.#group.incarnation !== 0) return [];
-    // The frames of the new history have put version 2 in force.
+    // The frames of the new history have already raised the version to at least 2.
     const inForce = Math.max(2, this.#options.section.rules);
     return Array.from({ length: RULES_VERSION - inForce }, (_, at) =>
       encodeCommand({
@@ -236,7 +245,10 @@ class GroupRestoring {
     );
   }
 
-  /** The old members are in the log, but this store is none of them. It leads alone until others join. */
+  /**
+   * Returns a hard state with this store as the only voter. The log still lists the old members, but this store is not
+   * one of them. It leads alone until other nodes join.
+   */
   #onlyMember(term: number): HardState {
     const { log, nodeId: id } = this.#options;
     const voters = [{ id, store: log.identity.storeId, addresses: [] }];
@@ -245,7 +257,7 @@ class GroupRestoring {
   }
 }
 
-/** Reads as much of the content as the manifest takes. */
+/** Parses the manifest of a snapshot, reading only as much content as needed. */
 async function manifestIn(content: AsyncIterable<Uint8Array>): ReturnType<typeof readManifest> {
   const pieces = content[Symbol.asyncIterator]();
   let held = Buffer.alloc(0);

@@ -1,4 +1,4 @@
-/** A backup file that was replayed: each group comes to the digest that its node had. */
+/** Verifies a backup file by replaying it. Each group must produce the digest that its node reported. */
 import { replay, type Stop } from '../../projections/history/replay.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
@@ -9,14 +9,17 @@ import { type Backup, type Header, MAIN, openBackup, type Section } from './back
 
 export interface VerifiedBackup {
   readonly header: Header;
-  /** `main` first. */
+  /** The section of each group, `main` first. */
   readonly sections: readonly [VerifiedSection, ...VerifiedSection[]];
   /** The tables of `main` after its last entry. */
   readonly main: ReadonlyTables;
 }
 
 export interface VerifiedSection extends Section {
-  /** The rules version after its last entry. The tables of thousands of groups would not fit in memory. */
+  /**
+   * The rules version after the group's last entry. The tables are not kept, because those of thousands of groups would
+   * not fit in memory.
+   */
   readonly rules: number;
 }
 
@@ -25,7 +28,10 @@ interface Verifying {
   readonly screen: Screen;
 }
 
-/** @throws CommandFault where the file is damaged, or no backup */
+/**
+ * Opens and verifies a backup, passes it to `use`, and closes it.
+ * @throws CommandError if the file is damaged or is not a backup.
+ */
 export async function withVerified<Result>(
   verifying: Verifying,
   use: (backup: VerifiedBackup) => Promise<Result>,

@@ -1,4 +1,4 @@
-/** `quorate check`: is the fleet as it should be? One line for each thing that has to hold, with a tick or the reason. */
+/** `quorate check` runs health checks on the fleet, and prints one line with the result of each check. */
 import { z } from 'zod';
 import type { FleetNode } from '../../client/client.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
@@ -11,9 +11,9 @@ import { askNode } from '../terminal/connection.ts';
 import { harmless } from '../terminal/text.ts';
 
 export interface CheckOptions extends Asking {
-  /** Alive nodes that there have to be. */
+  /** Minimum number of alive nodes. */
   readonly minPeers: number;
-  /** Nodes that have to be among them. */
+  /** Ids of the nodes that must be alive. */
   readonly expect?: readonly string[];
 }
 
@@ -61,7 +61,7 @@ const CHECKS: readonly Check[] = [
   loopsWithoutError,
 ];
 
-/** Those that are named; without names, every node that did not leave on purpose. */
+/** Checks that the nodes in `--expect` are alive. Without that option, checks every node that has not left. */
 function expectedNodes({ nodes, alive }: Seen, { expect }: CheckOptions): Checked {
   const known = nodes.filter(({ state }) => state !== 'left').map(({ node_id }) => node_id);
   const present = new Set(alive.map(({ node_id }) => node_id));
@@ -71,7 +71,7 @@ function expectedNodes({ nodes, alive }: Seen, { expect }: CheckOptions): Checke
 }
 
 function oneVersion({ alive }: Seen): Checked {
-  // One that was registered by hand need not say.
+  // A manually registered node may have no version.
   const versions = [...new Set(alive.flatMap(({ version }) => version ?? []))].sort();
   const detail = versions.join(', ') || 'no node reports a version';
   return { check: 'one version', ok: versions.length < 2, detail };
@@ -86,7 +86,7 @@ function loopsWithoutError({ status }: Seen): Checked {
 export function checkFleet(invocation: Invocation, options: CheckOptions): Promise<Report> {
   return askNode(invocation, options, async ({ client, call, screen }) => {
     const status = understood(STATUS, await client.cluster.status(call));
-    // Also without a leader: what this node knows of the others is what is checked.
+    // Use a local read, so that the checks also run without a leader.
     const nodes: FleetNode[] = [];
     for await (const node of client.nodes.each({}, { ...call, limit: 1000, consistency: 'local' }))
       nodes.push(node);

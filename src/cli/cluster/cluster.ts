@@ -1,4 +1,4 @@
-/** `quorate cluster`: several real nodes on this machine, until a signal or the end of all of them. */
+/** `quorate cluster` runs several node processes on this machine, until a signal arrives or all of them have exited. */
 import { join, resolve } from 'node:path';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Reporting } from '../terminal/declare.ts';
@@ -14,7 +14,7 @@ import { ownCommand } from '../terminal/this-command.ts';
 export interface ClusterOptions {
   readonly nodes: number;
   readonly dir: string;
-  /** Of the first node; the others have the next ones. 0: the system chooses. */
+  /** The HTTP port of the first node. The other nodes use the following ports. 0 selects free ports. */
   readonly port: number;
   readonly raftPort: number;
 }
@@ -59,14 +59,17 @@ async function plans(
   }));
 }
 
-/** Settings of another cluster, which these nodes are not to take part in. */
+/** Variables that refer to another cluster, which the local nodes must not join. */
 const FOREIGN = ['QUORATE_JOIN', 'QUORATE_P2P_VOTERS', 'RINGRIFT_P2P_VOTERS'];
 
 function ownEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !FOREIGN.includes(name)));
 }
 
-/** Those that were told to stop did so; without any, all had ended by themselves. */
+/**
+ * Returns success if every node that was asked to stop exited with 0. An empty list means that all nodes had already
+ * exited, which is a failure.
+ */
 function exitOf(endings: readonly NodeEnding[]): Exit {
   const stopped = endings.length > 0 && endings.every(({ code }) => code === 0);
   return stopped ? EXIT.fine : EXIT.finding;
@@ -74,7 +77,10 @@ function exitOf(endings: readonly NodeEnding[]): Exit {
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
-/** A terminal sends Ctrl-C to the nodes as well; being told twice changes nothing for them. */
+/**
+ * Stops the cluster on SIGTERM or SIGINT. A terminal also sends Ctrl-C to the nodes, which tolerate the duplicate
+ * signal.
+ */
 function stopOnSignals(local: LocalCluster): () => void {
   const onSignal = (): void => void local.stop();
   for (const signal of SIGNALS) process.on(signal, onSignal);
@@ -118,7 +124,10 @@ function linesOf({ screen, env }: Invocation, rows: readonly Row[]): readonly st
   ];
 }
 
-/** Everything is asked of a follower: it also answers after the leader was killed, as the last tip does. */
+/**
+ * Returns the commands to try. They all address a follower, which still responds after the last tip has killed the
+ * leader.
+ */
 function invitation(rows: readonly Row[], command: string): readonly string[] {
   const isLeader = ({ role }: Row): boolean => role === 'leader';
   const url = (rows.find((row) => !isLeader(row)) ?? rows[0])?.url;

@@ -1,4 +1,4 @@
-/** The families `quorate cluster`, `raft …` and `voters …`: several nodes that agree. */
+/** Declares `quorate cluster`, `quorate raft …` and `quorate voters …`. */
 import { type Command, Option } from 'commander';
 import { parseList } from '../../base/quantities.ts';
 import { numberFrom } from '../terminal/arguments.ts';
@@ -56,7 +56,7 @@ function addCluster(program: Command, invocation: Invocation, ends: Ends): void 
     );
 }
 
-/** Loaded only for this: the other commands begin at once. */
+/** Imports the implementation lazily, so that other commands start quickly. */
 async function clustered(
   invocation: Invocation,
   options: ClusterOptions & Reporting,

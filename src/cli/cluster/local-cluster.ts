@@ -1,13 +1,13 @@
 /**
- * Several nodes on this machine, as one thing that starts and stops.
+ * Starts and stops several nodes on this machine as one unit.
  *
  * ```
  *  starting ── every node is ready ───────▶ running ── stop ──▶ stopping ─▶ ended
- *     └── a node ends, or it takes too long: stopping ──────────────▲
+ *     └── a node exits, or the start times out ────────────────────▲
  * ```
  *
- * When a node ends while the others run, its last lines are printed, and it is not started again: users watch how
- * the others go on.
+ * If a node exits while the others run, its last output lines are printed. The node is not restarted, so that users can
+ * watch the others continue without it.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
@@ -15,7 +15,7 @@ import type { Screen } from '../terminal/screen.ts';
 import { LocalNode, type LocalNodeOptions, type NodeEnding } from './local-node.ts';
 import { newsIn } from './node-line.ts';
 
-/** From the launch until every node is ready. */
+/** Timeout from launch until every node is ready. */
 const READY_MS_MAX = 60_000;
 const LOOK_MS = 50;
 
@@ -23,7 +23,7 @@ export type NodePlan = Omit<LocalNodeOptions, 'onLine'>;
 
 export class LocalCluster {
   readonly nodes: readonly LocalNode[];
-  /** Resolves when the last one has ended. */
+  /** Resolves when all nodes have exited. */
   readonly ended: Promise<readonly NodeEnding[]>;
   readonly #screen: Screen;
   #phase: 'starting' | 'running' | 'stopping' = 'starting';
@@ -43,10 +43,10 @@ export class LocalCluster {
   }
 
   /**
-   * Waits until every node is ready. A node whose disk or memory is full is reported and not waited for: it has to run
-   * for its work to be completed or purged.
-   * @returns false when it was told to stop meanwhile
-   * @throws CommandFault when a node ended, or it took too long; nothing is left running then
+   * Waits until every node is ready. A node whose disk or memory is full is reported but not waited for, because it
+   * must keep running for its work to be completed or purged.
+   * @returns false if the cluster was stopped in the meantime.
+   * @throws CommandError if a node exits or the start times out. All nodes are stopped first.
    */
   async ready(): Promise<boolean> {
     const deadline = performance.now() + READY_MS_MAX;
@@ -58,7 +58,7 @@ export class LocalCluster {
     return this.#phase === 'running';
   }
 
-  /** Stops those that run, and waits for them. Idempotent. @returns how those ended */
+  /** Stops the running nodes, waits for them, and returns their exit statuses. Idempotent. */
   stop(): Promise<readonly NodeEnding[]> {
     this.#phase = 'stopping';
     this.#stopping ??= Promise.all(
@@ -67,7 +67,7 @@ export class LocalCluster {
     return this.#stopping;
   }
 
-  /** One line for each node that is not ready. */
+  /** Returns one line with the reason for each node that is not ready. */
   async #reasons(query?: Readonly<Record<string, string>>): Promise<readonly string[]> {
     const reasons = await Promise.all(this.nodes.map((node) => node.unreadiness(query)));
     return this.nodes.flatMap(({ id }, at) =>
@@ -100,12 +100,12 @@ export class LocalCluster {
     return ending;
   }
 
-  /** Reports a node that ended although it was not told to. */
+  /** Reports a node that exited unexpectedly. */
   #mourn(node: LocalNode, { code, signal }: NodeEnding): void {
     this.#failed = node;
     const how = signal ?? `exit code ${code}`;
     this.#print(node.id, this.#screen.paint('red', `ended unexpectedly (${how})`));
-    // A node that is killed by SIGKILL says nothing about it.
+    // A node killed by SIGKILL logs nothing about its exit, so its last lines are of no use.
     if (signal !== 'SIGKILL') for (const line of node.lastLines) this.#print(node.id, `  ${line}`);
     this.#advise(node);
   }
@@ -126,7 +126,10 @@ export class LocalCluster {
   }
 }
 
-/** What a node that did not start ended with tells what is wrong: the disk, the configuration. */
+/**
+ * Returns the exit code of the node that failed to start, which identifies the cause, such as the disk or the
+ * configuration.
+ */
 function exitOf(failed: LocalNode | undefined): Exit {
   const code = failed?.ending?.code;
   const known = Object.values(EXIT).find((exit) => exit === code);

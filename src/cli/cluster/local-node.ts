@@ -1,10 +1,10 @@
 /**
- * One node of a local cluster: a process of its own that runs `quorate start`, with its own directory and
- * ports, as it would on a machine of its own.
+ * One node of a local cluster. It is a child process that runs `quorate start` with its own directory and ports, as it
+ * would on a separate machine.
  *
  * ```
- *  launched ─▶ ready ── stop: SIGTERM, after a while SIGKILL ──▶ ended { code, signal }
- *     └────────────┴───────────── by itself ───────────────────▶
+ *  launched ─▶ ready ── stop: SIGTERM, SIGKILL after a timeout ──▶ ended { code, signal }
+ *     └──────────┴────────────── exits on its own ───────────────▶
  * ```
  */
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -14,13 +14,13 @@ import { createInterface } from 'node:readline';
 import { connect, QuorateError } from '../../client/client.ts';
 import { ownCommand, quoted } from '../terminal/this-command.ts';
 
-/** Lines kept of what it said last. */
+/** Number of recent output lines to keep. */
 const LINES_MAX = 12;
-/** A node that does not stop within this is ended. */
+/** Time between SIGTERM and SIGKILL. */
 const STOP_MS_MAX = 30_000;
 const ANSWER_MS_MAX = 2_000;
 
-/** The `quorate` command: compiled, or as it was written. */
+/** The entry file of the `quorate` command, either compiled or as source. */
 const PROGRAM = join(import.meta.dirname, '..', `main${extname(import.meta.filename)}`);
 
 export interface LocalNodeOptions {
@@ -28,10 +28,10 @@ export interface LocalNodeOptions {
   readonly directory: string;
   readonly port: number;
   readonly raftPort: number;
-  /** As `PEERS` has it; the node leaves itself out. */
+  /** The peer list in the format of `PEERS`. The node ignores its own entry. */
   readonly peers: string;
   readonly env: NodeJS.ProcessEnv;
-  /** Holds the secret that is in `env` and in no settings of the user. */
+  /** The file with the generated cluster secret, which is in `env` but not in the user's settings. */
   readonly secretFile?: string | undefined;
   readonly onLine: (line: string) => void;
 }
@@ -44,7 +44,7 @@ export interface NodeEnding {
 export class LocalNode {
   readonly id: string;
   readonly url: string;
-  /** What a person would type to start it by hand. */
+  /** The shell command that starts this node manually. */
   readonly command: string;
   readonly ended: Promise<NodeEnding>;
   readonly #child: ChildProcess;
@@ -80,7 +80,7 @@ export class LocalNode {
     return this.#ending === undefined;
   }
 
-  /** How it ended, if it did. */
+  /** The exit status, or undefined while the node runs. */
   get ending(): NodeEnding | undefined {
     return this.#ending;
   }
@@ -89,7 +89,7 @@ export class LocalNode {
     return this.#lines;
   }
 
-  /** What it answers to a GET; undefined where it does not, or not well. */
+  /** Sends a GET request to the node. Returns the response body, or undefined on any error. */
   async asked(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
     try {
       const client = connect(this.url, { timeoutMs: ANSWER_MS_MAX });
@@ -110,7 +110,7 @@ export class LocalNode {
     }
   }
 
-  /** Asks it to stop, and waits until it is gone. Idempotent. */
+  /** Sends SIGTERM, then SIGKILL after a timeout, and waits for the process to exit. Idempotent. */
   async stop(): Promise<NodeEnding> {
     this.#child.kill('SIGTERM');
     const late = setTimeout(() => this.#child.kill('SIGKILL'), STOP_MS_MAX);
@@ -133,7 +133,7 @@ export class LocalNode {
   }
 }
 
-/** Who starts the node by hand has to pass the secret, too. */
+/** Returns the variable assignment that passes the secret when the node is started manually. */
 function secretWords({ secretFile }: LocalNodeOptions): readonly string[] {
   return secretFile === undefined ? [] : [`QUORATE_CLUSTER_SECRET="$(cat ${quoted(secretFile)})"`];
 }

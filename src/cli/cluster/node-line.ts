@@ -1,6 +1,6 @@
 /**
- * What a node of a local cluster says, for people who look at several at once: its lines are JSON for
- * machines, of which the few that tell what happens become a sentence.
+ * Summarizes the JSON logs of a local cluster's nodes. The few lines that mark notable events become short messages,
+ * and the rest are dropped.
  */
 import { z } from 'zod';
 import type { Colour } from '../terminal/screen.ts';
@@ -9,7 +9,7 @@ import { jsonOf } from '../terminal/text.ts';
 export interface News {
   readonly colour: Colour;
   readonly text: string;
-  /** Told while the nodes still look for each other, too. */
+  /** Whether the message is also printed while the cluster is still starting. */
   readonly early: boolean;
 }
 
@@ -45,7 +45,7 @@ const ROLES: Readonly<Record<Became['role'], (became: Became) => News>> = {
   pre_candidate: ({ why }) => early('yellow', `checks whether it can win an election: ${why}`),
 };
 
-/** What is made of the lines with a message of their own. Where they listen is in the table. */
+/** Formatters by log message. Listen addresses need none, because the cluster's overview table shows them. */
 const SENTENCES: Readonly<Record<string, (line: Line) => News | undefined>> = {
   raft_became: saying(BECAME, (became) => ROLES[became.role](became)),
   raft_configuration: saying(MEMBERS, ({ configuration }) =>
@@ -84,13 +84,13 @@ function names(members: readonly z.output<typeof MEMBER>[]): string {
   return members.map(({ id }) => id).join(' ');
 }
 
-/** What a person should read of a line; undefined where it is for machines. */
+/** Returns the message to print for a line of node output, or undefined if the line is not worth printing. */
 export function newsIn(text: string): News | undefined {
   const line = LINE.safeParse(jsonOf(text));
   return line.success ? sentence(line.data) : spoken(text);
 }
 
-/** A node that cannot go on says why in plain words. */
+/** Recognizes the plain-text line that a node prints on a fatal error. */
 function spoken(text: string): News | undefined {
   return text.startsWith('quorate: ') ? early('red', text) : undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * The secret of a local cluster. Where clients need tokens, nodes have to prove themselves to each other as well. If no
- * settings say how, they share a secret, which is kept beside their directories: nodes that are started again need it.
+ * Generates the secret of a local cluster. If clients need tokens, nodes must also authenticate to each other. Unless
+ * the settings provide credentials, the nodes share a generated secret. It is stored next to their directories, because
+ * restarted nodes need it.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
@@ -8,7 +9,7 @@ import { join } from 'node:path';
 import { envValue } from '../../config/env-value.ts';
 
 const NAME = 'QUORATE_CLUSTER_SECRET';
-/** Any of them is proof enough. */
+/** Variables that provide node credentials. Any one of them is sufficient. */
 const PROOFS = [
   NAME,
   'QUORATE_CLUSTER_TLS_KEY',
@@ -21,7 +22,7 @@ export interface OwnSecret {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** @returns undefined where none is needed, or the settings have one */
+/** Loads or generates the secret. Returns undefined if no secret is needed, or if the settings provide credentials. */
 export async function ownSecret(
   directory: string,
   env: NodeJS.ProcessEnv,
@@ -30,7 +31,7 @@ export async function ownSecret(
   if (!isSaid('QUORATE_AUTH_TOKENS_FILE') || PROOFS.some(isSaid)) return undefined;
   const file = join(directory, 'secret');
   await mkdir(directory, { recursive: true });
-  // Another start may have drawn it already.
+  // An earlier or concurrent start may have created the file already.
   await writeFile(file, randomBytes(32).toString('hex'), { flag: 'wx', mode: 0o600 }).catch(
     unlessThere,
   );

@@ -1,4 +1,4 @@
-/** Ports for several nodes on this machine: one after the other, or whatever is free. */
+/** Allocates ports for several nodes on this machine, either consecutively or from the free ports. */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
@@ -7,16 +7,17 @@ import { CommandFault, EXIT } from '../terminal/exit.ts';
 const PORT_MAX = 65_535;
 
 /**
- * Below the range from which Linux draws ports for outgoing connections (`ip_local_port_range`, 32 768 on). From that
- * range, a client may be given the port before the node takes it, or while the node is down.
+ * The range to search for free ports. It is below Linux's ephemeral range (`ip_local_port_range`, from 32 768), in
+ * which an outgoing connection could take the port before the node binds it, or while the node is down.
  */
 const FREE = { first: 15_000, last: 32_000 };
-/** After so many, something other than taken ports is wrong. */
+/** Maximum number of ports to try. If this many fail, the cause is not that ports are in use. */
 const TRIES_MAX = 1_000;
 
 /**
- * @param first 0: any free ports, held until all are known, so that they differ
- * @param others ports that were given away before, and are not in use yet
+ * Returns `count` consecutive ports, starting at `first`.
+ * @param first 0 selects arbitrary free ports. Each stays bound until all are found, so that they are distinct.
+ * @param others ports to avoid, because they are allocated but not yet bound
  */
 export function portsFrom(
   first: number,

@@ -1,4 +1,4 @@
-/** `quorate raft …` and `quorate voters …`: the state of replication, and the commands that control it. */
+/** Implements `quorate raft …` and `quorate voters …`, which show and control replication. */
 import { z } from 'zod';
 import { EXIT } from '../terminal/exit.ts';
 import type { Asking } from '../terminal/declare.ts';
@@ -15,30 +15,30 @@ export const PEER = z.object({
   id: z.string(),
   state: z.string(),
   match: z.number(),
-  /** Of one that does not answer nobody knows it. */
+  /** The lag in entries. It is unknown for a peer that does not respond. */
   lag: z.number().nullish(),
   last_contact_ms: z.number(),
   recent_active: z.boolean(),
 });
 export type Peer = z.output<typeof PEER>;
 
-/** How much of the log a node holds. */
+/** The state of a node's log history, and the number of entries missing from its start. */
 export const HISTORY = z.object({ state: z.string(), missing: z.number() });
 
-/** Of a node that was taken out of the members: by which entry. */
+/** The index of the entry that removed the node from the cluster, if it was removed. */
 export const REMOVED = z
   .object({ index: z.number() })
   .nullish()
   .transform((removed) => removed ?? undefined);
 
-/** The node's own clock beside those of the voters. */
+/** The offset of the node's clock from the voters' clocks. */
 const CLOCK = z.object({ offset_ms: z.number(), is_off: z.boolean(), heard: z.number() });
 
 const UNHEARD: z.output<typeof CLOCK> = { offset_ms: 0, is_off: false, heard: 0 };
 
 const LINK = z.object({ node_id: z.string(), state: z.string(), address: z.string().optional() });
 
-/** What is said of any group. */
+/** The status fields that all groups have. */
 const GROUP = z.object({
   node_id: z.string(),
   role: z.string(),
@@ -55,7 +55,7 @@ const GROUP = z.object({
   voters: z.array(MEMBER),
   outgoing: z.array(MEMBER),
   learners: z.array(MEMBER),
-  /** Of a follower, nothing. */
+  /** Replication progress of the peers. Empty on a follower. */
   peers: z
     .array(PEER)
     .nullable()
@@ -64,10 +64,10 @@ const GROUP = z.object({
 });
 type GroupStatus = z.output<typeof GROUP>;
 
-/** Of a group that was asked for by its name. */
+/** The status of a group requested by name. */
 const NAMED_GROUP = GROUP.extend({ group: z.string(), incarnation: z.number() });
 
-/** Of `main`, and of the node itself. */
+/** The status of `main`, plus node-level fields. */
 const RAFT = GROUP.extend({
   removed: REMOVED,
   consensus_mode: z.string(),
@@ -78,7 +78,7 @@ const RAFT = GROUP.extend({
 type Raft = z.output<typeof RAFT>;
 
 export interface StatusOptions extends Asking {
-  /** Undefined: `main`, and how the node stands among the others. */
+  /** The group to show. If undefined, shows `main` and the node's status in the cluster. */
   readonly group?: string;
 }
 
@@ -111,7 +111,7 @@ async function statusOfGroup({ client, call, screen }: Service, name: string): P
   return { exit, data, lines: [...facts, '', ...membersOf(screen, state)] };
 }
 
-/** `main` is there from the beginning. */
+/** Formats the entry that created the group. Returns '' for `main`, which no entry creates. */
 function originWords({ incarnation }: z.output<typeof NAMED_GROUP>): string {
   return incarnation === 0 ? '' : `, created by entry ${grouped(incarnation)} of main`;
 }
@@ -148,7 +148,7 @@ function roleWords(screen: Screen, { role, role_since, removed }: Raft): string 
   return screen.paint('red', removalWords(removed));
 }
 
-/** Whoever reads this can do something about it. */
+/** Formats the notice for a removed node, including what the operator should do. */
 export function removalWords({ index }: { readonly index: number }): string {
   return `removed from the members by entry ${grouped(index)}: stop it, or empty its data directory and start it with --join`;
 }
@@ -160,7 +160,7 @@ const HISTORY_WORDS: Readonly<Record<string, string>> = {
   trimmed: 'were trimmed',
 };
 
-/** @param history as `/status` shows it */
+/** Formats the `history` field of `/status`. */
 export function historyWords({ state, missing }: z.output<typeof HISTORY>): string {
   const words = HISTORY_WORDS[state];
   return words === undefined ? state : `entries 1 to ${grouped(missing)} ${words}`;
@@ -192,10 +192,10 @@ function clockWords(screen: Screen, clock: Raft['clock']): string {
     : words;
 }
 
-/** Links are the node's: where only a group was asked for, they are not said. */
+/** A group status with optional links. Links belong to the node, so the status of a named group has none. */
 type Shown = GroupStatus & Partial<Pick<Raft, 'links'>>;
 
-/** Everybody who takes part; how far they are is known where the leader is asked. */
+/** Formats the member table. Replication progress is available only if the queried node is the leader. */
 function membersOf(screen: Screen, state: Shown): readonly string[] {
   const link = state.links === undefined ? [] : ['LINK'];
   const titles = ['MEMBER', 'PART', 'ADDRESS', ...link, 'MATCH', 'LAG', 'HEARD'];
@@ -239,7 +239,7 @@ export function wordsOfPeer({ match, lag, last_contact_ms: silence }: Peer): rea
   ];
 }
 
-/** What a change led to. */
+/** The response to a leadership transfer or a membership change. */
 const LEADERSHIP = z.object({
   leader_id: z.string().optional(),
   voters: z.array(z.string()),
@@ -247,7 +247,7 @@ const LEADERSHIP = z.object({
 });
 
 export interface TransferOptions extends Asking {
-  /** Undefined: the voter that is furthest. */
+  /** The new leader. Default: the most up-to-date voter. */
   readonly to?: string;
 }
 
@@ -282,7 +282,7 @@ export function votersShown(invocation: Invocation, asking: Asking): Promise<Rep
 
 export interface VotersOptions extends Asking {
   readonly voters: readonly string[];
-  /** Undefined: those who are, except who is to vote. */
+  /** The new learners. Default: the current learners, except those that become voters. */
   readonly learners?: readonly string[];
 }
 

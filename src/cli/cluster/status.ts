@@ -1,4 +1,4 @@
-/** `quorate status`: the state of a running node on one screen. */
+/** `quorate status` prints a one-screen summary of a running node. */
 import { z } from 'zod';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Asking } from '../terminal/declare.ts';
@@ -25,7 +25,7 @@ const LOOP = z.object({
 });
 type LoopLine = z.output<typeof LOOP>;
 
-/** The part of `/status` that is shown; a part the node could not gather shows as missing. */
+/** The displayed fields of `/status`. A section that the node could not collect falls back to placeholder values. */
 const STATUS = z.object({
   node_id: z.string(),
   version: z.string(),
@@ -69,7 +69,7 @@ const STATUS = z.object({
     .catch({ taken: 0, last_index: 0 }),
   recovery: z.object({ unclean_exit: z.boolean() }).catch({ unclean_exit: false }),
   background_loops: z.array(LOOP).catch([]),
-  /** A leader's view of the others. */
+  /** Replication progress of the peers, if this node is the leader. */
   peers: z.array(PEER).catch([]),
 });
 type Status = z.output<typeof STATUS>;
@@ -141,7 +141,7 @@ function exitWords({ recovery }: Status): string {
   return recovery.unclean_exit ? 'started after an unclean exit' : 'started after a clean exit';
 }
 
-/** Who follows how far behind, where the node leads. */
+/** Formats the table of followers and their lag. Returns no lines unless the node is the leader. */
 function peerLines(screen: Screen, peers: readonly Peer[]): readonly string[] {
   if (peers.length === 0) return [];
   const titles = ['PEER', 'STATE', 'MATCH', 'LAG', 'HEARD'];
@@ -180,7 +180,10 @@ function removalLine(screen: Screen, removed: Status['removed']): readonly strin
   return removed === undefined ? [] : ['', screen.paint('red', removalWords(removed))];
 }
 
-/** Not wrong, since the log rules; but it will be, once somebody founds a cluster with such a list. */
+/**
+ * Warns if the configured voters differ from those in the log. The log takes precedence, so this is harmless until a
+ * new cluster is founded with these settings.
+ */
 function votersLine(screen: Screen, config: Status['voter_config']): readonly string[] {
   if (config?.matches !== false) return [];
   const words = `the settings name the voters ${config.said.join(', ')}, but the log has others; the log decides`;

@@ -1,4 +1,4 @@
-/** `quorate upgrade …`: how far a cluster is on its way to a newer release, and finishing it. */
+/** `quorate upgrade …` shows the progress of a rolling upgrade, and finishes it. */
 import type { Command } from 'commander';
 import { z } from 'zod';
 import { EXIT } from '../terminal/exit.ts';

@@ -1,4 +1,7 @@
-/** Which log a command is about: what was said on the command line, else in the environment, else ./data. */
+/**
+ * Selects and opens the log that a command reads. The command line takes precedence over the environment, and the
+ * default is `./data`.
+ */
 import { fromEnvironment } from '../../config/sources.ts';
 import { path } from '../../config/values.ts';
 import type { StoreFault } from '../../log/offline/archive.ts';
@@ -25,7 +28,7 @@ type Place =
 
 const DIRECTORY_DEFAULT = './data';
 
-/** A place for each way to say one. */
+/** Returns one location for each argument that is defined. */
 function placesIn(dataDir: string | undefined, url: Asking['url'] | undefined): readonly Place[] {
   const places: Place[] = [];
   if (dataDir !== undefined) places.push({ kind: 'directory', directory: dataDir });
@@ -33,13 +36,13 @@ function placesIn(dataDir: string | undefined, url: Asking['url'] | undefined): 
   return places;
 }
 
-/** The directory that a node with this environment would use. */
+/** Returns the data directory that a node would use with this environment. */
 function directoryIn(env: NodeJS.ProcessEnv): string | undefined {
   const text = fromEnvironment(env).said.get('DATA_DIR')?.text;
   return path.safeParse(text).data ?? text;
 }
 
-/** What was said on the command line counts before what the environment says. */
+/** Returns the log's location. Command-line options take precedence over the environment. */
 function placeOf({ dataDir, url }: LogOptions, env: NodeJS.ProcessEnv): Place {
   const said = placesIn(dataDir, url);
   const places = said.length > 0 ? said : placesIn(directoryIn(env), addressesIn(env));
@@ -51,7 +54,7 @@ function placeOf({ dataDir, url }: LogOptions, env: NodeJS.ProcessEnv): Place {
   );
 }
 
-/** Opens the log that is meant, lets `work` look at it, and closes it whatever happens. */
+/** Opens the selected log, passes it to `work`, and closes it even if `work` throws. */
 export function withLog<Result>(
   invocation: Invocation,
   options: LogOptions,
@@ -76,7 +79,7 @@ async function closing<Result>(
   }
 }
 
-/** Faults of the store as findings: they have no entry. */
+/** Converts store-level errors to findings. They belong to no entry, so their index is 0. */
 export function storeFindings({ storeFaults, evidence }: LogSource): readonly Finding[] {
   return storeFaults.map((fault) => findingOf(fault, evidence.group.id));
 }

@@ -1,4 +1,4 @@
-/** The family `quorate log …`: reads and audits of a log, in the directory of a stopped node or on a running node. */
+/** Declares `quorate log …`, which reads and audits a log in the directory of a stopped node or on a running node. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import {
   asksNode,
@@ -24,10 +24,10 @@ import { names } from '../terminal/arguments.ts';
 import type { FollowOptions } from './follow.ts';
 
 const EVERY = Number.MAX_SAFE_INTEGER;
-/** Switches that were not given. */
+/** Defaults of the boolean flags. */
 const OFF = { raw: false, redecide: false, resume: false };
 
-/** An option that takes an index. `newest` describes its default. */
+/** Creates an upper-bound option that is unlimited by default. `newest` describes the default in the help text. */
 function upTo(flags: string, description: string, newest: string): Option {
   return new Option(flags, description).argParser(index).default(EVERY, newest);
 }
@@ -61,7 +61,6 @@ function ofRange(command: Command): Command {
     .addOption(upTo('--to <index>', 'last entry', 'the newest'));
 }
 
-/** Adds the whole family. */
 export function addLogCommands(program: Command, invocation: Invocation, ends: Ends): void {
   const log = program.command('log').description('read, check, replay and copy a log');
   addStat(log, invocation, ends);
@@ -107,7 +106,7 @@ function addFollow(log: Command, invocation: Invocation, ends: Ends): void {
     .action((options: FollowOptions) => ends(followed(invocation, options)));
 }
 
-/** Loaded only for this: the other commands begin at once. */
+/** Imports the implementation lazily, so that other commands start quickly. */
 async function followed(invocation: Invocation, options: FollowOptions): Promise<Exit> {
   const { followLog } = await import('./follow.ts');
   return followLog(invocation, options);

@@ -1,4 +1,4 @@
-/** What the end of a replay is held against: the node itself, the newest agreed root, the newest snapshot. */
+/** Compares the result of a replay with the running node, the newest agreed root and the newest snapshot. */
 import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
 import type { Replayed } from '../../projections/history/replay.ts';
 import { differences, rootsBorneOut } from '../../projections/history/verify.ts';
@@ -8,7 +8,7 @@ import type { LogSource } from './source.ts';
 export interface Comparison {
   readonly with: string;
   readonly index: number;
-  /** What differs: nothing, where both are equal. */
+  /** The differences found. Empty if both sides are equal. */
   readonly differs: readonly string[];
 }
 
@@ -29,7 +29,7 @@ function withNode({ live }: LogSource, { index, state }: Replayed): readonly Com
   return [{ with: 'the node itself', index, differs }];
 }
 
-/** The newest agreed root that speaks of an index at which roots were noted. */
+/** Compares with the newest agreed root for whose index the replay recorded a checkpoint. */
 function withAgreedRoot({ agreed, checkpoints }: Replayed): readonly Comparison[] {
   const compared = agreed.flatMap((root) =>
     noted(checkpoints, root.at_index).map((found) => ({
@@ -49,7 +49,10 @@ function noted(
   return found === undefined ? [] : [found];
 }
 
-/** The newest snapshot the replay came past; the one it began with would be compared with itself. */
+/**
+ * Compares with the newest snapshot that the replay passed. The starting snapshot is excluded, because it would be
+ * compared with itself.
+ */
 async function withSnapshot(
   { evidence }: LogSource,
   { checkpoints, after }: Replayed,

@@ -1,4 +1,4 @@
-/** `quorate log dump`: entries with what they led to, decoded, one after another. */
+/** `quorate log dump` prints decoded entries with their outcomes, in log order. */
 import { decodeEntry, packr } from '../../log/format/command.ts';
 import type { SeenEntry } from '../../log/format/audit-record.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
@@ -12,7 +12,7 @@ import { damageLine } from './findings.ts';
 import { type Selection, selected } from './selection.ts';
 
 export interface DumpOptions extends LogOptions, Selection {
-  /** The stored frames in hexadecimal instead. */
+  /** If true, prints the stored frames in hexadecimal instead of decoding them. */
   readonly raw: boolean;
   readonly output: Format;
 }
@@ -33,7 +33,7 @@ export function logDump(invocation: Invocation, options: DumpOptions): Promise<E
   });
 }
 
-/** One JSON array for `json`, lines otherwise. */
+/** Joins rows into one JSON array for the format `json`, and into lines for other formats. */
 class Parts {
   readonly #isArray: boolean;
   #count = 0;
@@ -64,7 +64,7 @@ function hexJson({ index, frame }: SeenEntry): string {
   return JSON.stringify({ index, frame: frame.toString('hex') });
 }
 
-/** Columns of fixed width: rows are printed as they are read. */
+/** Formats a table row. Columns have fixed widths, because rows are printed as they are read. */
 function tableRow({ frame, outcome }: SeenEntry, screen: Screen): string {
   const { index, term, at, type, data } = decodeEntry(frame);
   const place = `${String(index).padStart(9)}  ${String(term).padStart(4)}`;

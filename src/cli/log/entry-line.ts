@@ -1,4 +1,4 @@
-/** An entry with its outcome as a line of JSON, in the form the API gives it. */
+/** Formats an entry and its outcome as one line of JSON, in the same form as the API. */
 import { entryJson, recordedEntryJson } from '../../api/wire/entry.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import type { SeenEntry } from '../../log/format/audit-record.ts';
@@ -6,7 +6,7 @@ import type { SeenEntry } from '../../log/format/audit-record.ts';
 export function entryLine({ frame, outcome }: SeenEntry): string {
   const entry = decodeEntry(frame);
   if (outcome !== undefined) return JSON.stringify(recordedEntryJson(entry, outcome));
-  // What it led to was not recorded: a replay would decide it again.
+  // The outcome was not recorded. A replay would decide the entry again.
   const {
     outcome: _outcome,
     facts: _facts,

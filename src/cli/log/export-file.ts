@@ -1,11 +1,11 @@
 /**
- * A file that a log is exported to, and the manifest beside it that says how far it is whole, so that an
- * interrupted export can go on where it was.
+ * The target file of a log export, and its manifest. The manifest records how much of the file is complete, so that an
+ * interrupted export can resume.
  *
  * ```
- *  absent ── open ──▶ writing ── checkpoint, every few MiB: file synced, then the manifest renamed ──▶ complete
+ *  absent ── open ──▶ writing ── checkpoint every few MiB: sync the file, then replace the manifest ──▶ complete
  *                        ▲                          │ interrupted
- *                        └── resume: cut to what the manifest vouches for ◀┘
+ *                        └──────────────────────────┘ resume: truncate to the length in the manifest
  * ```
  */
 import { createHash } from 'node:crypto';
@@ -21,17 +21,17 @@ const MANIFEST = z.object({
   group: z.string(),
   format: z.enum(EXPORT_FORMATS),
   from: z.int(),
-  /** The last entry that is in the file. */
+  /** The index of the last entry in the file. */
   last: z.int(),
-  /** SHA-256 of its frame: only the same log has the same. */
+  /** SHA-256 of the last entry's frame. A resumed export uses it to check that it reads the same log. */
   last_frame: z.string(),
-  /** What the file is whole up to. */
+  /** The length of the complete prefix of the file. */
   bytes: z.int(),
   complete: z.boolean(),
 });
 export type Manifest = z.output<typeof MANIFEST>;
 
-/** After so many bytes the manifest follows. */
+/** Bytes written between checkpoints. */
 const CHECKPOINT_BYTES = 8 * 1024 * 1024;
 
 export function manifestPath(path: string): string {
@@ -42,7 +42,10 @@ export function frameSum(frame: Uint8Array): string {
   return createHash('sha256').update(frame).digest('hex');
 }
 
-/** @throws CommandFault where there is none, or it is not one */
+/**
+ * Reads the manifest of the export at `path`.
+ * @throws CommandError if the manifest is missing or invalid.
+ */
 export async function readManifest(path: string): Promise<Manifest> {
   const text = await readFile(manifestPath(path), 'utf8').catch(() => '');
   const read = MANIFEST.safeParse(jsonOf(text));
@@ -73,15 +76,18 @@ export class ExportFile {
     this.#manifest = manifest;
   }
 
-  /** Begins an export. @throws CommandFault where the file exists: nothing is overwritten */
+  /**
+   * Starts a new export. Never overwrites a file.
+   * @throws CommandError if the file exists.
+   */
   static async create(path: string, manifest: Manifest): Promise<ExportFile> {
     const file = new ExportFile(path, await opened(path, 'wx'), manifest);
-    // From now on it can be resumed, even before its first entry.
+    // Checkpoint immediately, so that the export can be resumed even before its first entry.
     await file.#checkpoint();
     return file;
   }
 
-  /** Goes on with one. What an interruption left behind the last checkpoint is cut off. */
+  /** Resumes an export. Truncates any data written after the last checkpoint. */
   static async resume(path: string, manifest: Manifest): Promise<ExportFile> {
     const file = await opened(path, 'r+');
     const { size } = await file.stat();
@@ -100,7 +106,7 @@ export class ExportFile {
     return this.#manifest;
   }
 
-  /** Appends what `last` ends with. */
+  /** Appends encoded entries. `last` is the last entry in `bytes`. */
   async append(bytes: Uint8Array, last: SeenEntry): Promise<void> {
     await this.#file.write(bytes, 0, bytes.length, this.#manifest.bytes);
     this.#manifest = {
@@ -122,7 +128,7 @@ export class ExportFile {
     return this.#file.close();
   }
 
-  /** First what is vouched for, then the word for it. */
+  /** Syncs the file before replacing the manifest, so that the manifest never covers data that is not durable. */
   async #checkpoint(): Promise<void> {
     await this.#file.sync();
     const unnamed = `${manifestPath(this.#path)}.writing`;

@@ -1,6 +1,6 @@
 /**
- * `quorate log export`: entries with what they led to, for other tools: as lines of JSON, or as the
- * stored bytes (`recorded-bytes.ts`). To a file it can be interrupted and resumed.
+ * `quorate log export` writes entries with their outcomes for other tools, as lines of JSON or as the stored bytes (see
+ * `recorded-bytes.ts`). An export to a file can be interrupted and resumed.
  */
 import type { SeenEntry, Sighting } from '../../log/format/audit-record.ts';
 import type { Evidence } from '../../projections/history/evidence.ts';
@@ -26,7 +26,7 @@ export interface ExportOptions extends LogOptions {
   readonly from: number;
   readonly to: number;
   readonly format: ExportFormat;
-  /** Undefined: the output. */
+  /** The output file. Default: stdout. */
   readonly out?: string;
   readonly resume: boolean;
 }
@@ -36,7 +36,7 @@ const ENCODINGS: Readonly<Record<ExportFormat, (seen: SeenEntry) => Uint8Array>>
   raw: recordedBytes,
 };
 
-/** Entries gathered for one write. */
+/** Number of entries per write. */
 const PART_ENTRIES = 1_000;
 
 export function logExport(invocation: Invocation, options: ExportOptions): Promise<Exit> {
@@ -98,7 +98,7 @@ async function resumed(source: LogSource, { out, format }: ToFile): Promise<Expo
   return ExportFile.resume(out, manifest);
 }
 
-/** The last exported entry must be the same here; else the file would hold two histories. */
+/** Checks that this log contains the last exported entry. Otherwise the file would mix two histories. */
 async function assertSameLog(
   { evidence }: LogSource,
   manifest: Manifest,
@@ -119,7 +119,7 @@ async function frameSumAt(evidence: Evidence, index: number): Promise<string | u
   return undefined;
 }
 
-/** Reads the range in parts, reports what is damaged, and counts. */
+/** Reads the exported range in batches, counts the entries, and reports damaged ones. */
 class Run {
   entries = 0;
   #damaged = 0;
@@ -137,7 +137,7 @@ class Run {
     return this.#damaged === 0 ? EXIT.fine : EXIT.corrupt;
   }
 
-  /** Parts are never empty. */
+  /** Yields non-empty batches of intact entries, starting at index `from`. */
   async *parts(from: number): AsyncGenerator<readonly SeenEntry[]> {
     const to = Math.min(this.#to, this.#source.evidence.last);
     const course = progressOf(this.#screen, { what: 'exporting', from: from - 1, to });

@@ -1,10 +1,10 @@
-/** Findings for people: where, at which byte, what, and what can be done. */
+/** Formats audit findings with their location, byte offset and problem, and provides the repair advice. */
 import type { SeenDamage } from '../../log/format/audit-record.ts';
 import type { Finding } from '../../projections/history/evidence.ts';
 import { columns } from '../terminal/layout.ts';
 import type { Screen } from '../terminal/screen.ts';
 
-/** More than this nobody reads; `-o ndjson` has them all. */
+/** Maximum number of findings in the table. `-o ndjson` prints all of them. */
 const SHOWN_MAX = 50;
 
 export function findingLines(screen: Screen, findings: readonly Finding[]): readonly string[] {
@@ -25,11 +25,11 @@ export function findingLines(screen: Screen, findings: readonly Finding[]): read
   return [...columns([head, ...rows], ['left', 'right', 'left', 'right']), ...more];
 }
 
-/** Damage met on the way, in one line. */
+/** Formats a damaged entry as one line. */
 export function damageLine({ index, where, offset, reason }: SeenDamage): string {
   return `entry ${index}, ${where}, byte ${offset}: ${reason}`;
 }
 
-/** What to do about a log that is not what was written. */
+/** The advice printed for a damaged log. */
 export const ADVICE =
   '`quorate log repair --data-dir D --to NEW` copies everything intact to a new directory, and only reads this one';

@@ -1,6 +1,6 @@
 /**
- * `quorate log follow`: prints entries as they are committed, until it is stopped. Broken connections are taken up again,
- * at another node if need be. With a bookmark, the next run goes on where this one ended.
+ * `quorate log follow` prints entries as they are committed, until it is stopped. It reconnects after a lost
+ * connection, to another node if necessary. With a bookmark file, the next run resumes after the last printed entry.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import type { LogEntry, QuorateError, SubscribeOptions } from '../../client/client.ts';
@@ -13,20 +13,20 @@ import { askService, type Service } from '../terminal/connection.ts';
 export interface FollowOptions extends Asking, Reporting {
   readonly type?: readonly string[];
   readonly group?: string;
-  /** Undefined: only new entries. */
+  /** The index to start after. If undefined, only new entries are printed. */
   readonly after?: number;
-  /** The history that it is of. */
+  /** The history id of the entry at `after`. */
   readonly history?: string;
-  /** A file that keeps the index and the history of the last entry that was printed. */
+  /** A file that stores the index and history id of the last printed entry. */
   readonly bookmark?: string;
 }
 
-/** How often the bookmark is written. After a crash, entries of this time are printed again. */
+/** Minimum interval between bookmark writes. After a crash, the entries since the last write are printed again. */
 const BOOKMARK_MS = 250;
 
 export async function followLog(invocation: Invocation, options: FollowOptions): Promise<Exit> {
   const stop = new AbortController();
-  // The process ends after this command, so nothing needs to take these back.
+  // The process exits after this command, so the listeners need not be removed.
   for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => stop.abort());
   try {
     await askService(invocation, options, (service) => follow(service, options, stop.signal));
@@ -43,11 +43,11 @@ async function follow(
 ): Promise<void> {
   const { client, call, screen } = service;
   const { group, type: types } = options;
-  // Fails at once where there is no node, or no such group.
+  // Fail fast if no node is reachable or the group does not exist.
   await client.log.stats(group === undefined ? {} : { group }, call);
   const bookmark = await Bookmark.open(options);
   const lineOf = options.output === 'table' ? tableLine : jsonLine;
-  // The addresses that were reported since the last entry.
+  // Addresses whose `no-leader` error has been printed since the last entry.
   const reported = new Set<string>();
   const onRetry = ({ code, detail }: QuorateError, url: string): void => {
     if (code !== 'no-leader' || reported.has(url)) return;
@@ -79,13 +79,16 @@ function tableLine(entry: LogEntry, screen: Screen): string {
   return `${start}${clipped(harmless(JSON.stringify(data)), room)}`;
 }
 
-/** An entry that was dealt with. */
+/** The position of a printed entry. */
 interface Place {
   readonly index: number;
   readonly history?: string | undefined;
 }
 
-/** `1234 7d0c…`, or the index alone where no history is known. */
+/**
+ * Stores the position in a file, as index and history id (`1234 7d0c…`), or as the index alone if the history is
+ * unknown.
+ */
 class Bookmark {
   readonly #path: string | undefined;
   #place: Place | undefined;
@@ -98,14 +101,14 @@ class Bookmark {
     this.#saved = place;
   }
 
-  /** What the file says counts before `--after`, which is for the first run. */
+  /** Loads the bookmark. A stored position takes precedence over `--after`, which applies only to the first run. */
   static async open({ bookmark, after: index, history }: FollowOptions): Promise<Bookmark> {
     const kept = bookmark === undefined ? undefined : await placeIn(bookmark);
     const first = index === undefined ? undefined : { index, history };
     return new Bookmark(bookmark, kept ?? first);
   }
 
-  /** Without an index: only what is new. */
+  /** The position to subscribe from. Without an index, the subscription delivers only new entries. */
   get cursor(): Pick<SubscribeOptions, 'after' | 'history'> {
     return { after: this.#place?.index, history: this.#place?.history };
   }

@@ -1,6 +1,6 @@
 /**
- * The log of a stopped node: read from a clone of its directory, so that nothing in it changes, not even
- * what LevelDB rewrites when it is opened.
+ * Opens the log of a stopped node. The log is read from a clone of the data directory, because LevelDB rewrites some
+ * files on open and the original must not change.
  */
 import { existsSync } from 'node:fs';
 import { Archive } from '../../log/offline/archive.ts';
@@ -15,7 +15,10 @@ import { isLiving } from '../terminal/living-node.ts';
 import { removedWithUs } from './removed-with-us.ts';
 import type { LogSource } from './source.ts';
 
-/** @throws CommandFault where the directory is not that of a node */
+/**
+ * Checks that the directory contains a log.
+ * @throws CommandError if it is not a node's data directory.
+ */
 export function assertLog(directory: string): void {
   if (existsSync(storeDirectory(directory))) return;
   throw new CommandFault(
@@ -69,7 +72,10 @@ async function openClone(
   return { name: directory, evidence, storeFaults, live: undefined, snapshotIndices, close };
 }
 
-/** @throws CommandFault with every fault in a line of its own, where nothing can be read at all */
+/**
+ * Opens the cloned store as an archive.
+ * @throws CommandError, with one line per store error, if nothing can be read.
+ */
 async function readableArchive(clone: string): Promise<Archive> {
   const opened = await Archive.open(clone);
   if (opened.kind === 'archive') return opened.archive;
@@ -81,7 +87,7 @@ async function readableArchive(clone: string): Promise<Archive> {
 
 function groupNamed(archive: Archive, name: string): GroupId {
   const groups = archive.groups();
-  // The name of a group that is over may have been given to a new one.
+  // The name of an ended group may have been reused, so pick the newest incarnation.
   const [found] = groups
     .filter((group) => [group.id, fullName(group)].includes(name))
     .sort(newestFirst);
@@ -91,7 +97,7 @@ function groupNamed(archive: Archive, name: string): GroupId {
   throw new CommandFault(EXIT.usage, `there is no group ${name} in this log; it has: ${known}`);
 }
 
-/** Groups that an error names. */
+/** Maximum number of groups listed in an error message. */
 const NAMED_MAX = 50;
 
 function fullName({ id, incarnation }: GroupId): string {
@@ -102,7 +108,10 @@ function newestFirst(one: GroupId, other: GroupId): number {
   return other.incarnation - one.incarnation;
 }
 
-/** A snapshot that is read twice: what is not whole is said so, rather than stumbled over. */
+/**
+ * Yields a snapshot's content after a first full read has verified it, so that damage is reported as such and not as a
+ * parse error.
+ */
 async function* wholeContent(snapshots: SnapshotStore, index: number): AsyncGenerator<Uint8Array> {
   for await (const slice of await snapshots.open(index)) void slice;
   yield* await snapshots.open(index);

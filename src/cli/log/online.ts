@@ -1,6 +1,6 @@
 /**
- * The log of a running node, as it serves it: stored frames and outcomes, read in parts up to where the
- * node stood when the audit began.
+ * Reads the log of a running node over HTTP. Stored frames and outcomes are fetched in batches, up to the node's
+ * applied index at the start of the audit.
  */
 import type { ReadOptions } from '../../client/client.ts';
 import type { Sighting } from '../../log/format/audit-record.ts';
@@ -9,10 +9,13 @@ import type { Service } from '../terminal/connection.ts';
 import { sightAnswer } from './recorded-bytes.ts';
 import type { LivePosition, LogSource } from './source.ts';
 
-/** Entries asked for at once: the most a node gives. */
+/** Entries per request. This is the maximum that a node returns. */
 const PART_ENTRIES = 1_000;
 
-/** @param consistency `linearizable`: with everything that was acknowledged before */
+/**
+ * Opens a group's log on a running node.
+ * @param consistency `linearizable` includes every write that was acknowledged before the call
+ */
 export async function openNode(
   service: Service,
   group: string,
@@ -49,7 +52,7 @@ async function* parts(
     const bytes = await client.log.frames({ after: next - 1, limit, group }, call);
     const part = [...sightAnswer({ bytes, where: `answer after ${next - 1}`, index: next })];
     yield part;
-    // An answer that ends too soon: what follows is reported as missing.
+    // Stop on an empty response. The remaining entries are reported as missing.
     if (part.length === 0) return;
     next += part.length;
   }

@@ -1,12 +1,12 @@
 /**
- * Entries with their outcomes as bytes: what a node answers to `Accept: application/octet-stream`, and
- * what `quorate log export --format raw` writes.
+ * The binary encoding of entries with their outcomes. A node returns it for `Accept: application/octet-stream`, and
+ * `quorate log export --format raw` writes it.
  *
  * ```
- * [4: bytes of the frame][frame as stored][4: bytes of the outcome][outcome as stored] …
+ * [4: frame length][frame as stored][4: outcome length][outcome as stored] …
  * ```
  *
- * Integers are big-endian; an outcome that was not recorded has no bytes.
+ * Lengths are big-endian byte counts. An outcome that was not recorded has length 0.
  */
 import { placeOf, readFrame } from '../../log/format/frame.ts';
 import type { SeenDamage, SeenEntry, Sighting } from '../../log/format/audit-record.ts';
@@ -26,13 +26,13 @@ function lengthOf(bytes: Uint8Array): Buffer {
 
 export interface Answer {
   readonly bytes: Buffer;
-  /** For people: `answer after 1000`. */
+  /** The location to show in error messages, such as `answer after 1000`. */
   readonly where: string;
-  /** The entry that should come first. */
+  /** The expected index of the first entry. */
   readonly index: number;
 }
 
-/** Everything in one answer; where the bytes make no sense, that is the last that is seen. */
+/** Decodes the records of one response. If a record is truncated, yields a damage record and stops. */
 export function* sightAnswer({ bytes, where, index }: Answer): Generator<Sighting> {
   let offset = 0;
   for (let expected = index; offset < bytes.length; expected += 1) {

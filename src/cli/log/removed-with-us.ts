@@ -1,16 +1,23 @@
-/** A key that ends the command, a lost terminal or a pager that has seen enough leaves no clone of a log behind. */
+/**
+ * Removes the temporary clone of a log if the process ends early, for example on Ctrl-C, a terminal hangup or a closed
+ * pager.
+ */
 import { rmSync } from 'node:fs';
 import type { Leaving } from '../../log/offline/clone.ts';
 
-/** As a shell says it of a process that a signal ended. */
+/** Exit codes by signal, following the shell convention of 128 plus the signal number. */
 const ENDED_BY = { SIGINT: 130, SIGTERM: 143 } as const;
 
-/** Each file that another thread creates can fail one removal. LevelDB creates a few as it opens. */
+/**
+ * Maximum removal attempts. Each file that another thread creates can fail one attempt, and LevelDB creates a few files
+ * on open.
+ */
 const REMOVALS_MAX = 20;
 
 export const removedWithUs: Leaving = (make) => {
   let directory: string | undefined;
-  // Before there is a directory: a signal that nobody listens to ends the process between any two statements.
+  // Register the listeners before creating the directory. An unhandled signal can end the process between any two
+  // statements.
   const stay = atTheEnd(() => {
     if (directory !== undefined) removeWhileWritten(directory, REMOVALS_MAX);
   });
@@ -18,10 +25,14 @@ export const removedWithUs: Leaving = (make) => {
   return { directory, stay };
 };
 
-/** The listeners stay while the task runs, so that a second signal does not cut it short. @returns the way to call it off */
+/**
+ * Runs `task` when the process exits, and returns a function that cancels it. The signal listeners stay registered
+ * while the task runs, so that a second signal does not interrupt it.
+ */
 function atTheEnd(task: () => void): () => void {
   const exit = (signal: keyof typeof ENDED_BY): never => process.exit(ENDED_BY[signal]);
-  // Without its terminal, Node 20 aborts in `process.exit`: it cannot restore the terminal's settings.
+  // Re-raise SIGHUP instead of exiting. Without a terminal, Node 20 aborts in `process.exit`, because it cannot restore
+  // the terminal settings.
   const hangUp = (): void => {
     task();
     callOff();
@@ -34,8 +45,8 @@ function atTheEnd(task: () => void): () => void {
 }
 
 /**
- * Other threads may still create files in it. `maxRetries` does not help: `rmSync` of Node 20 lists a directory once,
- * and repeats only the `rmdir`.
+ * Removes a directory in which other threads may still create files. `maxRetries` does not help, because `rmSync` in
+ * Node 20 lists the directory once and retries only the `rmdir`.
  */
 function removeWhileWritten(directory: string, tries: number): void {
   try {

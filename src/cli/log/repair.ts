@@ -1,4 +1,4 @@
-/** `quorate log repair`: what can be proved, written to a new directory; the old one is only read. */
+/** `quorate log repair` copies all verifiable data to a new directory. The old directory is only read. */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { REPAIR_FILE, repairLog, type RepairRecord } from '../../log/offline/repair.ts';
@@ -13,7 +13,7 @@ import { ownCommand, quoted } from '../terminal/this-command.ts';
 
 export interface RepairCommandOptions {
   readonly dataDir: string;
-  /** The new directory. */
+  /** The target directory. */
   readonly to: string;
 }
 
@@ -35,12 +35,12 @@ export async function logRepair(
   return { exit, data: { target, ...record }, lines: linesOf(invocation, record, target) };
 }
 
-/** Whether anything was left out. */
+/** Reports whether the repair dropped any data. */
 function isLess({ groups, ...record }: RepairRecord): boolean {
   return findingsIn(record).length > 0 || groups.some(({ left_out }) => left_out !== undefined);
 }
 
-/** What belongs to no group that is left. */
+/** Returns the losses that cannot be attributed to a remaining group. */
 function findingsIn({
   keys_left_out: keys,
   newest_left_out: newest,

@@ -1,6 +1,6 @@
 /**
- * `quorate log replay`: folds a log from its beginning and says what it comes to; with `--redecide`, by
- * deciding every entry again and comparing each outcome with the recorded one.
+ * `quorate log replay` folds a log from its beginning, and prints the resulting digest and roots. With `--redecide`, it
+ * decides every entry again and compares each outcome with the recorded one.
  */
 import { performance } from 'node:perf_hooks';
 import { replay, type Replayed, type Stop } from '../../projections/history/replay.ts';
@@ -17,7 +17,7 @@ import { ADVICE } from './findings.ts';
 import type { LogSource } from './source.ts';
 
 export interface ReplayCommandOptions extends LogOptions {
-  /** The last index to fold, if the log has so many. */
+  /** The last index to fold. It is capped at the end of the log. */
   readonly until: number;
   readonly redecide: boolean;
 }
@@ -66,7 +66,7 @@ function startOf({ evidence }: LogSource): { readonly snapshot: SnapshotEvidence
   );
 }
 
-/** Each sign of trouble, worst first. */
+/** Failure conditions with their exit codes, most severe first. */
 const SIGNS: readonly (readonly [(run: Run) => boolean, Exit])[] = [
   [({ source }) => storeFindings(source).length > 0, EXIT.corrupt],
   [({ replayed }) => replayed.stop?.kind === 'broken', EXIT.corrupt],
@@ -131,7 +131,7 @@ function verdict(
   return screen.paint('red', `different from ${other}, at ${index}: ${differs.join(', ')}`);
 }
 
-/** Where a replay stopped before its end, and what can be done about it. */
+/** Formats the index at which the replay stopped early, with the reason and advice. */
 function stopLines(screen: Invocation['screen'], { replayed: { stop } }: Run): readonly string[] {
   if (stop === undefined) return [];
   const lines = stop.kind === 'broken' ? brokenLines(stop) : differenceLines(stop);

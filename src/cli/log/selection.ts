@@ -1,4 +1,4 @@
-/** Which entries are meant: a range, types, how many. */
+/** Selects entries by index range, type and count. */
 import { TYPE_FILTER } from '../../api/validation/type-filter.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import type { Sighting } from '../../log/format/audit-record.ts';
@@ -8,12 +8,12 @@ import { CommandFault, EXIT } from '../terminal/exit.ts';
 export interface Selection {
   readonly from: number;
   readonly to: number;
-  /** A comma-separated list of types, in which `*` stands for anything. */
+  /** A comma-separated list of entry types, with `*` as a wildcard. */
   readonly type: string;
   readonly limit: number;
 }
 
-/** Everything of the selection in order; damage within its range is always part of it. */
+/** Yields the selected entries in order. Damage records within the range are yielded regardless of the type filter. */
 export async function* selected(
   evidence: Evidence,
   { from, to, type, limit }: Selection,

@@ -1,20 +1,20 @@
 /**
- * Where a log is read from: the directory of a stopped node, or a running node. Both give the same
- * evidence, so every audit runs on either.
+ * The source of a log, which is either the directory of a stopped node or a running node. Both provide the same
+ * `Evidence` interface, so every audit runs on either.
  */
 import type { Evidence } from '../../projections/history/evidence.ts';
 import type { StoreFault } from '../../log/offline/archive.ts';
 
 /** A log, open for reading. */
 export interface LogSource {
-  /** The directory or the address, for people. */
+  /** The directory or the node's address, for display. */
   readonly name: string;
   readonly evidence: Evidence;
-  /** What is wrong apart from entries; of a running node, nothing is known of that. */
+  /** Store errors that belong to no entry. Always empty for a running node, which does not expose them. */
   readonly storeFaults: readonly StoreFault[];
-  /** What the node says of itself, if it runs. */
+  /** The index and digest that a running node reports. Undefined for a directory. */
   readonly live: LivePosition | undefined;
-  /** Snapshots that are worth comparing with, newest last: their indices. */
+  /** The indices of the snapshots to compare with, in ascending order. */
   readonly snapshotIndices: readonly number[];
   close(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** `quorate log stat`: what is in a log, without folding it. */
+/** `quorate log stat` summarizes the contents of a log without folding it. */
 import type { Entry } from '../../log/format/command.ts';
 import type { Evidence } from '../../projections/history/evidence.ts';
 import { survey, type Survey } from '../../projections/history/survey.ts';

@@ -1,4 +1,4 @@
-/** `quorate log verify`: everything in a log that can be checked against something else. */
+/** `quorate log verify` cross-checks the frames, digests, snapshots and agreed roots of a log. */
 import { verify, type Verified } from '../../projections/history/verify.ts';
 import type { Finding } from '../../projections/history/evidence.ts';
 import { EXIT } from '../terminal/exit.ts';
