@@ -1,6 +1,6 @@
 /**
- * `quorate completion bash|zsh|fish`: a script that completes commands, options and their choices. It is made of what
- * the program declares, so it knows every command there is.
+ * `quorate completion bash|zsh|fish` prints a script that completes commands, options and their choices. The script is
+ * generated from the command declarations, so it covers every command.
  */
 import { Argument, type Command, type Option } from 'commander';
 import { type Ends, examples } from './terminal/declare.ts';
@@ -13,17 +13,17 @@ interface Choice {
 }
 
 interface Flag extends Choice {
-  /** `-o` and `--output`. */
+  /** The short and long forms, such as `-o` and `--output`. */
   readonly spellings: readonly string[];
   readonly takesValue: boolean;
   readonly choices: readonly string[];
 }
 
-/** A command with what may follow it. */
+/** A command with its possible completions. */
 interface Place {
-  /** At most two words: `work add`. */
+  /** The command path of at most two words, such as `work add`. */
   readonly path: readonly string[];
-  /** Commands, and choices of arguments. */
+  /** Subcommands and argument choices. */
   readonly words: readonly Choice[];
   readonly flags: readonly Flag[];
 }
@@ -72,8 +72,8 @@ function flagOf({ long, short, required, optional, argChoices, description }: Op
 }
 
 /**
- * A function of bash and zsh that prints what may come next, given the first two words and the word before. Where it
- * prints nothing, the shell completes names of files.
+ * Generates a function for bash and zsh that prints the completions, given the first two words and the previous word.
+ * If the function prints nothing, the shell completes file names.
  */
 function wordsFunction(places: readonly Place[]): string {
   return `_quorate_words() {
@@ -114,7 +114,7 @@ _quorate() {
 compdef _quorate quorate`;
 }
 
-/** A pattern for a command and everything behind it; the commands of a family have patterns of their own. */
+/** Returns the `case` pattern that matches a command and its arguments. Subcommands have their own patterns. */
 function patternOf({ path, words }: Place): string {
   const isOpen = path.length === 1 && words.length === 0;
   return `'${[...path, '', ''].slice(0, 2).join(' ')}'${isOpen ? '*' : ''}`;

@@ -1,17 +1,20 @@
 #!/usr/bin/env -S node --max-semi-space-size=8
 /**
- * The `quorate` command as a process.
+ * The entry point of the `quorate` command.
  *
- * The first line limits the young generation of the heap to three times 8 MiB instead of three times 16. Short-lived
- * objects still die there, and a node takes 15 MiB less.
+ * The shebang line limits V8's young generation to 3 × 8 MiB instead of 3 × 16 MiB. Short-lived objects are still
+ * collected there, and a node uses 15 MiB less memory.
  */
 import { EXIT } from './terminal/exit.ts';
 import { run } from './program.ts';
 
-/** After a fault, something may still be open. It must not keep the process alive: a supervisor waits for its end. */
+/**
+ * Delay before a forced exit after an error. A handle left open must not keep the process alive, because a supervisor
+ * may be waiting for it to exit.
+ */
 const LINGER_MS = 5_000;
 
 process.exitCode = await run(process.argv.slice(2), process);
 if (process.exitCode !== EXIT.fine)
-  // The output is written first, however slow its reader is.
+  // Flush stdout first, however slow its reader is.
   process.stdout.write('', () => setTimeout(() => process.exit(), LINGER_MS).unref());

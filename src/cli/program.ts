@@ -1,6 +1,6 @@
 /**
- * The `quorate` command: what can be said, with help and examples, and which part does it. Every command
- * resolves to how the process ends.
+ * Assembles the `quorate` command from its subcommands, with their help texts and examples. Every subcommand resolves
+ * to an exit code.
  */
 import { Command, CommanderError, Option } from 'commander';
 import { isSettingName, type SettingName } from '../config/settings.ts';
@@ -45,7 +45,7 @@ Exit codes:
   74  disk full or failing
   78  wrong configuration`;
 
-/** Runs the command that `words` say. @returns how the process ends */
+/** Runs the command line `words`, and returns the exit code. */
 export async function run(words: readonly string[], streams: Streams): Promise<Exit> {
   const screen = new Screen(streams);
   try {
@@ -119,7 +119,7 @@ function addStart(program: Command, invocation: Invocation, ends: Ends): void {
     .action((options: SettingOptions) => ends(started(invocation, configOptions(options))));
 }
 
-/** The parts of a node are loaded only for this: the other commands begin at once. */
+/** Imports the node's modules lazily, so that other commands start quickly. */
 async function started(invocation: Invocation, options: ConfigOptions): Promise<Exit> {
   const { start } = await import('./node/start.ts');
   return start(invocation, options);
@@ -150,7 +150,7 @@ function addConfig(program: Command, invocation: Invocation, ends: Ends): void {
     );
 }
 
-/** Values by commander's names for the flags, such as `p2pPort`. True: a switch without a word. */
+/** Flag values by commander's option name, such as `p2pPort`. A switch without a value is `true`. */
 type SettingOptions = Readonly<Record<string, string | true>> & { readonly config?: string };
 
 function withSettings(command: Command): Command {
@@ -165,7 +165,7 @@ function withSettings(command: Command): Command {
   return command;
 }
 
-/** `--peers a --peers b` is `--peers a,b`. */
+/** Joins the values of a repeated flag, so that `--peers a --peers b` equals `--peers a,b`. */
 function joined(text: string, before: string | undefined): string {
   return before === undefined ? text : `${before},${text}`;
 }
@@ -181,7 +181,7 @@ function wordFor(text: string | true): string {
   return text === true ? 'yes' : text;
 }
 
-/** `P2P_PORT` of `p2pPort`. */
+/** Converts an option name to a setting name, such as `p2pPort` to `P2P_PORT`. */
 function settingOf(option: string): string {
   return option.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
 }

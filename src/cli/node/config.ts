@@ -1,4 +1,7 @@
-/** `quorate config`: every setting with its value, where it was said, and what it is for. */
+/**
+ * Loads the configuration for the CLI, and implements `quorate config`, which lists every setting with its value,
+ * origin and description.
+ */
 import { type Config, type Loaded, loadConfig, type Origin } from '../../config/config.ts';
 import {
   flagOf,
@@ -18,13 +21,16 @@ import { readFile } from 'node:fs/promises';
 import type { Report } from '../terminal/report.ts';
 import { ownCommand } from '../terminal/this-command.ts';
 
-/** Flags by the names of their settings, and the file. */
+/** The path of the configuration file, and the flag values by setting name. */
 export interface ConfigOptions {
   readonly config?: string;
   readonly flags: Readonly<Partial<Record<SettingName, string>>>;
 }
 
-/** @throws CommandFault where the file cannot be read */
+/**
+ * Loads the configuration from the flags, the environment and the file.
+ * @throws CommandError if the file cannot be read.
+ */
 export async function configured(
   { env }: Invocation,
   { config, flags }: ConfigOptions,
@@ -55,7 +61,7 @@ async function bytesOf(path: string): Promise<Buffer> {
   }
 }
 
-/** All faults, each with what would have been right. */
+/** Formats all configuration errors, each with an example of a valid value. */
 export function faultLines(faults: readonly Fault[], { env }: Invocation): readonly string[] {
   const count =
     faults.length === 1 ? 'one setting is wrong' : `${faults.length} settings are wrong`;
@@ -87,7 +93,7 @@ interface Row {
   readonly value: string | null;
   readonly origin: Origin['kind'];
   readonly said_as: string;
-  /** False: whatever it says, the node does not go by it. */
+  /** False if the node ignores this setting. */
   readonly in_force: boolean;
   readonly comment: string;
 }
@@ -110,7 +116,7 @@ function tableOf({ screen }: Invocation, rows: readonly Row[]): readonly string[
   return columns([head, ...lines]);
 }
 
-/** A flag of the command line for each setting. */
+/** The command-line flag of each setting. */
 export const SETTING_FLAGS = SETTING_NAMES.map((name) => {
   const { comment, example, fallback, schema }: Setting<unknown> = SETTINGS[name];
   const otherwise = fallback === undefined ? '' : ` (default: ${fallback})`;

@@ -1,22 +1,22 @@
 /**
- * Where a node writes its log lines. A reader that is slow, gone or full never stops the node:
+ * The destination of a node's log lines. A slow reader, a closed pipe or a full disk never blocks the node.
  *
  * ```
- *  line ─▶ room in the stream? ── yes ─▶ written
+ *  line ─▶ room in the stream's buffer? ── yes ─▶ written
  *                 │ no
- *                 └─▶ left out and counted; the next line that finds room is preceded by the count
+ *                 └─▶ dropped and counted; the count is logged before the next line that fits
  * ```
  *
- * pino's own destination is not used: when the process exits, it tries again for ever to write to a closed pipe.
+ * pino's own destination is not used, because on exit it retries writes to a closed pipe forever.
  */
 import type { Writable } from 'node:stream';
 import type { DestinationStream } from 'pino';
 
-/** Bytes that may wait for a slow reader. */
+/** Maximum number of bytes buffered for a slow reader. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 export interface LogOutputOptions {
-  /** What a line looks like; by default as pino made it. */
+  /** Formats a line. By default, pino's output is written unchanged. */
   readonly form: (line: string) => string;
   readonly waitingBytesMax: number;
   readonly now: () => number;
@@ -60,5 +60,5 @@ export class LogOutput implements DestinationStream {
   }
 }
 
-/** As pino numbers its levels. */
+/** pino's numeric level for warnings. */
 const WARNING = 40;

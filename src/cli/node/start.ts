@@ -1,11 +1,11 @@
 /**
- * `quorate start`: one node in this process, until a signal or a fault ends it.
+ * `quorate start` runs one node in this process, until a signal or a fatal error ends it. The numbers are exit codes.
  *
  * ```
  *  configuration ─▶ starting ─▶ serving ── SIGTERM, SIGINT ──▶ stopping ─▶ 0
- *        │ 78          │ 74, 78     └───── fault ────────────▶ 70, 74
+ *        │ 78          │ 74, 78     └───── error ────────────▶ 70, 74
  *                      ▲                       │
- *                      └── its store is no good any more, and others can do without it: once
+ *                      └───────────────────────┘ one restart, if the store is damaged and the cluster can do without it
  * ```
  */
 import { type Logger, pino } from 'pino';
@@ -51,7 +51,7 @@ export async function start(invocation: Invocation, options: ConfigOptions): Pro
   }
 }
 
-/** Readable lines on a terminal, JSON everywhere else. */
+/** Creates a logger that pretty-prints on a terminal and writes JSON otherwise. */
 function loggerFor(screen: Screen, { logLevel: level, nodeId }: Config): Logger {
   const form = screen.isTerminal
     ? { form: prettyFactory({ ignore: 'pid,hostname,node_id', colorize: screen.hasColours }) }
@@ -67,8 +67,8 @@ interface Living {
 }
 
 /**
- * A node that finds its store damaged leaves a marker, and starts once more without that store. Only once: if it happens
- * again, the cause is another one, such as the build, and people have to look at it.
+ * Runs the node, and restarts it once without its store if it exits with a damage marker. A second failure has another
+ * cause, such as the build, and needs an operator.
  */
 async function lives(living: Living): Promise<NodeEnd> {
   const end = await life(living);
@@ -103,10 +103,13 @@ const OF_LOG: Readonly<Record<FaultCode, Exit>> = {
   io: EXIT.disk,
 };
 
-/** A signal that came while the node was starting stops it now. A stop that fails leaves nobody who says how it ended. */
+/**
+ * Waits for the node to end, and stops it on a signal, including one received during startup. If stopping fails,
+ * returns that error, because `node.ended` may then never settle.
+ */
 async function endOf(node: Node, { heard, wasHeard }: Signalled): Promise<NodeEnd> {
   try {
-    // Nothing that waits for the signal may hold on to the node: another life may follow.
+    // A callback on the signal promise must not retain the node, because a restart may replace the node.
     await Promise.race([node.ended, heard]);
     if (wasHeard()) await node.stop();
     return await node.ended;
@@ -115,13 +118,16 @@ async function endOf(node: Node, { heard, wasHeard }: Signalled): Promise<NodeEn
   }
 }
 
-/** A fault after which the node could not go on. */
+/** Wraps a fatal error of a running node in a CommandError. */
 function endedBy(fault: Error): CommandFault {
   const exit = fault instanceof LogFault ? OF_LOG[fault.code] : EXIT.internal;
   return new CommandFault(exit, `the node ended: ${fault.message}`);
 }
 
-/** Why the node did not start: the address, the directory, or a bug. */
+/**
+ * Converts a startup error to a CommandError whose exit code reflects the cause: the configuration, the data directory
+ * or a bug.
+ */
 function refusedStart(error: unknown, config: Config): CommandFault {
   const { syscall, message } = error as NodeJS.ErrnoException;
   if (error instanceof TlsFault) return new CommandFault(EXIT.configuration, message);
@@ -141,12 +147,12 @@ function otherFault(error: Error, config: Config): CommandFault {
   return new CommandFault(EXIT.internal, `the node did not start: ${error.message}`);
 }
 
-/** An error of the log, or of the operating system about a file. */
+/** Reports whether the error comes from the log or from a file system call. */
 function isOfDirectory(error: unknown): boolean {
   return error instanceof LogFault || (error instanceof Error && 'syscall' in error);
 }
 
-/** Errors of the operating system about an address to listen on. */
+/** Messages for the error codes of `listen`. */
 const LISTENING: Readonly<Record<string, string>> = {
   EADDRINUSE: 'is taken by another process',
   EACCES: 'needs rights this user does not have',
@@ -174,7 +180,10 @@ function refusedByLog(fault: LogFault, { dataDir }: Config): CommandFault {
   return new CommandFault(OF_LOG[fault.code], `${dataDir}: ${fault.message}`);
 }
 
-/** Asked before the directory is touched: LevelDB rotates its info log even when the directory is locked. */
+/**
+ * Throws if a running node uses the directory. Must run before the store is opened, because LevelDB rotates its info
+ * log even if the directory is locked.
+ */
 async function assertUnserved(dataDir: string): Promise<void> {
   const node = await readNodeFile(dataDir);
   if (node === undefined || !(await isLiving(node))) return;
@@ -184,19 +193,22 @@ async function assertUnserved(dataDir: string): Promise<void> {
   );
 }
 
-/** In a cluster these settings are not in force: all nodes must decide by the same limits. */
+/** Warns that a cluster ignores the queue limit settings, because all nodes must decide with the same limits. */
 function warnOfQueueLimits({ cluster, workQueue }: Config, logger: Logger): void {
   if (cluster === undefined || workQueue === undefined) return;
   logger.warn({ ...workQueue, set_them_by: SET_QUEUE_LIMITS }, 'work_queue_limits_not_in_force');
 }
 
-/** One warning for all of them. */
+/** Logs one warning that lists all environment flags that have no effect. */
 function warnOfUnreadFlags({ env }: Invocation, logger: Logger): void {
   const flags = unreadFlags(env);
   if (flags !== undefined) logger.warn({ ...flags, see: 'quorate config' }, 'flags_without_effect');
 }
 
-/** A node whose env file is read by systemd or a shell has the secret without them, and would be refused. */
+/**
+ * Warns if the cluster secret contains quotes or a comment. systemd and shells strip them from an env file, so nodes
+ * started that way would have a different secret and be rejected.
+ */
 function warnOfQuotedSecret({ cluster }: Config, logger: Logger): void {
   const secret = cluster?.secret;
   if (secret === undefined || envValue(secret) === secret) return;
@@ -213,8 +225,9 @@ interface Signalled {
 }
 
 /**
- * The first signal stops in order. Supervisors may repeat SIGTERM; a Ctrl-C after it ends at once. Listened for before
- * there is a node: the first process of a container is not told of signals that it does not listen for.
+ * Listens for SIGTERM and SIGINT. The first signal starts a graceful shutdown. After that, SIGTERM is tolerated because
+ * supervisors may repeat it, and Ctrl-C ends the process immediately. Call this before starting the node, because PID 1
+ * of a container receives only signals that it has a handler for.
  */
 function listenForSignal(logger: Logger): Signalled {
   let hear = (): void => undefined;

@@ -1,4 +1,4 @@
-/** `quorate token new`: draws a token, and prints the entry by which a node accepts it. */
+/** `quorate token new` generates an access token, and prints the entry to add to a node's token file. */
 import { randomBytes } from 'node:crypto';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { ROLES } from '../../api/access/roles.ts';
@@ -9,7 +9,7 @@ import { type Ends, examples, outputOption, type Reporting, shown } from '../ter
 import type { Invocation } from '../terminal/screen.ts';
 import type { Report } from '../terminal/report.ts';
 
-/** Tells people, and programs that look for secrets in the wrong places, what it is. */
+/** Makes tokens recognizable to users and to secret scanners. */
 const PREFIX = 'quorate_';
 const TOKEN_BYTES = 32;
 

@@ -1,46 +1,48 @@
 /**
- * How far the heap of a node may grow between two collections of all of it.
+ * Limits how much a node's heap may grow between full garbage collections.
  *
  * ```
- *  left to itself   lives 70 MB ──▶ collected at 200–300 MB     V8 trades memory for time, up to fourfold
- *  here             lives 70 MB ──▶ may grow to 118 MB          by ROOM_BYTES
- *                   lives 150 MB ─▶ may grow to 210 MB          by GROWTH_PERCENT
- *                   lives 250 MB ─▶ may grow to 500 MB          by LARGE_GROWTH_PERCENT
+ *  V8's default    70 MB live ──▶ collected at 200–300 MB     V8 trades memory for time, up to fourfold
+ *  with the limit  70 MB live ──▶ may grow to 118 MB          by ROOM_BYTES
+ *                  150 MB live ─▶ may grow to 210 MB          by GROWTH_PERCENT
+ *                  250 MB live ─▶ may grow to 500 MB          by LARGE_GROWTH_PERCENT
  * ```
  *
- * What is young comes on top of it.
+ * These figures exclude the young generation.
  *
- * What a node keeps is mostly text of items that are over, which costs the collector little to pass by: so
- * where much lives, the memory is worth more than the few percent of time that collecting oftener costs.
- * Where little lives it is the other way round: a bound in percent alone would collect a small heap all the
- * time, on threads that the node's callers need: 40 percent of 30 MB were five times as many collections, and
- * a quarter of the CPU of a command over HTTP.
+ * Most of a node's live heap is the text of finished items, which is cheap to mark. For a medium heap, the memory saved
+ * is therefore worth the few percent of CPU that more frequent collections cost. Growing by 40% instead of up to
+ * fourfold costs less than 10% more CPU and saves a third of the memory.
  *
- * A heap is large only where much waits, and rows in use take long to mark. With 400 000 waiting items and 40 percent, busy nodes
- * collected as often as every six seconds, and spent 5 to 15 percent of their CPU on it. So a large heap may double.
+ * A small heap gets a fixed allowance, because a percentage alone would trigger constant collections on threads that
+ * the node's clients need. With a 30 MB heap, a limit of 40% caused five times as many collections, which took a
+ * quarter of the CPU time of an HTTP command.
  *
- * And nothing is born old, which V8 calls pretenuring: it makes what comes from one place in the code among the old at
- * once, where much of what came from there has lived long. In some runs it took the promises of answers for such: they
- * live for a millisecond, and the heap of a leader at full load was collected every second instead of every 1.3.
+ * A large heap may double. The heap is large only if many items are waiting, and their rows are slow to mark. With 400
+ * 000 waiting items and a limit of 40%, busy nodes collected as often as every six seconds, and spent 5 to 15% of their
+ * CPU time on it.
  *
- * Growing by 40 % instead of up to fourfold costs less than a tenth more CPU and saves a third of the memory. Compacting the
- * heap at every collection made pauses five times as long.
+ * Pretenuring is disabled. With pretenuring, V8 allocates directly in the old generation at sites whose objects have
+ * tended to survive. In some runs it did so for response promises, which live for a millisecond, and a leader at full
+ * load ran a full collection every second instead of every 1.3 seconds.
+ *
+ * Compaction is not forced at every collection, because that made pauses five times as long.
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 const MIB = 1024 * 1024;
-/** A heap may always grow by as much as this, */
+/** The minimum growth allowance in bytes. */
 const ROOM_BYTES = 48 * MIB;
-/** and by this part of what lives. Below 40 hardly any memory is won any more. */
+/** The growth allowance as a percentage of the live heap. Values below 40 save hardly any more memory. */
 const GROWTH_PERCENT = 40;
-/** Beyond `LARGE_BYTES` the part rises by one percent for each MiB, up to this. */
+/** The percentage for large heaps. Above `LARGE_BYTES`, the percentage rises by one point per MiB, up to this value. */
 const LARGE_GROWTH_PERCENT = 100;
 const LARGE_BYTES = 160 * MIB;
-/** No collection at all for too long would leave the first one too much to do. */
+/** Upper bound on the percentage. Postponing collection for too long would leave too much work for the first one. */
 const GROWTH_PERCENT_MAX = 400;
 
-/** By how many percent of what lives the heap may grow. */
+/** Returns the allowed heap growth as a percentage of the live heap. */
 export function growthPercent(livingBytes: number): number {
   const room = Math.round((100 * ROOM_BYTES) / livingBytes);
   const beyond = Math.max(0, Math.round((livingBytes - LARGE_BYTES) / MIB));
@@ -48,7 +50,7 @@ export function growthPercent(livingBytes: number): number {
   return Math.min(Math.max(room, part), GROWTH_PERCENT_MAX);
 }
 
-/** For the rest of this process: looked at again after every collection of the whole heap. */
+/** Limits heap growth for the rest of the process. The limit is recomputed after every full collection. */
 export function boundHeapGrowth(): void {
   setFlagsFromString('--no-allocation-site-pretenuring');
   bound();

@@ -14,7 +14,7 @@ interface Welcome {
   readonly invocation: Invocation;
 }
 
-/** Prints to stderr, because stdout carries the log. Resolves when the node is ready or stops. */
+/** Prints the welcome text to stderr, because stdout carries the log. Resolves when the node is ready or stops. */
 export async function welcome({ invocation, config, logger }: Welcome, node: Node): Promise<void> {
   const { screen, env } = invocation;
   const { url, nodeId } = node;
@@ -30,7 +30,7 @@ export async function welcome({ invocation, config, logger }: Welcome, node: Nod
     screen.tell(line);
 }
 
-/** Reports each change of the reason. @returns false if the node stops first */
+/** Polls until the node is ready, and reports each new reason why it is not. Returns false if the node stops first. */
 async function waitUntilReady(node: Node, report: (reason: string) => void): Promise<boolean> {
   let reported = '';
   for (let reason = await node.unreadiness(); !node.isStopping; reason = await node.unreadiness()) {

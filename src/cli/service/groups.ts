@@ -1,4 +1,4 @@
-/** The family `quorate groups …`: logs of their own for jobs and gates. */
+/** `quorate groups …` creates, seals, destroys and lists groups, which are separate logs for jobs and gates. */
 import { type Command, InvalidArgumentError } from 'commander';
 import type { GroupSummary } from '../../client/client.ts';
 import { names } from '../terminal/arguments.ts';

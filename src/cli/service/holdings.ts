@@ -1,4 +1,4 @@
-/** The families `quorate queues …`, `quorate locks …` and the command `quorate assignments`. */
+/** Implements `quorate queues …`, `quorate locks …` and `quorate assignments`. */
 import { type Command, Option } from 'commander';
 import type { Assignment, Lock, Queue } from '../../client/client.ts';
 import { seconds, wholeNumber } from '../terminal/arguments.ts';

@@ -1,4 +1,4 @@
-/** The family `quorate jobs …`: jobs across datacenters, who leads them, and who manages them where. */
+/** `quorate jobs …` manages jobs across datacenters, including their leaders and their manager in each datacenter. */
 import { type Command, Option } from 'commander';
 import type { DcManager, Job } from '../../client/client.ts';
 import { jsonObject, type JsonObject, names, wholeNumber } from '../terminal/arguments.ts';
@@ -11,7 +11,7 @@ import { acts, type Service, type Surroundings } from '../terminal/connection.ts
 import { factLines, listCall, listed, type Listing, lists } from '../terminal/listing.ts';
 import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
 
-/** As the service names them. */
+/** The job statuses of the API. */
 const STATUSES = [
   'submitted',
   'queued',
@@ -97,7 +97,7 @@ function tokenIn({ gateToken }: Fenced): { readonly token?: number } {
   return gateToken === undefined ? {} : { token: gateToken };
 }
 
-/** Who claims, and in whose place. */
+/** Adds the options that identify the claimer and the holder to replace. */
 function claims(command: Command, who: string): Command {
   return writes(command)
     .requiredOption('--as <name>', `name of the ${who}`)
@@ -154,7 +154,7 @@ function listJobs(service: Service, options: JobListing): Promise<Report> {
   );
 }
 
-/** `east: manager-1, west: -`: the datacenters of a job, with who manages it there. */
+/** Formats a job's datacenters with their managers, such as `east: manager-1, west: -`. */
 function datacentersOf({ target_dcs, dc_managers }: Job): string {
   const managers = new Map(dc_managers.map(({ dc_id, manager_id }) => [dc_id, manager_id]));
   const all = new Set([...target_dcs, ...managers.keys()]);
@@ -193,7 +193,7 @@ function factsOf(job: Job, now: number): readonly Line[] {
   ];
 }
 
-/** `failed, decided by west`; nothing while it is open. */
+/** Formats a job's result, such as `failed, decided by west`. Returns undefined if the job has no result yet. */
 function resultOf({ aggregate: { status, decided_by } }: Job): string | undefined {
   return status === null ? undefined : `${status}, decided by ${decided_by}`;
 }

@@ -1,4 +1,4 @@
-/** The family `quorate nodes …`: the machines of the fleet, what happened to them, and taking them out of service. */
+/** `quorate nodes …` lists the fleet's machines, shows their history, and drains them. */
 import { type Command, Option } from 'commander';
 import type { FleetNode, ListedNode, NodeEvent } from '../../client/client.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
@@ -12,7 +12,7 @@ import { factLines, listCall, listed, type Listing, lists } from '../terminal/li
 import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
 
 const MIB = 2 ** 20;
-/** As the service names them. */
+/** The node states of the API. */
 const STATES = ['alive', 'suspect', 'dead', 'left'] as const;
 
 export function addNodeCommands(program: Command, invocation: Invocation, ends: Ends): void {
@@ -71,13 +71,13 @@ function listNodes(service: Service, options: NodeListing): Promise<Report> {
   });
 }
 
-/** What its last heartbeat said, which only the leader knows. */
+/** Formats the CPU and memory load from the last heartbeat. Only the leader has these figures. */
 function loadOf({ load }: ListedNode): readonly [cpu: string, memory: string] {
   if (load === null) return ['-', '-'];
   return [`${Math.round(load.cpu_percent)}%`, `${Math.round(load.memory_percent)}%`];
 }
 
-/** Whether it gets new work, and why not. */
+/** Formats whether the node accepts new work and, if not, the reasons. */
 function workWords({ can_accept_jobs, is_drained, level }: FleetNode): string {
   if (can_accept_jobs) return 'yes';
   const reasons = [is_drained ? 'drained' : '', level === 'normal' ? '' : level];

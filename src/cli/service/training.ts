@@ -1,4 +1,7 @@
-/** The family `quorate training …`: games and ratings of configurations, and why a run is or is not triggered. */
+/**
+ * `quorate training …` reports games and ratings for training configurations, and shows why a run is or is not
+ * triggered.
+ */
 import { type Command, InvalidArgumentError } from 'commander';
 import type { Training, TrainingReport } from '../../client/training-calls.ts';
 import { type JsonObject, jsonObject, wholeNumber } from '../terminal/arguments.ts';
@@ -149,7 +152,7 @@ type Configuring = Writing &
   Requiring & { readonly queue?: string; readonly parameters?: JsonObject };
 
 async function configure(service: Service, options: Configuring, config: string): Promise<Report> {
-  // It was parsed from JSON.
+  // The cast is safe because the value was parsed from JSON.
   const parameters = options.parameters as Training['parameters'] | undefined;
   const setup = { queue: options.queue, parameters, requires: requirementsOf(options) };
   const data = await service.client.training.configure(config, setup, writeCall(service, options));

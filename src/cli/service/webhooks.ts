@@ -1,4 +1,7 @@
-/** The family `quorate webhooks …`. Secrets come from files: other users of a machine can read arguments. */
+/**
+ * Implements `quorate webhooks …`. Secrets are read from files, because other users of the machine can see command-line
+ * arguments.
+ */
 import { readFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Webhook, WebhookSetup } from '../../client/webhook-calls.ts';
@@ -158,7 +161,9 @@ async function put(
   return written(data, `${id} is set; \`quorate webhooks test ${id}\` sends it an event`);
 }
 
-/** The fault leaves the name of the file out: somebody may have given the secret in its place. */
+/**
+ * Reads a UTF-8 file. Error messages omit the file name, because the user may have passed the secret itself by mistake.
+ */
 function textIn(file: string, what: string): string {
   const bytes = bytesIn(path.safeParse(file).data ?? file, what);
   if (misreadLine(bytes) === undefined) return textOf(bytes).trim();

@@ -1,4 +1,4 @@
-/** Declares the family `quorate work …`. */
+/** Declares `quorate work …`. */
 import { type Command, Option } from 'commander';
 import {
   cpus,
@@ -26,7 +26,7 @@ import {
 } from './work.ts';
 import { writes } from '../terminal/writing.ts';
 
-/** As the service names them. */
+/** The item statuses of the API. */
 export const STATUSES = [
   'scheduled',
   'pending',
@@ -45,7 +45,7 @@ export function addWorkCommands(program: Command, invocation: Invocation, ends: 
   for (const declare of [add, claim, finish, list, operate]) declare(work, surroundings);
 }
 
-/** The resources of a machine: needed by an item, or free at a claimer. */
+/** Adds the resource options, which describe either an item's requirements or a claimer's free resources. */
 export function sized(command: Command): Command {
   return command
     .option('--gpu <model>', 'GPUs, like H100 or 8xH100', gpus)

@@ -1,4 +1,4 @@
-/** What the commands `quorate work …` do. */
+/** Implements the `quorate work …` commands. */
 import type { ClaimedWork, NewWork, WorkItem } from '../../client/client.ts';
 import type { JsonObject } from '../terminal/arguments.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
@@ -37,7 +37,7 @@ export async function addWork(service: Service, adding: Adding, id?: string): Pr
   return written(data, `${data.work_id} is ${factText(data, 'status') ?? 'added'}`);
 }
 
-/** What was not given is left to the service. */
+/** Builds the item to add. Omitted options get the service's defaults. */
 function itemOf(adding: Adding, work_id: string | undefined): NewWork {
   const { type, queue, priority, config, after, notBefore, attempts, timeout } = adding;
   return {
@@ -111,12 +111,15 @@ function filterOf({ queue, type, max, gpu, capabilities, ...resources }: Claimin
   };
 }
 
-/** Where neither was given, only work that needs neither is offered. */
+/**
+ * Returns the claimer's free CPU and memory, or undefined if neither is given. In that case, the service offers only
+ * items that require neither.
+ */
 function freeOf({ cpus = 0, memory = 0 }: Requiring) {
   return cpus + memory === 0 ? undefined : { cpu_milli: cpus, memory_mib: memory };
 }
 
-/** Without work, a script sees exit code 1. */
+/** Builds the report of a claim. The exit code is 1 if no item was claimed. */
 function claimReport({ screen, now }: Service, claimed: readonly ClaimedWork[]): Report {
   const none = 'there is no work for this claim';
   const titles = ['WORK', 'FENCING TOKEN', 'TYPE', 'ATTEMPT', 'LEASE ENDS'];
@@ -262,7 +265,7 @@ function factsOf(item: WorkItem, now: number): readonly Fact[] {
   ];
 }
 
-/** Items without a time-out have 0. */
+/** Formats the item's timeout. A value of 0 means no timeout. */
 function limitWords({ timeout_seconds: limit }: WorkItem): string {
   return limit === 0 ? '' : `, each up to ${duration(limit * 1000)}`;
 }

@@ -1,4 +1,7 @@
-/** Reads the values of options and arguments as people write them. What is wrong is told with an example. */
+/**
+ * Parsers for the values of options and arguments, including JSON values. Error messages include an example of valid
+ * input.
+ */
 import { InvalidArgumentError } from 'commander';
 import { z } from 'zod';
 import { isParent, readJson } from '../../base/json.ts';
@@ -6,7 +9,10 @@ import { isBare, parseDuration, parseList, parseSize } from '../../base/quantiti
 import { unquoted } from '../../config/env-value.ts';
 import { inexactNumbers, misreadIn } from '../../api/validation/lossy-input.ts';
 
-/** @param wanted reads on after "write" */
+/**
+ * Creates a parser that throws if `read` returns undefined.
+ * @param wanted describes valid input, and follows the word "write" in the error message
+ */
 function argument<Value>(
   wanted: string,
   read: (text: string) => Value | undefined,
@@ -18,7 +24,7 @@ function argument<Value>(
   };
 }
 
-/** Reads an option as a node reads a setting. */
+/** Creates a parser from a setting's schema, so that the option accepts the same values as the setting. */
 export function like<Value>(schema: z.ZodType<Value>): (text: string) => Value {
   return (text) => {
     const read = schema.safeParse(text);
@@ -46,22 +52,24 @@ export const seconds = argument('a duration of whole seconds, like 90s, 5m or 1h
   return Number.isSafeInteger(count) ? count : undefined;
 });
 
-/** In seconds. A timer fires at once if it is set to more than 24.8 days. */
+/**
+ * Parses a duration into seconds. The limit is 24 days, because a timer set to more than 24.8 days fires immediately.
+ */
 export const pause = argument('a duration like 500ms, 15s or 1h30m, up to 24d', (text) =>
   within(Number(parseDuration(text)) / 1000, 0, 24 * 86_400),
 );
 
 const MIB = 2 ** 20;
 
-/** In MiB. */
+/** Parses a memory size into MiB. */
 export const memory = argument('a size like 512MiB or 64GiB', (text) => {
-  // Slurm counts a bare number in MiB, and people mean GiB.
+  // A small number without a unit is ambiguous. Slurm reads it as MiB, and users often mean GiB.
   if (isBare(text) && within(Number(text), Number.MIN_VALUE, MIB - 1) !== undefined)
     throw new InvalidArgumentError(`It counts bytes; write ${text}MiB or ${text}GiB.`);
   return within(Math.ceil(Number(parseSize(text)) / MIB), 0, Number.MAX_SAFE_INTEGER);
 });
 
-/** In thousandths of a CPU, which Kubernetes writes as `500m`. */
+/** Parses a CPU count into thousandths of a CPU. Also accepts the Kubernetes notation, such as `500m`. */
 export const cpus = argument('a number of CPUs like 4, 0.5 or 500m', (text) => {
   const thousandths = /^\d+m$/.test(text) ? Number.parseInt(text, 10) : thousandthsIn(text);
   return Number.isSafeInteger(thousandths) ? thousandths : undefined;
@@ -93,14 +101,17 @@ interface Gpus {
 
 export const gpus = argument('one GPU model with their number, like 8xH100', readGpus);
 
-/** The first form that matches counts. Models have digits and X in their names, too: `RTX 4090`, `7900XTX`, `MI300X`. */
+/**
+ * The accepted GPU notations. The first match wins. Model names can also contain digits and X, as in `RTX 4090`,
+ * `7900XTX` and `MI300X`.
+ */
 const GPU_FORMS = [
   // 8xH100, 8 x H100, 8*H100
   /^(?<count>\d{1,3})\s*[x×*]\s*(?<model>.*)$/i,
   /^(?<count>\d+)\s*[x×*]\s*(?!tx?$)(?<model>.*)$/,
   // 8 H100, and 8 without a model
   /^(?<count>\d{1,2})(?:\s+|$)(?<model>.*)$/,
-  // H100:8 as for Slurm, H100x8
+  // H100:8 (Slurm notation), H100x8
   /^(?<model>.*?)\s*(?:[:×*]|(?<=[\d\sX])x)\s*(?<count>\d{1,3})$/,
   /^(?<model>.*)$/,
 ];
@@ -111,9 +122,10 @@ function readGpus(text: string): Gpus | undefined {
   return /^[^,|]+$/.test(model) ? { model, count: Number(count) } : undefined;
 }
 
-/* JSON that the command passes on. The node cannot refuse a number that has lost its digits here already. */
-
-/** @returns why the text is no JSON, or what parsing it would change; undefined where it is read exactly */
+/**
+ * Returns an error message if the text is not JSON or if parsing would alter a value, and undefined otherwise. The CLI
+ * must check this itself, because the node cannot reject a number that has already lost digits here.
+ */
 export function faultOfJson(text: string): string | undefined {
   const read = readJson(text);
   if (read.kind === 'malformed') return read.detail;

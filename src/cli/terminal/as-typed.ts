@@ -1,25 +1,30 @@
 /**
- * Rules for the values of all options and arguments, so that no command can forget one. The placeholder in a declaration,
- * such as `<file>` or `<names>`, says which rules apply.
+ * Applies common validation to the values of all options and arguments, so that no command can omit it. The placeholder
+ * in a declaration, such as `<file>` or `<names>`, selects the rules.
  */
 import { type Command, InvalidArgumentError, type Option } from 'commander';
 import { path } from '../../config/values.ts';
 import { like } from './arguments.ts';
 
-/** Settings are checked together, and tokens must not be printed. */
+/**
+ * Options exempt from these rules. Settings are validated together later, and tokens must not appear in error messages.
+ */
 const CHECKED_LATER = /<value>|<token>|^--config <file>/;
-/** Text for people is often cut out of the output of a program. */
+/** Free text is not validated, because it is often an excerpt of another program's output. */
 const FREE_TEXT = /<text>/;
-/** An empty list removes all learners. */
+/** Options that may be empty. An empty `--learners` removes all learners. */
 const MAY_BE_EMPTY = /^--learners /;
 const PATH = /<(?:file|directory)>/;
-/** A later `--url` overrides the one of an alias or a script. */
+/**
+ * List options, whose repeated values accumulate. `--url` is excluded, so that a later `--url` overrides one from an
+ * alias or a script.
+ */
 const LIST = /^(?!--url ).*<(?:names|types|work-ids|addresses|list)>/;
 
-/** Applies the rules to this command and all below it. */
+/** Applies the rules to a command and all its subcommands. */
 export function takeAsTyped({ options, registeredArguments, commands }: Command): void {
   for (const option of options.filter(isChecked)) option.argParser(parserOf(option));
-  // The words of a worker's command belong to that command.
+  // Skip variadic arguments, which are passed unchanged to the worker's command.
   for (const argument of registeredArguments.filter(({ variadic }) => !variadic)) {
     const read = readerOf(`<${argument.name()}>`, argument);
     argument.argParser((text) => read(text));
@@ -31,7 +36,9 @@ function isChecked({ required, flags }: Option): boolean {
   return required && !CHECKED_LATER.test(flags) && !FREE_TEXT.test(flags);
 }
 
-/** `--after a --after b` is `--after a,b`. */
+/**
+ * Returns the parser for an option. Repeated list options accumulate, so `--after a --after b` equals `--after a,b`.
+ */
 function parserOf(option: Option): (text: string) => unknown {
   const read = readerOf(option.flags, option);
   if (!LIST.test(option.flags)) return read;
@@ -61,7 +68,7 @@ function readerOf(form: string, { argChoices, parseArg }: Declared): (text: stri
 function checkText(text: string): void {
   if (text.trim() === '')
     throw new InvalidArgumentError('It is empty; give a value. Is a shell variable not set?');
-  // Node decodes arguments as UTF-8, and puts this character in place of other bytes.
+  // Node.js decodes arguments as UTF-8, and replaces invalid bytes with U+FFFD.
   if (text.includes('\uFFFD'))
     throw new InvalidArgumentError('It is not UTF-8; convert it, for example with iconv.');
 }

@@ -1,9 +1,9 @@
 /**
- * The service as a command uses it: the client, with failures told as one line and an exit code.
+ * Connects a command to the service, and converts client errors to a message and an exit code.
  *
- * The client repeats a request until there is an answer. That is right while a leader is elected, but nobody wants to
- * wait where no node runs at all: the command ends as soon as every address has refused the connection. Once a request
- * may have been sent, the client decides, since only it can tell whether a command may have been applied.
+ * The client retries a request until it gets a response. That is useful during an election, but not if no node is
+ * running, so a command fails as soon as every address has refused the connection. Once a request may have been sent,
+ * retries are left to the client, because only the client tracks whether a command may have been applied.
  */
 import type { Command } from 'commander';
 import { type CallOptions, type Client, connect, QuorateError } from '../../client/client.ts';
@@ -17,17 +17,17 @@ import { readAddress, readToken, unreachable } from './node-address.ts';
 import { refusedBy } from './refusal.ts';
 import type { Report } from './report.ts';
 
-/** Long enough for an election. */
+/** The timeout of a call, including retries. It is long enough for an election. */
 const TIMEOUT_MS: Milliseconds = 15_000;
-/** How long one node may take to answer. A long log is asked for in parts. */
+/** The timeout of a single request to one node. Long logs are fetched in several requests. */
 const ANSWER_MS_MAX: Milliseconds = 30_000;
 
 export interface Service {
   readonly client: Client;
-  /** Belongs to every call: it ends the call where no node can be reached. */
+  /** Options to pass to every call. Their signal aborts the call if no node is reachable. */
   readonly call: CallOptions;
   readonly screen: Screen;
-  /** When the command was given. */
+  /** The start time of the command, in ms since the epoch. */
   readonly now: number;
 }
 
@@ -37,8 +37,8 @@ export interface Surroundings {
 }
 
 /**
- * Says what a declared command does with the service: `act` gets the options and the arguments of the command. Adds
- * the options that choose the service and the form of the output.
+ * Sets `act` as the command's action. `act` receives the service connection, the options and the arguments. Also adds
+ * the connection options and the output format option.
  */
 export function acts<Options, Words extends readonly unknown[] = []>(
   command: Command,
@@ -47,14 +47,14 @@ export function acts<Options, Words extends readonly unknown[] = []>(
 ): Command {
   return asksNode(command, invocation).action(() => {
     const options = command.opts<Options & Asking & Reporting>();
-    // Commander has read them as the declaration says.
+    // The cast is safe because commander has parsed the arguments as declared.
     const words = command.processedArgs as unknown as Words;
     const report = askService(invocation, options, (service) => act(service, options, ...words));
     return ends(shown(invocation, options, report));
   });
 }
 
-/** As `askService`, but one node is asked, and its first answer counts: repetitions would hide what it says. */
+/** Like `withService`, but without retries, which would hide the first response of the node. */
 export function askNode<Result>(
   invocation: Invocation,
   asking: Asking,
@@ -65,7 +65,10 @@ export function askNode<Result>(
   );
 }
 
-/** @throws CommandFault for whatever goes wrong between here and the service */
+/**
+ * Connects to the service and runs `work`.
+ * @throws CommandError if a request fails or is rejected.
+ */
 export async function askService<Result>(
   { screen }: Invocation,
   asking: Asking,
@@ -85,7 +88,7 @@ class Connection implements Pick<Service, 'client' | 'call'> {
   readonly call: CallOptions;
   readonly #count: number;
   readonly #gone = new AbortController();
-  /** Addresses that took no connection, with the reason. */
+  /** The addresses that refused the connection, each with the reason. */
   readonly #refused = new Map<string, string>();
   #sent: unknown;
   #wasConnected = false;
@@ -102,7 +105,8 @@ class Connection implements Pick<Service, 'client' | 'call'> {
     const { code, detail, problem } = error;
     if (!isKnown(code))
       return new CommandFault(hasAnswered(error) ? EXIT.finding : EXIT.unreachable, detail);
-    // A problem has these members; older nodes and the client may leave the status out.
+    // The cast is safe because `problem` has these fields. `PROBLEMS` supplies the status if an older node or the
+    // client omits it.
     const refusal = { ...PROBLEMS[code], ...(problem as Partial<Problem>), code, detail };
     return refusedBy(refusal, this.#sent);
   }
@@ -127,7 +131,7 @@ class Connection implements Pick<Service, 'client' | 'call'> {
   }
 }
 
-/** Something is there, though it is no node. */
+/** Reports whether a server responded with a status below 500, even though it is not a Quorate node. */
 function hasAnswered({ status = 500 }: QuorateError): boolean {
   return status < 500;
 }

@@ -1,4 +1,4 @@
-/** What the commands have in common when they are declared: the form of their output, their examples. */
+/** Helpers for declaring commands: connection options, output format and examples. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseList } from '../../base/quantities.ts';
 import { envValue, unquoted } from '../../config/env-value.ts';
@@ -6,19 +6,19 @@ import type { Exit } from './exit.ts';
 import type { Invocation } from './screen.ts';
 import { type Format, FORMATS, type Report, show } from './report.ts';
 
-/** Takes how a command ends. */
+/** A callback that receives a command's exit code. */
 export type Ends = (exit: Promise<Exit>) => Promise<void>;
 
 const URL_DEFAULT = 'http://127.0.0.1:8770';
 
-/** Which running nodes are asked, and as whom. */
+/** The nodes to connect to, and the access token. */
 export interface Asking {
-  /** The next one is asked where one cannot be reached. */
+  /** Node addresses. If one is unreachable, the next is tried. */
   readonly url: readonly string[];
   readonly token?: string;
 }
 
-/** Adds the options of `Asking`, and how the result is printed. */
+/** Adds `--url`, `--token` and `--output` to a command. */
 export function asksNode(command: Command, invocation: Invocation): Command {
   return command
     .addOption(urlOption(invocation))
@@ -35,7 +35,7 @@ export function urlOption({ env }: Invocation): Option {
     .default(addressesIn(env) ?? [URL_DEFAULT], URL_DEFAULT);
 }
 
-/** `QUORATE_URL`, unless it is empty. */
+/** Returns the addresses in `QUORATE_URL`, or undefined if it is unset or empty. */
 export function addressesIn({
   QUORATE_URL = '',
 }: NodeJS.ProcessEnv): readonly string[] | undefined {
@@ -74,7 +74,7 @@ export async function shown(
   return show(screen, await report, output);
 }
 
-/** The end of a help text. */
+/** Formats the examples section at the end of a help text. */
 export function examples(...lines: readonly string[]): string {
   return ['', 'Examples:', ...lines.map((line) => `  ${line}`)].join('\n');
 }

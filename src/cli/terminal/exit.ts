@@ -1,18 +1,18 @@
 /**
- * How the command ends, for scripts, and which fault ends it how. A fault a person can do something about
- * is one line that says what; only a bug of ours shows where in the code it happened.
+ * Defines the exit codes, and maps errors to them. An error that the user can fix is printed as a short message. Only
+ * internal errors are printed with a stack trace.
  */
 import { type FaultCode, LogFault } from '../../log/format/fault.ts';
 
 export const EXIT = {
   fine: 0,
-  /** Something was found: a difference, a loop in error. */
+  /** A request was rejected, or a check found a problem, such as a difference or a failing loop. */
   finding: 1,
   usage: 2,
   unreachable: 3,
-  /** Bytes are not what was written. */
+  /** Stored data is damaged. */
   corrupt: 4,
-  /** As in sysexits.h: a fault of ours, of the disk, of the configuration. */
+  /** The remaining codes follow sysexits.h. */
   internal: 70,
   disk: 74,
   configuration: 78,
@@ -20,7 +20,7 @@ export const EXIT = {
 
 export type Exit = (typeof EXIT)[keyof typeof EXIT];
 
-/** Ends a command with a line for the person who gave it. */
+/** An error that ends a command with an exit code and a message for the user. */
 export class CommandFault extends Error {
   override readonly name = 'CommandFault';
   readonly exit: Exit;
@@ -47,7 +47,7 @@ export interface Ending {
   readonly line: string;
 }
 
-/** How a command ends that threw this. */
+/** Returns the exit code and the message for an error that a command threw. */
 export function endingOf(error: unknown): Ending {
   if (error instanceof CommandFault) return { exit: error.exit, line: error.message };
   if (error instanceof LogFault) return { exit: OF_LOG[error.code], line: error.message };

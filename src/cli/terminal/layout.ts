@@ -1,4 +1,4 @@
-/** Text in columns, and numbers, sizes and times as people read them. */
+/** Formats columns, numbers, sizes and times for the terminal. */
 import { printedWidth } from './text.ts';
 
 export type Alignment = 'left' | 'right';
@@ -8,7 +8,7 @@ function pad(text: string, width: number, alignment: Alignment): string {
   return alignment === 'left' ? text + space : space + text;
 }
 
-/** Rows as lines, each column as wide as its widest text; columns are aligned left unless said. */
+/** Formats rows as lines, padding each column to its widest cell. Columns are left-aligned by default. */
 export function columns(
   rows: readonly (readonly string[])[],
   alignments: readonly Alignment[] = [],
@@ -25,7 +25,7 @@ export function columns(
   );
 }
 
-/** `1234567` as `1 234 567`. */
+/** Formats a number with digit groups, such as `1 234 567`. */
 export function grouped(number: number): string {
   return String(Math.round(number)).replaceAll(/\B(?=(\d{3})+$)/g, ' ');
 }
@@ -61,14 +61,14 @@ const UNITS = [
   ['s', 1],
 ] as const;
 
-/** Two units at most: `45 s`, `3 min`, `2 h 5 min`, `12 d`. */
+/** Formats a duration with at most two units, such as `45 s`, `3 min`, `2 h 5 min` or `12 d`. */
 export function duration(milliseconds: number): string {
   const whole = Math.round(milliseconds / 1000);
   const at = UNITS.findIndex(([, unit]) => whole >= unit);
   if (at === -1) return '0 s';
   const [name, unit] = UNITS[at] as (typeof UNITS)[number];
   const count = Math.floor(whole / unit);
-  // With ten or more of the larger unit, the smaller one says nothing.
+  // Omit the smaller unit if the larger one has a count of ten or more.
   const rest = count < 10 ? restOf(whole - count * unit, at + 1) : '';
   return `${count} ${name}${rest}`;
 }
@@ -79,7 +79,7 @@ function restOf(seconds: number, at: number): string {
   return count === 0 ? '' : ` ${count} ${name}`;
 }
 
-/** `3 min ago`, `in 25 s`, `now`; `-` where there is no time. */
+/** Formats a relative time, such as `3 min ago`, `in 25 s` or `now`. Returns `-` for null. */
 export function fromNow(at: number | null, now: number): string {
   if (at === null) return '-';
   const distance = at - now;

@@ -1,4 +1,4 @@
-/** Lists of the service as tables: as many items as were asked for, and a word where there are more. */
+/** Prints lists from the service as tables, up to `--limit` items, with a notice if there are more. */
 import type { Command } from 'commander';
 import type { ListOptions } from '../../client/client.ts';
 import { numberFrom } from './arguments.ts';
@@ -15,7 +15,7 @@ export interface Listing {
 }
 
 const LIMIT_DEFAULT = 50;
-/** Items of one answer of the service. */
+/** Maximum number of items per response. */
 const PAGE_MAX = 1000;
 
 export function lists(command: Command): Command {
@@ -24,7 +24,7 @@ export function lists(command: Command): Command {
     .option('--local', 'answer from what this node knows, even if there is no leader');
 }
 
-/** The options of the call behind a list. */
+/** Returns the call options for a list request. */
 export function listCall({ call }: Service, { limit, local }: Listing): ListOptions {
   const page = Math.min(limit, PAGE_MAX);
   return { ...call, limit: page, consistency: local === true ? 'local' : 'linearizable' };
@@ -32,10 +32,10 @@ export function listCall({ call }: Service, { limit, local }: Listing): ListOpti
 
 export interface Table<Item> {
   readonly titles: readonly string[];
-  /** Plain text; what users wrote is made harmless here. */
+  /** Returns the cells of an item as plain text. `listReport` escapes their control characters. */
   readonly row: (item: Item) => readonly string[];
   readonly alignments?: readonly Alignment[];
-  /** Printed for an empty list. */
+  /** The message to print for an empty list. */
   readonly none: string;
 }
 
@@ -66,7 +66,7 @@ function linesOf<Item>(
   return columns([head, ...items.map((item) => row(item).map(harmless))], alignments);
 }
 
-/** `name  value` lines, without those that have no value. */
+/** Formats `label  value` lines, omitting those without a value. */
 export function factLines(
   screen: Screen,
   facts: readonly (readonly [label: string, value: string | undefined])[],

@@ -1,24 +1,27 @@
-/** Whether the node lives that a data directory names. */
+/** Checks whether the node recorded in a data directory is still running. */
 import { connect } from '../../client/client.ts';
 import { isUntrusted, reasonOf } from '../../client/failures.ts';
 import type { RunningNode } from '../../log/store/node-file.ts';
 
-/** How long a node may take to say that it lives, on a machine that is busy with other things. */
+/** The timeout of the liveness request. It allows for a busy machine. */
 const LIVING_MS_MAX = 5_000;
 
-/** The file is left behind by a node that was killed, and its pid may be another process by now: only an answer counts. */
+/**
+ * Reports whether the node is running. The node must respond, because a killed node leaves its file behind and its pid
+ * may have been reused.
+ */
 export async function isLiving({ pid, url }: RunningNode): Promise<boolean> {
   return isProcess(pid) && (await answers(url));
 }
 
-/** Whether a process of this machine lives; this one does not count. */
+/** Reports whether a process with this pid exists, other than the current process. */
 function isProcess(pid: number): boolean {
   if (pid === process.pid) return false;
   try {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    // It is there and belongs to somebody else.
+    // EPERM means that the process exists but belongs to another user.
     return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
 }
@@ -29,7 +32,7 @@ async function answers(url: string): Promise<boolean> {
     await node.request({ method: 'GET', path: '/livez' }, { retry: false });
     return true;
   } catch (error) {
-    // Nothing but a node is where this process serves HTTPS, whoever signed its certificate.
+    // An untrusted certificate still shows that the node is serving HTTPS at this address.
     return isUntrusted(reasonOf((error as Error).cause));
   }
 }

@@ -1,4 +1,4 @@
-/** Addresses of nodes as people write them, and what is said where nothing answers or the answer is strange. */
+/** Parses node addresses and tokens, and creates the errors for unreachable nodes and invalid responses. */
 import type { z } from 'zod';
 import { isUntrusted } from '../../client/failures.ts';
 import { unquoted } from '../../config/env-value.ts';
@@ -6,7 +6,10 @@ import { urlIn } from '../../config/values.ts';
 import { CommandFault, EXIT } from './exit.ts';
 import { harmless } from './text.ts';
 
-/** A path is kept, since a proxy may serve a node below one. @throws CommandFault where the text is no address */
+/**
+ * Parses and normalizes a node address. The path is kept, because a proxy may serve a node under a path prefix.
+ * @throws CommandError if the text is not an address.
+ */
 export function readAddress(text: string): string {
   const url = urlIn(unquoted(text));
   if (url === undefined)
@@ -19,11 +22,15 @@ export function readAddress(text: string): string {
       EXIT.usage,
       `the address of ${url.host} has a user or a password; remove them, and pass a token in QUORATE_TOKEN`,
     );
-  // The dashboard and the docs show addresses with a query, a fragment or /v1, which every request adds itself.
+  // Addresses copied from the dashboard or the docs may have a query, a fragment or /v1. Strip them, since every
+  // request adds /v1 itself.
   return `${url.origin.replace(/^ws/, 'http')}${url.pathname.replace(/(?:\/v1)?\/*$/, '')}`;
 }
 
-/** HTTP libraries refuse other characters in a header, and quote the token when they do. */
+/**
+ * Checks that the token is printable ASCII. HTTP libraries reject other characters in a header, and include the token
+ * in their error message.
+ */
 export function readToken(token: string | undefined): string | undefined {
   if (token === undefined || /^[\x21-\x7e]*$/.test(token)) return token;
   throw new CommandFault(
@@ -32,7 +39,10 @@ export function readToken(token: string | undefined): string | undefined {
   );
 }
 
-/** @param reasons what went wrong, by the addresses that were tried */
+/**
+ * Creates the error for the case that no node is reachable.
+ * @param reasons the connection error of each address that was tried
+ */
 export function unreachable(reasons: ReadonlyMap<string, string>): CommandFault {
   const causes = [...reasons].map(([at, reason]) => `${at} (${reason})`).join(', ');
   const detail = [...reasons.values()].some(isUntrusted)
@@ -42,7 +52,10 @@ export function unreachable(reasons: ReadonlyMap<string, string>): CommandFault 
   return new CommandFault(EXIT.unreachable, detail);
 }
 
-/** What a schema makes of an answer. @throws CommandFault where the node speaks of something else */
+/**
+ * Parses a node's response with a schema.
+ * @throws CommandError if the response does not match.
+ */
 export function understood<Value>(schema: z.ZodType<Value>, answer: unknown): Value {
   const read = schema.safeParse(answer);
   if (read.success) return read.data;

@@ -1,25 +1,25 @@
 /**
- * How far long work has come: a bar with rate and time left on a terminal, now and then a plain line
- * otherwise. Work that is over before anyone would wonder stays silent.
+ * Reports the progress of long operations. A terminal gets a bar with the rate and remaining time, and other outputs
+ * get an occasional plain line. Short operations print nothing.
  */
 import { performance } from 'node:perf_hooks';
 import { Presets, SingleBar } from 'cli-progress';
 import { grouped, seconds } from './layout.ts';
 import type { Screen } from './screen.ts';
 
-/** Before this, nobody wonders. */
+/** Delay before the progress bar appears. */
 const SILENT_MS = 500;
 const LINE_EVERY_MS = 5_000;
 
 export interface Work {
-  /** Like `replaying`. */
+  /** The label of the operation, such as `replaying`. */
   readonly what: string;
-  /** Where it begins and ends, in entries. */
+  /** The index range of the operation. */
   readonly from: number;
   readonly to: number;
 }
 
-/** Reaches an index; without one, the work is over. */
+/** A progress indicator. `at` reports the current index, and `end` finishes the display. */
 export interface Course {
   at(index: number): void;
   end(): void;
@@ -30,7 +30,7 @@ export function progressOf(screen: Screen, work: Work): Course {
   return stderr.isTTY === true ? new Bar(screen, work) : new Lines(screen, work);
 }
 
-/** Work that goes over the same span more than once, each time under another name. */
+/** Reports the progress of several passes over the same range, each with its own label. */
 export class Courses {
   readonly #screen: Screen;
   readonly #span: Omit<Work, 'what'>;
@@ -119,6 +119,6 @@ class Lines implements Course {
   }
 
   end(): void {
-    // What was told stays told.
+    // Plain lines need no cleanup.
   }
 }

@@ -1,15 +1,18 @@
-/** A refusal of the service in words for a person, with every fault of the request on a line of its own. */
+/** Formats an error response of the service for the user, with one line for each invalid field of the request. */
 import type { Problem, ProblemCode, RequestFault } from '../../api/wire/problem.ts';
 import { CommandFault, EXIT, type Exit } from './exit.ts';
 import { harmless } from './text.ts';
 
-/** What is known of a refusal (RFC 9457). */
+/** The available fields of an error response (RFC 9457). */
 export type Refusal = Pick<Problem, 'code' | 'detail'> & Partial<Problem>;
 
-/** Its status says "try again", but the node has answered: a group by this name does not exist there. */
+/**
+ * Codes that have a retryable 5xx status but do not mean that the node is unreachable. With `unknown-group`, the node
+ * responded that it has no such group.
+ */
 const ANSWERED: ReadonlySet<ProblemCode> = new Set(['unknown-group']);
 
-/** What a person at the command line can do. */
+/** Advice for command-line users, by problem code. */
 const ADVICE: Readonly<Partial<Record<ProblemCode, readonly string[]>>> = {
   diverged: [
     'To go on with `quorate log follow`, delete the bookmark and name the entry with --after.',
@@ -17,7 +20,10 @@ const ADVICE: Readonly<Partial<Record<ProblemCode, readonly string[]>>> = {
   unauthenticated: ['Pass the token in the variable QUORATE_TOKEN, or with --token.'],
 };
 
-/** @param sent the body of the request, for the values of the fields that are at fault */
+/**
+ * Converts an error response to a CommandError.
+ * @param sent the request body, used to show the values of invalid fields
+ */
 export function refusedBy(refusal: Refusal, sent?: unknown): CommandFault {
   const { title = refusal.code, detail, errors = [] } = refusal;
   const advice = ADVICE[refusal.code] ?? [];
@@ -33,10 +39,13 @@ function exitOf({ code, status = 0 }: Refusal): Exit {
   return status >= 500 && !ANSWERED.has(code) ? EXIT.unreachable : EXIT.finding;
 }
 
-/** Fields of a webhook: what a command prints often ends up in the log of a script. */
+/** Webhook fields whose values are never printed, because command output often ends up in a script's log. */
 const CONFIDENTIAL = /\/(?:url|secret|former_secret)$/;
 
-/** The node repeats simple values, also those of the path and the query. */
+/**
+ * Returns the value of an invalid field from the request body. Falls back to the value that the node echoed, which
+ * covers simple values in the path and query.
+ */
 function valueOf({ pointer, value }: RequestFault, sent: unknown): unknown {
   return CONFIDENTIAL.test(pointer) ? undefined : (valueAt(sent, pointer) ?? value);
 }
@@ -54,7 +63,7 @@ function shortened(text: string): string {
   return text.length <= VALUE_LETTERS_MAX ? text : `${text.slice(0, VALUE_LETTERS_MAX)}…`;
 }
 
-/** What a JSON pointer (RFC 6901) leads to. */
+/** Resolves a JSON pointer (RFC 6901). */
 function valueAt(value: unknown, pointer: string): unknown {
   const names = pointer.split('/').slice(1);
   return names.reduce<unknown>((inner, name) => memberOf(inner, unescaped(name)), value);

@@ -1,4 +1,4 @@
-/** A result in the form that was asked for: a table for people, JSON or lines of JSON for programs. */
+/** Prints a command's result in the requested format: a table, JSON, or lines of JSON. */
 import type { Exit } from './exit.ts';
 import type { Screen } from './screen.ts';
 
@@ -7,11 +7,11 @@ export type Format = (typeof FORMATS)[number];
 
 export interface Report {
   readonly exit: Exit;
-  /** The whole result. */
+  /** The complete result, for `-o json`. */
   readonly data: unknown;
-  /** The same as lines of JSON; the whole as one line, if it has no rows. */
+  /** The rows for `-o ndjson`. If undefined, `data` is printed as one line. */
   readonly rows?: readonly unknown[];
-  /** The same for people. */
+  /** The lines for `-o table`. */
   readonly lines: readonly string[];
 }
 
@@ -23,7 +23,7 @@ const FORMS: Readonly<Record<Format, Form>> = {
   ndjson: ({ data, rows = [data] }) => rows.map((row) => JSON.stringify(row)),
 };
 
-/** Prints a result. @returns how the command ends */
+/** Prints a report, and returns its exit code. */
 export function show(screen: Screen, report: Report, format: Format): Exit {
   for (const line of FORMS[format](report)) screen.say(line);
   return report.exit;

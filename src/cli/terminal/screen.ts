@@ -1,9 +1,9 @@
 /**
- * Where a command writes: results to stdout, everything else to stderr, so that a pipe carries results only.
- * Colours are for terminals, unless NO_COLOR is set.
+ * The output streams and environment of a command. Results go to stdout and everything else to stderr, so that a pipe
+ * carries only results. Colours are used on terminals, unless NO_COLOR is set.
  *
- * A reader may close the pipe early (`| head`). That ends a command that only prints a result. A node or a cluster
- * goes on without a reader, since others depend on it.
+ * A reader may close the pipe early (`| head`), which ends a command that only prints a result. A node or a cluster
+ * keeps running without a reader, because clients depend on it.
  */
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
@@ -18,7 +18,7 @@ export interface Streams {
   readonly stdout: Outlet;
   readonly stderr: Outlet;
   readonly env: NodeJS.ProcessEnv;
-  /** Ends the process at once; without a code, with the one that is set. */
+  /** Exits the process immediately. Without an argument, uses the exit code that is already set. */
   readonly exit?: (exit?: Exit) => void;
 }
 
@@ -26,7 +26,7 @@ const COLOURS = { bold: 1, dim: 2, red: 31, green: 32, yellow: 33, cyan: 36 } as
 export type Colour = keyof typeof COLOURS;
 
 const WIDTH_DEFAULT = 120;
-/** How long a command that has ended waits for a reader that has stalled. */
+/** How long a finished command waits for a stalled reader. */
 const LINGER_MS = 5_000;
 
 export class Screen {
@@ -44,13 +44,14 @@ export class Screen {
     stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
       if (this.#needsReader) exit?.(code === 'EPIPE' ? EXIT.fine : EXIT.disk);
     });
-    // Advice that nobody reads is no reason to stop.
+    // A failure to write to stderr must not stop the command.
     stderr.on('error', () => undefined);
   }
 
   /**
-   * Called by commands that run until they are stopped: they go on when nobody reads what they print.
-   * @returns to be called when the command has ended: a reader that has stalled delays the exit no longer than this
+   * Keeps the process running if stdout is closed. Called by commands that run until they are stopped.
+   * @returns a function to call when the command has ended. A stalled reader then delays the exit by at most
+   * `LINGER_MS`.
    */
   outliveReader(): () => void {
     this.#needsReader = false;
@@ -61,17 +62,17 @@ export class Screen {
     return this.#colours;
   }
 
-  /** For log lines, which come at any time. */
+  /** The raw stream, for log lines, which can be written at any time. */
   get stdout(): Outlet {
     return this.#stdout;
   }
 
-  /** Whether a person is looking at the results. */
+  /** Whether stdout is a terminal. */
   get isTerminal(): boolean {
     return this.#stdout.isTTY === true;
   }
 
-  /** Letters in a line. */
+  /** The line width in columns. */
   get width(): number {
     return this.#stdout.columns ?? WIDTH_DEFAULT;
   }
@@ -80,23 +81,23 @@ export class Screen {
     return this.#colours ? `\u001B[${COLOURS[colour]}m${text}\u001B[0m` : text;
   }
 
-  /** A line of the result. */
+  /** Writes one line of the result to stdout. */
   say(line: string): void {
     this.#stdout.write(`${line}\n`);
   }
 
-  /** Writes a part of a long result. Resolves when there is room for more. */
+  /** Writes a chunk of a long result. Resolves when stdout can accept more. */
   async write(part: string | Uint8Array): Promise<void> {
     if (!this.#stdout.write(part)) await once(this.#stdout, 'drain');
   }
 
-  /** A line that is not part of the result: progress, faults, advice. */
+  /** Writes one line to stderr, such as progress, an error or advice. */
   tell(line: string): void {
     this.stderr.write(`${line}\n`);
   }
 }
 
-/* What a command gets besides its own options. */
+// The context that every command receives in addition to its options.
 
 export interface Invocation {
   readonly screen: Screen;

@@ -1,12 +1,15 @@
-/** Text that users wrote, made safe for a terminal, and the cells that it takes there. */
+/**
+ * Text helpers for the terminal: escaping user-supplied text, measuring and truncating by display width, and parsing
+ * JSON.
+ */
 import { stripVTControlCharacters } from 'node:util';
 
-/** Control characters, and those that reorder text or are taken for the end of a line. */
+/** Control characters, bidirectional formatting characters, and line and paragraph separators. */
 const HARMFUL = /[\p{Cc}\p{Zl}\p{Zp}\u061C\u200E\u200F\u202A-\u202E\u2066-\u2069]/gu;
 
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
-/** The text with everything that could steer a terminal written out, such as `\n` or `\u001b`. */
+/** Escapes every character that could control a terminal, for example as `\n` or `\u001b`. */
 export function harmless(text: string): string {
   return text.replaceAll(HARMFUL, (letter) => SHORT[letter] ?? codeOf(letter));
 }
@@ -26,27 +29,27 @@ function cellsOf(letter: string): number {
   return TWO_CELLS.test(letter) ? 2 : 1;
 }
 
-/** How many cells of a terminal a text takes; colours take none. */
+/** Returns the width of the text in terminal cells, ignoring colour codes. */
 export function printedWidth(text: string): number {
   const plain = stripVTControlCharacters(text);
   if (ONLY_ASCII.test(plain)) return plain.length;
   return [...LETTERS.segment(plain)].reduce((sum, { segment }) => sum + cellsOf(segment), 0);
 }
 
-/** At most `width` cells of a text without colours. Where something was cut, it ends with `…`. */
+/** Truncates uncoloured text to at most `width` cells. Truncated text ends with `…`. */
 export function clipped(text: string, width: number): string {
   if (printedWidth(text) <= width) return text;
   let [kept, cells] = ['', 0];
   for (const { segment } of LETTERS.segment(text)) {
     cells += cellsOf(segment);
-    // One cell is for the sign.
+    // Reserve one cell for the ellipsis.
     if (cells >= width) break;
     kept += segment;
   }
   return `${kept}…`;
 }
 
-/** @returns undefined where the text is no JSON */
+/** Parses JSON. Returns undefined if the text is not valid JSON. */
 export function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -1,11 +1,11 @@
 /**
- * How a person runs this program again from another terminal in the same folder. `npx quorate` is only printed where
- * npx finds this program without asking a registry.
+ * Determines the command line that runs this program from another terminal in the same directory. `npx quorate` is used
+ * only if npx finds this program without contacting a registry.
  *
  * ```
  *  on PATH, as after a global installation     quorate
  *  in ./node_modules/.bin                      npx quorate
- *  a checkout, built or as it was written      node dist/cli/main.js · node --import tsx src/cli/main.ts
+ *  in a checkout, built or from source         node dist/cli/main.js · node --import tsx src/cli/main.ts
  * ```
  */
 import { realpathSync } from 'node:fs';
@@ -17,11 +17,11 @@ const NAME = 'quorate';
 export interface Surroundings {
   readonly path: string;
   readonly folder: string;
-  /** The file that runs now. */
+  /** The entry file of the running program. */
   readonly program?: string;
 }
 
-/** The command for somebody who copies it from what this process prints. */
+/** Returns the command that runs this program, for use in printed instructions. */
 export function ownCommand({ PATH = '' }: NodeJS.ProcessEnv): string {
   return thisCommand({ path: PATH, folder: process.cwd() });
 }
@@ -37,7 +37,10 @@ function loaderOf(program: string): string {
   return extname(program) === '.ts' ? '--import tsx ' : '';
 }
 
-/** npm and npx add folders of a project to PATH, which another terminal does not have. */
+/**
+ * Returns the PATH directories, except the project directories that npm and npx add. Another terminal would not have
+ * those.
+ */
 function lastingPath(path: string): readonly string[] {
   return path
     .split(delimiter)
@@ -56,7 +59,7 @@ function shorter(one: string, other: string): string {
   return one.length < other.length ? one : other;
 }
 
-/** A word for a POSIX shell. */
+/** Quotes a word for a POSIX shell, if necessary. */
 export function quoted(word: string): string {
   return /^[\w./:@%+=,-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

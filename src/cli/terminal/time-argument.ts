@@ -1,4 +1,7 @@
-/** Reads a point in time. `Date.parse` is too generous: it takes 31 February for 3 March, and a date alone for UTC. */
+/**
+ * Parses time arguments. `Date.parse` alone is too lenient: it reads 31 February as 3 March, and a date without a time
+ * as UTC.
+ */
 import { InvalidArgumentError } from 'commander';
 
 const DATE = String.raw`(?<date>\d{4}-\d{2}-\d{2})`;
@@ -6,7 +9,7 @@ const CLOCK = String.raw`(?:[T ]\s*(?<clock>\d{1,2}:\d{2})(?<seconds>:\d{2}(?:[.
 const ZONE = String.raw`\s*(?<zone>Z|UTC|GMT|(?<=:.*)[+-]\d{2}(?::?\d{2})?)?`;
 const TIME = new RegExp(`^${DATE}${CLOCK}${ZONE}$`);
 
-/** In ms since the epoch. Without a zone it is the time of this machine. */
+/** Parses a time into ms since the epoch. A time without a zone is local time. */
 export function time(text: string): number {
   const parts = TIME.exec(text.trim().toUpperCase())?.groups;
   if (parts === undefined)
@@ -26,7 +29,7 @@ function withoutZone({ date, clock = '00:00', seconds = '' }: Record<string, str
   return `${date}T${clock.padStart(5, '0')}${seconds.replace(',', '.')}`;
 }
 
-/** As the date format of ECMAScript has it: `Z`, `+01:00`, or nothing for local time. */
+/** Converts a zone to ECMAScript's date format: `Z`, `+01:00`, or empty for local time. */
 function offsetOf(zone = ''): string {
   if (/^[A-Z]/.test(zone)) return 'Z';
   return zone.replace(

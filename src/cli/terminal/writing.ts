@@ -1,4 +1,4 @@
-/** What commands that change something have in common: the idempotency key, and what came of them in a sentence. */
+/** Helpers for commands that write: the idempotency key option and the one-line result. */
 import type { Command } from 'commander';
 import type { WriteOptions, Written } from '../../client/client.ts';
 import { EXIT } from './exit.ts';
@@ -20,12 +20,12 @@ export function writeCall({ call }: Service, { key }: Writing): WriteOptions {
   return { ...call, key };
 }
 
-/** @param line what is true now */
+/** Builds the report of a successful write. `line` describes the resulting state. */
 export function written(data: Written, line: string): Report {
   return { exit: EXIT.fine, data, lines: [line] };
 }
 
-/** A text of the first fact of the answer; undefined where the command changed nothing. */
+/** Returns a string field of the response's first fact, or undefined if the command changed nothing. */
 export function factText({ facts }: Written, name: string): string | undefined {
   const value = facts[0]?.[name];
   return typeof value === 'string' ? value : undefined;

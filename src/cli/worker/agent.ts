@@ -1,4 +1,6 @@
-/** `quorate agent`: a machine without a log of its own is a node of the fleet, until it is told to stop. */
+/**
+ * `quorate agent` registers a machine that stores no log as a fleet node, and sends its heartbeats until it is stopped.
+ */
 import { connect, type QuorateError } from '../../client/client.ts';
 import { isPassing } from '../../client/retrying.ts';
 import { Machine } from '../../node/services/host-load.ts';
@@ -16,9 +18,9 @@ import { onTerminate } from './signals.ts';
 export interface MachineOptions {
   readonly as?: string;
   readonly gpu?: { readonly model: string; readonly count: number };
-  /** In thousandths. */
+  /** CPUs, in thousandths. */
   readonly cpus?: number;
-  /** In MiB. */
+  /** Memory in MiB. */
   readonly memory?: number;
   readonly role?: readonly string[];
   readonly datacenter?: string;
@@ -61,7 +63,10 @@ export async function startAgent({ screen }: Invocation, options: AgentOptions):
   }
 }
 
-/** An agent does nothing but report, so it ends where nobody will hear it. An upgrade passes. */
+/**
+ * Reports whether the agent should exit. An agent only sends heartbeats, so a permanent rejection is fatal.
+ * `upgrade-required` is temporary.
+ */
 function isFatal(refusal: QuorateError): boolean {
   return !isPassing(refusal) && refusal.code !== 'upgrade-required';
 }
@@ -77,7 +82,10 @@ const NOTHING_SAID = {
   reports: true,
 } as const;
 
-/** All of the machine, unless it is said. */
+/**
+ * Builds the machine's registration. Options that are not given default to the host name and all of the machine's
+ * resources.
+ */
 export function registrationOf(machine: Machine, options: MachineOptions): Registration {
   const said = {
     node_id: options.as,

@@ -1,4 +1,4 @@
-/** Declares `quorate worker`. */
+/** Declares `quorate worker`, `quorate agent` and `quorate check`. */
 import { type Command, Option } from 'commander';
 import {
   cpus,
@@ -75,8 +75,6 @@ function duration(flags: string, description: string, byDefault: number): Option
   return new Option(flags, description).argParser(pause).default(byDefault, `${byDefault}s`);
 }
 
-/* Declares `quorate agent` and `quorate check`. */
-
 const AGENT_HELP = `
 The agent reports to one of the nodes, at the interval that the cluster sets. If the cluster gossips, it joins in.
 If the machine is found dead, its work is given to others. After SIGTERM it reports that the machine left.
@@ -110,7 +108,7 @@ export function addAgentCommand(program: Command, invocation: Invocation, ends: 
   addGossipOptions(agent);
 }
 
-/** For agents and workers. They count if the nodes of the cluster gossip. */
+/** Adds the gossip options of agents and workers. They take effect only if the cluster uses gossip. */
 function addGossipOptions(command: Command): void {
   command
     .option(
@@ -131,7 +129,7 @@ function addGossipOptions(command: Command): void {
     .option('--show-members', 'print each change of a member that gossip reports');
 }
 
-/** As many nodes as the fleets of the source systems have at least. */
+/** The default of `--min-peers`. It is the minimum fleet size of the Python systems that Quorate replaces. */
 const PEERS_MIN = 20;
 
 export function addCheckCommand(program: Command, invocation: Invocation, ends: Ends): void {

@@ -1,10 +1,10 @@
-/** A refusal of the service as the end of a command that runs until it is stopped. */
+/** Converts client errors for commands that run until they are stopped. */
 import { type ProblemCode, PROBLEMS } from '../../api/wire/problem.ts';
 import { QuorateError } from '../../client/client.ts';
 import { CommandFault, EXIT } from '../terminal/exit.ts';
 import { refusedBy } from '../terminal/refusal.ts';
 
-/** @returns anything else as it is */
+/** Wraps a QuorateError in a CommandError. Returns any other error unchanged. */
 export function faultOf(error: unknown): unknown {
   if (!(error instanceof QuorateError)) return error;
   const { code, detail, problem } = error;

@@ -1,11 +1,17 @@
-/** The gossip of an agent or a worker. It follows the answers to heartbeats, so the machine needs no settings for it. */
+/**
+ * Runs gossip for an agent or a worker. Heartbeat responses carry the gossip configuration, so the machine needs no
+ * settings for it.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { hostsTowards, startGossip } from '../../node/services/real-gossip.ts';
 import { MEMBERS_MAX } from '../../protocols/swim/core/members.ts';
 import type { Gossip, GossipListener } from '../../protocols/swim/gossip.ts';
 import type { Invitation } from '../../protocols/swim/invitation.ts';
 
-/** A node that has just started invites nobody for a moment. Gossip ends after so many answers without an invitation. */
+/**
+ * Number of consecutive responses without an invitation after which gossip stops. One is not enough, because a node
+ * that has just started briefly sends no invitations.
+ */
 const UNINVITED_MAX = 2;
 
 export interface GossipFlags {
@@ -17,7 +23,7 @@ export interface GossipFlags {
 
 export interface GossipingOptions extends GossipFlags {
   readonly node_id: string;
-  /** The nodes that this machine reports to. They relay for it if it turns out to be unreachable. */
+  /** The nodes that this machine reports to. They relay its gossip if it cannot be reached directly. */
   readonly urls: readonly string[];
   readonly tell: (line: string) => void;
 }
@@ -33,7 +39,10 @@ export class Gossiping {
     this.#options = options;
   }
 
-  /** Never rejects: a machine that cannot gossip goes on reporting, and tries again. */
+  /**
+   * Starts, updates or stops gossip according to the invitation. Does not reject if gossip fails to start, so that the
+   * machine keeps sending heartbeats and retries.
+   */
   async follow(invitation: Invitation | undefined): Promise<void> {
     if (invitation !== undefined)
       await this.#join(invitation).catch(({ message }: Error) =>

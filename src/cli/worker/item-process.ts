@@ -1,10 +1,10 @@
 /**
- * One run of the worker's command, for one item.
+ * Runs the worker's command for one item.
  *
  * ```
- *  item ─▶ stdin, QUORATE_WORK_… ─▶ command ─▶ exit 0 ─▶ last line of stdout: the result
- *                                      ▲  └──▶ else ───▶ failed, with the end of stderr
- *  told to stop ─▶ SIGTERM ─▶ grace ─▶ SIGKILL, for the whole process group
+ *  item ─▶ stdin, QUORATE_WORK_… ─▶ command ─▶ exit 0 ─▶ the last line of stdout is the result
+ *                                      ▲  └──▶ else ───▶ the item fails, with the tail of stderr
+ *  abort signal ─▶ SIGTERM ─▶ grace ─▶ SIGKILL, both to the whole process group
  * ```
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
@@ -28,12 +28,15 @@ export interface ItemCommand {
 
 /** How long a background process that holds stdout open may delay the result. */
 const LINGER_MS: Milliseconds = 1_000;
-/** The service takes errors of 4096 characters. */
+/** Bytes of stderr to keep. The service accepts error messages of up to 4096 characters. */
 const ERROR_BYTES_MAX = 3_000;
-/** A command to the service is at most 1 MiB, in which JSON may escape characters. */
+/** Maximum size of a result. A request to the service is limited to 1 MiB, and JSON escaping can expand the text. */
 const RESULT_BYTES_MAX = 256 * 1024;
 
-/** Runs it to its end. @returns its result @throws WorkFailure where it does not exit with 0 */
+/**
+ * Runs the command to completion, and returns the item's result.
+ * @throws WorkFailure if the command does not exit with 0.
+ */
 export async function runItem(
   command: ItemCommand,
   item: ClaimedWork,
@@ -41,7 +44,8 @@ export async function runItem(
 ): Promise<Readonly<Record<string, unknown>>> {
   const [program = '', ...words] = command.words;
   const env = { ...command.env, ...itemVariables(item, gpus, command.env) };
-  // In its own process group, the command is stopped with all its children, and Ctrl-C reaches only the worker.
+  // A separate process group lets the worker stop the command with all its children, and keeps Ctrl-C from reaching the
+  // command.
   const child = spawn(program, words, { env, detached: true, stdio: ['pipe', 'pipe', 'pipe'] });
   // The command need not read its input.
   child.stdin.on('error', () => undefined);
@@ -58,7 +62,7 @@ export async function runItem(
   }
 }
 
-/** Passes a stream on at the pace of its reader, and remembers its end. */
+/** Forwards a stream with backpressure, and keeps its last `bytes` bytes. */
 function tail(from: Readable, to: Writable, bytes: number): LineTail {
   const kept = new LineTail(bytes);
   from.on('data', (chunk: Buffer) => {
@@ -70,20 +74,23 @@ function tail(from: Readable, to: Writable, bytes: number): LineTail {
   return kept;
 }
 
-/** Also resolves when the reader is gone: the command goes on without one. */
+/**
+ * Resolves when the stream drains. Also resolves if the stream closes or fails, so that the command continues without a
+ * reader.
+ */
 async function hasRoom(to: Writable): Promise<void> {
   const settled = new AbortController();
   const { signal } = settled;
   try {
     await Promise.race([once(to, 'drain', { signal }), once(to, 'close', { signal })]);
   } catch {
-    // The screen handles its own errors.
+    // `Screen` handles the errors of its streams.
   } finally {
     settled.abort();
   }
 }
 
-/** @returns the reason if the command failed */
+/** Waits for the command to exit. Returns the failure reason, or undefined on success. */
 function ended(child: Child): Promise<string | undefined> {
   return new Promise((resolve) => {
     child.once('error', (error) => resolve(`the command does not start: ${error.message}`));
@@ -100,7 +107,10 @@ function endingOf(code: number | null, signal: NodeJS.Signals | null): string | 
   return code === null ? `ended by ${String(signal)}` : `exit code ${code}`;
 }
 
-/** @returns a function that ends the watch, and kills the remaining processes of a stopped command */
+/**
+ * Stops the process group when `signal` aborts. Returns a cleanup function, which removes the listener and kills any
+ * remaining processes of an aborted command.
+ */
 function stopWhenTold(child: Child, signal: AbortSignal, graceMs: Milliseconds): () => void {
   let timer: NodeJS.Timeout | undefined;
   const stop = (): void => {
@@ -117,16 +127,18 @@ function stopWhenTold(child: Child, signal: AbortSignal, graceMs: Milliseconds):
 }
 
 function killGroup({ pid }: Child, signal: NodeJS.Signals): void {
-  // It never started.
+  // The process failed to spawn.
   if (pid === undefined) return;
   try {
     process.kill(-pid, signal);
   } catch {
-    // All its processes have ended.
+    // All processes of the group have already exited.
   }
 }
 
-/** A JSON object is the result as it is. Other text becomes its member `output`. */
+/**
+ * Parses the last line of stdout. A JSON object is used as the result, and any other text is wrapped as `{ output }`.
+ */
 function resultIn(stdout: LineTail): Readonly<Record<string, unknown>> {
   const line = lastLineOf(stdout);
   if (line === undefined)
@@ -137,7 +149,10 @@ function resultIn(stdout: LineTail): Readonly<Record<string, unknown>> {
   return line === '' ? {} : (objectIn(line) ?? { output: line });
 }
 
-/** JSON that would lose digits counts as text: failing the item would throw its work away. */
+/**
+ * Parses the line as a JSON object. JSON that would lose digits is treated as plain text, because failing the item
+ * would discard its work.
+ */
 function objectIn(line: string): Readonly<Record<string, unknown>> | undefined {
   return line.trimStart().startsWith('{') && faultOfJson(line) === undefined
     ? (JSON.parse(line.trim()) as Readonly<Record<string, unknown>>)
@@ -159,7 +174,7 @@ function itemVariables(
   };
 }
 
-/** The worker itself may be confined to some of the GPUs. */
+/** Maps GPU indices to device names. The worker's own CUDA_VISIBLE_DEVICES may restrict it to a subset of the GPUs. */
 function devicesOf(
   gpus: readonly number[],
   { CUDA_VISIBLE_DEVICES: visible = '' }: NodeJS.ProcessEnv,

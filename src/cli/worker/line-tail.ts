@@ -1,4 +1,4 @@
-/** The end of a long output, within a bound. */
+/** A bounded buffer that keeps the end of a long output. */
 
 export class LineTail {
   readonly #bytesMax: number;
@@ -13,11 +13,11 @@ export class LineTail {
   add(chunk: Buffer): void {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
-    // Not at every chunk, or short ones would be copied again and again.
+    // Trim only at twice the limit, to avoid copying the buffer for every small chunk.
     if (this.#bytes > 2 * this.#bytesMax) this.#cut();
   }
 
-  /** Whether there was more than is left of it. */
+  /** Whether earlier output has been discarded. */
   get isCut(): boolean {
     this.#cut();
     return this.#isCut;
@@ -31,14 +31,16 @@ export class LineTail {
   #cut(): void {
     if (this.#bytes <= this.#bytesMax) return;
     const kept = Buffer.concat(this.#chunks).subarray(-this.#bytesMax);
-    // A copy, so that what was cut off is let go.
+    // Copy the bytes, so that the discarded prefix can be garbage-collected.
     this.#chunks = [Buffer.from(kept)];
     this.#bytes = kept.length;
     this.#isCut = true;
   }
 }
 
-/** The last line that is not blank; empty where there is none. @returns undefined where its beginning was cut off */
+/**
+ * Returns the last non-blank line, or '' if there is none. Returns undefined if the start of that line was discarded.
+ */
 export function lastLineOf(tail: LineTail): string | undefined {
   const text = tail.text.trimEnd();
   const start = text.lastIndexOf('\n') + 1;

@@ -1,9 +1,10 @@
 /**
- * Reports a machine without a log to the service, until it is told to stop: for `quorate agent` and `quorate worker`.
+ * Sends the heartbeats of a machine that stores no log, until it is stopped. Used by `quorate agent` and `quorate
+ * worker`.
  *
  * ```
- *  register ─▶ report ─▶ pause, as long as the service says ─▶ report … ─▶ told to stop ─▶ last report: it leaves
- *                 └─▶ no node answers: told once, and tried again
+ *  register ─▶ report ─▶ wait for the service's interval ─▶ report … ─▶ stopped ─▶ final report: the machine leaves
+ *                 └─▶ no node responds: log once and retry
  * ```
  */
 import type { Client, NewNode } from '../../client/client.ts';
@@ -19,13 +20,13 @@ import type { Report } from '../../protocols/fleet/report.ts';
 import type { Invitation } from '../../protocols/swim/invitation.ts';
 import type { Gossiping } from './gossiping.ts';
 
-/** Until a service has said how often. */
+/** The heartbeat interval until the service has returned one. */
 const INTERVAL_MS: Milliseconds = 5_000;
-/** After a refusal that somebody has to do something about. */
+/** The retry delay after a rejection that needs an operator. */
 const REFUSED_MS: Milliseconds = 60_000;
-/** Work does not wait longer for the first report. */
+/** The longest time that claims wait for the first heartbeat. */
 const FIRST_MS: Milliseconds = 2_000;
-/** The end of a process does not wait for a service that is gone. */
+/** The timeout of the final report, so that an unreachable service does not hold up the exit. */
 const LEAVE_MS: Milliseconds = 2_000;
 
 export interface ReportingOptions {
@@ -34,9 +35,9 @@ export interface ReportingOptions {
   readonly machine: Pick<Machine, 'origin' | 'load'>;
   readonly node: Registration;
   readonly gossiping: Pick<Gossiping, 'follow' | 'stop'>;
-  /** Told of trouble, once until it is over. */
+  /** Prints a status line. A repeated error is printed only once. */
   readonly tell: (line: string) => void;
-  /** Whether to end after this refusal. */
+  /** Reports whether this error should end the loop. */
   readonly isFatal: (refusal: QuorateError) => boolean;
 }
 
@@ -61,7 +62,10 @@ export class Reporting {
     });
   }
 
-  /** Resolves after the last report. @throws QuorateError for a refusal that is fatal */
+  /**
+   * Sends heartbeats until `signal` aborts. Resolves after the final report.
+   * @throws QuorateError if a rejection is fatal.
+   */
   async run(signal: AbortSignal): Promise<void> {
     let delay: Milliseconds = 0;
     try {
@@ -70,11 +74,14 @@ export class Reporting {
       await this.#options.gossiping.stop();
     }
     this.#timeout = LEAVE_MS;
-    // If no node answers, the machine is found dead after PEER_TIMEOUT instead.
+    // If no node responds, the machine is declared dead after PEER_TIMEOUT instead.
     await this.#reporter.leave().catch(() => undefined);
   }
 
-  /** The number of this process, once it was heard. The first report may be under way: that is waited for. */
+  /**
+   * Returns the number of this process, or undefined if no heartbeat has been acknowledged. Waits up to `FIRST_MS` for
+   * the first heartbeat.
+   */
   async process(): Promise<number | undefined> {
     const { clock, machine } = this.#options;
     await passed(clock, FIRST_MS, this.#tried.signal);
@@ -82,7 +89,7 @@ export class Reporting {
     return this.#isHeard ? machine.origin.process : undefined;
   }
 
-  /** @returns how long to wait for the next one */
+  /** Sends one heartbeat, and returns the delay until the next. */
   async #beat(): Promise<Milliseconds> {
     try {
       await this.#reporter.beat();

@@ -1,7 +1,7 @@
-/** Requests to end this process. In a terminal, Ctrl-C is one as well. */
+/** The signals that request termination. Ctrl-C in a terminal sends SIGINT. */
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
-/** @returns a function that removes the task */
+/** Runs `task` on SIGTERM or SIGINT. Returns a function that removes the listeners. */
 export function onTerminate(task: () => void): () => void {
   for (const signal of SIGNALS) process.on(signal, task);
   return () => {

@@ -1,4 +1,4 @@
-/** `quorate worker`: claims items and runs a command for each, until it is told to stop. */
+/** `quorate worker` claims items and runs a command for each, until it is stopped. */
 import { constants } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { availableParallelism, totalmem } from 'node:os';
@@ -31,12 +31,12 @@ export interface WorkerOptions extends Asking, GossipFlags {
   readonly type?: string[];
   readonly capabilities?: string[];
   readonly gpu?: { readonly model: string; readonly count: number };
-  /** In thousandths. */
+  /** CPUs, in thousandths. */
   readonly cpus?: number;
-  /** In MiB. */
+  /** Memory in MiB. */
   readonly memory?: number;
   readonly slots: number;
-  /** These are in seconds. */
+  /** `lease`, `drain` and `grace` are in seconds. */
   readonly lease: number;
   readonly drain: number;
   readonly grace: number;
@@ -71,11 +71,11 @@ export async function startWorker(
 }
 
 interface Reported extends Pick<WorkOptions, 'process'> {
-  /** Says that the worker leaves. */
+  /** Stops the heartbeats, and reports that the worker is leaving. */
   readonly stop: () => Promise<void>;
 }
 
-/** A worker that cannot report works all the same. */
+/** Starts the heartbeats. Their errors are never fatal, so the worker keeps processing items if heartbeats fail. */
 function startReporting(client: Client, screen: Screen, options: WorkerOptions): Reported {
   const machine = new Machine(process.cwd());
   const stop = new AbortController();
@@ -119,13 +119,13 @@ function workOptions({ as, slots, lease, drain }: WorkerOptions, screen: Screen)
   };
 }
 
-/** `w1 failed: exit code 1` */
+/** Formats a worker event, such as `w1 failed: exit code 1`. */
 function lineOf({ kind, work_id = 'quorate', detail = '' }: WorkEvent): string {
   const line = `${work_id} ${kind}`;
   return detail === '' ? line : `${line}: ${harmless(detail)}`;
 }
 
-/** All of this machine is free, unless it is said. */
+/** Builds the claim filter. CPUs and memory default to the machine's totals. */
 function filterOf({ queue, type, capabilities, gpu, cpus, memory }: WorkerOptions): WorkFilter {
   return {
     queues: queue,
@@ -139,7 +139,10 @@ function filterOf({ queue, type, capabilities, gpu, cpus, memory }: WorkerOption
   };
 }
 
-/** Else every item that is claimed would fail. @throws CommandFault where there is no such program */
+/**
+ * Checks that the program is executable, because otherwise every claimed item would fail.
+ * @throws CommandError if it is not.
+ */
 async function checkCommand(words: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
   const program = String(words[0]);
   try {
