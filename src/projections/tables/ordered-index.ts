@@ -1,9 +1,9 @@
 /**
- * An ordered index of a table: tuples of strings and numbers in ascending order, each ending in the
- * row's key, so that the order is total and a restored table chooses exactly like the live one.
+ * An ordered index of a table. It holds tuples of strings and numbers in ascending order. Each tuple ends in the row's
+ * key, so the order is total and a restored table iterates exactly like the live table.
  *
- * Strings compare by UTF-16 code unit, numbers by value; a tuple that is a prefix of another comes
- * first. `AFTER_TEXT` and `AFTER_NUMBER` stand above everything and let a scan jump behind a prefix.
+ * Strings compare by UTF-16 code unit and numbers by value. A tuple sorts before any tuple that it is a prefix of.
+ * `AFTER_TEXT` and `AFTER_NUMBER` sort after all other values, which lets a scan skip a prefix.
  */
 import { assert } from '../../base/assert.ts';
 import type { Tuples } from './partitioned-tuples.ts';
@@ -11,7 +11,7 @@ import { SortedTuples } from './sorted-tuples.ts';
 
 export type IndexPart = string | number;
 export type IndexKey = readonly IndexPart[];
-/** Above every string and every number at its place in a tuple: ids hold no such character. */
+/** Sentinels that sort after every string and every number in a tuple. Ids never contain U+FFFF. */
 export const AFTER_TEXT = '\uffff';
 export const AFTER_NUMBER = Number.POSITIVE_INFINITY;
 
@@ -29,10 +29,13 @@ function startsWith(key: IndexKey, prefix: IndexKey): boolean {
   return prefix.every((part, place) => key[place] === part);
 }
 
-/** Beyond so many, tuples are looked up by their text: an item may depend on a hundred, and a thousand may wait for each. */
+/**
+ * Above this many tuples, a set replaces the linear search. An item may have a hundred dependencies, each with a
+ * thousand dependents.
+ */
 const FEW = 4;
 
-/** The tuples of `these` that are not among `those`. */
+/** Returns the tuples of `these` that are not in `those`. */
 function missing(these: readonly IndexKey[], those: readonly IndexKey[]): readonly IndexKey[] {
   if (these.length === 0 || those.length === 0) return these;
   if (those.length <= FEW)
@@ -41,7 +44,7 @@ function missing(these: readonly IndexKey[], those: readonly IndexKey[]): readon
   return these.filter((key) => !texts.has(textOf(key)));
 }
 
-/** The tuples, each once: a row that says something twice stands in one place. */
+/** Removes duplicate tuples, so that a row that yields the same tuple twice is indexed once. */
 export function distinct(keys: readonly IndexKey[]): readonly IndexKey[] {
   if (keys.length < 2) return keys;
   const byText = new Map(keys.map((key) => [textOf(key), key]));
@@ -56,16 +59,19 @@ function isPlaced(part: IndexPart): boolean {
   return typeof part === 'string' || Number.isFinite(part);
 }
 
-/** What rules may do with an index: look, never change. */
+/** The read-only view of an index that rules use. */
 export interface ReadonlyOrderedIndex {
   readonly size: number;
-  /** The first tuple that begins with `prefix`. */
+  /** Returns the first tuple that begins with `prefix`. */
   first(prefix: IndexKey): IndexKey | undefined;
-  /** The first tuple above `bound` that begins with `prefix`; a bound ending in AFTER_… jumps a group. */
+  /**
+   * Returns the first tuple above `bound` that begins with `prefix`. A bound that ends in an AFTER_… sentinel skips all
+   * tuples with that prefix.
+   */
   next(bound: IndexKey, prefix: IndexKey): IndexKey | undefined;
   /**
-   * All tuples that begin with `prefix`, in order, or those of them that come behind the tuple `behind`. The index must
-   * not change while it is walked.
+   * Yields the tuples that begin with `prefix`, in order, starting after `behind` if it is given. The index must not
+   * change during the iteration.
    */
   scan(prefix: IndexKey, behind?: IndexKey): Generator<IndexKey>;
 }
@@ -81,17 +87,17 @@ export class OrderedIndex implements ReadonlyOrderedIndex {
     return this.#tuples.size;
   }
 
-  /** Asserts that a tuple has a place in the order, below what AFTER_… jumps to. */
+  /** Asserts that a tuple has the width of the index and contains only strings and finite numbers. */
   assertPlaced(tuple: IndexKey): void {
     assert(this.#tuples.fits(tuple), 'the tuples of an index are of one width', tuple.length);
-    // NaN, infinity and absent parts have no place.
+    // NaN, infinity and undefined cannot be ordered below the sentinels.
     for (let part = 0; part < tuple.length; part++)
       assert(isPlaced(tuple[part] as IndexPart), 'a tuple is of strings and numbers');
   }
 
   /**
-   * Replaces the tuples of a row by those of its successor; what both have stays untouched. The key of the
-   * row is put behind each of them.
+   * Replaces the old tuples of a row with its new tuples, and leaves the common tuples untouched. The row's key is
+   * appended to each tuple.
    */
   move(key: string, before: readonly IndexKey[], after: readonly IndexKey[]): void {
     for (const tuple of missing(before, after)) this.take(tuple, key);

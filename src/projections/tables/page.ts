@@ -1,8 +1,8 @@
 /**
- * Lists in pages: rows under an index, in its order, from behind a cursor.
+ * Cursor-based pagination over an index, and size-limited lists of counts.
  *
- * The cursor is the index tuple of the last row given. It ends in that row's key, so a page continues
- * exactly where the one before ended, whatever came or went in between.
+ * The cursor is the index tuple of the last row returned. It ends in that row's key, so each page starts exactly after
+ * the previous page, even if rows were inserted or removed in between.
  */
 import {
   compareKeys,
@@ -13,31 +13,31 @@ import {
 import { addedBy, bytesOf } from './row-bytes.ts';
 import type { ReadonlyTable } from './table.ts';
 
-/** The most rows a page holds; a larger `limit` is cut to it. */
+/** Maximum number of rows in a page. A larger `limit` is clamped to this value. */
 export const PAGE_ROWS_MAX = 1000;
-/** What callers said in its rows; a page holds one row at least. */
+/** Maximum bytes of caller-supplied data in a page. The first row is always included, even if it is larger. */
 export const PAGE_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Which part of a table is listed: the rows whose tuples in `index` begin with `prefix`. */
+/** Selects the rows whose tuples in `index` begin with `prefix`. */
 export interface Selection {
   readonly index: string;
   readonly prefix: IndexKey;
   /**
-   * Tuples begin with one of these parts, and the list goes on as if they did not: one list of all lanes,
-   * in the order of what follows. `prefix` and cursors are without the lane.
+   * Values of the first tuple part. The rows of all these lanes are merged into one list, ordered by the remaining
+   * parts. `prefix` and cursors omit the lane.
    */
   readonly lanes?: readonly IndexPart[];
 }
 
 export interface PageRequest {
-  /** The cursor of the page before; undefined for the first page. */
+  /** The cursor from the previous page, or undefined for the first page. */
   readonly after: IndexKey | undefined;
   readonly limit: number;
 }
 
 export interface Page<Row> {
   readonly rows: readonly Row[];
-  /** Where the next page goes on; undefined when this was the last. */
+  /** The cursor for the next page, or undefined if this is the last page. */
   readonly next: IndexKey | undefined;
 }
 
@@ -52,7 +52,10 @@ export function pageOfRows<Row>(
   return { rows: filling.rows, next: undefined };
 }
 
-/** Takes rows one by one: those at rest are read anew, and a thousand of them may be a gigabyte. */
+/**
+ * Builds a page one row at a time, because packed rows are decoded on each read and a thousand rows may take a
+ * gigabyte.
+ */
 class Filling<Row> {
   readonly rows: Row[] = [];
   last: IndexKey | undefined;
@@ -67,7 +70,7 @@ class Filling<Row> {
     this.#heavy = table.definition.heavy?.columns ?? [];
   }
 
-  /** @returns whether there was room */
+  /** Adds a row to the page. Returns false if the page is full. */
   take({ tuple, cursor }: Spot): boolean {
     if (this.rows.length === this.#limit || !this.#keep(this.#table.at(tuple))) return false;
     this.last = cursor;
@@ -82,14 +85,14 @@ class Filling<Row> {
   }
 }
 
-/** A place in a list. */
+/** A position in a list. */
 interface Spot {
   readonly tuple: IndexKey;
   /** The tuple without its lane. */
   readonly cursor: IndexKey;
 }
 
-/** The spots above `bound`, each found from the one before. */
+/** Yields the positions above `bound`. Each position is looked up from the previous one. */
 function behind(
   index: ReadonlyOrderedIndex,
   { prefix, lanes }: Selection,
@@ -102,7 +105,7 @@ function behind(
 interface Lane {
   readonly prefix: IndexKey;
   readonly bound: IndexKey;
-  /** What its tuples begin with, before what is listed. */
+  /** The leading tuple parts that select the lane. They are omitted from cursors. */
   readonly front: IndexKey;
 }
 
@@ -113,7 +116,7 @@ function* lane(index: ReadonlyOrderedIndex, { prefix, bound, front }: Lane): Gen
     yield { tuple, cursor: tuple.slice(front.length) };
 }
 
-/** The spots of a few lanes in the order of their cursors; no two lanes hold the same row. */
+/** Merges a few lanes in cursor order. No row may appear in two lanes. */
 function* merged(lanes: readonly Generator<Spot>[]): Generator<Spot> {
   const heads = lanes.flatMap((one) => headOf(one));
   while (heads.length > 0) {
@@ -128,7 +131,7 @@ interface Head {
   readonly spot: Spot;
 }
 
-/** Where a lane stands now; nothing where it has ended. */
+/** Returns the next position of a lane, or an empty list if the lane is exhausted. */
 function headOf(one: Generator<Spot>): readonly Head[] {
   const next = one.next();
   return next.done === true ? [] : [{ lane: one, spot: next.value }];
@@ -138,14 +141,15 @@ function earlier(one: Head, other: Head): Head {
   return compareKeys(other.spot.cursor, one.spot.cursor) < 0 ? other : one;
 }
 
-/* Counts under names that callers chose, such as types of work. There can be as many of them as rows. */
-
-/** More than the numbers and punctuation that stand beside a name in an answer. */
+/** Upper bound on the bytes of numbers and punctuation that accompany a name in a response. */
 const BYTES_BESIDE_NAME = 48;
 
 type Count = readonly [name: string, count: number];
 
-/** In the order of the names. If they would fill more than a page, the smallest counts are left out. */
+/**
+ * Returns the counts sorted by name. Callers choose the names (work types, for example), so there can be one name per
+ * row. If the counts would exceed PAGE_BYTES_MAX, the smallest are omitted.
+ */
 export function countsByName(counts: ReadonlyMap<string, number>): readonly Count[] {
   const largestFirst = [...counts].sort((one, other) => other[1] - one[1] || byName(one, other));
   let room = PAGE_BYTES_MAX;

@@ -1,15 +1,16 @@
 /**
- * Sorted tuples whose first part is one of a few words, such as a status. Each word has sorted tuples of its own.
+ * Sorted tuples, partitioned by their first part. The first part must have few distinct values, like a status.
  *
- * Rows mostly enter a status last and leave it first. In one order these are places in the middle, each found by twenty
- * comparisons of text. Here they are the ends, where `SortedTuples` looks first.
+ * Rows mostly pass through a status in FIFO order. In a single sorted list, those insertions and removals fall in the
+ * middle and each takes about twenty string comparisons. In a partition they fall at the ends, which `SortedTuples`
+ * checks first.
  */
 import { SortedTuples, type Tuple } from './sorted-tuples.ts';
 
 export type Tuples = Pick<SortedTuples, keyof SortedTuples>;
 
 export class PartitionedTuples implements Tuples {
-  /** In the order of their words. One that becomes empty stays. */
+  /** The partitions, sorted by their first part. Empty partitions are not removed. */
   #partitions = new Map<unknown, SortedTuples>();
   #first: SortedTuples | undefined;
 

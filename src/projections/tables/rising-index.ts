@@ -1,26 +1,26 @@
 /**
- * An index on a number that rises while a row lives, as a deadline does that is put off again and again.
+ * An index on a number that usually increases during the life of a row, such as a deadline that is extended repeatedly.
  *
  * ```
  *                        the mark
  *   ─────────────────────────┼─────────────────────────────────────────▶ numbers
- *    a row stands            │   a row stands at its number or below it:
- *    at its number           │   it stays where it is when its number rises,
- *                            │   and is moved when the mark comes to where it stands
+ *    a row is filed under    │   a row is filed under its number or a lower one;
+ *    its current number      │   it is not moved when its number increases,
+ *                            │   only when the mark reaches its filed number
  * ```
  *
- * So a lease that is renewed a hundred times is moved once or twice, not a hundred times. What is read is
- * exact: a look moves the mark as far as it goes. Who only wants to know when to look again asks for the
- * `soonest`, which moves nothing. Log time moves the mark as well (`reached`), so that a node which nobody
- * asks does not find all of it behind on the day it leads.
+ * A lease that is renewed a hundred times is therefore moved only once or twice. Reads are exact, because each read
+ * advances the mark as far as it scans. `soonest` returns only a lower bound for the next check, and moves no row
+ * beyond the given time. Log time also advances the mark (`advanceTo`), so that a node that serves no reads has no
+ * backlog when it becomes leader.
  *
- * There is one place for each row, and it goes with the row: the limit is the table's. Where log time has stood still for
- * longer than the leases last, all are moved at once when it goes on: 1.5 µs each, 0.15 s for a hundred thousand.
+ * The index has one record per row, so the table's limit bounds its size. If log time has paused for longer than the
+ * leases last, all rows are moved at once when it resumes. That takes 1.5 µs per row, or 0.15 s for 100,000 rows.
  *
- * The idea is that of timers whose expiry is only checked when they fire (Varghese and Lauck, Hashed and
- * Hierarchical Timing Wheels, SOSP 1987, §2, and every kernel since that puts off a TCP timer without moving it).
+ * The idea comes from timers whose expiry is checked only when they fire (Varghese and Lauck, Hashed and Hierarchical
+ * Timing Wheels, SOSP 1987, §2). Kernels use it to postpone a TCP timer without moving it.
  *
- * Moving a lease at every renewal was a fifth of the cost of deciding the renewal.
+ * Moving a lease on every renewal would account for a fifth of the cost of deciding the renewal.
  */
 import { assert } from '../../base/assert.ts';
 import {
@@ -30,11 +30,11 @@ import {
   type ReadonlyOrderedIndex,
 } from './ordered-index.ts';
 
-/** Where a row stands. */
+/** The position of a row in the index. */
 interface Place {
-  /** The number it stands at. */
+  /** The number under which the row is filed. */
   filed: number;
-  /** Its own. */
+  /** The current number of the row. */
   number: number;
 }
 
@@ -42,9 +42,9 @@ export class RisingIndex<Row> implements ReadonlyOrderedIndex {
   readonly #tuples = new OrderedIndex();
   readonly #places = new Map<string, Place>();
   readonly #numberOf: (row: Row) => number;
-  /** Up to here, and here, every row stands at its number. */
+  /** Every row filed at or below this value is filed under its current number. */
   #mark = Number.NEGATIVE_INFINITY;
-  /** The number of the row that was planned last; none: the row goes. */
+  /** The number of the row that was planned last, or undefined if the row is being removed. */
   #to: number | undefined;
 
   constructor(numberOf: (row: Row) => number) {
@@ -73,12 +73,15 @@ export class RisingIndex<Row> implements ReadonlyOrderedIndex {
     else this.#shift(key, place, to);
   }
 
-  /** Log time is `at`: rows that stand there or before move on to their numbers. Each row once a lease. */
+  /**
+   * Advances the mark to log time `at`, and refiles the rows up to it under their current numbers. Each row moves once
+   * per lease period.
+   */
   reached(at: number): void {
     if (at > this.#mark) this.#settle(at);
   }
 
-  /** The rows whose number is `at` or below, in order. */
+  /** Yields the tuples of the rows whose number is at most `at`, in order. */
   *upTo(at: number): Generator<IndexKey> {
     this.reached(at);
     for (const tuple of this.#tuples.scan([])) {
@@ -87,7 +90,7 @@ export class RisingIndex<Row> implements ReadonlyOrderedIndex {
     }
   }
 
-  /** No row's number is above `at` and below this; undefined: none is above it. */
+  /** Returns a lower bound on the smallest number above `at`, or undefined if no row has a number above `at`. */
   soonest(at: number): number | undefined {
     this.reached(at);
     const found = this.#tuples.next([at, AFTER_TEXT], []);
@@ -129,7 +132,7 @@ export class RisingIndex<Row> implements ReadonlyOrderedIndex {
     if (to < place.filed || place.filed <= this.#mark) this.#file(key, place);
   }
 
-  /** The row stands at its number now. */
+  /** Refiles a row under its current number. */
   #file(key: string, place: Place): void {
     if (place.filed === place.number) return;
     this.#tuples.take([place.filed], key);

@@ -1,22 +1,28 @@
 /**
- * What the rows of a table weigh, kept in step with every change: whoever asks walks nothing.
+ * The estimated memory of a table. It is updated on each write, so reading it is O(1).
  *
  * ```
- *  all rows     rows · (ROW_BYTES + COLUMN_BYTES · columns) + columns of any size      what they take in memory, roughly
- *  of any size  config, result, …                                                      as objects; as text where rows are packed
+ *  total           rows · (ROW_BYTES + COLUMN_BYTES · columns) + heavy columns
+ *  heavy columns   config, result, …    measured as objects, or as text if the row is packed
  * ```
  *
- * A column that a change leaves as it was is the same object before and after, and is not looked at: what callers said is
- * measured when it comes and when it goes.
+ * An unchanged column is the same object before and after a write, and is skipped. Caller-supplied data is therefore
+ * measured only when it is added and when it is removed.
  */
 
-/** A row with its key and its places in indexes, and one of its columns: as measured of waiting work and of keys. */
+/**
+ * Estimated bytes of a row with its key and index entries, and of one column. Measured on waiting work items and
+ * idempotency keys.
+ */
 const ROW_BYTES = 200;
 const COLUMN_BYTES = 14;
-/** A number, or the place of a text, a list or a member. */
+/** Bytes of a number, or of a reference to a string, array or property value. */
 const VALUE_BYTES = 8;
 
-/** How much a value says: the length of its texts and names, and a place for each value in it. */
+/**
+ * Returns the payload size of a value: the length of its strings and property names, plus VALUE_BYTES for each value in
+ * it.
+ */
 export function bytesOf(value: unknown): number {
   if (typeof value === 'string') return VALUE_BYTES + Buffer.byteLength(value);
   return typeof value === 'object' && value !== null ? bytesIn(value) : 0;
@@ -29,23 +35,29 @@ function bytesIn(members: object): number {
   return bytes;
 }
 
-/** Numbers, and empty lists and objects, take a place, too. */
+/** Numbers, empty arrays and empty objects also count as VALUE_BYTES. */
 function bytesOfMember(member: unknown): number {
   return Math.max(VALUE_BYTES, bytesOf(member));
 }
 
-/** In V8, besides what they hold: an object or a list; a member's name and its place in a dictionary; a text. */
+/**
+ * V8 overhead in bytes, excluding contents: of an object or array, of a property name with its dictionary slot, and of
+ * a string header.
+ */
 const OBJECT_BYTES = 56;
 const NAME_BYTES = 48;
 const HEAD_BYTES = 16;
 
-/** What a value takes in memory while it is objects: `[{},{},…]` takes twenty times as much as its text. */
+/** Estimates the heap memory of a value. As objects, `[{},{},…]` takes twenty times as much memory as its text. */
 export function memoryOf(value: unknown): number {
   if (typeof value === 'string') return HEAD_BYTES + memoryOfText(value);
   return typeof value === 'object' && value !== null ? memoryIn(value) : 0;
 }
 
-/** One character beyond Latin-1 makes each of them take two bytes. */
+/**
+ * V8 uses two bytes per character if a string has any character beyond Latin-1. This estimate assumes so for all
+ * non-ASCII strings.
+ */
 function memoryOfText(text: string): number {
   return Buffer.byteLength(text) === text.length ? text.length : 2 * text.length;
 }
@@ -63,13 +75,16 @@ function memoryOfMember(member: unknown): number {
   return VALUE_BYTES + (typeof member === 'object' ? OBJECT_BYTES : 0) + memoryOf(member);
 }
 
-/** What of a table has no size of its own. */
+/** Describes the variable-size data of a table. */
 export interface Heavy<Row> {
-  /** Columns that callers may fill with whatever they like. */
+  /** Columns that hold caller-supplied data of any size. */
   readonly columns: readonly (keyof Row & string)[];
-  /** What a row weighs besides, where a column is mostly small. */
+  /** Returns additional bytes of a row, for columns that are usually small. */
   readonly besides?: (row: Row) => number;
-  /** Whether a row is only kept to be asked about: of those there may be fewer when they say much. */
+  /**
+   * Reports whether a row has ended and is retained only for queries. Fewer such rows may be retained if they are
+   * large.
+   */
   readonly isOver: (row: Row) => boolean;
 }
 
@@ -81,28 +96,31 @@ export class RowBytes<Row> {
   readonly #rowBytes: number;
   readonly #heavy: Heavy<Row>;
   readonly #measureOfOver: Measure;
-  /** Heavy columns of rows in use; of rows that are over; and how many of those there are. */
+  /** Bytes of the heavy columns of active rows and of ended rows, and the number of ended rows. */
   readonly #sums = { inUse: 0, over: 0, overRows: 0 };
   readonly #planned = { ...this.#sums };
 
-  /** @param isPacked whether rows that are over are kept as text */
+  /** @param isPacked whether ended rows are stored as text */
   constructor(columns: number, isPacked: boolean, heavy: Heavy<Row> = NONE) {
     this.#rowBytes = ROW_BYTES + COLUMN_BYTES * columns;
     this.#heavy = heavy;
     this.#measureOfOver = isPacked ? bytesOf : memoryOf;
   }
 
-  /** What so many rows take in memory, roughly. */
+  /** Returns the estimated memory of the table in bytes, given its number of rows. */
   of(rows: number): number {
     return rows * this.#rowBytes + this.#sums.inUse + this.#sums.over;
   }
 
-  /** What rows that are over take of it. */
+  /** Estimated memory of the ended rows, in bytes. */
   get ofOver(): number {
     return this.#sums.overRows * this.#rowBytes + this.#sums.over;
   }
 
-  /** What the heavy columns of rows that are over weigh. Rules ask for it: to count otherwise needs a rules version. */
+  /**
+   * Bytes in the heavy columns of ended rows. Rules read this value, so changing how it is computed requires a new
+   * rules version.
+   */
   get saidOver(): number {
     return this.#sums.over;
   }
@@ -144,7 +162,7 @@ function unless<Row>(over: Row | undefined, row: Row | undefined): Row | undefin
   return over === undefined ? row : undefined;
 }
 
-/** By how much these columns of `after` weigh more than those of `before`. */
+/** Returns how many more bytes these columns take in `after` than in `before`. */
 export function addedBy(
   columns: readonly string[],
   before: unknown,
@@ -164,7 +182,9 @@ function valueIn(row: unknown, name: string): unknown {
   return row === undefined ? undefined : (row as Readonly<Record<string, unknown>>)[name];
 }
 
-/** Columns whose length callers choose. They count against the memory limit of a node until their row is deleted. */
+/**
+ * Declares columns whose length callers choose. They count against the node's memory limit until their row is deleted.
+ */
 export function counted<Row>(...columns: readonly (keyof Row & string)[]): Heavy<Row> {
   return { columns, isOver: () => false };
 }

@@ -1,9 +1,8 @@
 /**
- * An index of a table's rows: where each row stands in it, worked out from the row and kept up when the
- * row is replaced.
+ * Secondary indexes of a table. The tuples of a row are derived from the row and updated when the row is replaced.
  *
- * It moves in two steps: `plan` works out what a replacement means and throws whatever a definition may
- * throw, while nothing has changed; `move` cannot fail. So rollback is always whole.
+ * An update has two steps. `plan` computes the change without modifying the index, and throws if the index definition
+ * throws. `move` applies the change and cannot fail. A rollback therefore never meets a partial update.
  */
 import {
   distinct,
@@ -15,22 +14,32 @@ import {
 import { PartitionedTuples } from './partitioned-tuples.ts';
 import { RisingIndex } from './rising-index.ts';
 
-/** A column that holds text or numbers, or what makes them of a row. */
+/** One part of an index tuple: a string or number column, or a function that computes the part from a row. */
 export type PartOf<Row> = (keyof Row & string) | ((row: Row) => IndexPart);
 
 /**
- * An index: the parts of the one tuple that every row has, or what maps a row to the tuples it appears
- * under (none, one or several), or to one at most, or a number of the row that mostly rises when it is replaced
- * (`rising-index.ts`). The row's key is appended, so the order is total.
+ * The definition of an index, in one of four forms:
+ *
+ * ```
+ * parts      every row has exactly one tuple, made of these parts
+ * function   maps a row to any number of tuples
+ * Single     maps a row to at most one tuple
+ * Rising     maps a row to a number that usually increases (`rising-index.ts`)
+ * ```
+ *
+ * The row's key is appended to each tuple, so the order is total.
  */
 export type IndexOf<Row> =
   readonly PartOf<Row>[] | ((row: Row) => readonly IndexKey[]) | Single<Row> | Rising<Row>;
 
-/** Cheaper than a list of tuples: for tables that every command changes. */
+/**
+ * An index with at most one tuple per row. It is cheaper than a list of tuples, and suits tables that every command
+ * changes.
+ */
 interface Single<Row> {
-  /** Undefined: the row is not in the index. */
+  /** Returns the tuple of a row, or undefined if the row is not in the index. */
   readonly tuple: (row: Row) => IndexKey | undefined;
-  /** Whether the first part is one of a few words (`partitioned-tuples.ts`). */
+  /** Whether the first part has few distinct values (`partitioned-tuples.ts`). */
   readonly isPartitioned?: boolean;
 }
 
@@ -38,14 +47,23 @@ interface Rising<Row> {
   readonly rising: (row: Row) => number;
 }
 
-/** What is kept up with the rows. A projection may have indexes of its own making: it asks them in their own words. */
+/**
+ * A structure that is updated on every row change. A projection can implement it as a custom index with its own query
+ * methods.
+ */
 export interface OwnIndex<Row> {
   plan(before: Row | undefined, after: Row | undefined): void;
-  /** @param key of the row that was planned last */
+  /**
+   * Applies the change that was planned last.
+   * @param key the key of the changed row
+   */
   move(key: string): void;
 }
 
-/** Gives all tables of a machine the same instance of a class: for an index that several tables keep up. */
+/**
+ * Returns the instance of a class that all tables of a state machine share. Used for an index that several tables
+ * update.
+ */
 export type Shared = <Instance>(kind: new () => Instance) => Instance;
 
 export interface RowIndex<Row> extends OwnIndex<Row> {
@@ -62,11 +80,13 @@ function partOf<Row>(part: PartOf<Row>, row: Row): IndexPart {
   return typeof part === 'function' ? part(row) : (row[part] as IndexPart);
 }
 
-/** Every row has one tuple: it is read into the same array each time, and mostly did not change. */
+/**
+ * An index with exactly one tuple per row. Tuples are read into reused arrays, because most writes do not change them.
+ */
 class PartsIndex<Row> implements RowIndex<Row> {
   readonly ordered = new OrderedIndex();
   readonly #parts: readonly PartOf<Row>[];
-  // Texts at first, so that numbers that come later are not kept unboxed and boxed at every look.
+  // Initialized with strings, so that V8 does not store later numbers unboxed and box them on every read.
   readonly #from: IndexPart[];
   readonly #to: IndexPart[];
   #had = false;
@@ -92,7 +112,7 @@ class PartsIndex<Row> implements RowIndex<Row> {
     if (this.#has) this.ordered.put(this.#to, key);
   }
 
-  /** @returns whether there is a row */
+  /** Reads the tuple of a row into `into`. Returns false if there is no row. */
   #read(row: Row | undefined, into: IndexPart[]): boolean {
     if (row === undefined) return false;
     for (let part = 0; part < into.length; part++)
@@ -106,7 +126,7 @@ function areEqual(one: IndexKey, other: IndexKey): boolean {
   return true;
 }
 
-/** A row has one tuple, or none. */
+/** An index with at most one tuple per row. */
 class SingleIndex<Row> implements RowIndex<Row> {
   readonly ordered: OrderedIndex;
   readonly #tuple: Single<Row>['tuple'];
@@ -146,7 +166,7 @@ function differ(one: IndexKey | undefined, other: IndexKey | undefined): boolean
 
 const NO_TUPLES: readonly IndexKey[] = [];
 
-/** A row has as many tuples as it says. */
+/** An index with any number of tuples per row. */
 class MappedIndex<Row> implements RowIndex<Row> {
   readonly ordered = new OrderedIndex();
   readonly #tuples: (row: Row) => readonly IndexKey[];
@@ -177,7 +197,7 @@ class MappedIndex<Row> implements RowIndex<Row> {
   }
 }
 
-/** Whether they are the same tuples in the same order. */
+/** Reports whether two lists contain the same tuples in the same order. */
 function areSame(these: readonly IndexKey[], those: readonly IndexKey[]): boolean {
   if (these.length !== those.length) return false;
   return these.every((tuple, place) => isSame(tuple, those[place] as IndexKey));
@@ -187,10 +207,11 @@ function isSame(one: IndexKey, other: IndexKey): boolean {
   return one.length === other.length && areEqual(one, other);
 }
 
-/* Indexes that hold few rows of their table, behind one common test: an ordinary row pays for none of them. */
+// Sparse indexes contain few rows of their table. They share one predicate, so other rows skip all of them with one
+// check.
 
 export interface Sparse<Row> {
-  /** Must be true of each row that has a tuple in any of the indexes. */
+  /** Must return true for every row that has a tuple in any of the indexes. */
   readonly applies: (row: Row) => boolean;
   readonly indexes: Readonly<Record<string, IndexOf<Row>>>;
 }
@@ -205,7 +226,7 @@ export class SparseIndexes<Row> implements OwnIndex<Row> {
     this.named = Object.entries(indexes).map(([name, index]) => [name, rowIndex(index)]);
   }
 
-  /** One, or none if the table declares none. */
+  /** Returns a list with one instance, or an empty list if the table declares no sparse indexes. */
   static of<Row>(sparse: Sparse<Row> | undefined): readonly SparseIndexes<Row>[] {
     return sparse === undefined ? [] : [new SparseIndexes(sparse)];
   }

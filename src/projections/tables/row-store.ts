@@ -1,37 +1,40 @@
 /**
- * The rows of one table by key. A row that is seldom looked at again is kept as text:
+ * The rows of one table, by key. Rows that are rarely read again are packed into strings:
  *
  * ```
- *  in use   key ─▶ { 34 columns }                 about 400 bytes in twenty objects
- *  at rest  key ─▶ '["selfplay","bench",37,…]'    about 230 bytes in one, and nothing in it to walk
+ *  active   key ─▶ { 34 columns }                 about 400 bytes in twenty objects
+ *  packed   key ─▶ '["selfplay","bench",37,…]'    about 230 bytes in one string, with no pointers to trace
  * ```
  *
- * Tables keep a hundred thousand rows of what is over, so this is most of what a busy node weighs; and a
- * collector that has less to walk may run more often. A row is packed when it is put and read anew each
- * time it is asked for: whoever reads it twice pays twice.
+ * Tables retain 100,000 ended rows, which make up most of the memory of a busy node. With fewer objects to trace, the
+ * garbage collector can also run more often. A row is packed when it is stored and unpacked on each read. Only the last
+ * unpacked row is cached.
  *
- * This saves a third of the memory. The undo ring and snapshots take the text as it is; encodings, roots and answers are
- * the same as those of rows in use.
+ * Packing saves a third of the memory. The undo ring and snapshot cuts reference the packed string directly. Encodings,
+ * roots and responses are the same as for unpacked rows.
  */
 
-/** How rows at rest become text and come back equal. Of a table whose rows are never kept as text: none. */
+/** Converts rarely read rows to strings and back without loss. A table that never packs rows has no Packing. */
 export interface Packing<Row> {
   readonly isAtRest: (row: Row) => boolean;
   readonly pack: (row: Row) => string;
-  /** @returns a Row; not said in its type, because tables are registered by what their functions accept */
+  /**
+   * Returns a Row. The declared type is `unknown` because tables are registered by the parameter types of their
+   * functions.
+   */
   readonly unpack: (key: string, text: string) => unknown;
 }
 
-/** A row as its table keeps it. */
+/** A row in stored form: an object, or a string if the row is packed. */
 export type Kept<Row> = Row | string;
 
-/** A row that was kept, as it is when it is in use. */
+/** Returns a stored row as an object, and unpacks it if necessary. */
 export function unpacked<Row>(
   packing: Packing<Row> | undefined,
   key: string,
   kept: Kept<Row>,
 ): Row {
-  // Rows are objects: text is what this packing made of one.
+  // Rows are objects, so a string can only be the output of this packing.
   if (typeof kept !== 'string' || packing === undefined) return kept as Row;
   return packing.unpack(key, kept) as Row;
 }
@@ -41,7 +44,10 @@ function packed<Row>(packing: Packing<Row> | undefined, row: Row): Kept<Row> {
   return packing.isAtRest(row) ? inOnePiece(packing.pack(row)) : row;
 }
 
-/** Text that was just written is a rope of its pieces; to look at a character makes it one, a quarter smaller. */
+/**
+ * Flattens a string. V8 represents a newly built string as a rope, and reading a character flattens it, which saves a
+ * quarter of its size.
+ */
 function inOnePiece(text: string): string {
   text.charCodeAt(0);
   return text;
@@ -56,9 +62,9 @@ interface Read<Row> {
 export class KeptRows<Row> {
   readonly #kept = new Map<string, Kept<Row>>();
   readonly #packing: Packing<Row> | undefined;
-  /** What was read last of the rows kept as text: whoever takes one away has just looked at it. */
+  /** The last row that was unpacked. Callers usually read a row just before they remove it. */
   #newest: Read<Row> = { key: '', text: '', row: undefined };
-  /** The last lookup. A command asks for its row several times, and a large map misses the processor's cache. */
+  /** Cache of the last lookup. A command reads its row several times, and lookups in a large map miss the CPU cache. */
   #lastKey = '';
   #last: Kept<Row> | undefined;
 
@@ -79,16 +85,16 @@ export class KeptRows<Row> {
     return kept === undefined ? undefined : this.read(key, kept);
   }
 
-  /** A row as it was kept here. */
+  /** Converts a row from its stored form to an object. */
   read(key: string, kept: Kept<Row>): Row {
     if (typeof kept !== 'string') return kept;
-    // The same text under another key is another row.
+    // Compare the key too, because rows with different keys can pack to the same string.
     if (this.#newest.text !== kept || this.#newest.key !== key)
       this.#newest = { key, text: kept, row: unpacked(this.#packing, key, kept) };
     return this.#newest.row as Row;
   }
 
-  /** The row as it is kept: a reference, however large it is. */
+  /** Returns a row in stored form, without copying or unpacking it. */
   kept(key: string): Kept<Row> | undefined {
     if (key !== this.#lastKey) this.#remember(key, this.#kept.get(key));
     return this.#last;
@@ -105,7 +111,7 @@ export class KeptRows<Row> {
     this.#remember(key, undefined);
   }
 
-  /** All keys, and in the same order the rows as they are kept: references, taken at once. */
+  /** Returns all keys and their stored rows as parallel arrays. The rows are not copied. */
   all(): { readonly keys: readonly string[]; readonly kept: readonly Kept<Row>[] } {
     return { keys: [...this.#kept.keys()], kept: [...this.#kept.values()] };
   }

@@ -1,9 +1,9 @@
 /**
- * Sorting many rows while other work goes on: short sorted runs first, then a tree of two-way merges that
- * is pulled as slowly as its reader likes. Stable, ascending by key in UTF-16 code units.
+ * An incremental sort that lets other work run in between. It sorts short runs first, then merges them lazily through a
+ * tree of two-way merges. The sort is stable and ascending by key, in UTF-16 code units.
  */
 
-/** Rows sorted between two rests: well under 2 ms on a slow core. */
+/** Number of rows sorted between two yields. A run takes well under 2 ms on a slow core. */
 const RUN = 2048;
 
 export interface Keyed<Item> {
@@ -14,8 +14,8 @@ export interface Keyed<Item> {
 type Sorted<Item> = Iterator<Keyed<Item>, void>;
 
 /**
- * Cuts items, each with its key at the same place in `keys`, into sorted runs; rests after each (`yield`).
- * @returns the merge of all of them
+ * Sorts the items in runs, and yields after each run. `keys[i]` is the key of `items[i]`.
+ * @returns an iterator that merges all runs
  */
 export function* sortInSlices<Item>(
   keys: readonly string[],
@@ -32,7 +32,7 @@ export function* sortInSlices<Item>(
   return mergeAll(runs);
 }
 
-/** A balanced tree of merges: each item passes as many as the logarithm of the number of runs. */
+/** Merges the runs through a balanced tree, so each item passes through O(log runs) merges. */
 function mergeAll<Item>(runs: readonly Sorted<Item>[]): Sorted<Item> {
   const middle = runs.length >> 1;
   if (middle === 0) return runs[0] ?? [].values();

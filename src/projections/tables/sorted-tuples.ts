@@ -1,76 +1,76 @@
 /**
- * Tuples of one width that end in a key, each once, in ascending order. They lie in blocks, part behind
- * part, so that nothing is kept for a tuple but its parts: no object that the collector would have to carry.
+ * A sorted set of tuples that have the same width and end in a key. The parts of the tuples are stored consecutively in
+ * blocks, so there is no per-tuple object for the garbage collector to trace.
  *
  * ```
  *  width 3     [ 'a' 1 'k1'   'a' 7 'k2'   'b' 2 'k3' ]   [ 'b' 5 'k0'   'c' 1 'k9' ]   …
  *                └─ tuple ─┘
  * ```
  *
- * A tuple is found by halving the blocks, by their last tuples, and then its block. A full block is
- * split, one that has become small joins the next. The list of blocks is moved as a whole where one
- * comes or goes, which a million tuples do not make felt (some µs, every 32nd time).
+ * A lookup runs a binary search over the last tuples of the blocks, and then within one block. A full block is split,
+ * and a small block is merged with the next. Adding or removing a block shifts the list of blocks. Even with a million
+ * tuples, that takes only a few µs on every 32nd operation.
  *
- * Why not a B-tree of objects: here a deadline moves in 0.2 µs instead of 0.6, and the indexes of 100 000 ended items
- * take 80 MB less.
+ * Compared with a B-tree of objects, moving a deadline takes 0.2 µs instead of 0.6 µs, and the indexes of 100,000 ended
+ * items take 80 MB less.
  */
 import { assert } from '../../base/assert.ts';
 import { type Key, type Tuple, TupleBlock } from './tuple-block.ts';
 
 export type { Tuple };
 
-/** Tuples in a block, at most: then it is split. */
+/** Maximum number of tuples in a block. A larger block is split. */
 export const BLOCK_TUPLES = 64;
-/** A block that has shrunk to this joins the next if both together leave room. */
+/** A block that shrinks to this size is merged with the next block, if together they have at most JOINED_TUPLES. */
 const SMALL_TUPLES = BLOCK_TUPLES / 4;
 const JOINED_TUPLES = BLOCK_TUPLES / 2;
 
 export class SortedTuples {
-  /** Parts of a tuple, with its key; none while nothing was ever added. */
+  /** Number of parts in a tuple, including the key. Zero until the first tuple is added. */
   #width = 0;
   #size = 0;
-  /** None while nothing was ever added. A block may be empty only if it is the only one. */
+  /** Empty until the first tuple is added. A block may be empty only if it is the only block. */
   readonly #blocks: TupleBlock[] = [];
 
   get size(): number {
     return this.#size;
   }
 
-  /** Whether it is as wide as those that are there, or were. */
+  /** Reports whether a tuple has the same width as the tuples that were added before. */
   fits(tuple: Tuple): boolean {
     return this.#width === 0 || this.#width === tuple.length + 1;
   }
 
-  /** @returns whether it was not there before */
+  /** Adds a tuple. Returns false if it was already present. */
   add(tuple: Tuple, key: string): boolean {
     assert(this.fits(tuple), 'sorted tuples are of one width', tuple.length);
     this.#width = tuple.length + 1;
     if (this.#blocks.length === 0) this.#blocks.push(new TupleBlock(this.#width));
     const last = this.#blocks.length - 1;
-    // Deadlines and indices mostly grow, so the end is tried before any search.
+    // Deadlines and indices mostly increase, so try the end before searching.
     if (this.#block(last).endsBelow(tuple, key))
       return this.#addAt(last, this.#block(last).end, tuple, key);
     const number = this.#blockFor(tuple, key);
     return this.#addAt(number, this.#block(number).placeOf(tuple, key), tuple, key);
   }
 
-  /** @returns whether it was there */
+  /** Removes a tuple. Returns false if it was not present. */
   delete(tuple: Tuple, key: string): boolean {
     if (this.#size === 0) return false;
-    // Queues are served from the front.
+    // Queues mostly remove their first tuple, so try the front before searching.
     if (this.#deleteAt(0, this.#block(0).start, tuple, key)) return true;
     const number = this.#blockFor(tuple, key);
     return this.#deleteAt(number, this.#block(number).placeOf(tuple, key), tuple, key);
   }
 
-  /** The first tuple above `bound`, with its key. */
+  /** Returns the first tuple above `bound`, including its key. */
   above(bound: Tuple): Tuple | undefined {
     if (this.#size === 0) return undefined;
     if (bound.length === 0) return this.#firstIn(0);
     return this.#aboveIn(this.#blockFor(bound, undefined), bound);
   }
 
-  /** All tuples from `bound` on, with their keys. They must not change while they are walked. */
+  /** Yields all tuples at or above `bound`, including their keys. The set must not change during the iteration. */
   *from(bound: Tuple): Generator<Tuple> {
     const first = this.#blockFor(bound, undefined);
     for (let number = first; number < this.#blocks.length; number++) {
@@ -80,7 +80,7 @@ export class SortedTuples {
     }
   }
 
-  /** All tuples above `bound`, likewise. */
+  /** Like `from`, but excludes a tuple that equals `bound`. */
   *behind(bound: Tuple): Generator<Tuple> {
     const first = this.above(bound);
     if (first !== undefined) yield* this.from(first);
@@ -90,10 +90,13 @@ export class SortedTuples {
     return this.#blocks[number] as TupleBlock;
   }
 
-  /** The first block that ends at the tuple or behind it; the last block if none does. */
+  /**
+   * Returns the number of the first block whose last tuple is not below the given tuple, or of the last block if there
+   * is none.
+   */
   #blockFor(tuple: Tuple, key: Key): number {
     const last = this.#blocks.length - 1;
-    // Items end in about the order in which they came, so most searches end near the front or the back.
+    // Items end in roughly the order in which they were added, so most searches end in the first or last block.
     if (last <= 0 || !this.#block(0).endsBelow(tuple, key)) return 0;
     return this.#block(last - 1).endsBelow(tuple, key) ? last : this.#innerBlockFor(tuple, key);
   }
@@ -112,7 +115,7 @@ export class SortedTuples {
   #addAt(number: number, place: number, tuple: Tuple, key: string): boolean {
     const block = this.#block(number);
     if (block.holdsAt(place, tuple, key)) return false;
-    // A tuple that came last of all begins a block of its own, and leaves a full one behind.
+    // A tuple that is appended to a full block starts a new block, so that the old block stays full.
     const kept = place === block.end ? BLOCK_TUPLES : BLOCK_TUPLES / 2;
     block.insert(place, tuple, key);
     if (block.size > BLOCK_TUPLES) this.#blocks.splice(number + 1, 0, block.split(kept));
@@ -141,7 +144,7 @@ export class SortedTuples {
     return block?.at(block.start);
   }
 
-  /** Drops a block that is empty, and joins a small one with the next. */
+  /** Removes an empty block, or merges a small block with the next block. */
   #join(number: number): void {
     const block = this.#block(number);
     if (block.size === 0) return this.#drop(number);
@@ -153,7 +156,7 @@ export class SortedTuples {
 
   #drop(number: number): void {
     if (this.#blocks.length === 1) return;
-    // `shift` moves the beginning of the array, `splice` each of its blocks.
+    // `shift` only advances the start of the array, whereas `splice` moves every element.
     if (number === 0) this.#blocks.shift();
     else this.#blocks.splice(number, 1);
   }

@@ -1,9 +1,9 @@
 /**
- * The one primitive of all projections: a table of immutable rows by key.
+ * The basic data structure of all projections: a table of immutable rows by key.
  *
- * A row is never changed, only replaced. Every replacement is reported to the machine's undo ring with
- * the row it replaced; from that one record come rollback, the change feed, recent time travel and the
- * snapshot cut. Secondary indexes and counters are derived from the rows and never stored.
+ * A row is never modified, only replaced. Each replacement is recorded in the undo ring together with the previous row.
+ * That record supports rollback, the change feed, reads at a recent index and the snapshot cut. Secondary indexes and
+ * counters are derived from the rows and are never stored.
  */
 import { assert } from '../../base/assert.ts';
 import { type Kept, KeptRows, type Packing } from './row-store.ts';
@@ -21,76 +21,84 @@ import {
 import { type Heavy, RowBytes } from './row-bytes.ts';
 
 /**
- * A column that came with a later rules version. Until that is in force every row holds `before`, and the column is
- * neither hashed nor written into snapshots: builds that do not know it must read them.
+ * A column that a later rules version added. Until that version is in force, every row holds `before`. The column is
+ * then neither hashed nor written to snapshots, because older builds must be able to read them.
  */
 export interface LaterColumn {
   readonly since: number;
   readonly before: unknown;
 }
 
-/** Describes a table, once, at module level; the machine of each group makes its own instance of it. */
+/** The module-level definition of a table. The state machine of each group creates its own table from it. */
 export interface TableDefinition<Row> {
-  /** Unique in the machine; part of the canonical encoding. */
+  /** Name of the table. It is unique within the state machine and part of the canonical encoding. */
   readonly name: string;
   readonly key: (row: Row) => string;
-  /** The columns in the order in which they are encoded. Every column of Row, each once. */
+  /** The columns in encoding order. Must list every column of Row exactly once. */
   readonly columns: readonly (keyof Row & string)[];
-  /** The first rules version with this table; until it is in force the table is empty. Left out: 1. */
+  /** The rules version that introduced the table. The table is empty until that version is in force. Default: 1. */
   readonly since?: number;
-  /** By name. Left out: all columns are there since the table is. */
+  /** Columns that were added after the table was introduced, by name. */
   readonly later?: Readonly<Record<string, LaterColumn>>;
   readonly indexes?: Readonly<Record<string, IndexOf<Row>>>;
-  /** More indexes, which hold only rows for which `applies` is true. Changes of other rows skip all of them at once. */
+  /**
+   * Additional indexes that contain only the rows for which `applies` is true. Changes to other rows skip all of them
+   * with one check.
+   */
   readonly sparse?: Sparse<Row>;
-  /** Indexes of the projection's own making; each table makes its own instances. */
+  /** Factories of custom indexes. Each table creates its own instances. */
   readonly own?: readonly ((shared: Shared) => OwnIndex<Row>)[];
-  /** Each counter counts the rows per label; a row without a label is not counted. */
+  /** Each counter counts the rows per label. Rows without a label are not counted. */
   readonly counters?: Readonly<Record<string, (row: Row) => string | undefined>>;
-  /** Which rows are kept as text, and how: where a table keeps many that nobody asks about. */
+  /** Packs rows into strings. Useful for tables that retain many rarely read rows. */
   readonly packing?: Packing<Row>;
-  /** Left out: its rows are small. */
+  /** The variable-size columns. Omit this field if all rows are small. */
   readonly heavy?: Heavy<Row>;
-  /** Makes a row from a snapshot as small as the rows that the rules make. Returns an equal Row. */
+  /**
+   * Returns an equal Row that takes as little memory as a row created by the rules. Applied to rows loaded from a
+   * snapshot.
+   */
   readonly compact?: (row: Row) => unknown;
 }
 
-/** What rules and queries may do with a table. */
+/** The read-only view of a table that rules and queries use. */
 export interface ReadonlyTable<Row> {
   readonly definition: TableDefinition<Row>;
   readonly size: number;
-  /** What the heavy columns of rows that are over say, in bytes. */
+  /** Bytes in the heavy columns of ended rows. */
   readonly saidOver: number;
   get(key: string): Row | undefined;
   has(key: string): boolean;
-  /** All rows in no order that a rule may rely on: for snapshots and statistics, never for decisions. */
+  /** Returns all rows in unspecified order. Use it for snapshots and statistics, never for decisions. */
   rows(): IterableIterator<Row>;
   index(name: string): ReadonlyOrderedIndex;
-  /** The index of the projection's own making that `make` made here. */
+  /** Returns the custom index that the factory `make` created for this table. */
   own<Index>(make: (shared: Shared) => Index): Index;
-  /** The row an index tuple belongs to. */
+  /** Returns the row that an index tuple refers to. */
   at(tuple: IndexKey): Row;
-  /** Rows under an index, in its order, that begin with `prefix`. */
+  /** Yields the rows whose tuples in the index begin with `prefix`, in index order. */
   select(index: string, prefix: IndexKey): Generator<Row>;
-  /** Of a rising index: the rows whose number is `at` or below, in order. */
+  /** Yields the rows whose number in a rising index is at most `at`, in order. */
   passed(index: string, at: number): Generator<Row>;
-  /** Of a rising index: none of its numbers is above `at` and below this; undefined: none is above it. */
+  /**
+   * Returns a lower bound on the smallest number above `at` in a rising index, or undefined if no number is above `at`.
+   */
   soonest(index: string, at: number): number | undefined;
   count(counter: string, label: string): number;
   counts(counter: string): ReadonlyMap<string, number>;
 }
 
-/** What a fold may do besides. */
+/** The writable view of a table that folds use. */
 export interface WritableTable<Row> extends ReadonlyTable<Row> {
-  /** Inserts or replaces. */
+  /** Inserts or replaces a row. */
   put(row: Row): void;
-  /** Removes the row, if it is there. */
+  /** Removes a row if it exists. */
   remove(key: string): void;
 }
 
 /**
- * Told of every replacement: `before` and `after` are undefined for an insertion and a removal. `before` is
- * the row as the table kept it (`Table.read`).
+ * Callback for every row change. `before` is undefined for an insertion, and `after` is undefined for a removal.
+ * `before` is in stored form (see `Table.read`).
  */
 export type Recorder = (
   table: Table<unknown>,
@@ -99,7 +107,7 @@ export type Recorder = (
   after: unknown,
 ) => void;
 
-/** Rows per label; a label without rows is forgotten. */
+/** Counts rows per label. A label is removed when its count reaches zero. */
 class RowCounter<Row> {
   readonly counts = new Map<string, number>();
   readonly #label: (row: Row) => string | undefined;
@@ -148,7 +156,7 @@ export class Table<Row> implements WritableTable<Row> {
   readonly #derived: readonly OwnIndex<Row>[];
   readonly #record: Recorder;
 
-  /** @param shared left out: the table is the only one of its machine */
+  /** @param shared may be omitted if the table shares no index with other tables */
   constructor(
     definition: TableDefinition<Row>,
     record: Recorder,
@@ -176,7 +184,7 @@ export class Table<Row> implements WritableTable<Row> {
     ];
   }
 
-  /** Those of its indexes that follow log time. */
+  /** The rising indexes of the table, which advance with log time. */
   get rising(): readonly RisingIndex<Row>[] {
     return [...this.#indexes.values()].filter((index) => index instanceof RisingIndex);
   }
@@ -185,12 +193,12 @@ export class Table<Row> implements WritableTable<Row> {
     return this.#rows.size;
   }
 
-  /** What its rows take in memory, roughly. */
+  /** Estimated memory of all rows, in bytes. */
   get bytes(): number {
     return this.#bytes.of(this.size);
   }
 
-  /** What rows that are over take of it. */
+  /** Estimated memory of the ended rows, in bytes. */
   get bytesOfOver(): number {
     return this.#bytes.ofOver;
   }
@@ -211,12 +219,12 @@ export class Table<Row> implements WritableTable<Row> {
     return this.#rows.rows();
   }
 
-  /** Keys and rows as they are kept, for a snapshot to read slice by slice. */
+  /** Returns all keys and stored rows, so that a snapshot can encode them in slices. */
   all(): ReturnType<KeptRows<Row>['all']> {
     return this.#rows.all();
   }
 
-  /** A row as it was kept here. */
+  /** Converts a row from its stored form to an object. */
   read(key: string, kept: Kept<Row>): Row {
     return this.#rows.read(key, kept);
   }
@@ -230,7 +238,7 @@ export class Table<Row> implements WritableTable<Row> {
   own<Index>(make: (shared: Shared) => Index): Index {
     const found = this.#own.get(make);
     assert(found !== undefined, 'the table declares the index');
-    // The map pairs each function with what it made.
+    // The map pairs each factory with the index that it created.
     return found as Index;
   }
 
@@ -270,7 +278,10 @@ export class Table<Row> implements WritableTable<Row> {
     if (this.#rows.has(key)) this.replace(key, undefined);
   }
 
-  /** Replaces and records: the only way a row changes. All of it happens, or it throws and nothing does. */
+  /**
+   * Replaces a row and records the change. All writes by folds go through this method. If it throws, the table is
+   * unchanged.
+   */
   replace(key: string, after: Row | undefined): void {
     const kept = this.#rows.kept(key);
     this.#plan(this.#row(key, kept), after);
@@ -278,7 +289,7 @@ export class Table<Row> implements WritableTable<Row> {
     this.#move(key, after);
   }
 
-  /** Puts back what was there, without recording it: rollback and snapshots only. */
+  /** Restores a row without recording the change. Only for rollback and for loading snapshots. */
   restore(key: string, kept: Kept<Row> | undefined): void {
     const row = this.#row(key, kept);
     this.#plan(this.#rows.get(key), row);

@@ -1,24 +1,28 @@
 /**
- * A few sorted tuples of one width, part behind part in one array, each ending in its key.
+ * A small block of sorted tuples that have the same width and end in a key. Their parts are stored consecutively in one
+ * array.
  *
  * ```
  *  width 3     [ · · ·   · · ·   'a' 1 'k1'   'a' 7 'k2'   'b' 2 'k3' ]
  *                └─ vacant ──┘   └ start                              └ end
  * ```
  *
- * A gap is closed from the nearer end. Queues lose their first tuple and gain a last one, and then nothing moves: each
- * part that moves in an old array passes the collector's write barrier.
+ * A gap is closed from the nearer end, so a queue that removes at the front and appends at the back moves nothing.
+ * Moves are costly, because each write to an old-generation array passes the garbage collector's write barrier.
  */
 
 type Part = string | number;
 export type Tuple = readonly Part[];
 
-/** Undefined for a bound, which has no key and may be shorter than the tuples. */
+/** The key of a tuple. Undefined for a search bound, which has no key and may be shorter than the tuples. */
 export type Key = string | undefined;
 
-/** Text, so that V8 never keeps the numbers of a block unboxed and boxes them at every look. */
+/**
+ * Filler for vacant slots. It is a string so that V8 never stores a block's numbers unboxed and boxes them on every
+ * read.
+ */
 const VACANT = '';
-/** Beyond so many vacant places the tuples move to a new array. */
+/** Above this many vacant slots, the tuples are copied to a new array. */
 const VACANT_MAX = 512;
 
 export class TupleBlock {
@@ -44,7 +48,7 @@ export class TupleBlock {
     return (this.end - this.#start) / this.#width;
   }
 
-  /** The tuple that begins at a place, with its key. */
+  /** Returns the tuple that starts at an offset, including its key. */
   at(place: number): Tuple {
     return this.#parts.slice(place, place + this.#width);
   }
@@ -57,7 +61,7 @@ export class TupleBlock {
     return this.#start === this.end || this.#compare(this.end - this.#width, tuple, key) < 0;
   }
 
-  /** The place of the first tuple that is not below this one; the end if all are. */
+  /** Returns the offset of the first tuple that is not below the given tuple, or `end` if there is none. */
   placeOf(tuple: Tuple, key: Key): number {
     let low = 0;
     let high = this.size;
@@ -72,7 +76,7 @@ export class TupleBlock {
   insert(place: number, tuple: Tuple, key: string): void {
     const parts = this.#parts;
     const { end } = this;
-    // By index: tuples are arrays of several kinds, so V8 would allocate an iterator for each.
+    // Use an indexed loop, because tuples have several element kinds and V8 would allocate an iterator for each tuple.
     for (let part = 0; part < tuple.length; part++) parts.push(tuple[part] as Part);
     parts.push(key);
     if (place === end) return;
@@ -86,7 +90,7 @@ export class TupleBlock {
     else this.#closeFromBack(place);
   }
 
-  /** Keeps so many tuples. @returns a block of the others */
+  /** Keeps the first `kept` tuples and returns a new block with the rest. */
   split(kept: number): TupleBlock {
     const place = this.#start + kept * this.#width;
     const rest = new TupleBlock(this.#width, this.#parts.slice(place), 0);
@@ -94,7 +98,7 @@ export class TupleBlock {
     return rest;
   }
 
-  /** Takes the tuples of the block that follows it. */
+  /** Appends the tuples of the next block. */
   join(next: TupleBlock): void {
     this.#parts.push(...next.#parts.slice(next.#start));
   }
@@ -112,20 +116,23 @@ export class TupleBlock {
     for (let part = 0; part < width; part++) parts.pop();
   }
 
-  /** Moves the tuples between two places one tuple further back. */
+  /** Shifts the tuples between two offsets toward the end by one tuple. */
   #moveUp(from: number, to: number): void {
     const parts = this.#parts;
     const width = this.#width;
     for (let at = to - 1; at >= from; at--) parts[at + width] = parts[at] as Part;
   }
 
-  /** A copy has no room to spare; an array that grew has up to half of its length. */
+  /**
+   * Copies the tuples before offset `end` to a new array. The copy has no spare capacity, whereas a grown array has up
+   * to 50%.
+   */
   #keepUpTo(end: number): void {
     this.#parts = this.#parts.slice(this.#start, end);
     this.#start = 0;
   }
 
-  /** Compares the tuple at a place with another, or with a bound: a prefix comes first. */
+  /** Compares the tuple at an offset with another tuple or a bound. A prefix sorts first. */
   #compare(place: number, tuple: Tuple, key: Key): number {
     const parts = this.#parts;
     const shared = Math.min(this.#width, tuple.length);
@@ -139,7 +146,10 @@ export class TupleBlock {
   }
 }
 
-/** Numbers by themselves: an operator that has met both kinds is twice as slow for each. */
+/**
+ * Compares numbers and strings in separate functions, because an operator that V8 has seen with both types is twice as
+ * slow.
+ */
 function compareParts(one: Part, other: Part): number {
   return typeof one === 'number'
     ? compareNumbers(one, other as number)

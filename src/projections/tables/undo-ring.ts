@@ -1,15 +1,15 @@
 /**
- * The undo ring: every replaced row of the newest entries, so that the past near the head can be had
- * back without replay.
+ * The undo ring stores the rows that the newest entries replaced, so that recent states can be reconstructed without a
+ * replay.
  *
  * ```
  *   oldest ──────────────────────────────────────────────▶ head
  *   [index 17: work w1 before→after] [17: queues default …] [18: …] …
  * ```
  *
- * From it come rollback of an entry whose rule refused or threw, the change feed, and views of a recent
- * index. Bounded by entries and by what their replaced rows weigh in memory; at the bound the oldest
- * entry's records go, and views below it need a snapshot.
+ * It supports the rollback of an entry whose rule refused or threw, the change feed, and reads at a recent index. It is
+ * bounded by the number of entries and by the memory of the replaced rows. At either limit the records of the oldest
+ * entry are dropped, and reads before that entry need a snapshot.
  */
 import { memoryOf } from './row-bytes.ts';
 import type { Table } from './table.ts';
@@ -17,7 +17,7 @@ import type { Table } from './table.ts';
 export interface Change {
   readonly table: Table<unknown>;
   readonly key: string;
-  /** As the table kept it (`Table.read`). */
+  /** The previous row, in stored form (see `Table.read`). */
   readonly before: unknown;
   readonly after: unknown;
 }
@@ -25,7 +25,7 @@ export interface Change {
 /** A row as it was before an entry. */
 export type Replaced = Omit<Change, 'after'>;
 
-/** What one entry replaced, in the order in which it did. */
+/** The rows that one entry replaced, in the order of replacement. */
 export interface Changes {
   readonly index: number;
   readonly changes: readonly Replaced[];
@@ -38,14 +38,17 @@ export interface UndoLimits {
 
 export const UNDO_LIMITS: UndoLimits = { entries: 50_000, bytes: 8 * 1024 * 1024 };
 
-/** The places of an entry, and of one of its changes, in the columns below. */
+/** Bytes that an entry and a change occupy in the arrays of a Segment. */
 const ENTRY_BYTES = 24;
 const CHANGE_BYTES = 24;
-/** An object, and one of its columns with the number or text it refers to, as measured. */
+/** Measured bytes of a row object, and of one column with the number or string that it refers to. */
 const ROW_BYTES = 24;
 const COLUMN_BYTES = 11;
 
-/** What the replaced rows of an entry weigh in memory, roughly: heavy columns count where no later row has them. */
+/**
+ * Estimates the memory of the rows that an entry replaced. A heavy column counts only if the new row does not share its
+ * value.
+ */
 export function weightOf(changes: readonly Change[]): number {
   let bytes = ENTRY_BYTES;
   for (const change of changes) bytes += CHANGE_BYTES + rowBytes(change);
@@ -70,30 +73,33 @@ function columnBytes({ table: { definition }, before, after }: Change): number {
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** A replaced value counts in full, however large its successor is: only the ring keeps it. */
+/**
+ * Returns the memory of the column values that were replaced. Each counts in full, because only the ring still
+ * references it.
+ */
 function unsharedBytes(columns: readonly string[], before: Row, after: Row | undefined): number {
   let bytes = 0;
   for (const name of columns) if (before[name] !== after?.[name]) bytes += memoryOf(before[name]);
   return bytes;
 }
 
-/** A row at rest is kept as text of its own. */
+/** Reports whether a row exists and is stored as an object. A packed row is a separate string and shares no values. */
 function isInUse({ packing }: Table<unknown>['definition'], row: unknown): boolean {
   return row !== undefined && !(packing !== undefined && packing.isAtRest(row));
 }
 
-/** Entries of a stretch: it is let go of as a whole, so that dropping costs O(1) per entry. */
+/** Number of entries in a segment. Segments are released as a unit, so dropping an entry costs O(1). */
 const STRETCH_ENTRIES = 1024;
 
 /**
- * Kept changes lie in columns, entry after entry: an object for each would be most of what the ring
- * weighs, and the collector would carry all of them.
+ * A segment of the ring, stored as parallel arrays. One object per change would take most of the ring's memory, and the
+ * garbage collector would have to trace every object.
  *
  * ```
  *  entries   index  17        18   19
- *            end     2         2    3        where its changes end in the columns below
+ *            end     2         2    3        end offset of the entry's changes in the arrays below
  *            bytes 480       200  260
- *  changes   table  work queues    work      key, before: likewise
+ *  changes   table  work queues    work      likewise for key and before
  * ```
  */
 class Stretch {
@@ -103,7 +109,7 @@ class Stretch {
   readonly #tables: Table<unknown>[] = [];
   readonly #keys: string[] = [];
   readonly #befores: unknown[] = [];
-  /** How many of the first entries are given up. */
+  /** Number of leading entries that have been dropped. */
   #dropped = 0;
 
   get size(): number {
@@ -129,17 +135,20 @@ class Stretch {
     this.#ends.push(this.#keys.length);
   }
 
-  /** Gives up the oldest entry, and lets go of its rows. @returns what they weighed */
+  /**
+   * Drops the oldest entry and releases its rows.
+   * @returns the estimated bytes of the entry
+   */
   drop(): number {
     const entry = this.#dropped;
-    // One by one: most entries have one change, and `fill` is a call out of the optimized code.
+    // Use a loop, because most entries have one change and `fill` calls out of optimized code.
     const end = this.#ends[entry] as number;
     for (let at = this.#start(entry); at < end; at++) this.#befores[at] = undefined;
     this.#dropped += 1;
     return this.#bytes[entry] as number;
   }
 
-  /** The changes of kept entries above `index`, newest first. */
+  /** Yields the changes of the retained entries above `index`, newest first. */
   *above(index: number): Generator<Changes> {
     for (let entry = this.#indices.length - 1; entry >= this.#dropped; entry--) {
       const at = this.#indices[entry] as number;
@@ -148,7 +157,7 @@ class Stretch {
     }
   }
 
-  /** Where the changes of an entry begin. */
+  /** Returns the offset of the first change of an entry. */
   #start(entry: number): number {
     return entry === 0 ? 0 : (this.#ends[entry - 1] as number);
   }
@@ -167,13 +176,13 @@ class Stretch {
 
 export class UndoRing {
   readonly #limits: UndoLimits;
-  /** Oldest first; none but the newest is empty. */
+  /** The segments, oldest first. Only the newest segment can be empty. */
   #stretches: Stretch[] = [];
   #newest = new Stretch();
   #size = 0;
   #bytes = 0;
   #open: Change[] = [];
-  /** Entries below it are not kept. */
+  /** Entries below this index are not retained. */
   #from = 0;
 
   constructor(limits: UndoLimits = UNDO_LIMITS) {
@@ -182,7 +191,7 @@ export class UndoRing {
     this.clear();
   }
 
-  /** The lowest index whose state can still be viewed: the index before the oldest kept entry. */
+  /** The lowest index whose state can be reconstructed, which is the index before the oldest retained entry. */
   get floor(): number | undefined {
     const oldest = this.#stretches[0]?.oldest;
     return oldest === undefined ? undefined : oldest - 1;
@@ -193,37 +202,37 @@ export class UndoRing {
   }
 
   /**
-   * What comes is a replay up to `index`: entries are kept from where the ring will then begin. Those
-   * before would be given up again on the way, and are never kept.
+   * Prepares for a replay up to `index`. Entries that would be dropped again before the replay ends are not retained at
+   * all.
    */
   replayTo(index: number): void {
     this.#from = Math.max(this.#from, index - this.#limits.entries + 1);
   }
 
-  /** Whether what an entry changes is kept: else it is given up when the entry is closed. */
+  /** Reports whether the changes of an entry are retained. Otherwise they are discarded when the entry is committed. */
   keeps(index: number): boolean {
     return index >= this.#from;
   }
 
-  /** What the entry being applied has changed so far. */
+  /** The changes that the entry being applied has made so far. */
   get open(): readonly Change[] {
     return this.#open;
   }
 
-  /** Notes a change of the entry being applied. */
+  /** Records a change of the entry being applied. */
   record(change: Change): void {
-    // Most entries change one row: an array that is pushed to makes room for seventeen.
+    // Most entries change one row, and a push onto an empty array would allocate 17 slots.
     if (this.#open.length === 0) this.#open = [change];
     else this.#open.push(change);
   }
 
-  /** Takes back everything the open entry changed, newest first. */
+  /** Reverts all changes of the open entry, newest first. */
   rollback(): void {
     for (const change of this.#open.reverse()) change.table.restore(change.key, change.before);
     this.#open = [];
   }
 
-  /** Closes the open entry. @returns what it changed */
+  /** Closes the open entry and returns its changes. */
   commit(index: number, bytes: number): readonly Change[] {
     const changes = this.#open;
     this.#open = [];
@@ -236,12 +245,12 @@ export class UndoRing {
     return changes;
   }
 
-  /** The changes of kept entries above `index`, newest first. */
+  /** Yields the changes of the retained entries above `index`, newest first. */
   *above(index: number): Generator<Changes> {
     for (const stretch of this.#stretches.toReversed()) yield* stretch.above(index);
   }
 
-  /** Forgets everything: the tables were replaced as a whole. */
+  /** Discards all records. Called after the contents of all tables were replaced. */
   clear(): void {
     this.#stretches = [];
     this.#begin();
