@@ -1,4 +1,4 @@
-/** Which projections fold which kind of group. Adding a projection is its file and its line here. */
+/** The projections of each kind of group. To add a projection, write its file and add one line here. */
 import { assignments, moveJobsOf } from './assignments/assignments.ts';
 import { dcJobs } from './dc-jobs/dc-jobs.ts';
 import { gpuPowers } from './placement/gpu-power.ts';
@@ -22,7 +22,7 @@ import { webhooks } from './webhooks/webhooks.ts';
 import { endClaimsOf } from './work-queue/expiring.ts';
 import { workQueue } from './work-queue/work-queue.ts';
 
-/** A node is gone: others get what it had. */
+/** Releases or reassigns the work and jobs of a node that died or left. */
 function giveToOthers(ruling: Ruling, node_id: string): void {
   endClaimsOf(ruling, node_id);
   moveJobsOf(ruling, node_id);
@@ -53,7 +53,7 @@ export const GROUP_PROJECTIONS: Readonly<Record<GroupKind, readonly Projection[]
   gate: EVERY_GROUP,
 };
 
-/** Those of a group by its name, for who has nothing of it but its log. */
+/** Returns the projections of a group from its name alone, for callers that have only the group's log. */
 export function projectionsOf(group: string): readonly Projection[] {
   const kind = GROUP_KINDS.find((known) => group.startsWith(`${known}/`));
   return kind === undefined ? MAIN_PROJECTIONS : GROUP_PROJECTIONS[kind];

@@ -1,15 +1,18 @@
-/** A root of the state that the log itself vouches for: what a `state_root` entry says. */
+/** The state roots recorded in the log by a `state_root` entry. */
 import type { Entry } from '../../log/format/command.ts';
 import type { SnapshotRoots } from '../machine/snapshot.ts';
 
 export interface AgreedRoot extends SnapshotRoots {
-  /** The entry that says so. */
+  /** Index of the `state_root` entry. */
   readonly said_at: number;
-  /** The index of the state it speaks of. */
+  /** Index of the state that was hashed. */
   readonly at_index: number;
 }
 
-/** @param entry a `state_root`: its schema was held when it was proposed */
+/**
+ * Returns the roots that an entry records.
+ * @param entry a `state_root` entry, whose data was validated when it was proposed
+ */
 export function agreedRoot({ index, data }: Entry): AgreedRoot {
   return { ...(data as unknown as Omit<AgreedRoot, 'said_at'>), said_at: index };
 }

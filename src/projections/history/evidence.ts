@@ -1,6 +1,6 @@
 /**
- * What an audit is given: one group's log as somebody found it, on the disk of a stopped node or in the
- * answers of a running one, and what it finds: data, one row per fault, never a throw.
+ * The input and output of an audit. The input is the log of one group, read from the disk of a stopped node or through
+ * the API of a running node. The output is one finding per problem. Problems are returned as data and never thrown.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Sighting } from '../../log/format/audit-record.ts';
@@ -11,19 +11,19 @@ export interface Evidence {
   readonly projections: readonly Projection[];
   /** The oldest index that was not trimmed. */
   readonly first: number;
-  /** The last index that should be there. */
+  /** The last index that the log is expected to contain. */
   readonly last: number;
-  /** Everything there is from `from` on, in order. May be asked for more than once. */
+  /** Reads all records from index `from` on, in order. May be called more than once. */
   read(from: number): AsyncIterable<readonly Sighting[]>;
-  /** Oldest first. */
+  /** The snapshots of the group, oldest first. */
   readonly snapshots: readonly SnapshotEvidence[];
 }
 
 export interface SnapshotEvidence {
   readonly index: number;
-  /** A path, for people. */
+  /** Path of the snapshot, for display. */
   readonly where: string;
-  /** Its content. Opening it, or reading it to the end, throws where it is not whole. */
+  /** Streams the content. If the snapshot is damaged, opening it or reading it to the end throws. */
   content(): AsyncIterable<Uint8Array>;
 }
 
@@ -35,16 +35,19 @@ export interface Finding {
   readonly problem: string;
 }
 
-/** What a finding says besides its group. */
+/** A finding without its group. */
 export type Problem = Omit<Finding, 'group'>;
 
-/** Told now and then how far an audit has come: the index it has reached. */
+/** Callback that periodically receives the index that an audit has reached. */
 export type Progress = (index: number) => void;
 
-/** More findings than this are counted and not listed: a shredded log must not fill the memory. */
+/**
+ * Maximum number of findings to list. Further findings are only counted, so that a badly damaged log cannot exhaust
+ * memory.
+ */
 export const FINDINGS_MAX = 10_000;
 
-/** Findings of one group, in the order in which they were made. */
+/** The findings of one group, in the order in which they were added. */
 export class Findings {
   readonly listed: Finding[] = [];
   readonly #group: string;
@@ -54,12 +57,12 @@ export class Findings {
     this.#group = group;
   }
 
-  /** How many were made, listed or not. */
+  /** Total number of findings, including unlisted ones. */
   get count(): number {
     return this.#count;
   }
 
-  /** Whether one of those listed is about this entry. */
+  /** Reports whether a listed finding refers to this index. */
   speaksOf(index: number): boolean {
     return this.listed.some((finding) => finding.index === index);
   }

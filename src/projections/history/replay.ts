@@ -1,12 +1,12 @@
 /**
- * Replay: the state folded again from the log, from nothing or from a snapshot. Recorded outcomes are
- * folded as they are; where none was recorded, or where every decision is to be checked, the rules decide
- * again, under the version in force at each index.
+ * Rebuilds the state from the log, starting from an empty state or from a snapshot. Recorded outcomes are folded
+ * unchanged. If an outcome was not recorded, or if `redecide` is set, the rules decide the entry again under the
+ * version in force at its index.
  *
  * ```
- *  sightings ─▶ fold ──┬── checkpoint reached ──▶ roots noted
- *                      ├── decided otherwise ──▶ stops: difference
- *                      └── damage, gap, throw ──▶ stops: broken
+ *  audit records ─▶ fold ──┬── checkpoint reached ──▶ record the roots
+ *                          ├── different outcome ───▶ stop: difference
+ *                          └── damage, gap, throw ──▶ stop: broken
  * ```
  */
 import { decodeEntry, type Entry } from '../../log/format/command.ts';
@@ -26,18 +26,18 @@ import { type AgreedRoot, agreedRoot } from './agreed-root.ts';
 import type { Evidence, Progress, SnapshotEvidence } from './evidence.ts';
 
 export interface ReplayOptions {
-  /** Where to begin; undefined: before the first entry. */
+  /** The snapshot to start from, or undefined to start at the first entry. */
   readonly start: SnapshotEvidence | undefined;
   /** The last index to fold. */
   readonly until: number;
-  /** Decide every entry again and compare with what was recorded. */
+  /** If true, every entry is decided again and compared with its recorded outcome. */
   readonly redecide: boolean;
-  /** Indices at which roots are to be noted. */
+  /** Indices at which to record the state roots. */
   readonly checkpoints: ReadonlySet<number>;
   readonly progress: Progress;
 }
 
-/** Why a replay did not get to its end. */
+/** The reason why a replay stopped early. */
 export type Stop =
   | {
       readonly kind: 'difference';
@@ -49,24 +49,24 @@ export type Stop =
   | { readonly kind: 'broken'; readonly index: number; readonly problem: string };
 
 export interface Replayed {
-  /** The index it began after. */
+  /** Index of the state from which the replay started. */
   readonly after: number;
-  /** The index it reached. */
+  /** The last index that was folded. */
   readonly index: number;
   readonly entries: number;
-  /** Entries that were decided, because their outcome was not recorded or because that was asked for. */
+  /** Number of entries that were decided again, because their outcome was not recorded or `redecide` was set. */
   readonly decided: number;
   readonly skipped: number;
   readonly faults: number;
   readonly state: SnapshotRoots;
   readonly tables: ReadonlyTables;
   readonly checkpoints: ReadonlyMap<number, SnapshotRoots>;
-  /** Roots that were agreed on the way, oldest first. */
+  /** Roots from the `state_root` entries that were replayed, oldest first. */
   readonly agreed: readonly AgreedRoot[];
   readonly stop: Stop | undefined;
 }
 
-/** The digest and the root of each projection, as a snapshot taken now would have them. */
+/** Returns the digest and the root of each projection, as a snapshot of the current state would record them. */
 export function stateRoots(machine: Machine): SnapshotRoots {
   const nobody = { group: '', incarnation: 0, configuration: NO_MEMBERS };
   const encoding = encodeSnapshot(cutSnapshot(machine), nobody);
@@ -75,13 +75,19 @@ export function stateRoots(machine: Machine): SnapshotRoots {
   return step.value;
 }
 
-/** An audit looks at every entry once, and goes back behind none; only the open entry can be undone. */
+/**
+ * State machine options for audits. An audit reads each entry once and never goes back, so only the open entry needs
+ * undo records.
+ */
 export const AUDIT: Pick<MachineOptions, 'undo' | 'keepsPages'> = {
   undo: { entries: 0, bytes: 0 },
   keepsPages: false,
 };
 
-/** A machine as a snapshot left it. @throws where the snapshot cannot be used */
+/**
+ * Returns a state machine restored from the snapshot, or an empty one if there is no snapshot.
+ * @throws if the snapshot is unusable.
+ */
 async function machineAt(
   { projections }: Evidence,
   snapshot: SnapshotEvidence | undefined,
@@ -163,7 +169,8 @@ class Folding {
       const applied = this.#settle(decodeEntry(seen.frame), seen.outcome);
       this.#agreed.push(...agreedIn(applied));
     } catch (error) {
-      // Rules never throw out of a machine: what was recorded cannot be folded, or needs a newer build.
+      // The state machine catches errors from rules, so the recorded data either cannot be folded or needs a newer
+      // build.
       this.#break((error as Error).message);
       return;
     }
@@ -196,13 +203,13 @@ class Folding {
   }
 }
 
-/** What a state root that was taken into the log says; one that was refused says nothing. */
+/** Returns the roots of an applied `state_root` entry. Returns an empty list for a refused entry or another type. */
 function agreedIn({ entry, outcome }: AppliedEntry): readonly AgreedRoot[] {
   if (entry.type !== 'state_root' || outcome.kind !== 'applied') return [];
   return [agreedRoot(entry)];
 }
 
-/** Damage beside the entries hides none of them. */
+/** Reports whether the damage affects only metadata, which leaves the entries readable. */
 function isBeside(sighting: Sighting): boolean {
   return sighting.kind === 'damage' && sighting.what === 'record';
 }

@@ -1,8 +1,7 @@
 /**
- * The first look at a log: every entry by itself and against its neighbours, without folding anything.
- * It says what is there (entries by type and by term, bytes, times) and what is wrong with it: damage,
- * gaps, terms or stamps that fall, envelopes that cannot be read; and it collects the state roots that
- * were agreed, which a replay is then held against.
+ * The first pass of an audit. It checks each entry alone and against its neighbours, without folding anything. It
+ * counts entries by type and term, bytes and the time span. It reports damage, gaps, decreasing terms or timestamps,
+ * and unreadable envelopes. It also collects the agreed state roots, against which a replay is later compared.
  */
 import { decodeEntry, type Entry, packr } from '../../log/format/command.ts';
 import type { SeenDamage, SeenEntry, Sighting } from '../../log/format/audit-record.ts';
@@ -17,7 +16,7 @@ export interface Survey {
   readonly findings: Findings;
 }
 
-/** Looks at everything from `from` on, by default from the first entry that was not trimmed. */
+/** Surveys the log from index `from`, which defaults to the first entry that was not trimmed. */
 export async function survey(
   evidence: Evidence,
   progress: Progress,
@@ -42,7 +41,7 @@ class Surveyor {
     this.#expected = from;
   }
 
-  /** The index that comes next in a log without gaps. */
+  /** The next index that a log without gaps would contain. */
   get expected(): number {
     return this.#expected;
   }
@@ -60,7 +59,7 @@ class Surveyor {
 
   #takeDamage(seen: SeenDamage): void {
     this.#report(seen, seen.reason);
-    // A damaged entry hides only itself.
+    // A damaged entry does not affect the entries after it.
     if (seen.what === 'entry') this.#expected = seen.index + 1;
   }
 
@@ -94,7 +93,10 @@ function readable(frame: Buffer): Entry | undefined {
   }
 }
 
-/** Terms and stamps never fall within a log. */
+/**
+ * Returns a problem for a term or timestamp that is lower than in the previous entry. Neither may decrease within a
+ * log.
+ */
 function fallen(before: Entry | undefined, { term, at }: Entry): readonly string[] {
   if (before === undefined) return [];
   const problems: string[] = [];
@@ -113,7 +115,7 @@ function missing(from: number, to: number): string {
   return from === to ? `entry ${from} is missing` : `entries ${from} to ${to} are missing`;
 }
 
-/** A root that was refused vouches for nothing. One whose outcome was not recorded was not refused. */
+/** Reports whether a `state_root` entry was applied. An entry without a recorded outcome counts as applied. */
 function wasApplied(outcome: Uint8Array | undefined): boolean {
   if (outcome === undefined) return true;
   return (packr.unpack(outcome) as Outcome).kind === 'applied';

@@ -1,14 +1,14 @@
-/** What is in a log, counted: entries by type and by term, bytes, the time they span. */
+/** Statistics of a log: entries by type and by term, total bytes, and the time span. */
 import type { Entry } from '../../log/format/command.ts';
 import type { SeenEntry } from '../../log/format/audit-record.ts';
 
 export interface Counts {
   readonly entries: number;
-  /** Of all frames. */
+  /** Total size of all frames. */
   readonly bytes: number;
-  /** Entries whose outcome is not recorded: they are decided again. */
+  /** Number of entries without a recorded outcome. A replay decides these entries again. */
   readonly unrecorded: number;
-  /** The newest and the oldest entry that can be read; undefined in an empty log. */
+  /** The oldest and newest readable entries. Both are undefined for an empty log. */
   readonly oldest: Entry | undefined;
   readonly newest: Entry | undefined;
   readonly types: ReadonlyMap<string, number>;
@@ -28,14 +28,14 @@ export class Tally implements Counts {
   oldest: Entry | undefined;
   newest: Entry | undefined;
 
-  /** Counts something that is there, readable or not. */
+  /** Counts a frame, whether or not it can be decoded. */
   see({ frame, outcome }: SeenEntry): void {
     this.entries += 1;
     this.bytes += frame.length;
     this.unrecorded += Number(outcome === undefined);
   }
 
-  /** Counts what it says. */
+  /** Counts a decoded entry by type and term. */
   read(entry: Entry): void {
     countOne(this.types, entry.type);
     countOne(this.terms, entry.term);

@@ -1,14 +1,14 @@
 /**
- * Verification: everything about a group's log that can be checked against something else.
+ * Verifies the log of a group by running every available consistency check.
  *
  * ```
  *  frames, contiguity, terms, outcome pages        survey.ts
- *  each snapshot: whole, its rows hash to its roots
- *  replay: digest and roots equal to every snapshot and to every agreed state root on the way
+ *  each snapshot: it is intact, and its rows hash to its roots
+ *  replay: the digest and roots match every snapshot and every agreed state root
  * ```
  *
- * Where the log is broken, the replay goes on from the next snapshot behind the break, so that all faults
- * are found and not only the first.
+ * If the log is broken, the replay resumes from the next snapshot after the break, so that all problems are found and
+ * not only the first.
  */
 import { Machine } from '../machine/machine.ts';
 import { restoreSnapshot, type SnapshotRoots } from '../machine/snapshot.ts';
@@ -20,28 +20,28 @@ import { type Survey, survey } from './survey.ts';
 export interface Verified {
   readonly survey: Survey;
   readonly snapshots: number;
-  /** Agreed roots and snapshots that a replay was held against. */
+  /** Number of agreed roots and snapshots that were compared with a replay. */
   readonly compared: number;
-  /** The entries that were folded again, as ranges (after, up to]. */
+  /** The replayed index ranges, each as (after, index]. */
   readonly replayed: readonly Pick<Replayed, 'after' | 'index'>[];
   readonly findings: readonly Finding[];
-  /** All that were made; more than are listed in a log that is very badly damaged. */
+  /** Total number of findings. In a badly damaged log, it exceeds the number of listed findings. */
   readonly finding_count: number;
 }
 
-/** Something that says what the state at an index hashed to. */
+/** The roots that a snapshot or an entry records for the state at an index. */
 interface Claim {
   readonly at_index: number;
   readonly says: SnapshotRoots;
-  /** Where it says so: a snapshot, or an entry. */
+  /** The snapshot or entry that records the roots. */
   readonly where: string;
   readonly index: number;
 }
 
-/** The most agreed roots that are held against a replay, the newest: each costs a hash of all rows. */
+/** Maximum number of agreed roots to compare with a replay. The newest are used. Each comparison hashes all rows. */
 const CLAIMS_MAX = 1_000;
 
-/** A verification goes over the log twice. */
+/** Progress callbacks for the two passes over the log. */
 export interface VerifyProgress {
   readonly surveying: Progress;
   readonly replaying: Progress;
@@ -72,7 +72,10 @@ function claimOf({ said_at: index, at_index, digest, roots }: AgreedRoot): Claim
   return { at_index, says: { digest, roots }, where: `state_root entry ${index}`, index };
 }
 
-/** What each snapshot says, where it is whole and its own rows bear it out. */
+/**
+ * Returns the roots of each snapshot that is intact and whose rows match its roots. Adds a finding for every other
+ * snapshot.
+ */
 async function sealedRoots(evidence: Evidence, findings: Findings): Promise<readonly Claim[]> {
   const claims: Claim[] = [];
   for (const snapshot of evidence.snapshots) {
@@ -86,7 +89,10 @@ async function sealedRoots(evidence: Evidence, findings: Findings): Promise<read
   return claims;
 }
 
-/** The roots a snapshot is sealed with. @throws where they are not those of its rows */
+/**
+ * Returns the roots stored in a snapshot.
+ * @throws if the rows of the snapshot do not hash to these roots.
+ */
 export async function rootsBorneOut(
   { projections }: Pick<Evidence, 'projections'>,
   snapshot: SnapshotEvidence,
@@ -100,7 +106,7 @@ export async function rootsBorneOut(
   return sealed;
 }
 
-/** Replays all that can be: behind a break, from the next snapshot on. */
+/** Replays as much of the log as possible. After a break, resumes from the next snapshot. */
 async function replayAll(
   evidence: Evidence,
   claims: readonly Claim[],
@@ -126,7 +132,7 @@ async function replayAll(
 }
 
 interface Start {
-  /** Undefined: before the first entry. */
+  /** The snapshot to start from, or undefined to start at the first entry. */
   readonly snapshot: SnapshotEvidence | undefined;
 }
 
@@ -134,7 +140,10 @@ function startAt(snapshot: SnapshotEvidence | undefined): Start | undefined {
   return snapshot === undefined ? undefined : { snapshot };
 }
 
-/** Where a replay of a log may begin: nowhere, if its beginning was trimmed and no snapshot is left. */
+/**
+ * Returns the earliest starting point for a replay. Returns undefined if the start of the log was trimmed and no
+ * snapshot covers it.
+ */
 export function firstStart(
   { first }: Pick<Evidence, 'first'>,
   snapshots: readonly SnapshotEvidence[],
@@ -148,7 +157,10 @@ function startBehind(run: Replayed, usable: readonly SnapshotEvidence[]): Start 
   return startAt(usable.find(({ index }) => index > run.index));
 }
 
-/** @returns how many claims a replay came past */
+/**
+ * Compares the recorded roots with the replayed roots, and adds a finding for each difference.
+ * @returns the number of recorded roots that a replay reached
+ */
 function compare(claims: readonly Claim[], runs: readonly Replayed[], findings: Findings): number {
   let compared = 0;
   for (const { at_index, says, where, index } of claims) {
@@ -165,7 +177,10 @@ function compare(claims: readonly Claim[], runs: readonly Replayed[], findings: 
   return compared;
 }
 
-/** What differs: `digest`, `root of work_queue`. Projections the claim does not know are not compared. */
+/**
+ * Returns the names of the hashes that differ, such as `digest` or `root of work_queue`. Projections that are absent
+ * from `says` are not compared.
+ */
 export function differences(says: SnapshotRoots, found: SnapshotRoots): readonly string[] {
   const roots = Object.entries(says.roots)
     .filter(([name, root]) => found.roots[name] !== root)
@@ -173,7 +188,10 @@ export function differences(says: SnapshotRoots, found: SnapshotRoots): readonly
   return says.digest === found.digest ? roots : ['digest', ...roots];
 }
 
-/** A replay may stop at what the survey could not see: an outcome that cannot be folded. */
+/**
+ * Adds findings for problems that stopped a replay but that the survey cannot detect, such as an outcome that cannot be
+ * folded.
+ */
 function reportUnfoldable(runs: readonly Replayed[], findings: Findings): void {
   for (const { index, problem } of runs.flatMap(({ stop }) => brokenAt(stop)))
     if (!findings.speaksOf(index)) findings.add({ index, where: 'replay', offset: 0, problem });

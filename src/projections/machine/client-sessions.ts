@@ -22,20 +22,26 @@ import type { TableDefinition } from '../tables/table.ts';
 
 const SINCE = 3;
 
-/** Beyond either limit, the least recently used session is evicted. */
+/** Limits on sessions and on slot rows. Above either limit, the least recently used session is evicted. */
 export const CLIENT_SESSIONS_MAX = 20_000;
 export const SLOT_ROWS_MAX = 100_000;
-/** Opening a session evicts sessions that were unused for this long. No timer does, so that groups can rest. */
+/**
+ * Opening a session evicts sessions that have been idle for this long. There is no eviction timer, so that idle groups
+ * can be unloaded.
+ */
 export const CLIENT_IDLE_MS = 60 * 60 * 1000;
-/** Bounds the work of one entry. */
+/** Maximum number of sessions that one entry evicts, which bounds its work. */
 const EVICTED_AT_ONCE = 8;
-/** `last_at` is updated at most this often, to keep its index out of the cost of a command. */
+/** Minimum interval between updates of `last_at`, so that most commands avoid an index update. */
 const TOUCH_MS = 10_000;
 
 interface ClientSessionRow {
   /** The token of the entry that opened the session. */
   readonly client: number;
-  /** Tells the session from one with the same token in an earlier group of the same name, or in a replaced cluster. */
+  /**
+   * Distinguishes the session from a session with the same token in an earlier group of the same name, or in a replaced
+   * cluster.
+   */
   readonly nonce: number;
   readonly actor: string;
   /** One more than the highest slot that was used. */
@@ -139,7 +145,10 @@ function evict(tables: WritableTables, { client, slots }: ClientSessionRow): voi
   tables.of(CLIENT_SESSIONS).remove(String(client));
 }
 
-/** The oldest entry that a slot has stored since `since`, or infinity. The log keeps its outcome for a retry. */
+/**
+ * Returns the lowest entry index stored in a slot at or after time `since`, or infinity. The log retains that outcome
+ * for retries.
+ */
 export function oldestSlotIndex(tables: ReadonlyTables, since: number): number {
   let oldest = Number.POSITIVE_INFINITY;
   for (const { index, at } of tables.of(SLOTS).rows())

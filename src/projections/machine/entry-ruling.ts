@@ -1,4 +1,7 @@
-/** What the rule for one entry sees, and the facts it emits: a class, because one is made per entry. */
+/**
+ * The rule context of one entry, which collects the emitted facts. It is a class because one instance is allocated per
+ * entry.
+ */
 import type { Entry } from '../../log/format/command.ts';
 import type { Fact } from './outcome.ts';
 import type { Moment, ReadonlyTables, Ruling } from './projection.ts';

@@ -1,15 +1,18 @@
 /**
- * Histories of one log: a log that goes on from an older copy of itself has lost entries, and gives their indices to others.
+ * The histories of a log. A log that resumes from an older copy has lost entries and reuses their indices, so it begins
+ * a new history.
  *
  * ```
  *  history A   1 … 100, 101 … 180                 the copy was taken at entry 100
  *  history B   1 … 100, 101' …                    begin_history {history: B, base: A, after: 100}
  * ```
  *
- * Cursors name their history. One of A goes on up to entry 100; what is beyond belongs to entries that are gone. With the
- * history the epoch rises, so tokens and revisions that were given out behind entry 100 stay below every new one.
+ * Each cursor includes its history. A cursor of history A is valid up to entry 100, and refers to lost entries after
+ * that. A new history also raises the epoch, so tokens and revisions issued after entry 100 of A stay below all new
+ * ones.
  *
- * A log that never did so has no rows here. Its only history is its `base`, which every node derives from what it knows.
+ * A log that never resumed from a copy has no rows here. Its only history is its `base`, which every node derives from
+ * the cluster id and the group.
  */
 import { z } from 'zod';
 import { encodeCommand, type Entry } from '../../log/format/command.ts';
@@ -25,17 +28,17 @@ import {
 import type { TableDefinition } from '../tables/table.ts';
 import { raisedOffset } from './token.ts';
 
-/** Cursors of older histories are refused as those of another log. */
+/** Maximum number of histories to retain. Cursors of older histories are refused like cursors of another log. */
 const HISTORIES_MAX = 100;
 export const BEGIN_HISTORY = 'begin_history';
 
 export interface HistoryRow {
   readonly history: string;
-  /** The history that it left. */
+  /** Id of the previous history. */
   readonly former: string;
-  /** The last entry that both have. */
+  /** Index of the last entry that both histories share. */
   readonly after: number;
-  /** What tokens are above the index of their entry. */
+  /** Difference between the token and the index of an entry in this history. */
   readonly token_offset: number;
   readonly begun_at: number;
 }
@@ -54,35 +57,42 @@ interface Begun extends HistoryRow {
   readonly type: 'history_begun';
 }
 
-/** Whether tokens rise with this entry. */
+/** Reports whether this entry begins a new history, which raises the tokens. */
 export function isNewHistory({ type }: Pick<Entry, 'type'>, { kind }: Outcome): boolean {
   return type === BEGIN_HISTORY && kind === 'applied';
 }
 
-/** Oldest first. */
+/** Returns the recorded histories, oldest first. */
 export function historiesIn(tables: ReadonlyTables): readonly HistoryRow[] {
   return [...tables.of(HISTORIES).select('by_offset', [])];
 }
 
-/** The one that the newest entries belong to. @param base the history of a log that has never gone on from a copy */
+/**
+ * Returns the id of the history that the newest entries belong to.
+ * @param base the result for a log that has never resumed from a copy
+ */
 export function currentHistory(tables: ReadonlyTables, base: string): string {
-  // Every answer names it, and most logs have no other.
+  // Fast path: every response includes the history, and most logs have only their base history.
   if (tables.of(HISTORIES).size === 0) return base;
   return historiesIn(tables).at(-1)?.history ?? base;
 }
 
-/** The history of a log that has never gone on from a copy. */
+/** Returns the history id of a log that has never resumed from a copy. */
 export function baseHistory(clusterId: string, group: GroupId): string {
   return historyOfGroupIn(clusterId, group);
 }
 
-/** What a history of `main` is called in another group: no two of them have the same incarnation. */
+/**
+ * Derives the history id of a group from a history id of `main`. The result is unique because no two groups share an
+ * incarnation.
+ */
 export function historyOfGroupIn(ofMain: string, { incarnation }: GroupId): string {
   return incarnation === 0 ? ofMain : `${ofMain}:${incarnation}`;
 }
 
 /**
- * The history that a group has to have since `main` went on from a copy; undefined: it did not, or the group is newer.
+ * Returns the history that a group must have after `main` resumed from a copy. Returns undefined if `main` never
+ * resumed from a copy, or if the group was created afterwards.
  * @param main the tables of `main`
  */
 export function historyOfGroup(
@@ -95,25 +105,31 @@ export function historyOfGroup(
   return historyOfGroupIn(newest.history, group);
 }
 
-/** The last entry that this log has of a history which it left; undefined: it left no such history. */
+/**
+ * Returns the last index that this log shares with a former history, or undefined if the history is not a former
+ * history of this log.
+ */
 export function lastShared(tables: ReadonlyTables, history: string): number | undefined {
   return historiesIn(tables).find(({ former }) => former === history)?.after;
 }
 
-/** What tokens are above the index of their entry, from the next entry on. */
+/** Returns the difference between token and index that applies from the next entry on. */
 export function tokenOffset(tables: ReadonlyTables): number {
   return historiesIn(tables).at(-1)?.token_offset ?? 0;
 }
 
-/** Why a cursor of a history does not fit this log. */
+/** Describes how the history of a cursor diverges from this log. */
 export interface Parting {
-  /** The history of this log. */
+  /** The current history of this log. */
   readonly history: string;
-  /** The last entry that both have; undefined: nothing is known of the other history here. */
+  /** Index of the last shared entry, or undefined if the cursor's history is unknown to this log. */
   readonly parted: number | undefined;
 }
 
-/** @returns undefined where this log holds every entry of `history` up to `index` */
+/**
+ * Checks a cursor against this log. Returns undefined if the log contains every entry of the cursor's history up to the
+ * cursor's index.
+ */
 export function partingFrom(
   tables: ReadonlyTables,
   base: string,
@@ -178,20 +194,26 @@ export const histories = projection<Begun>({
   },
 });
 
-/* How a log begins a new history, where it goes on from an older copy: in the first entries of a leader's term. */
+// A log that resumes from an older copy begins its new history in the first entries of a leader's term.
 
 export interface NewHistory {
   readonly history: string;
-  /** The history of the log if it has no other yet. */
+  /** The base history, which applies if the log has no other history yet. */
   readonly base: string;
-  /** The rules version in force does not know histories, and nobody needs that version any more. */
+  /**
+   * Whether to raise the rules version first. Set if the version in force predates histories and no node still needs
+   * that version.
+   */
   readonly raisesRules: boolean;
 }
 
-/** The rules version that came with histories. */
+/** The rules version that introduced histories. */
 const RULES_NEEDED = 2;
 
-/** @param after the last entry that is as it was */
+/**
+ * Returns the frames of the commands that begin a new history, if one is requested.
+ * @param after index of the last entry that is shared with the former history
+ */
 export function historyFrames(wanted: NewHistory | undefined, after: number): readonly Buffer[] {
   if (wanted === undefined) return [];
   const { history, base, raisesRules } = wanted;

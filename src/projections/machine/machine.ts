@@ -1,17 +1,17 @@
 /**
- * The machine of one group: it applies committed entries, one after another, with the same pure rules on
- * every node, and keeps what follows from them.
+ * The state machine of one group. It applies committed entries in order, with the same pure rules on every node, and
+ * holds the resulting state.
  *
  * ```
- *               ┌ recognised: retried ──────────▶ replayed / expired
+ *               ┌ recognised as a retry ────────▶ replayed / expired
  *  entry ──────▶┼ unknown at the rules in force ▶ skipped
  *               └ decide ┬ facts, folded at once ▶ applied
  *                        ├ refusal ─ rollback ───▶ refused
  *                        └ throw ─── rollback ───▶ refused: rule-fault, and an alarm      (I11)
  * ```
  *
- * The outcome's bytes join the chain, the changed rows the undo ring. Nothing here knows a clock, a disk
- * or how many nodes there are.
+ * The encoded outcome is appended to the outcome chain, and the replaced rows to the undo ring. The state machine does
+ * not depend on a clock, a disk or the number of nodes.
  */
 import type { Command, Entry } from '../../log/format/command.ts';
 import { LogFault } from '../../log/format/fault.ts';
@@ -45,23 +45,26 @@ export interface MachineOptions {
   readonly projections: readonly Projection[];
   readonly epoch?: number;
   readonly undo?: UndoLimits;
-  /** False: outcome pages are hashed only; nobody stores them, or asks for the outcomes of recent entries. */
+  /** If false, outcome pages are only hashed. They cannot be stored, and recent outcomes cannot be looked up. */
   readonly keepsPages?: boolean;
-  /** The newest rules version this machine knows; tests of upgrades build machines of other versions. */
+  /** The newest rules version that this state machine supports. Upgrade tests override it. */
   readonly rules?: number;
 }
 
-/** An entry with what it led to. */
+/** An entry with its outcome and its row changes. */
 export interface AppliedEntry {
   readonly entry: Entry;
   readonly outcome: Outcome;
   readonly outcomeBytes: Uint8Array;
   readonly changes: readonly Change[];
-  /** The outcome page this entry finished, to be stored. */
+  /** The outcome page that this entry completed, if any. The caller stores it. */
   readonly page: FinishedPage | undefined;
 }
 
-/** The log has rules this build does not know: the node ends, and its store stays as it is. */
+/**
+ * Thrown if the log uses a rules version that this build does not support. The node exits and leaves its store
+ * unchanged.
+ */
 export class UpgradeRequired extends LogFault {
   constructor({ version, raised_index, build }: RulesRow, known: number) {
     const needed = build === null ? 'a newer build' : `Quorate ${build} or newer`;
@@ -73,7 +76,7 @@ export class UpgradeRequired extends LogFault {
   }
 }
 
-/** Where the machine stands; part of every snapshot. */
+/** The position of the state machine in the log. Every snapshot includes it. */
 export interface Position {
   readonly index: number;
   readonly term: number;
@@ -98,7 +101,7 @@ function recorded(outcome: Outcome, { rules }: Pick<Moment, 'rules'>): Recorded 
   return { outcome, outcomeBytes: encodeOutcome(outcome, rules) };
 }
 
-/** A type belongs to one projection: two of them must not silently share it. */
+/** Registers the handler of a command or fact type. Asserts that no other projection has registered the same type. */
 function declare<Rule>(rules: Map<string, Rule>, type: string, rule: Rule): void {
   assert(!rules.has(type), 'one projection declares it', type);
   rules.set(type, rule);
@@ -154,7 +157,7 @@ export class Machine {
     return this.#undo;
   }
 
-  /** The rule of a command, with the schema of the rules version in force. */
+  /** Returns the rule of a command, with the schema of the rules version in force. */
   command(type: string): CommandRule | undefined {
     const rule = this.#commands.get(type);
     if (rule === undefined || rule.former.length === 0) return rule;
@@ -163,30 +166,31 @@ export class Machine {
     return former === undefined ? rule : { ...rule, schema: former.schema };
   }
 
-  /** @throws UpgradeRequired where the rules in force are newer than this build */
+  /** @throws UpgradeRequiredError if the rules version in force is newer than this build supports. */
   assertKnowsRules(): void {
     const row = this.#tables.of(RULES).get('rules');
     if (row !== undefined && row.version > this.#rules) throw new UpgradeRequired(row, this.#rules);
   }
 
-  /** The digest of all outcomes up to the position, as hex. */
+  /** Returns the digest of all outcomes up to the current position, as hex. */
   digest(): string {
     return this.#chain.digest();
   }
 
-  /** The encoded outcome of a recent entry; undefined where only the store has it. */
+  /** Returns the encoded outcome of a recent entry, or undefined if it must be read from the store. */
   outcomeBytes(index: number): Uint8Array | undefined {
     return this.#chain.outcome(index);
   }
 
-  /** The outcome page that is being filled; undefined while it is empty. */
+  /** Returns the partially filled outcome page, or undefined if it is empty. */
   unfinishedPage(): FinishedPage | undefined {
     return this.#chain.unfinished();
   }
 
   /**
    * Applies the next committed entry.
-   * @throws UpgradeRequired when the rules in force are newer than this build; nothing was applied.
+   * @throws UpgradeRequiredError if the rules version in force is newer than this build supports. The entry is not
+   * applied.
    */
   apply(entry: Entry): AppliedEntry {
     const moment = this.#momentOf(entry);
@@ -195,7 +199,7 @@ export class Machine {
     return this.#commit(entry, moment, settled);
   }
 
-  /** Folds an entry with its recorded outcome instead of deciding it: history as it was. */
+  /** Applies an entry by folding its recorded outcome, without deciding it again. */
   applyRecorded(entry: Entry, outcomeBytes: Uint8Array): AppliedEntry {
     const moment = this.#momentOf(entry);
     const outcome = decodeOutcome(outcomeBytes, entry.data);
@@ -204,12 +208,15 @@ export class Machine {
     return this.#commit(entry, moment, { outcome, outcomeBytes });
   }
 
-  /** What is known of a command that was applied before, as of wall time `now`; undefined: nothing. */
+  /**
+   * Runs the idempotency check for a command at time `now`. Returns the resulting outcome, or undefined if the command
+   * must be decided.
+   */
   recognise(command: Command, now: number): Outcome | undefined {
     return recognise(this.#tables, command, this.momentAt(now));
   }
 
-  /** What a command would lead to if it were the next entry. Changes nothing. */
+  /** Returns the outcome that a command would have as the next entry, without changing the state. */
   dryRun(command: Omit<Entry, 'index' | 'term'>): Outcome {
     const { index, term, at } = this.#position;
     const entry = { ...command, term, index: index + 1, at: Math.max(at, command.at) };
@@ -218,7 +225,7 @@ export class Machine {
     return outcome;
   }
 
-  /** What time asks for at `at` (clamped to log time). */
+  /** Returns the duties that are due at time `at`, or at the current log time if that is later. */
   due(at: number): Due {
     if (this.#closed() !== undefined) return NOTHING_DUE;
     const moment = this.momentAt(at);
@@ -231,19 +238,19 @@ export class Machine {
     return { duties, next_at: Number.isFinite(next_at) ? next_at : undefined };
   }
 
-  /** Entries whose outcomes may still be asked for at `at`, the oldest of each projection. */
+  /** Returns, for each projection, the oldest index that the log must retain at time `at`. */
   held(at: number): readonly number[] {
     const moment = this.momentAt(at);
     return this.projections.flatMap(({ held }) => held?.(this.#tables, moment) ?? []);
   }
 
-  /** The moment of a question that is asked at log time `at`. */
+  /** Returns the moment for a query that runs at log time `at`. */
   readingAt(at: number): Reading {
     const moment = this.momentAt(0);
     return { now: Math.max(at, moment.at), ...moment };
   }
 
-  /** The moment that an entry stamped `at` would have: log time never runs backwards. */
+  /** Returns the moment of the current position with its time advanced to `at`. Log time never runs backwards. */
   momentAt(at: number): Moment {
     const { index, term, at: last, term_start, epoch } = this.#position;
     return {
@@ -265,7 +272,7 @@ export class Machine {
     return this.#tables.all();
   }
 
-  /** Takes over the position and chain of a snapshot; its rows were put into the tables before. */
+  /** Adopts the position and chain of a snapshot. The rows of the snapshot must already be in the tables. */
   resume(position: Position, chain: ChainState): void {
     assert(position.index === chain.index, 'position and chain of a snapshot agree');
     this.#position = position;
@@ -274,8 +281,8 @@ export class Machine {
   }
 
   /**
-   * Becomes what `other`, of the same projections, has become: a snapshot is restored beside the machine
-   * that serves, and takes its place in one step. The other must not be used any more.
+   * Takes over the state of `other`, which must have the same projections and must not be used afterwards. A snapshot
+   * is restored into a separate state machine and then swapped in with this one call.
    */
   adopt(other: Machine): void {
     this.#undo = other.#undo;
@@ -318,10 +325,11 @@ export class Machine {
     const rule = this.#ruleInForce(entry.type, moment.rules);
     if (rule === undefined) return recorded({ kind: 'skipped', type: entry.type }, moment);
     try {
-      // A fact that cannot be written down is as much a fault of the rule as one that cannot be folded.
+      // Encoding is inside the try block, because a fact that cannot be encoded is a rule error like a fact that cannot
+      // be folded.
       return recorded(this.#decide(rule, entry, moment), moment);
     } catch {
-      // The same code throws the same way on every node; what it had changed is taken back.
+      // The rule throws identically on every node, so it is safe to roll back its changes and continue.
       this.#undo.rollback();
       return recorded(RULE_FAULT, moment);
     }
@@ -339,7 +347,7 @@ export class Machine {
     return this.#outcomeOf(rule.decide(ruling, entry.data), ruling.facts);
   }
 
-  /** A group that was closed still takes what its engine says. */
+  /** Returns a refusal if the group is closed. Engine commands are exempt. */
   #closedFor({ origin }: CommandRule): Refusal | undefined {
     return origin === 'engine' ? undefined : this.#closed();
   }
@@ -352,7 +360,7 @@ export class Machine {
     return undefined;
   }
 
-  /** A conditional command (If-Match) whose subject has changed since the caller looked. */
+  /** Returns a refusal for a conditional command (If-Match) whose target has changed since the caller read it. */
   #staleCondition(rule: CommandRule, { if_index, data }: Entry): Outcome | undefined {
     if (if_index === undefined) return undefined;
     const index = rule.changed(this.#tables, data);

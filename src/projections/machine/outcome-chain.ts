@@ -1,11 +1,11 @@
 /**
- * The outcomes of a group as they are decided: their bytes, their rolling digest, and the newest pages
- * in memory for those who ask about recent entries.
+ * Collects the encoded outcomes of a group, maintains their rolling digest, and caches the newest pages for lookups of
+ * recent entries.
  *
- * The digest at an index costs one hash of at most a page, so nothing is hashed per entry; a finished
- * page is handed over once, to be stored.
+ * Nothing is hashed per entry, because the digest at any index takes one hash of at most one page. Each finished page
+ * is returned to the caller once, to be stored.
  *
- * One hash for each page costs 0.06 µs an entry, and still names the exact index at which two nodes first differ.
+ * Hashing once per page costs 0.06 µs per entry, and still identifies the exact index at which two nodes first differ.
  */
 import {
   digestIn,
@@ -20,16 +20,19 @@ import {
 } from '../../log/format/outcome-page.ts';
 import { assert } from '../../base/assert.ts';
 
-/** How many bytes of finished pages stay in memory, a second or two of a busy node; older outcomes are read from the store. */
+/**
+ * Bytes of finished pages to cache, which covers a second or two on a busy node. Older outcomes are read from the
+ * store.
+ */
 export const CHAIN_WINDOW_BYTES = 4 * 1024 * 1024;
 
-/** A finished page, encoded as it is to be stored. */
+/** A finished page, encoded for storage. */
 export interface FinishedPage {
   readonly page: number;
   readonly encoded: Buffer;
 }
 
-/** What a snapshot keeps of the chain: enough to go on from its index. */
+/** The part of the chain that a snapshot stores. It is sufficient to resume the chain at the snapshot's index. */
 export interface ChainState {
   readonly index: number;
   readonly previous_digest: Uint8Array;
@@ -43,13 +46,13 @@ export class OutcomeChain {
   /** Outcomes of the page that is being filled. */
   #current: Uint8Array[] = [];
   #currentBytes = 0;
-  /** The page that is being filled, once it has become long. */
+  /** Incremental encoder of the current page. Set once the page exceeds LONG_PAGE_BYTES. */
   #long: LongPage | undefined;
-  /** Finished pages, encoded: one buffer is kept where 256 would be. */
+  /** Cache of finished pages. They are kept encoded, which takes one buffer per page instead of 256. */
   #kept: FinishedPage[] = [];
   #keptBytes = 0;
 
-  /** @param keepsPages false: pages are only hashed; nobody stores them or asks for outcomes */
+  /** @param keepsPages if false, pages are only hashed and are neither returned nor cached */
   constructor(keepsPages = true) {
     this.#keepsPages = keepsPages;
   }
@@ -58,7 +61,10 @@ export class OutcomeChain {
     return this.#index;
   }
 
-  /** Appends the outcome of the next entry. @returns the page that it finished, if it did */
+  /**
+   * Appends the outcome of the next entry.
+   * @returns the finished page, if this outcome completed one
+   */
   push(outcome: Uint8Array): FinishedPage | undefined {
     this.#index += 1;
     this.#add(outcome);
@@ -66,20 +72,20 @@ export class OutcomeChain {
     return this.#keepsPages ? this.#finishPage() : this.#hashPage();
   }
 
-  /** The digest after the newest outcome, as hex. */
+  /** Returns the digest up to the newest outcome, as hex. */
   digest(): string {
     const digest = this.#long?.digest() ?? pageDigest(this.#previousDigest, this.#current);
     return digest.toString('hex');
   }
 
-  /** The encoded outcome of a recent entry, or undefined where only the store has it. */
+  /** Returns the encoded outcome of a recent entry, or undefined if it must be read from the store. */
   outcome(index: number): Uint8Array | undefined {
     const place = (index - 1) % PAGE_ENTRIES;
     if (pageOf(index) === pageOf(this.#index + 1)) return this.#current[place];
     return this.#keptOutcome(pageOf(index), place);
   }
 
-  /** The page being filled, as it stands: stored at a clean exit. Undefined while it is empty. */
+  /** Returns the partially filled page, which is stored on a clean exit. Returns undefined if the page is empty. */
   unfinished(): FinishedPage | undefined {
     return this.#current.length === 0 ? undefined : this.#encoded(pageOf(this.#index));
   }
@@ -92,7 +98,7 @@ export class OutcomeChain {
     };
   }
 
-  /** Goes on from a snapshot. */
+  /** Resumes the chain from a snapshot. */
   restore(state: ChainState): void {
     assert(
       state.index % PAGE_ENTRIES === state.outcomes.length,
@@ -134,7 +140,7 @@ export class OutcomeChain {
     const page = pageOf(this.#index);
     const finished =
       this.#long === undefined ? this.#encoded(page) : { page, encoded: this.#long.finish(page) };
-    // A copy, or the digest would keep the whole page in memory.
+    // Copy the digest, because a view would keep the entire page in memory.
     this.#beginPage(Buffer.from(digestIn(finished.encoded)));
     this.#keep(finished);
     return finished;

@@ -1,16 +1,16 @@
 /**
- * What a committed entry led to. Recorded beside the log, chained into the digest, streamed, and the
- * answer to the caller.
+ * The outcome of a committed entry. It is recorded beside the log, chained into the digest, streamed to subscribers and
+ * returned to the caller.
  *
  * ```
- * applied   the facts that were folded, in order, and what the command answers per item (`results`)
- * refused   a code and what it is about; nothing changed
- * replayed  the same key or session sequence was applied before, at `of`: its outcome is the answer
- * skipped   the type is unknown at the rules version in force; counted, nothing changed
+ * applied   the facts that were folded, in order, and the result of each item (`results`)
+ * refused   a code with details; the state is unchanged
+ * replayed  a retry of the key or session sequence at index `of`; the caller receives that outcome
+ * skipped   the type is unknown at the rules version in force; it is counted, and the state is unchanged
  * ```
  */
 
-/** One thing that became true: a type and plain, integer-valued fields. */
+/** A state change emitted by a rule. It has a type and plain data fields, whose numbers are integers. */
 export interface Fact {
   readonly type: string;
 }
@@ -18,7 +18,7 @@ export interface Fact {
 export interface Applied {
   readonly kind: 'applied';
   readonly facts: readonly Fact[];
-  /** For commands over several items: one answer per item, in the order of the items. */
+  /** For batch commands, one result per item, in the order of the items. */
   readonly results?: readonly unknown[];
 }
 
@@ -26,11 +26,11 @@ export interface Refusal {
   readonly kind: 'refused';
   readonly code: RefusalCode;
   /**
-   * The reason, in one sentence for the caller. It is part of the recorded outcome and of its digest. New words in a
-   * rule that is in force would make nodes of two builds differ, so they need a new rules version.
+   * The reason, as one sentence for the caller. It is part of the recorded outcome and its digest. Changing the text
+   * requires a new rules version, or nodes of two builds would diverge.
    */
   readonly detail: string;
-  /** The particulars: holder, token, limit, … */
+  /** Structured details, such as the holder, token or limit. */
   readonly about?: Readonly<Record<string, unknown>>;
 }
 
@@ -46,7 +46,10 @@ export interface Skipped {
 
 export type Outcome = Applied | Refusal | Replayed | Skipped;
 
-/** Why a rule refuses. The HTTP status of each is in `api/wire/problem.ts`, and a test keeps them equal. */
+/**
+ * The codes with which a rule refuses a command. `api/wire/problem.ts` maps each code to an HTTP status, and a test
+ * keeps the two lists in sync.
+ */
 export const REFUSAL_CODES = [
   'not-found',
   'exists',

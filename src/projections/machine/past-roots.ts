@@ -1,9 +1,9 @@
-/** What the tables of a recent index hash to: those of now, with every row that was replaced since put back. */
+/** Computes the state roots at a recent index, by applying the undo ring to a copy of the current tables. */
 import type { Machine } from './machine.ts';
 import { cutSnapshot, encodeSnapshot, type SnapshotRoots } from './snapshot.ts';
 import type { Table } from '../tables/table.ts';
 
-/** Only roots are wanted: whose they are does not matter. */
+/** A placeholder identity. The roots do not depend on the identity of a snapshot. */
 const NOBODY = {
   group: '',
   incarnation: 0,
@@ -11,18 +11,19 @@ const NOBODY = {
 };
 
 type Cut = ReturnType<typeof cutSnapshot>['tables'][number];
-/** Rows by key, as they were kept; undefined: there was none. */
+/** Previous rows by key, in stored form. A value is undefined if the row did not exist. */
 type Before = Map<string, unknown>;
 
 /**
- * Hashes in slices, between which the caller rests; the rows are taken at once.
- * @returns undefined where the undo ring does not reach so far back
+ * Returns a generator that computes the roots at `index` in slices, so that the caller can yield between them. The rows
+ * are captured immediately.
+ * @returns undefined if the undo ring does not reach back to `index`
  */
 export function rootsAt(
   machine: Machine,
   index: number,
 ): Generator<unknown, SnapshotRoots> | undefined {
-  // The position can always be viewed; what lies before it, as far as the ring reaches.
+  // The current position is always available. Earlier indices are available as far back as the ring reaches.
   const oldest = machine.undo.floor ?? machine.position.index;
   if (index < oldest) return undefined;
   const cut = cutSnapshot(machine);
@@ -33,7 +34,10 @@ export function rootsAt(
   return encodeSnapshot({ ...cut, tables }, NOBODY);
 }
 
-/** Newest first, so that what is noted last is the oldest: the row as it was. */
+/**
+ * Returns the value at `index` of each row that has changed since. Changes are visited newest first, so the oldest
+ * value wins.
+ */
 function replacedAbove({ undo }: Machine, index: number): ReadonlyMap<Table<unknown>, Before> {
   const replaced = new Map<Table<unknown>, Before>();
   for (const { changes } of undo.above(index))
@@ -42,7 +46,10 @@ function replacedAbove({ undo }: Machine, index: number): ReadonlyMap<Table<unkn
   return replaced;
 }
 
-/** Rows go from list to list, not in pairs of a key and a row: a table may have a million, and all wait for this. */
+/**
+ * Restores the previous rows in a copy of a table. Uses parallel arrays instead of key-row pairs, because a table may
+ * have a million rows and this function blocks the event loop.
+ */
 function asBefore(cut: Cut, before: Before | undefined): Cut {
   if (before === undefined) return cut;
   const { definition, keys, kept } = unreplaced(cut, before);
@@ -54,7 +61,7 @@ function asBefore(cut: Cut, before: Before | undefined): Cut {
   return { definition, keys, kept };
 }
 
-/** The rows that are now as they were, in lists of their own. */
+/** Copies the rows that have not changed into new arrays. */
 function unreplaced({ definition, keys, kept }: Cut, before: Before) {
   const same = { definition, keys: [] as string[], kept: [] as unknown[] };
   for (let place = 0; place < keys.length; place += 1) {

@@ -1,18 +1,18 @@
 /**
- * What a projection is: the tables of one concept, the commands that may change them, the rules that
- * decide, the folds that write, and what time itself will ask for.
+ * A projection defines the tables of one concept, the commands that change them, the rules that decide those commands,
+ * the folds that write the tables, and the duties that become due over time.
  *
  * ```
- *            decide(ruling, data)                    fold(tables, fact, moment)
+ *            decide(context, data)                   fold(tables, fact, moment)
  *  command ──────────────────────▶ facts | refusal ─────────────────────────────▶ tables
  *                 ▲                                                                 │
  *                 └────────────────────── reads ◀───────────────────────────────────┘
  * ```
  *
- * `decide` looks at tables and emits facts; each fact is folded the moment it is emitted, so the second
- * item of a batch sees what the first one changed. A refusal, or a throw, rolls everything back through
- * the undo ring. Only folds write, and they use nothing but the fact and the moment, so recorded facts
- * rebuild the tables without deciding again.
+ * `decide` reads tables and emits facts. Each fact is folded as soon as it is emitted, so the second item of a batch
+ * sees the changes of the first. A refusal or an exception rolls back all changes through the undo ring. Only folds
+ * write, and their only inputs besides the tables are the fact and the moment. Recorded facts can therefore rebuild the
+ * tables without deciding again.
  */
 import type { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
@@ -20,7 +20,7 @@ import type { Fact, Refusal } from './outcome.ts';
 import type { ReadonlyTable, TableDefinition, WritableTable } from '../tables/table.ts';
 import type { TermStart } from './term-start.ts';
 
-/** All tables of a machine, by definition. */
+/** All tables of a state machine, looked up by definition. */
 export interface ReadonlyTables {
   of<Row>(definition: TableDefinition<Row>): ReadonlyTable<Row>;
 }
@@ -29,51 +29,54 @@ export interface WritableTables {
   of<Row>(definition: TableDefinition<Row>): WritableTable<Row>;
 }
 
-/** Where in the group's history something happens. The only time rules know. */
+/** A point in the log of a group. It is the only source of time for rules. */
 export interface Moment {
   readonly index: number;
   readonly term: number;
-  /** The leader's stamp, ms since the epoch; never decreases. */
+  /** The leader's timestamp, in ms since the epoch. It never decreases. */
   readonly at: number;
-  /** How this term began: a new leader lets nothing expire at once (`grants.ts`). */
+  /** The start of the current term. It determines the grace period of grants after a leader change (`grants.ts`). */
   readonly term_start: TermStart;
-  /** `epoch · 2^40 + index`: the fencing token of whatever this entry grants. */
+  /** The fencing token of any grant that this entry makes: `epoch · 2^40 + index`. */
   readonly token: number;
   /** The rules version in force. */
   readonly rules: number;
   /**
-   * What the entry's command says. A fact need not repeat it: whoever has the fact has the entry, and its
-   * fold reads it here. Undefined outside of an entry.
+   * The data of the entry's command, or undefined outside an entry. Folds can read it here, so facts do not need to
+   * repeat it.
    */
   readonly data: unknown;
 }
 
 /**
- * The moment a question is asked in. What is so is judged by the log alone, as of its last entry, so that
- * every node says the same of the same index; the clock only tells how much is left.
+ * The moment of a query. The state is evaluated as of the last applied entry, so every node returns the same result at
+ * the same index. The clock is used only to compute remaining times.
  */
 export interface Reading extends Moment {
-  /** Log time by this node's clock, at or after `at`. */
+  /** Current log time according to this node's clock. Never earlier than `at`. */
   readonly now: number;
 }
 
-/** What a rule may look at, and its one verb. */
+/** The inputs of a rule, and the method by which it emits facts. */
 export interface Ruling extends Moment {
   readonly tables: ReadonlyTables;
   readonly actor: string;
-  /** Name the projection's union of facts: `ruling.emit<Facts>({ type: … })`. */
+  /**
+   * Emits a fact and folds it immediately. Pass the projection's union of facts as the type argument: `emit<Facts>({
+   * type: … })`.
+   */
   emit<Facts extends Fact>(fact: Facts): void;
 }
 
-/** Applied with nothing to add, applied with an answer per item, or refused. */
+/** The return value of a rule: undefined if applied, per-item results if applied with results, or a refusal. */
 export type Decision = undefined | { readonly results: readonly unknown[] } | Refusal;
 
-/** client: anyone with the role may propose it. duty: the leader's duties loop. engine: the protocol. */
+/** The proposer of a command: any client with the required role, the leader's duty loop, or the consensus engine. */
 export type Origin = 'client' | 'duty' | 'engine';
 export type Role = 'reader' | 'worker' | 'operator' | 'admin';
 
 export interface FormerSchema {
-  /** The rules version that came with another schema. */
+  /** The rules version that replaced this schema. */
   readonly until: number;
   readonly schema: z.ZodType<Readonly<Record<string, unknown>>>;
 }
@@ -81,42 +84,49 @@ export interface FormerSchema {
 export interface CommandRule {
   readonly schema: z.ZodType<Readonly<Record<string, unknown>>>;
   readonly origin: Origin;
-  /** The least role that may propose it through the API. */
+  /** The minimum role required to propose the command through the API. */
   readonly role: Role;
   readonly traffic: Traffic;
-  /** The first rules version that knows this command. */
+  /** The rules version that introduced the command. */
   readonly since: number;
-  /** What the command took before a rules version changed its fields or defaults, newest first. */
+  /**
+   * Earlier schemas of the command, newest first. Each applies until a rules version changed the fields or defaults.
+   */
   readonly former: readonly FormerSchema[];
-  /** Whether it brings rows that stay until others end them: refused while the rows of a node take too much memory. */
+  /**
+   * Whether the command adds rows that persist until other commands end them. Such commands are refused while the
+   * node's rows exceed the memory limit.
+   */
   readonly grows: boolean;
   /**
-   * Whether it renews or ends a grant of its caller. The fencing token makes a repetition harmless, so the command is taken
-   * without its idempotency key while the table of keys is full.
+   * Whether the command renews or ends a grant of its caller. The fencing token makes a repeat harmless, so the command
+   * is accepted without its idempotency key while the key table is full.
    */
   readonly fenced: boolean;
   /** One line for the documentation. */
   readonly summary: string;
-  /** The index of the last change of what the command names (0: absent), for conditional commands. */
+  /** Returns the revision of the command's target, or 0 if the target does not exist. Used for conditional commands. */
   changed(tables: ReadonlyTables, data: unknown): number;
   decide(ruling: Ruling, data: unknown): Decision;
 }
 
-/** A duty that is due: a command the leader proposes. */
+/** A command that the leader proposes when it becomes due. */
 export interface Duty {
   readonly type: string;
   readonly data: Readonly<Record<string, unknown>>;
 }
 
 export interface Due {
-  /** Bounded by the projection (DUTIES_MAX): what is left over is due again at once. */
+  /** The due duties, which the projection limits to DUTIES_MAX items. Any remainder is due again immediately. */
   readonly duties: readonly Duty[];
-  /** When to ask again if nothing changes before; undefined: not until something changes. */
+  /**
+   * Time of the next check if the state does not change first. Undefined if no check is needed until the state changes.
+   */
   readonly next_at: number | undefined;
 }
 
 export const NOTHING_DUE: Due = { duties: [], next_at: undefined };
-/** The most items one duty names; a larger backlog is worked off in turns. */
+/** Maximum number of items in one duty. A larger backlog is processed in several rounds. */
 export const DUTIES_MAX = 1000;
 
 export type Fold = (tables: WritableTables, fact: Fact, moment: Moment) => void;
@@ -129,22 +139,25 @@ export interface Projection {
   readonly folds: Readonly<Record<string, Fold>>;
   readonly due: (tables: ReadonlyTables, moment: Moment) => Due;
   /**
-   * Why the group takes no command of a client or a duty any more; undefined while it does. Only what can
-   * close a group says so.
+   * Returns the refusal for client and duty commands once the group is closed, or undefined while it is open. Only
+   * projections that can close a group define this callback.
    */
   readonly closed?: (tables: ReadonlyTables) => Refusal | undefined;
-  /** The oldest entry whose outcome was promised to whoever retries: the log keeps it; undefined: none. */
+  /**
+   * Returns the oldest index that the log must retain, for example to replay its outcome to a retry. Returns undefined
+   * if there is none.
+   */
   readonly held?: (tables: ReadonlyTables, moment: Moment) => number | undefined;
   readonly migrations?: Migrations;
 }
 
 /**
- * By rules version: rewrites the tables in the entry that puts the version in force, where the new rules want other rows.
- * A part of the fold of that entry, so it reads nothing but the tables.
+ * Table migrations, keyed by rules version. A migration runs as part of the fold of the entry that raises the version,
+ * so it may read only the tables.
  */
 export type Migrations = Readonly<Record<number, (tables: WritableTables) => void>>;
 
-/** Folds of a union of facts: one per type, complete by type. */
+/** The folds for a union of facts. The type requires exactly one fold per fact type. */
 export type FoldsOf<Facts extends Fact> = {
   readonly [Type in Facts['type']]: (
     tables: WritableTables,
@@ -167,7 +180,7 @@ interface CommandSpec<Schema extends z.ZodType> {
   readonly decide: (ruling: Ruling, data: z.output<Schema>) => Decision;
 }
 
-/** Declares a command. Defaults: proposed by clients with the role worker, known since rules version 1. */
+/** Declares a command. By default, clients with the worker role can propose it, and it exists since rules version 1. */
 export function command<Schema extends z.ZodType>(spec: CommandSpec<Schema>): CommandRule {
   const declared = {
     origin: 'client',
@@ -179,14 +192,14 @@ export function command<Schema extends z.ZodType>(spec: CommandSpec<Schema>): Co
     changed: () => 0,
     ...spec,
   };
-  // The machine hands `decide` only what this very schema has parsed, so the types meet here.
+  // The cast is safe because `decide` receives only data that this schema has parsed.
   return declared as unknown as CommandRule;
 }
 
 interface ProjectionSpec<Facts extends Fact> {
   readonly name: string;
   readonly summary: string;
-  // Rows differ from table to table; the definition itself is the typed key to them.
+  // Each table has its own row type, which is recovered by using the definition as a typed key.
   readonly tables: readonly TableDefinition<never>[];
   readonly commands: Readonly<Record<string, CommandRule>>;
   readonly folds: FoldsOf<Facts>;
@@ -196,9 +209,9 @@ interface ProjectionSpec<Facts extends Fact> {
   readonly migrations?: Migrations;
 }
 
-/** Declares a projection; `Facts` is the union of its facts, and every one of them needs its fold. */
+/** Declares a projection. `Facts` is the union of its facts, and each fact type needs a fold. */
 export function projection<Facts extends Fact>(spec: ProjectionSpec<Facts>): Projection {
   const declared = { due: () => NOTHING_DUE, ...spec };
-  // A fact's type selects its fold, so each fold meets only its own facts.
+  // The cast is safe because folds are selected by fact type, so each fold receives only its own facts.
   return declared as unknown as Projection;
 }

@@ -1,17 +1,18 @@
 /**
- * Real time, as a log knows it.
+ * Derives wall-clock time from the log.
  *
- * Leases follow log time, which never jumps: after a night's sleep of the machine, it comes back to the wall clock over
- * days. Times that callers give (`not_before`, the time inside a UUIDv7) are times of the wall clock. So the leader records
- * how far the wall clock is ahead, whenever that is not what the log expects:
+ * Leases use log time, which never jumps. After a computer has been suspended overnight, log time takes days to
+ * converge on the wall clock. Times supplied by callers (`not_before`, the timestamp in a UUIDv7) are wall-clock times.
+ * The leader therefore records how far the wall clock is ahead whenever the offset differs from the value that the log
+ * predicts:
  *
  * ```
  *  wall clock   ────────┐  asleep for 8 h  ┌────────────────────
  *  log time     ────────┴──────────────────┴───── correct_clock {ahead: 8 h} ── 10 % faster, until it has caught up
  * ```
  *
- * Between two corrections, every node works out from the stamp of an entry what the wall clock showed then. A new term
- * starts from the wall clock (`protocols/log-time.ts`), so its first entry records that log time has caught up.
+ * Between corrections, every node computes the wall-clock time of an entry from its timestamp. A new term starts from
+ * the wall clock (`protocols/log-time.ts`), so its first entry records that log time has caught up.
  */
 import { z } from 'zod';
 import {
@@ -24,19 +25,19 @@ import {
 import type { TableDefinition } from '../tables/table.ts';
 
 /**
- * The share by which log time runs fast or slow to come back to the wall clock. Outcomes follow from it: another share
- * needs another rules version.
+ * The fraction by which log time runs fast or slow to converge on the wall clock. Outcomes depend on this value, so
+ * changing it requires a new rules version.
  */
 export const SLEW = 0.1;
 const SINCE = 2;
-/** A smaller difference is not worth an entry. */
+/** Largest clock error, in milliseconds, that does not trigger a correction entry. */
 const ERROR_MS_MAX = 1_000;
 
 interface ClockRow {
   readonly name: 'clock';
-  /** Milliseconds by which the wall clock was ahead of log time; negative: behind it. */
+  /** Milliseconds by which the wall clock was ahead of log time. Negative if it was behind. */
   readonly ahead: number;
-  /** The stamp of the correction. */
+  /** Log time of the correction. */
   readonly at: number;
 }
 
@@ -47,14 +48,14 @@ export const CLOCK: TableDefinition<ClockRow> = {
   since: SINCE,
 };
 
-/** A ruling is one. */
+/** The input of `realTime`. A RuleContext satisfies this interface. */
 export interface RealTimeQuestion {
   readonly tables: ReadonlyTables;
-  /** Log time. */
+  /** Log time, in ms since the epoch. */
   readonly at: number;
 }
 
-/** What the wall clock shows when log time is `at`. */
+/** Returns the wall-clock time that corresponds to log time `at`. */
 export function realTime({ tables, at }: RealTimeQuestion): number {
   const row = tables.of(CLOCK).get('clock');
   return row === undefined ? at : at + aheadAt(row, at);
@@ -66,7 +67,7 @@ function aheadAt({ ahead, at: since }: ClockRow, at: number): number {
   return sign * Math.max(0, Math.round(Math.abs(ahead) - caughtUp));
 }
 
-/** The correction that is due while the wall clock shows `wall`; undefined: none. */
+/** Returns the correction to propose at wall-clock time `wall`, or undefined if none is needed. */
 export function clockCorrection(
   asked: RealTimeQuestion & Pick<Moment, 'rules'>,
   wall: number,
@@ -94,7 +95,10 @@ export const correctClock = command({
   },
 });
 
-/** For the first entry of a term. Without it, work would be offered hours early after a restart that follows a sleep. */
+/**
+ * Resets the clock offset in the first entry of a term. Otherwise work would be offered hours early after a suspend
+ * followed by a restart.
+ */
 export function catchUp(ruling: Ruling): undefined {
   if (realTime(ruling) > ruling.at)
     ruling.emit<ClockCorrected>({ type: 'clock_corrected', ahead: 0 });

@@ -1,22 +1,24 @@
 /**
- * The rules version in force, and the roots of the state that were agreed.
+ * The rules version in force, and the agreed state roots.
  *
- * `raise_rules_version` is proposed only when every voter and learner supports the version
- * (`protocols/upgrade`). From its index on, every node and every replay decides by that version.
+ * `raise_rules_version` is proposed only when every voter and learner supports the version (`protocols/upgrade`). From
+ * its index on, every node and every replay decides by that version.
  *
- * Nodes of two releases may share a log, so whatever changes the outcome of an entry, a row or a table waits for its
+ * Nodes of two releases may share a log, so any change to an outcome, a row or a table must be gated on a rules
  * version:
  *
- * | what is new | how it waits |
- * |---|---|
- * | a command | `since` of the command |
- * | fields or defaults of a command | `former` of the command: the schema of before |
- * | a table | `since` of the table |
- * | a column | `later` of the table: the version, and the value of before |
- * | rows that the new rules want otherwise | `migrations` of the projection, in the entry that raises the version |
- * | anything else that a rule or a fold does | it asks `ruling.rules` or `moment.rules` |
+ * ```
+ * change                                  gate
+ * a command                               `since` of the command
+ * fields or defaults of a command         `former` of the command: the previous schema
+ * a table                                 `since` of the table
+ * a column                                `later` of the table: the version and the previous value
+ * existing rows that must be rewritten    `migrations` of the projection, run by the entry that raises the version
+ * any other behaviour of a rule or fold   a check of `RuleContext.rules` or `Moment.rules`
+ * ```
  *
- * `state_root` records, after a snapshot, what the state at its index hashes to: auditable for ever.
+ * After a snapshot, `state_root` records the hashes of the state at the snapshot's index, so that the state can be
+ * audited at any later time.
  */
 import { z } from 'zod';
 import { type Fact, refuse } from './outcome.ts';
@@ -31,16 +33,19 @@ import {
 import { catchUp, CLOCK, type ClockCorrected, correctClock, foldCorrection } from './real-time.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
-/** The newest rules this build knows. `docs/upgrading.md` lists what came with each version. */
+/** The newest rules version that this build supports. `docs/upgrading.md` lists the changes in each version. */
 export const RULES_VERSION = 3;
-/** Older agreed roots stay in the log; the table keeps the newest. */
+/** Number of the newest agreed roots that the table retains. Older roots remain in the log. */
 const STATE_ROOTS_MAX = 1000;
 
 export interface RulesRow {
   readonly name: 'rules';
   readonly version: number;
   readonly raised_index: number;
-  /** The build that raised the version: what a node needs at least that does not know it. Null: not said. */
+  /**
+   * The build that raised the version, or null if it was not recorded. A node that does not support the version needs
+   * at least this build.
+   */
   readonly build: string | null;
 }
 
@@ -70,13 +75,16 @@ type Facts =
   | { readonly type: 'rules_version_raised'; readonly version: number }
   | ({ readonly type: 'state_root_agreed' } & StateRootRow);
 
-/** The fact is as the first release has it, which has to come to the same outcome: the rest is in the command. */
+/**
+ * Reads the build from the command. The fact cannot include it, because the first release must compute the same
+ * outcome.
+ */
 function buildIn({ data }: Moment): string | null {
   const { build = null } = data as { readonly build?: string };
   return build;
 }
 
-/** The rules version that decides the next entry. */
+/** Returns the rules version that decides the next entry. */
 export function rulesInForce(tables: ReadonlyTables): number {
   return tables.of(RULES).get('rules')?.version ?? 1;
 }
@@ -161,11 +169,12 @@ export const rules = projection<Facts>({
   },
 });
 
-/* Rewrites the tables in the entry that puts a rules version in force: see `Migrations`. */
-
 type Raised = Fact & { readonly version: number };
 
-/** The fold of a fact. That of a new rules version is followed by what each projection makes of its tables. */
+/**
+ * Returns the fold for a fact type. The fold of `rules_version_raised` also runs the migrations of every projection
+ * (see `Migrations`).
+ */
 export function foldOf(
   type: string,
   { folds }: Projection,

@@ -1,22 +1,21 @@
 /**
- * Exactly once: a command that is retried is applied once and answered twice.
+ * Exactly-once semantics. A retried command is applied once, and each attempt receives the same response.
  *
  * ```
- *                    first time               again, in the window        later
+ *                    first attempt            retry within the window     later retry
  *  key (REST)        apply, remember          replayed: first outcome     idempotency-expired
  *  session + seq     apply, remember          replayed: first outcome     idempotency-expired
  * ```
  *
- * Keys are remembered per actor with the fingerprint of the request; a key with another request is
- * `idempotency-mismatch`. The window is KEY_WINDOW_MS of log time. A remembered key outlives its window
- * as a tombstone and is refused as expired, until KEYS_MAX rows are reached: then expired keys go,
- * oldest first, and if none is expired a new keyed command is refused with `backpressure`: a key inside
- * its window is never given up. A key that is a UUIDv7 carries its own time and is refused once that is
- * older than the window, remembered or not.
+ * Keys are stored per actor, with a fingerprint of the request. Reusing a key for a different request is refused with
+ * `idempotency-mismatch`. The window is KEY_WINDOW_MS of log time. After its window, a key remains as a tombstone and
+ * is refused as expired. At KEYS_MAX rows, expired keys are evicted, oldest first. A key is never evicted within its
+ * window, so if no key has expired, a new keyed command is refused with `backpressure`. A UUIDv7 key contains a
+ * timestamp, and is refused once that timestamp is older than the window, even if the key is not stored.
  *
- * A session is opened by an entry and named by that entry's token. Its sequence numbers are remembered
- * for the newest SESSION_WINDOW; at or below that, a number is refused as expired. Its commands must arrive in order.
- * The client that we ship uses the sessions of `client-sessions.ts` instead.
+ * A session is opened by an entry and identified by that entry's token. Its newest SESSION_WINDOW sequence numbers are
+ * stored, and older numbers are refused as expired. Its commands must arrive in order. The bundled client uses the
+ * sessions of `client-sessions.ts` instead.
  */
 import { z } from 'zod';
 import type { Command, Entry, RetryMark } from '../../log/format/command.ts';
@@ -47,9 +46,9 @@ export const KEY_WINDOW_MS = 10 * 60 * 1000;
 export const KEYS_MAX = 100_000;
 export const SESSIONS_MAX = 10_000;
 export const SESSION_WINDOW = 1024;
-/** The most one entry closes: each takes up to SESSION_WINDOW rows with it. */
+/** Maximum number of sessions that one entry closes. Closing a session removes up to SESSION_WINDOW rows. */
 const SESSIONS_CLOSED_MAX = 32;
-/** A session unused for so long is closed by a duty. */
+/** A duty closes sessions that have been idle for this long. */
 export const SESSION_IDLE_MS = 60 * 60 * 1000;
 
 export interface KeyRow {
@@ -94,8 +93,8 @@ export const SEQUENCES: TableDefinition<SequenceRow> = {
 };
 
 /**
- * Refusals that leave no memory: some invite a retry with the same key, which must then count; the
- * others speak of a key that is remembered already.
+ * Refusal codes for which the key is not stored. The first three invite a retry with the same key, which must then be
+ * decided. The other two concern a key that was already used.
  */
 const FORGOTTEN: ReadonlySet<string> = new Set([
   'backpressure',
@@ -108,7 +107,7 @@ const FORGOTTEN: ReadonlySet<string> = new Set([
 type KeyMark = Extract<RetryMark, { readonly key: string }>;
 type SequenceMark = Extract<RetryMark, { readonly session: number }>;
 
-/** What is known of a retried command: its answer, or undefined when it is to be decided. */
+/** Runs the idempotency check. Returns a replay or a refusal, or undefined if the command must be decided. */
 export function recognise(
   tables: ReadonlyTables,
   { once, actor = '' }: Command,
@@ -131,12 +130,12 @@ function recogniseMark(
 
 const KEYS_FULL = 'too many idempotency keys in the window';
 
-/** Whether a command was refused only because the table of keys is full. */
+/** Reports whether a command was refused only because the key table is full. */
 export function isKeysFull(outcome: Outcome): boolean {
   return outcome.kind === 'refused' && outcome.detail === KEYS_FULL;
 }
 
-/** The identity of a key: the actor's, so that two clients never share one by accident. */
+/** Returns the row id of a key. Keys are scoped by actor, so that two clients never share a key by accident. */
 function keyId(actor: string | undefined, { key }: KeyMark): string {
   return `${actor ?? ''}\u0000${key}`;
 }
@@ -177,7 +176,7 @@ function rememberedKey(known: KeyRow, mark: KeyMark, moment: Moment): Outcome {
 
 const UUID_V7 = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/i;
 
-/** The time a UUIDv7 carries (RFC 9562 §5.7), or infinity for a key that carries none. */
+/** Returns the timestamp of a UUIDv7 (RFC 9562 §5.7), or infinity for any other key. */
 function ownTime(key: string): number {
   if (!UUID_V7.test(key)) return Number.POSITIVE_INFINITY;
   return Number.parseInt(key.slice(0, 8) + key.slice(9, 13), 16);
@@ -208,7 +207,10 @@ function rememberedSequence(tables: ReadonlyTables, { session, seq }: SequenceMa
     : { kind: 'replayed', of: known.index };
 }
 
-/** Notes that the entry was decided, so that a retry is recognised. Uses only the entry: a fold. */
+/**
+ * Records that the entry was decided, so that a retry is recognised. Like a fold, it depends only on the entry and its
+ * outcome.
+ */
 export function remember(
   tables: WritableTables,
   { once, actor }: Entry,
@@ -288,8 +290,9 @@ function idleSessions(tables: ReadonlyTables, moment: Moment): Due['duties'] {
 }
 
 /**
- * The log keeps the outcomes of keys and slots for the length of the window. Ordered sessions hold nothing: if the outcome was
- * trimmed, their retries are told that they were applied.
+ * Returns the oldest index that a key or slot within the window refers to, so that the log retains its outcome. Ordered
+ * sessions retain nothing. If their outcome was trimmed, a retry receives only a confirmation that the command was
+ * applied.
  */
 function held(tables: ReadonlyTables, moment: Moment): number | undefined {
   const since = moment.at - KEY_WINDOW_MS;

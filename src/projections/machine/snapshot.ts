@@ -1,23 +1,24 @@
 /**
- * A machine's state as bytes, and back: the content of a snapshot file.
+ * Encodes and decodes the content of a snapshot file, which holds the state of a state machine.
  *
  * ```
  *  [4 length][MessagePack manifest] ([4 length][MessagePack rows])… [4 length][MessagePack roots]
  *
  *  manifest  { version, group, incarnation, position, chain, configuration, tables: [{name, columns, rows}] }
- *  rows      [place of the table in the manifest, [row, …]], a row being its columns in declared order
+ *  rows      [position of the table in the manifest, [row, …]], each row being its columns in declared order
  *  roots     { digest, roots: {projection: hex} }
  * ```
  *
- * Rows come in the order of their keys (UTF-16 code units), so equal states are equal bytes. The root of
- * a projection is the RFC 6962 Merkle root over its rows, each leaf being MessagePack [table, …columns],
- * tables in the order they are declared.
+ * Rows are sorted by key (UTF-16 code units), so equal states encode to equal bytes. The root of a projection is the
+ * RFC 6962 Merkle root over its rows. Each leaf is MessagePack [table, …columns], and tables appear in declaration
+ * order.
  *
- * Only tables and columns of the rules version in force are written and hashed: nodes of the last release read these
- * snapshots and compare these roots until an upgrade is finished. A row that is read gets the columns that it lacks.
+ * Only the tables and columns of the rules version in force are written and hashed, because nodes of the previous
+ * release read these snapshots and compare these roots until an upgrade is finished. Missing columns are filled in when
+ * a row is read.
  *
- * The cut takes references to immutable rows at one index; sorting and encoding go on in slices while
- * the machine applies what comes next.
+ * A cut captures references to the immutable rows at one index. Sorting and encoding then proceed in slices while the
+ * state machine applies later entries.
  */
 import { packr } from '../../log/format/command.ts';
 import type { Members } from '../../log/format/members.ts';
@@ -32,9 +33,9 @@ import { type Keyed, sortInSlices } from '../tables/slice-sort.ts';
 import type { Table, TableDefinition } from '../tables/table.ts';
 
 export const SNAPSHOT_VERSION = 1;
-/** Rows encoded between two rests: well under 2 ms on a slow core. */
+/** Maximum number of rows encoded between two yields. A slice takes well under 2 ms on a slow core. */
 const ROWS_PER_SLICE = 256;
-/** Rows may be long: a slice ends as well once it has so many bytes. */
+/** A slice also ends at this many bytes, because rows may be large. */
 const BYTES_PER_SLICE = 256 * 1024;
 
 export interface SnapshotIdentity {
@@ -67,7 +68,7 @@ interface CutTable {
   readonly kept: readonly Kept<unknown>[];
 }
 
-/** The state at one index, as references. */
+/** The state at one index, as references to its immutable rows. */
 export interface SnapshotCut {
   readonly position: Position;
   readonly chain: ChainState;
@@ -106,7 +107,10 @@ function rowValues(
   return columns.map((column) => row[column]);
 }
 
-/** Yields the bytes of a snapshot in small slices; the caller rests between them. Returns its roots. */
+/**
+ * Yields the bytes of a snapshot in small slices, so that the caller can run other work between them. Returns the
+ * roots.
+ */
 export function* encodeSnapshot(
   cut: SnapshotCut,
   identity: SnapshotIdentity,
@@ -140,7 +144,7 @@ export function* encodeSnapshot(
   return sealed;
 }
 
-/** A table with the columns that the rules version in force knows. */
+/** A table restricted to the columns of the rules version in force. */
 interface TableInForce extends CutTable {
   readonly columns: readonly string[];
 }
@@ -152,7 +156,7 @@ function tablesInForce({ tables }: SnapshotCut): readonly TableInForce[] {
     .map((table) => ({ ...table, columns: columnsInForce(table.definition, rules) }));
 }
 
-/** As the cut itself says: it may be of an index before the version was raised. */
+/** Returns the rules version stored in the cut, which may predate a later version change. */
 function rulesIn(tables: readonly CutTable[]): number {
   const rows = tables.filter(({ definition }) => definition === RULES).flatMap(({ kept }) => kept);
   // The table has one row, or none until a version is raised.
@@ -166,7 +170,10 @@ function columnsInForce(
   return (columns as readonly string[]).filter((column) => (later[column]?.since ?? 1) <= rules);
 }
 
-/** A projection that came later has a root from then on; one that never had a table always has. */
+/**
+ * Reports whether a projection has a root. It has a root once any of its tables is in force, and always if it has no
+ * tables.
+ */
 function isKnownBy({ tables }: Projection, inForce: readonly TableInForce[]): boolean {
   return tables.length === 0 || inForce.some(({ definition }) => tables.includes(definition));
 }
@@ -192,19 +199,20 @@ function* encodeTable(
   let step = sorting.next();
   for (; step.done !== true; step = sorting.next()) yield EMPTY;
   for (const rows of slices(table, step.value)) {
-    // A leaf is the row with the table's name before its columns: the same bytes behind another head.
+    // A leaf is the table name followed by the columns, so it reuses the bytes of the row with a different array
+    // header.
     for (const row of rows) root.add(leafHead, row.subarray(rowHead.length));
     yield inFrame([packr.pack([place, null]).subarray(0, -1), listHead(rows.length), ...rows]);
   }
 }
 
-/** What stands before the items of a MessagePack array of so many. */
+/** Returns the MessagePack header of an array with `items` elements. */
 function listHead(items: number): Buffer {
   const bytes = packr.pack(Array.from({ length: items }, () => null));
   return bytes.subarray(0, bytes.length - items);
 }
 
-/** Packed rows, a message of them at a time. */
+/** Yields the encoded rows in batches, one batch per message. */
 function* slices(
   table: TableInForce,
   sorted: Iterator<Keyed<Kept<unknown>>, void>,
@@ -234,11 +242,11 @@ class Slice {
   }
 }
 
-/** Splits bytes into framed messages, whatever the size of the pieces in which they come. */
+/** Splits a byte stream into length-prefixed messages, regardless of chunk boundaries. */
 class Messages {
   #held: Buffer = EMPTY;
 
-  /** The messages that `piece` completes. */
+  /** Appends a chunk and yields the messages that it completes. */
   *after(piece: Uint8Array): Generator<unknown> {
     this.#held = Buffer.concat([this.#held, piece]);
     for (let end = this.#end(); end <= this.#held.length; end = this.#end()) {
@@ -248,14 +256,17 @@ class Messages {
     }
   }
 
-  /** Where the first message ends; infinity while its length is not there. */
+  /** Returns the end offset of the first message, or infinity if its length prefix is incomplete. */
   #end(): number {
     const { length } = this.#held;
     return length < 4 ? Number.POSITIVE_INFINITY : 4 + this.#held.readUInt32BE(0);
   }
 }
 
-/** Reads the manifest at the head of a snapshot's content. @param readAt gives a part of the content */
+/**
+ * Reads the manifest at the start of a snapshot's content.
+ * @param readAt reads a byte range of the content
+ */
 export async function readManifest(
   readAt: (offset: number, length: number) => Promise<Buffer>,
 ): Promise<SnapshotManifest> {
@@ -263,14 +274,14 @@ export async function readManifest(
   return usableManifest(packr.unpack(await readAt(4, length)));
 }
 
-/** Thrown where a snapshot cannot be used: of a newer version, or not what its name says. */
+/** Thrown if a snapshot has a newer version, or if its content is invalid or does not match its name. */
 export class SnapshotUnusable extends Error {
   override readonly name = 'SnapshotUnusable';
 }
 
 /**
- * Puts the rows of a snapshot into an empty machine and takes over its position.
- * @throws SnapshotUnusable, UpgradeRequired, or what the source throws; the machine must then be thrown away
+ * Loads the rows and the position of a snapshot into an empty state machine.
+ * @throws SnapshotUnusable, UpgradeRequiredError, or any error of the source. The state machine must then be discarded.
  */
 export async function restoreSnapshot(
   machine: Machine,
@@ -283,7 +294,7 @@ export async function restoreSnapshot(
 
 type RowsMessage = readonly [place: number, rows: readonly (readonly unknown[])[]];
 
-/** Takes the messages of a snapshot in order: manifest, rows, roots. */
+/** Consumes the messages of a snapshot in order: manifest, rows, roots. */
 class Restoring {
   readonly #machine: Machine;
   readonly #messages = new Messages();
@@ -295,7 +306,10 @@ class Restoring {
     this.#machine = machine;
   }
 
-  /** After a failure the source is read on to its end: where it is damaged, that is what it will say. */
+  /**
+   * Consumes a chunk. A failure is deferred to `finish`, so that the source is read to its end and can report its own
+   * damage first.
+   */
   feed(piece: Uint8Array): void {
     if (this.#failure !== undefined) return;
     try {
@@ -334,11 +348,11 @@ class Restoring {
       columns.forEach((column, at) => (row[column] = values[at]));
       table.restore(key(row), compact(row));
     }
-    // The table of the rules comes first: nothing that a newer build wrote is taken for damage.
+    // The rules table comes first, so data from a newer build is detected here and is not mistaken for damage.
     if (table.definition === RULES) this.#machine.assertKnowsRules();
   }
 
-  /** The roots come last: every row must have come before them. */
+  /** Checks that every table has all its rows. Called for the roots, which are the last message. */
   #complete({ tables }: SnapshotManifest, sealed: SnapshotRoots): SnapshotRoots {
     const short = tables.find(({ name, rows }) => this.#tableNamed(name).size !== rows);
     if (short === undefined) return sealed;
@@ -353,7 +367,7 @@ class Restoring {
   }
 }
 
-/** What rows hold in columns that came after the snapshot was taken. */
+/** Returns the default values of the columns that were added after the snapshot was taken. */
 function valuesOfBefore(
   { later = {} }: TableDefinition<unknown>,
   columns: readonly string[],

@@ -1,20 +1,24 @@
 /**
- * An outcome as it is stored: what a fact repeats of its command is stored once, with the command.
+ * The stored form of an outcome. A large field that a fact repeats from its command is stored only once, with the
+ * command.
  *
  * ```
  *  command  {work_id, token, result}                 outcome  {kind: applied, facts: [{type: work_completed, work_id, token}]}
  *                             └────────── read back ──────────────────────────────────────────────────────────▶ result
  * ```
  *
- * Recent outcomes are kept in memory, a page of 256 at least, and results may have 1 MiB each. Under rules version 1 facts
- * are stored whole, and are read so under any version.
+ * This saves memory, because at least one page of 256 recent outcomes is cached and each result may be 1 MiB. Rules
+ * version 1 stores complete facts, which remain readable under every version.
  */
 import { type Entry, packOften, packr } from '../../log/format/command.ts';
 import type { Fact, Outcome } from './outcome.ts';
 
 const SINCE = 2;
 
-/** By type of the fact: the field that its command has, too. The bytes of outcomes depend on it: what comes later needs a rules version. */
+/**
+ * The field that each fact type repeats from its command. The encoding of outcomes depends on this map, so an addition
+ * requires a new rules version.
+ */
 const REPEATED: Readonly<Record<string, string>> = {
   work_completed: 'result',
   job_assigned: 'config',
@@ -26,7 +30,7 @@ export function encodeOutcome(outcome: Outcome, rules: number): Buffer {
   return packOften(stored);
 }
 
-/** Most outcomes repeat nothing, and are not copied. */
+/** Removes the repeated fields. Most outcomes have none and are returned without copying. */
 function withoutRepeated(outcome: Outcome): Outcome {
   if (outcome.kind !== 'applied' || !outcome.facts.some(repeats)) return outcome;
   return { ...outcome, facts: outcome.facts.map(stripped) };
@@ -43,14 +47,17 @@ function stripped(fact: Fact): Fact {
   return stored as unknown as Fact;
 }
 
-/** @param data of the command that led to it */
+/**
+ * Decodes a stored outcome and restores its repeated fields.
+ * @param data the data of the command that produced the outcome
+ */
 export function decodeOutcome(bytes: Uint8Array, data: Entry['data']): Outcome {
-  // Outcomes are written by the machine, and their page's checksum was verified.
+  // The cast is safe because the state machine wrote the outcome and the checksum of its page was verified.
   const outcome = packr.unpack(bytes) as Outcome;
   return lacksSomething(outcome) ? completed(outcome, data) : outcome;
 }
 
-/** Whether the command has to be looked at to tell all of it. */
+/** Reports whether the outcome lacks fields that must be restored from its command. */
 export function lacksSomething(outcome: Outcome): boolean {
   return outcome.kind === 'applied' && outcome.facts.some(lacksRepeated);
 }

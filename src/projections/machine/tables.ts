@@ -1,4 +1,4 @@
-/** All tables of one machine. A table's definition, made once at module level, is the typed key to it. */
+/** All tables of one state machine. Each table's module-level definition serves as its typed key. */
 import { assert } from '../../base/assert.ts';
 import type { WritableTables } from './projection.ts';
 import type { RisingIndex } from '../tables/rising-index.ts';
@@ -23,7 +23,7 @@ export class Tables implements WritableTables {
     this.#rising.push(...table.rising);
   }
 
-  /** Log time is `at`. */
+  /** Advances the rising indexes to log time `at`. */
   reached(at: number): void {
     for (const index of this.#rising) index.reached(at);
   }

@@ -1,40 +1,46 @@
 /**
- * How a term began, as far as grants (claims, leases, locks) care: nobody could renew while there was no
- * leader, so what had not ended before the leader was lost lives on for a while under the next one.
+ * The start of a term, as it affects grants (claims, leases, locks). No grant can be renewed while there is no leader,
+ * so a grant that had not expired when the leader was lost gets a grace period under the next leader.
  *
  * ```
- *   term 4 ─────────┬──── nobody leads ────┬─ term 5 ──────┬───────────
+ *   term 4 ─────────┬───── no leader ──────┬─ term 5 ──────┬───────────
  *          ▲        │        ▲             │               │
- *    deadline: over │   deadline: nobody   │               └ started_at + grace:
- *    in term 4 and  │   was told, so it    │                 over at the earliest
- *    ever after     │   lives on           └ started_at
+ *    deadline here: │   deadline here: no  │               └ started_at + grace:
+ *    expired in     │   expiry was seen,   │                 earliest expiry
+ *    term 4, final  │   so it is extended  └ started_at
  *                   └ previous_at
  * ```
  *
- * What was over once stays over, since somebody may have been told. Whether it was is asked of the log
- * alone, never of a clock: of the stamp of the last entry before the term.
+ * An expired grant stays expired, because a client may have observed the expiry. Whether it expired is decided by the
+ * timestamp of the last entry before the term, never by a clock.
  *
- * A term that ends within the grace of its start has ended no grant it spared, and so spares them to the
- * next: `spared_after` says which deadlines those are, however many leaders came and went.
+ * A term that ends within its grace period has not expired the grants that it extended, so the next term extends them
+ * again. `spared_after` identifies those deadlines across any number of leader changes.
  */
 
-/** Long enough for a holder to find the new leader and renew; short enough that work is not stuck. */
+/**
+ * Grace period after a leader change. It is long enough for a holder to find the new leader and renew, and short enough
+ * not to stall work.
+ */
 export const GRACE_MS = 10_000;
 
-/** All in log time, ms since the epoch. */
+/** All fields are log times, in ms since the epoch. */
 export interface TermStart {
-  /** `at` of the term's first entry. */
+  /** Timestamp of the term's first entry. */
   readonly started_at: number;
-  /** `at` of the last entry before it. */
+  /** Timestamp of the last entry before the term. */
   readonly previous_at: number;
-  /** A grant with a later deadline, and at least GRACE_MS of lease, was not over when the term began. */
+  /** A grant with a later deadline and a lease of at least GRACE_MS had not expired when the term began. */
   readonly spared_after: number;
 }
 
-/** Before the first entry of all. */
+/** The value before the first entry of the log. */
 export const NO_TERM: TermStart = { started_at: 0, previous_at: 0, spared_after: 0 };
 
-/** The term that begins with an entry of time `at`, behind one of time `last` of the term before. */
+/**
+ * Returns the start of a term whose first entry has time `at`. `last` is the time of the last entry of the previous
+ * term.
+ */
 export function nextTerm(before: TermStart, last: number, at: number): TermStart {
   const isShort = last < before.started_at + GRACE_MS;
   const spared_after = isShort ? before.spared_after : last;
