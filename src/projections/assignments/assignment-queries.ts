@@ -1,4 +1,4 @@
-/** What can be asked about assignments. Rows are the answer: nothing in them depends on the moment. */
+/** Queries on job assignments. They return rows unchanged, because no column depends on the current time. */
 import {
   countsByName,
   type Page,
@@ -24,7 +24,10 @@ export interface AssignmentFilter {
   readonly status?: AssignmentStatus | undefined;
 }
 
-/** Assignments of a node, a status, both, or all, oldest first (those of a node: by status, then age). */
+/**
+ * Lists assignments, oldest first, optionally filtered by node and status. The assignments of one node are ordered by
+ * status, then by age.
+ */
 export function listAssignments(
   tables: ReadonlyTables,
   filter: AssignmentFilter,
@@ -42,7 +45,7 @@ function selectionOf({ node_id, status }: AssignmentFilter): Selection {
 export interface AssignmentStatistics {
   readonly total: number;
   readonly by_status: Readonly<Record<AssignmentStatus, number>>;
-  /** Nodes in the order of their ids; `total` counts the rows still kept. */
+  /** Counts per node, ordered by node id. `total` includes ended assignments that are still retained. */
   readonly by_node: Readonly<Record<string, { readonly active: number; readonly total: number }>>;
 }
 

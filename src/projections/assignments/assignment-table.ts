@@ -1,30 +1,35 @@
 /**
- * The rows of job assignments: which node runs which job, and how far it is.
+ * The table of job assignments: the node that runs each job, and the status of the job.
  *
- * Rows of ended assignments stay to be asked about, within ENDED_MAX and ENDED_KEPT_MS of log time; then
- * folds trim them, a few at a time, so that no entry pays for a backlog.
+ * Ended assignments are retained for queries, up to ENDED_MAX rows and for ENDED_KEPT_MS of log time. Folds trim them a
+ * few at a time, so that no single entry has to clear a backlog.
  */
 import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { PLACEMENTS } from './placement.ts';
 
-/** Assignments not yet ended; beyond, a new one is refused with `backpressure`. */
+/** Maximum number of active assignments. Further assignments are refused with `backpressure`. */
 export const ACTIVE_MAX = 100_000;
-/** Ended assignments kept; beyond, the oldest goes. */
+/** Maximum number of ended assignments to retain. The oldest are trimmed first. */
 export const ENDED_MAX = 100_000;
-/** How long, in log time, an ended assignment is kept. */
+/** Retention of an ended assignment, in milliseconds of log time. */
 export const ENDED_KEPT_MS = 24 * 60 * 60 * 1000;
-/** The most rows one fold trims. At least two, so that trimming is faster than ending. */
+/**
+ * Maximum number of rows that one fold trims for count or age. Must be at least two, so that trimming outpaces growth.
+ */
 const TRIM_MAX = 8;
-/** What callers said in ended ones, at most; and how many an entry forgets for it. */
+/**
+ * Limit on the bytes of caller-supplied data in ended assignments. To meet it, one entry trims up to TRIM_FOR_BYTES
+ * rows.
+ */
 const ENDED_SAID_MAX = 32 * 1024 * 1024;
 const TRIM_FOR_BYTES = 1000;
 
 export const STATUSES = ['assigned', 'running', 'completed', 'failed'] as const;
 export type AssignmentStatus = (typeof STATUSES)[number];
 
-/** The job as it was asked for. */
+/** The description of a job, as submitted by the caller. */
 export interface JobFields {
   readonly job_id: string;
   readonly job_type: string;
@@ -40,9 +45,9 @@ export interface AssignmentRow extends JobFields {
   readonly assigned_index: number;
   readonly assigned_at: number;
   readonly started_at: number | null;
-  /** When it ended, well or not. */
+  /** Time at which the job completed or failed. */
   readonly completed_at: number | null;
-  /** How often it moved to another node, or anew to the same. */
+  /** Number of reassignments, including reassignments to the same node. */
   readonly reassigned_count: number;
   readonly result: Readonly<Record<string, unknown>> | null;
   readonly error: string | null;
@@ -89,7 +94,7 @@ export function activeCount(tables: ReadonlyTables): number {
   return assignments.size - assignments.index('by_end').size;
 }
 
-/** Replaces columns of a row that a fact speaks of. */
+/** Updates the given columns of an assignment. The row must exist. */
 export function change(
   tables: WritableTables,
   job_id: string,
@@ -100,7 +105,10 @@ export function change(
   tables.of(ASSIGNMENTS).put({ ...row, ...columns });
 }
 
-/** After an assignment has ended, its candidates count among the bytes of ended ones. */
+/**
+ * Marks the placement of an ended assignment as ended, so that its candidates count toward ENDED_BYTES_MAX. Then trims
+ * the table.
+ */
 export function retire(tables: WritableTables, job_id: string, moment: Moment): void {
   const placed = tables.of(PLACEMENTS).get(job_id);
   if (placed !== undefined && moment.rules >= 2)
@@ -108,7 +116,7 @@ export function retire(tables: WritableTables, job_id: string, moment: Moment): 
   trim(tables, moment);
 }
 
-/** Forgets ended assignments that are too many or too old. */
+/** Removes ended assignments that exceed the limits on count, age or bytes. */
 export function trim(tables: WritableTables, moment: Moment): void {
   for (const job_id of forgettable(tables, moment)) forget(tables, job_id);
   trimToBytes(tables, moment);
@@ -126,7 +134,7 @@ function forget(tables: WritableTables, job_id: string): void {
   tables.of(PLACEMENTS).remove(job_id);
 }
 
-/** Under rules version 1 only their number was bounded. */
+/** Reports whether ended assignments exceed the byte limit. Rules version 1 has no byte limit. */
 function isTooMuch(tables: ReadonlyTables, { rules }: Moment): boolean {
   return (
     rules >= 2 && tables.of(ASSIGNMENTS).saidOver + tables.of(PLACEMENTS).saidOver > ENDED_SAID_MAX

@@ -1,5 +1,5 @@
 /**
- * Job assignments: one node runs one job, and its word counts only while it holds the job's token.
+ * Job assignments. One node runs each job, and its commands are accepted only with the job's current fencing token.
  *
  * ```
  *  assign_job, place_job          start_job             complete_job_assignment
@@ -10,8 +10,8 @@
  *            (a new token)  └──────────────────┘
  * ```
  *
- * The token is that of the entry that gave the job to its node. A node that lost the job to another can
- * neither start nor end it any more.
+ * The token comes from the entry that assigned the job to its node. After a reassignment, the previous node can neither
+ * start nor end the job.
  */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
@@ -44,7 +44,7 @@ import {
 } from './placement.ts';
 import { nextFor, takersIn } from './next-node.ts';
 
-/** When to try again where there is no room: jobs end by themselves. */
+/** Suggested retry delay when the table is full. Space frees up as jobs end. */
 const RETRY_SECONDS = 10;
 
 interface Held {
@@ -85,7 +85,7 @@ const jobSchema = z.object({
   config: OBJECT.default({}),
 });
 
-/** Why no new assignment can be made under this name, if so. */
+/** Returns a refusal if the job id is already in use or too many assignments are active. */
 function obstacleTo({ job_id }: JobFields, tables: ReadonlyTables): Refusal | undefined {
   const row = tables.of(ASSIGNMENTS).get(job_id);
   if (row !== undefined)
@@ -108,15 +108,15 @@ function assign(ruling: Ruling, job: z.output<typeof assignSchema>): Decision {
 }
 
 const placeSchema = jobSchema.extend({
-  /** Best first, as `rankCandidates` gives them. */
+  /** Sorted best first, as returned by `rankCandidates`. */
   candidates: z.array(candidateSchema).max(CANDIDATES_MAX),
 });
 
-/** Known to the table `nodes` under rules version 1. */
+/** Used under rules version 1, which has no `nodes` table and rules out no candidate. */
 const NOBODY: { readonly ruled_out?: readonly RuledOut[] } = {};
 
 function place(ruling: Ruling, { candidates, ...job }: z.output<typeof placeSchema>): Decision {
-  // Under rules version 1 nothing but the candidates themselves counted.
+  // Rules version 1 uses only the candidate data in the command.
   const known = ruling.rules < 2 ? NOBODY : { ruled_out: ruledOut(ruling.tables, candidates) };
   const chosen = firstFit(candidates, known.ruled_out);
   if (chosen === undefined) return noneMay(candidates, known.ruled_out);
@@ -135,10 +135,13 @@ function noneMay(candidates: readonly Candidate[], ruled_out: readonly RuledOut[
   return refuse('conflict', `no candidate may take the job: ${reasons}`, { ...about, ruled_out });
 }
 
-/** Jobs that one entry moves away from a node that is gone. */
+/** Maximum number of jobs that one entry moves off a node that died or left. */
 const MOVED_MAX = 1000;
 
-/** The node is gone: its jobs go to the next best nodes. Those that no node can take stay until it is back. */
+/**
+ * Reassigns the jobs of a node that died or left to the next best nodes. A job that no node can take stays assigned
+ * until its node returns.
+ */
 export function moveJobsOf(ruling: Ruling, from_node_id: string): void {
   const { tables, token } = ruling;
   const jobs = ['assigned', 'running'].flatMap((status) => [
@@ -159,7 +162,7 @@ const heldSchema = z.object({ job_id: IDENTIFIER, token: TOKEN });
 type Claim = z.output<typeof heldSchema>;
 type Grip = { readonly kind: 'held'; readonly row: AssignmentRow } | Refusal;
 
-/** The assignment as the caller holds it, or why it does not. */
+/** Returns the assignment if it is active and the caller's token is current. Otherwise returns a refusal. */
 function gripOf({ tables }: Ruling, { job_id, token }: Claim): Grip {
   const row = tables.of(ASSIGNMENTS).get(job_id);
   if (row === undefined) return refuse('not-found', 'no such assignment', { job_id });
@@ -176,7 +179,7 @@ function ended({ status }: AssignmentRow): Refusal {
   return refuse('illegal-transition', `the job has ${status} already`, { status });
 }
 
-/** What follows from the word of the holder; a claim that is not the holder's is refused. */
+/** Calls `decide` if the caller holds the assignment, and refuses the command otherwise. */
 function byHolder(
   ruling: Ruling,
   claim: Claim,

@@ -1,6 +1,6 @@
 /**
- * Where a job goes when its node is gone: to the best of its other candidates, or else to the node with the most GPU power
- * for each job that it has.
+ * Chooses a new node for a job whose node died or left. The first choice is the job's best remaining candidate. The
+ * fallback is the node with the most GPU power per active job.
  */
 import { gpuPower } from '../placement/gpu-power.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
@@ -13,17 +13,23 @@ interface Taker {
   readonly power: number;
 }
 
-/** Nodes that only hold the log run no jobs. */
+/** Roles that only replicate the log. A node that has only these roles runs no jobs. */
 const ROLES_OF_LOG: ReadonlySet<string> = new Set(['voter', 'learner']);
 
 interface Takers {
-  /** The nodes that may take a job. */
+  /** Ids of the nodes that can accept a job. */
   readonly able: ReadonlySet<string>;
-  /** The least busy of them, by name. There is one for each job, so no other node can become the least busy. */
+  /**
+   * The least busy eligible nodes, sorted by name. The list has one node per job to move, so no node outside it can
+   * become the least busy.
+   */
   readonly best: readonly Taker[];
 }
 
-/** @param jobs how many are to be moved */
+/**
+ * Returns the nodes that can take over jobs.
+ * @param jobs the number of jobs to move
+ */
 export function takersIn(tables: ReadonlyTables, jobs: number): Takers {
   const rows = [...tables.of(NODES).select('by_name', [])];
   const all = rows
@@ -45,7 +51,7 @@ function powerOf(tables: ReadonlyTables, { gpu_model, gpu_count }: NodeRow): num
   return gpuPower(tables, gpu_model ?? 'CPU') * Math.max(1, gpu_count);
 }
 
-/** @returns undefined where no node can take it */
+/** Returns the id of the node that should take over the job, or undefined if no node can. */
 export function nextFor(
   tables: ReadonlyTables,
   job_id: string,
@@ -56,7 +62,7 @@ export function nextFor(
   return next === undefined ? ranked(tables, best)[0] : next.node_id;
 }
 
-/** The least busy first; of equals, the first by name. */
+/** Returns the node ids, least busy first. Ties keep their order by name. */
 function ranked(tables: ReadonlyTables, takers: readonly Taker[]): readonly string[] {
   const jobsOf = (node_id: string): number =>
     tables.of(ASSIGNMENTS).count('active_on_node', node_id);

@@ -1,9 +1,9 @@
 /**
- * Where a job is placed: the candidates as the leader saw them, and which of them was taken.
+ * Job placement: the candidate nodes as the leader observed them, and the node that was chosen.
  *
- * Power, load and free capacity are telemetry, which is not in the log. Whoever proposes `place_job`
- * ranks the nodes it sees and writes them into the command, inputs and all, so that every node decides
- * the same and anyone can ask later why a job went where it went.
+ * Power, load and free capacity are telemetry, which is not in the log. The proposer of `place_job` therefore ranks the
+ * nodes and includes them in the command, with all ranking inputs. Every node then makes the same decision, and the
+ * placement can be explained later.
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
@@ -12,9 +12,9 @@ import { memoryOf } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { NODES, type Obstacle, obstacleOf } from '../nodes/node-table.ts';
 
-/** Above this share of its load a node is given no new job: 0.8, in thousandths. */
+/** Load above which a node receives no new jobs, in thousandths of full load. */
 export const LOAD_MILLI_MAX = 800;
-/** The best so many are enough to choose from. */
+/** Maximum number of candidates in one command. Only the best-ranked nodes are needed. */
 export const CANDIDATES_MAX = 100;
 
 const MILLI = z.int().min(0).max(1_000_000);
@@ -22,11 +22,11 @@ const MILLI = z.int().min(0).max(1_000_000);
 export const candidateSchema = z.object({
   node_id: IDENTIFIER,
   gpu_model: z.string().max(128).nullable().default(null),
-  /** Thousandths of the power of one H100. */
+  /** GPU power, in thousandths of one H100. */
   gpu_power: MILLI,
-  /** Thousandths of a job slot. */
+  /** Free capacity, in thousandths of a job slot. */
   capacity_free: MILLI,
-  /** Thousandths of the node's full load. */
+  /** Load, in thousandths of the node's full load. */
   load: MILLI,
   draining: z.boolean().default(false),
 });
@@ -34,17 +34,17 @@ export type Candidate = Readonly<z.output<typeof candidateSchema>>;
 
 export interface PlacementRow {
   readonly job_id: string;
-  /** The node that was taken. */
+  /** Id of the chosen node. */
   readonly chosen: string;
   readonly candidates: readonly Candidate[];
   readonly placed_index: number;
-  /** Candidates that the table `nodes` ruled out, with the reason at that time. */
+  /** Candidates that the `nodes` table ruled out, each with the reason at the time of placement. */
   readonly ruled_out: readonly RuledOut[];
-  /** Its assignment is over, so it is only kept to be explained. */
+  /** True once the assignment has ended. The row is then retained only to explain the placement. */
   readonly is_ended: boolean;
 }
 
-/** A candidate in memory, without its two texts. */
+/** Estimated memory of a candidate in bytes, excluding its two strings. */
 const CANDIDATE_BYTES = 128;
 
 function weightOf({ candidates, ruled_out }: PlacementRow): number {
@@ -70,7 +70,10 @@ export interface RuledOut {
   readonly reason: Obstacle;
 }
 
-/** The candidates that are known not to take a job now, whatever was said of them. */
+/**
+ * Returns the candidates that cannot accept a job according to the `nodes` table, regardless of their data in the
+ * command.
+ */
 export function ruledOut(
   tables: ReadonlyTables,
   candidates: readonly Candidate[],
@@ -82,13 +85,13 @@ export function ruledOut(
   });
 }
 
-/** Why a node gets no new job, or undefined when it may. */
+/** Returns the reason why a candidate cannot accept a new job, or undefined if it can. */
 function unfitness({ draining, load }: Candidate): Unfitness | undefined {
   if (draining) return 'draining';
   return load > LOAD_MILLI_MAX ? 'overloaded' : undefined;
 }
 
-/** Power × free capacity: what ranks a candidate. */
+/** Returns the ranking score of a candidate: power × free capacity. */
 function score({ gpu_power, capacity_free }: Candidate): number {
   return gpu_power * capacity_free;
 }
@@ -99,8 +102,8 @@ function compareIds(left: Candidate, right: Candidate): number {
 }
 
 /**
- * The nodes of a job, best first; of equals, the smaller id. Those that may not have it follow, so that the log says whom the
- * choice passed by. At most CANDIDATES_MAX.
+ * Returns at most CANDIDATES_MAX nodes, best first, with ties broken by the smaller id. Ineligible nodes come last, so
+ * that the log records which nodes were skipped.
  */
 export function rankCandidates(nodes: readonly Candidate[]): readonly Candidate[] {
   const isFit = (node: Candidate): number => Number(unfitness(node) === undefined);
@@ -142,7 +145,7 @@ function verdictOn(candidate: Candidate, { chosen, ruled_out }: PlacementRow): V
   return found === undefined ? (unfitness(candidate) ?? 'ranked lower') : found.reason;
 }
 
-/** Why the job was placed where it was; undefined when it was assigned to a node by name. */
+/** Explains the placement of a job. Returns undefined if the job was assigned directly to a named node. */
 export function explainPlacement(
   tables: ReadonlyTables,
   job_id: string,

@@ -1,9 +1,9 @@
 /**
- * Releases the job claims of a node that dies or leaves, so that others take them without a takeover.
- * Claims of jobs that are over, and of datacenters that have reported, stay as the record of who ran them.
+ * Releases the job claims of a node that dies or leaves, so that other nodes can claim the jobs without a takeover.
+ * Claims of ended jobs, and of datacenters that have reported their result, remain as a record of which node ran them.
  *
- * In `main` this is part of the entry that records the death. Another group has no table of nodes, so its leader
- * proposes `release_node_claims`.
+ * In `main`, the entry that records the death also releases the claims. Other groups have no `nodes` table, so their
+ * leaders propose `release_node_claims`.
  */
 import { z } from 'zod';
 import { DC_JOBS, dcJobKey } from '../dc-jobs/dc-job-table.ts';
@@ -14,7 +14,11 @@ import { emitRelease } from '../jobs/claims.ts';
 import { JOBS } from '../jobs/job-table.ts';
 import { DC_RESULTS, resultKey } from '../jobs/result-table.ts';
 
-/** @param gone_at later claims stay: the node made them when it was back */
+/**
+ * Releases a node's claims on unfinished jobs.
+ * @param gone_at the time of the death or departure. Later claims are kept, because the node made them after it
+ * returned.
+ */
 export function releaseJobClaimsOf(
   ruling: Ruling,
   node_id: string,
@@ -25,7 +29,7 @@ export function releaseJobClaimsOf(
   for (const row of lost) emitRelease(ruling, claimKey(row));
 }
 
-/** The holders of claims of unfinished jobs, each with the time of its oldest claim. */
+/** Returns the holders of claims on unfinished jobs, each with the time of its oldest claim. */
 export function holdersIn(tables: ReadonlyTables): ReadonlyMap<string, number> {
   const holders = new Map<string, number>();
   for (const row of tables.of(JOB_CLAIMS).select('by_holder', []))

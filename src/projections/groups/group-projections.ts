@@ -1,4 +1,4 @@
-/** Which projections fold a group besides `main`. */
+/** The projections of every group other than `main`. */
 import { dcJobs } from '../dc-jobs/dc-jobs.ts';
 import { releaseNodeClaims } from './gone-holders.ts';
 import { jobs } from '../jobs/jobs.ts';
@@ -10,7 +10,10 @@ import { sessions } from '../machine/sessions.ts';
 import { stats } from '../stats/stats.ts';
 import { seal } from './seal.ts';
 
-/** Both kinds take the commands of gates and of managers: the claims and the fence of a job span both. */
+/**
+ * Job groups and gate groups both accept gate and manager commands, because the claims and the fence of a job involve
+ * both.
+ */
 export const EVERY_GROUP: readonly Projection[] = [
   rules,
   sessions,

@@ -1,9 +1,8 @@
 /**
- * The rows of groups: which groups there are besides `main`, who takes part in each, and how far its life
- * has come.
+ * The table of groups other than `main`, with the members and lifecycle state of each group.
  *
- * Rows of groups that are over stay to be asked about, within ENDED_MAX and ENDED_KEPT_MS of log time; then
- * folds trim them, a few at a time. A group created again under an old name takes the old row's place.
+ * Ended groups are retained for queries, up to ENDED_MAX rows and for ENDED_KEPT_MS of log time. Folds trim them a few
+ * at a time. A group that reuses a name replaces the old row.
  */
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
@@ -11,13 +10,13 @@ import { IDENTIFIER } from '../machine/identifier.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
-/** Groups that are not over; beyond, creating another is refused with `group-limit`. */
+/** Maximum number of live groups. Creating another group is refused with `group-limit`. */
 export const MAX_GROUPS = 10_000;
-/** Groups that are over and still kept; beyond, the oldest goes. */
+/** Maximum number of ended groups to retain. The oldest are trimmed first. */
 export const ENDED_MAX = 10_000;
-/** How long, in log time, a group that is over is kept. */
+/** Retention of an ended group, in milliseconds of log time. */
 export const ENDED_KEPT_MS = 24 * 60 * 60 * 1000;
-/** The most rows one fold trims. At least two, so that trimming is faster than ending. */
+/** Maximum number of rows that one fold trims. Must be at least two, so that trimming outpaces growth. */
 const TRIM_MAX = 8;
 
 export const GROUP_KINDS = ['job', 'gate'] as const;
@@ -26,13 +25,13 @@ export type GroupKind = (typeof GROUP_KINDS)[number];
 export const GROUP_ID = z.string().regex(/^(job|gate)\/[A-Za-z0-9._:-]{1,128}$/);
 export const INCARNATION = z.int().min(1);
 
-/** `job/7@41` means one group among all that had the name `job/7`. */
+/** Splits a name such as `job/7@41` into the id `job/7` and the incarnation 41. The incarnation is optional. */
 export function meantBy(name: string): { readonly id: string; readonly incarnation?: number } {
   const [, id, incarnation] = /^(.+)@(\d+)$/.exec(name) ?? [];
   return id === undefined ? { id: name } : { id, incarnation: Number(incarnation) };
 }
 
-/** As the log knows a member: the same shape in every room, and plain data here. */
+/** A group member as plain data, in the same shape that the log and the protocols use. */
 export const MEMBER = z.object({
   id: IDENTIFIER,
   store: z.string().max(64),
@@ -41,19 +40,22 @@ export const MEMBER = z.object({
 export type GroupMember = z.output<typeof MEMBER>;
 
 export interface GroupRow {
-  /** Like `job/42`. */
+  /** For example `job/42`. */
   readonly id: string;
-  /** The index of its creation: in its keys and messages, so that no other group under the name meets them. */
+  /**
+   * Token of the entry that created the group. It is part of the group's storage keys and messages, which isolates
+   * groups that share a name.
+   */
   readonly incarnation: number;
   readonly kind: GroupKind;
-  /** Node ids; empty until it is founded, where its creator named none. */
+  /** Node ids of the voters. If the creator named no voters, the list is empty until the group is founded. */
   readonly voters: readonly string[];
-  /** The voters with their stores, as the leader of `main` knew them; empty until it is founded. */
+  /** The voters with their store ids, as recorded by the leader of `main`. Empty until the group is founded. */
   readonly members: readonly GroupMember[];
   readonly state: 'created' | 'founded' | 'sealed' | 'destroyed';
   readonly created_at: number;
   readonly sealed_index: number | null;
-  /** What all outcomes up to the seal hash to. */
+  /** Digest of all outcomes up to the seal. */
   readonly sealed_root: string | null;
   readonly ended_at: number | null;
   readonly changed_index: number;
@@ -92,27 +94,27 @@ export function liveCount(tables: ReadonlyTables): number {
   return groups.size - groups.index('by_end').size;
 }
 
-/** The group of this name that is not over. */
+/** Returns the group with this id, unless it has ended. */
 export function liveGroup(tables: ReadonlyTables, id: string): GroupRow | undefined {
   const row = tables.of(GROUPS).get(id);
   return row === undefined || isOver(row) ? undefined : row;
 }
 
-/** The same by a name that may say the incarnation. */
+/** Like `liveGroup`, but the name may include an incarnation, as in `job/7@41`. */
 export function liveGroupNamed(tables: ReadonlyTables, name: string): GroupRow | undefined {
   const { id, incarnation } = meantBy(name);
   const row = liveGroup(tables, id);
   return incarnation === undefined || row?.incarnation === incarnation ? row : undefined;
 }
 
-/** Replaces columns of a row that a fact speaks of. */
+/** Updates the given columns of a group. The row must exist. */
 export function change(tables: WritableTables, id: string, columns: Partial<GroupRow>): void {
   const row = tables.of(GROUPS).get(id);
   assert(row !== undefined, 'a fact about a group speaks of a row');
   tables.of(GROUPS).put({ ...row, ...columns });
 }
 
-/** Forgets groups that are over and too many or too old. */
+/** Removes ended groups that exceed the limits on count or age. */
 export function trim(tables: WritableTables, moment: Moment): void {
   for (const id of forgettable(tables, moment)) tables.of(GROUPS).remove(id);
 }

@@ -1,5 +1,5 @@
 /**
- * Groups: every replicated log besides `main` begins and ends with entries of `main`.
+ * The lifecycle of groups. Entries of `main` create and end every other replicated log.
  *
  * ```
  *             create_group               found_group                 job_sealed
@@ -8,10 +8,12 @@
  *                               └───── destroy_group ──────┴────────────────────▶ destroyed
  * ```
  *
- * Whoever creates a group names nodes at most. Which stores these are is what the leader of `main` knows,
- * and it says so once, in `found_group`: from that entry every voter founds the group with the same
- * members, and a disk that was emptied since is none of them. A group is over when its own log was sealed
- * and that is recorded here, or when it is destroyed with whatever it holds. A sealed log is kept (`sealed-logs.ts`).
+ * The creator of a group can name only nodes. The leader of `main` resolves the nodes to stores and records the result
+ * once, in `found_group`. Every voter founds the group from that entry, so all voters use the same members, and a disk
+ * that was wiped in the meantime is not a member.
+ *
+ * A group ends when the seal of its log is recorded here, or when it is destroyed together with its data. A sealed log
+ * is retained (`sealed-logs.ts`).
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
@@ -54,7 +56,7 @@ import {
 } from './summaries.ts';
 
 const VOTERS_MAX = 7;
-/** When to try again where there is no room: jobs end every now and then. */
+/** Suggested retry delay at the group limit. Space frees up as jobs end. */
 const RETRY_SECONDS = 10;
 
 const VOTERS = z.array(IDENTIFIER).max(VOTERS_MAX);
@@ -89,7 +91,7 @@ interface Wanted {
 function create(ruling: Ruling, { id, kind, voters }: Wanted): Decision {
   const obstacle = obstacleTo(id, ruling.tables);
   if (obstacle !== undefined) return obstacle;
-  // A group of this name may have had the same entry in a history that is lost.
+  // Use the token, not the index: a lost history may have created a group of this name at the same index.
   const incarnation = ruling.token;
   ruling.emit<Facts>({
     type: 'group_created',
@@ -123,7 +125,7 @@ function noSuchGroup(id: string): Refusal {
   return refuse('not-found', `there is no group ${id}`);
 }
 
-/** The group an engine speaks of, in the life it speaks of; its word may come late, or twice. */
+/** Returns the group if its incarnation matches. Commands from an engine may arrive late or twice. */
 function spokenOf({ tables }: Ruling, { id, incarnation }: Named): GroupRow | undefined {
   const row = tables.of(GROUPS).get(id);
   return row?.incarnation === incarnation ? row : undefined;
@@ -135,7 +137,7 @@ const FOUND = z.object({
   members: z.array(MEMBER).min(1).max(VOTERS_MAX),
 });
 
-/** The first word counts. */
+/** Records the founding members of a group. Only the first such command takes effect. */
 function found(
   ruling: Ruling,
   { group: id, incarnation, members }: z.output<typeof FOUND>,
@@ -161,7 +163,7 @@ const SEALED = z.object({
     .describe('Left out before rules version 2, where a sealed log is deleted.'),
 });
 
-/** Said again, it changes nothing. */
+/** Records that the log of a group was sealed. A repeated command changes nothing. */
 function sealed(ruling: Ruling, said: z.output<typeof SEALED>): Decision {
   const { group: id, incarnation, index: sealed_index, root: sealed_root } = said;
   const row = spokenOf(ruling, { id, incarnation });

@@ -1,10 +1,9 @@
 /**
- * The end of a group's log: after its seal, everything a client or a duty asks for is refused, and nothing
- * is due any more. What engines say of themselves (a new term, new members) goes on, so that every voter
- * still gets to the seal.
+ * Sealing ends the log of a group. After the seal, all client and duty commands are refused and no duties are due.
+ * Engine commands (a new term, a membership change) are still applied, so that every voter can reach the seal.
  *
  * ```
- *  open ──── seal ─────▶ sealed        recorded in `main` by `job_sealed`, then its log can only be read
+ *  open ──── seal ─────▶ sealed        recorded in `main` by `job_sealed`; the log is then read-only
  * ```
  */
 import { z } from 'zod';
@@ -14,7 +13,7 @@ import type { TableDefinition } from '../tables/table.ts';
 
 export interface SealRow {
   readonly name: 'seal';
-  /** The index of the entry that sealed it. */
+  /** Index of the entry that sealed the log. */
   readonly sealed_index: number;
   readonly sealed_at: number;
   readonly actor: string;
@@ -31,7 +30,7 @@ interface LogSealed {
   readonly actor: string;
 }
 
-/** Where the log was sealed; undefined while it is open. */
+/** Returns the seal of the log, or undefined if the log is open. */
 export function sealOf(tables: ReadonlyTables): SealRow | undefined {
   return tables.of(SEAL).get('seal');
 }
@@ -48,7 +47,7 @@ export const seal = projection<LogSealed>({
   summary: 'The end of the log of a group.',
   tables: [SEAL],
   closed,
-  // `job_sealed` names the term of this entry.
+  // Retain the sealing entry, because `job_sealed` includes its term.
   held: (tables) => sealOf(tables)?.sealed_index,
   commands: {
     seal: command({

@@ -1,9 +1,10 @@
 /**
- * The logs of sealed groups that every node keeps for audits. A row outlives that of its group, whose name may be used
- * again. The end of the retention is part of the row, so nodes with different settings delete a log at the same entry.
+ * The logs of sealed groups, which every node retains for audits. A row here outlives the group's own row, and the
+ * group's name may be reused. The row stores the end of the retention period, so nodes with different settings delete a
+ * log at the same entry.
  *
  * ```
- *  job_sealed ─▶ kept ── kept_until has come, an operator asks, or there are too many ─▶ deleted on every node
+ *  job_sealed ─▶ kept ── kept_until passes, an operator deletes it, or the table is full ─▶ deleted on every node
  * ```
  */
 import { z } from 'zod';
@@ -24,14 +25,17 @@ import type { TableDefinition } from '../tables/table.ts';
 import { GROUP_ID, INCARNATION, meantBy } from './group-table.ts';
 import { GROUP_SUMMARIES } from './summaries.ts';
 
-/** Beyond, the log whose retention ends first is deleted. */
+/** Maximum number of sealed logs. At the limit, the log whose retention ends first is deleted. */
 export const SEALED_LOGS_MAX = 10_000;
 
 export interface SealedLogRow extends GroupId {
   readonly sealed_index: number;
-  /** A log that has an entry of this term at `sealed_index` is the agreed one up to there (Raft's log matching). */
+  /**
+   * Term of the sealing entry. By Raft's log matching property, a log with this term at `sealed_index` equals the
+   * committed log up to that index.
+   */
   readonly sealed_term: number;
-  /** What all outcomes up to the seal hash to. */
+  /** Digest of all outcomes up to the seal. */
   readonly sealed_root: string;
   readonly sealed_at: number;
   readonly kept_until: number;
@@ -61,7 +65,10 @@ export function sealedLog(
   return row?.id === id ? row : undefined;
 }
 
-/** @param name `job/7@41`, or `job/7` for the newest of that name */
+/**
+ * Looks up a sealed log by name.
+ * @param name `job/7@41`, or `job/7` for the newest incarnation
+ */
 export function sealedLogNamed(main: ReadonlyTables, name: string): SealedLogRow | undefined {
   const { id, incarnation } = meantBy(name);
   if (incarnation !== undefined) return sealedLog(main, { id, incarnation });

@@ -1,6 +1,7 @@
 /**
- * `main` keeps summaries of the jobs in other groups, so that a list of them wakes no group. The leader of each group reports
- * when the status of a job changes. A summary goes when the log of its group goes.
+ * Summaries of the jobs in other groups. `main` stores them so that listing jobs does not load any group. The leader of
+ * each group reports a summary when the status of a job changes. A summary is deleted together with the log of its
+ * group.
  */
 import { z } from 'zod';
 import { DC_JOBS } from '../dc-jobs/dc-job-table.ts';
@@ -10,7 +11,7 @@ import { command, type FoldsOf, type ReadonlyTables, type Ruling } from '../mach
 import type { ReadonlyTable, TableDefinition } from '../tables/table.ts';
 import { GROUP_ID, INCARNATION, liveGroup } from './group-table.ts';
 
-/** Summaries that share one entry. */
+/** Maximum number of summaries in one entry. */
 export const SUMMARIES_MAX = 1000;
 
 const COUNTS = z
@@ -39,7 +40,10 @@ export const GROUP_SUMMARIES: TableDefinition<SummaryRow> = {
   indexes: { by_name: ['group', 'incarnation'] },
 };
 
-/** @param tables those of the group itself */
+/**
+ * Counts the jobs of a group by status.
+ * @param tables the tables of that group, not of `main`
+ */
 export function jobCounts(tables: ReadonlyTables): Pick<SummaryRow, 'jobs' | 'dc_jobs'> {
   return { jobs: byStatus(tables.of(JOBS)), dc_jobs: byStatus(tables.of(DC_JOBS)) };
 }
@@ -52,7 +56,10 @@ function byStatus<Row>(table: ReadonlyTable<Row>): { status: JobStatus; count: n
 
 const NO_JOBS = { index: 0, jobs: [], dc_jobs: [] };
 
-/** Whether `main` lacks what a summary says. That of a deposed leader may come after a newer one. */
+/**
+ * Reports whether the summary belongs to a live group, and is both newer than the stored summary and different from it.
+ * A summary from a deposed leader may arrive after a newer one.
+ */
 export function isNews(main: ReadonlyTables, summary: SummaryRow): boolean {
   const { incarnation, index } = summary;
   const known = main.of(GROUP_SUMMARIES).get(String(incarnation)) ?? NO_JOBS;

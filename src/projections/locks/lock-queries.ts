@@ -1,6 +1,6 @@
 /**
- * What can be asked about locks. Who holds what is as of the last entry, so that all nodes say the same of
- * it; what is left of a lease is by the clock.
+ * Queries on locks. Ownership is reported as of the last applied entry, so all nodes return the same owner at the same
+ * index. Only the remaining time of a lease is computed from the clock.
  */
 import { secondsUntil } from '../machine/grants.ts';
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
@@ -14,7 +14,10 @@ export type LockView =
       readonly owner: string;
       readonly token: number;
       readonly acquired_at: number;
-      /** ms since the epoch; in the first seconds of a term later than the lease alone says. */
+      /**
+       * Expiry time, in ms since the epoch. In the first seconds of a term, the grace period can extend it beyond the
+       * lease.
+       */
       readonly deadline_at: number;
       readonly expires_in: number;
       readonly changed_index: number;
@@ -28,7 +31,7 @@ export type LockView =
       readonly changed_index: number;
     };
 
-/** @returns undefined when the lock is free */
+/** Returns the view of a lock, or undefined if the lock is free. */
 export function lockView(
   tables: ReadonlyTables,
   moment: Reading,
@@ -37,7 +40,7 @@ export function lockView(
   return viewOf(lockStateOf(tables.of(LOCKS).get(name), moment), moment);
 }
 
-/** Locks that are held or delayed, by name, or those of one owner; a page may hold fewer than `limit`. */
+/** Lists held and delayed locks by name, optionally filtered by owner. A page may contain fewer than `limit` rows. */
 export function listLocks(
   tables: ReadonlyTables,
   moment: Reading,

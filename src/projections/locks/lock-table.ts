@@ -1,8 +1,8 @@
 /**
- * The rows of locks, and how one stands at a moment.
+ * The table of locks, and the state of a lock at a given moment.
  *
- * A row outlives its grant until `expire_lock` announces the end, so nobody reads `state` alone: the
- * state is always asked for a moment, and is the same before and after the announcement.
+ * A row outlives its lease until `expire_lock` records the expiry, so the `state` column alone is not reliable. Use
+ * `lockStateOf`, which returns the same state before and after the expiry is recorded.
  */
 import { type Grant, isVoid, voidAt } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
@@ -16,10 +16,12 @@ export interface LockRow extends Grant {
   readonly token: number;
   readonly acquired_at: number;
   readonly lock_delay_ms: number;
-  /** While delayed: until when nobody gets the lock. */
+  /** End of the lock delay, before which the lock cannot be acquired. Null unless the lock is delayed. */
   readonly blocked_until: number | null;
   readonly state: 'held' | 'delayed';
-  /** How often in a row the same owner has acquired it: above 1 its word alone is ambiguous. */
+  /**
+   * Number of consecutive acquisitions by the same owner. Above 1, the owner name alone does not identify the grant.
+   */
   readonly acquired_count: number;
   readonly changed_index: number;
 }
@@ -48,7 +50,7 @@ export const LOCKS: TableDefinition<LockRow> = {
   heavy: counted('name', 'owner'),
 };
 
-/** A row of its own with the same columns: a literal, which keeps them in the object itself. */
+/** Returns a mutable copy of a row. An object literal is used so that V8 stores the columns as in-object properties. */
 export function copyOf(row: LockRow): { -readonly [Column in keyof LockRow]: LockRow[Column] } {
   return {
     name: row.name,
@@ -65,12 +67,15 @@ export function copyOf(row: LockRow): { -readonly [Column in keyof LockRow]: Loc
   };
 }
 
-/** The earliest a row can end or change; a new term may let a grant live a little longer. */
+/**
+ * Returns the earliest time at which a row can expire or change state. A new term may extend a lease slightly beyond
+ * this time.
+ */
 export function endInIndex(row: LockRow): number {
   return row.blocked_until ?? row.deadline_at;
 }
 
-/** What a lock is at a moment: nobody's, someone's, or kept from everyone until its delay is over. */
+/** The state of a lock at a moment: free, held, or unavailable until its lock delay ends. */
 export type LockState =
   | { readonly kind: 'free' }
   | { readonly kind: 'held'; readonly row: LockRow; readonly until: number }
@@ -87,7 +92,7 @@ function isHeld(row: LockRow, moment: Moment): boolean {
   return row.state === 'held' && !isVoid(row, moment);
 }
 
-/** The delay starts when the grant became void, not when that was announced. */
+/** Returns the end of the lock delay. The delay starts when the lease expires, not when the expiry is recorded. */
 function delayedUntil(row: LockRow, moment: Moment): number {
   return row.blocked_until ?? voidAt(row, moment) + row.lock_delay_ms;
 }

@@ -1,21 +1,22 @@
 /**
- * Locks: named, owned for a time, fenced.
+ * Named locks with leases and fencing tokens.
  *
  * ```
  *                 acquire                    renew, acquire again
  *            ┌───────────────▶ held ◀──────────────────┐
  *            │                 │ │ └───────────────────┘
  *   (no row) ◀──── release ────┘ │
- *      ▲  ▲                      │ past its deadline, announced by expire_lock
+ *      ▲  ▲                      │ past its deadline, recorded by expire_lock
  *      │  └──── no lock delay ───┴──── lock delay ───▶ delayed
  *      └──────────────── the delay is over ───────────────┘
  * ```
  *
- * A lock is never taken from an owner whose lease runs. Past its deadline it is void for every rule at
- * once, announced or not (`grants.ts`). An owner that acquires what it holds gets a new token, so that a
- * restarted process does not share the token of the one before it. A lock that was lost, not released,
- * may be kept from everyone for a while (`lock_delay_seconds`), so that what its last holder sent before
- * it noticed can arrive first.
+ * A lock is never taken from an owner whose lease is valid. After the deadline, every rule treats the lease as expired,
+ * even before the expiry is recorded (`grants.ts`).
+ *
+ * An owner that acquires its own lock again receives a new token, so that a restarted process does not share a token
+ * with its predecessor. A lock that expired without a release can stay unavailable for `lock_delay_seconds`, so that
+ * in-flight requests of its last holder arrive first.
  */
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
@@ -35,9 +36,9 @@ import {
 } from '../machine/projection.ts';
 import { copyOf, LOCKS, type LockRow, type LockState, lockStateOf } from './lock-table.ts';
 
-/** Rows at once; beyond, acquiring another lock is refused with `backpressure`. */
+/** Maximum number of rows. At the limit, acquiring another lock is refused with `backpressure`. */
 export const LOCKS_MAX = 100_000;
-/** When to try again where there is no room: some lease or other ends every few seconds. */
+/** Suggested retry delay when the table is full. A full table has leases that expire every few seconds. */
 const RETRY_SECONDS = 10;
 const TTL_SECONDS_MAX = 24 * 60 * 60;
 const LOCK_DELAY_SECONDS_MAX = 60 * 60;
@@ -59,7 +60,7 @@ type Facts =
   | ({ readonly type: 'lock_renewed'; readonly deadline_at: number } & Grip)
   | ({ readonly type: 'lock_released' } & Grip)
   | ({ readonly type: 'lock_delayed'; readonly blocked_until: number } & Grip)
-  /** The lease, or the delay after it, is over: the lock is free. */
+  /** The lease and any lock delay have ended, so the lock is free. */
   | ({ readonly type: 'lock_expired' } & Grip);
 
 const acquireSchema = z.object({
@@ -113,21 +114,27 @@ function timesInARow(before: LockRow | undefined, owner: string): number {
   return before?.owner === owner ? before.acquired_count : 0;
 }
 
-/** What a caller says it holds; the sources' way of releasing knows no tokens. */
+/**
+ * The lock that a caller claims to hold. The token is null for releases through the source systems' API, which has no
+ * tokens.
+ */
 interface Claim {
   readonly name: string;
   readonly owner: string;
   readonly token: number | null;
 }
 
-/** The lock as the claimant holds it, or why it does not. */
+/** Returns the state of the lock if the caller holds it. Otherwise returns a refusal. */
 function gripOf(ruling: Ruling, claim: Claim): Extract<LockState, { kind: 'held' }> | Refusal {
   const state = lockStateOf(ruling.tables.of(LOCKS).get(claim.name), ruling);
   if (state.kind !== 'held') return unheld(claim);
   return matches(state.row, claim) ? state : stale(state.row);
 }
 
-/** Without a token the owner's word counts, as long as there was only one it can be speaking of. */
+/**
+ * Reports whether the claim identifies the current grant. Without a token, the owner name suffices only if the owner
+ * acquired the lock exactly once.
+ */
 function matches(row: LockRow, { owner, token }: Claim): boolean {
   if (row.owner !== owner) return false;
   return token === null ? row.acquired_count === 1 : row.token === token;
@@ -166,7 +173,7 @@ function release(ruling: Ruling, claim: Claim): Decision {
   return undefined;
 }
 
-/** What is to be announced of a row now, if anything: its end, or the beginning of its delay. */
+/** Returns the fact that is due for a row, if any: the expiry of the lock or the start of its delay. */
 function endOf(row: LockRow, moment: Moment): Facts | undefined {
   const { name, owner, token } = row;
   const state = lockStateOf(row, moment);
@@ -193,7 +200,10 @@ function due(tables: ReadonlyTables, moment: Moment): Due {
   return { duties: [{ type: 'expire_lock', data: { locks } }], next_at: moment.at };
 }
 
-/** Rows whose deadline or delay has passed, oldest first; a new term may still let some of them live. */
+/**
+ * Returns the rows whose deadline or delay has passed, oldest first. The grace period of a new term may still cover
+ * some of them.
+ */
 function passedRows(tables: ReadonlyTables, moment: Moment): LockRow[] {
   const passed: LockRow[] = [];
   for (const row of tables.of(LOCKS).passed('by_end', moment.at)) {
@@ -203,7 +213,7 @@ function passedRows(tables: ReadonlyTables, moment: Moment): LockRow[] {
   return passed;
 }
 
-/** When to look again: a lease that was renewed since may be looked at too soon, once. */
+/** Returns the time of the next expiry check. A renewed lease may cause one early check. */
 function nextEnd(
   tables: ReadonlyTables,
   moment: Moment,
@@ -219,7 +229,7 @@ function lockChanged(tables: ReadonlyTables, data: { readonly name: string }): n
   return tables.of(LOCKS).get(data.name)?.changed_index ?? 0;
 }
 
-/** The row a fact speaks of, to be changed and put: a copy, since rows are never changed. */
+/** Returns a mutable copy of an existing row, because stored rows are immutable. */
 function changing(tables: WritableTables, name: string): ReturnType<typeof copyOf> {
   const row = tables.of(LOCKS).get(name);
   assert(row !== undefined, 'a fact about a lock speaks of a row');
@@ -266,7 +276,7 @@ export const locks = projection<Facts>({
     }),
   },
   folds: {
-    // Named one by one, as in a copy of a row: what is spread is five times as long on its way.
+    // The fields are listed explicitly, as in `copyLockRow`, because an object spread takes five times as long.
     lock_acquired: (tables, granted, moment) =>
       tables.of(LOCKS).put({
         name: granted.name,

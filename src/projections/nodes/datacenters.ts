@@ -1,17 +1,17 @@
 /**
- * The health of datacenters, from the nodes that say they are there. Jobs go to the first of the list.
+ * The health of each datacenter, derived from the nodes registered in it. Jobs go to the first datacenter in the list.
  *
  * ```
- *  healthy   managers and workers are well
- *  busy      they are, but no worker takes more
- *  degraded  most managers or most workers are not well
- *  unhealthy no manager, or no worker, is there at all
+ *  healthy   at least half of the managers and of the workers are alive and not degraded
+ *  busy      like healthy, but no worker accepts more work
+ *  degraded  most managers or most workers are degraded or not alive
+ *  unhealthy no manager is alive, or no worker is alive
  * ```
  */
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { type NodeRow, NODES } from './node-table.ts';
 
-/** Best first. */
+/** Health states, best first. */
 export const HEALTHS = ['healthy', 'busy', 'degraded', 'unhealthy'] as const;
 export type Health = (typeof HEALTHS)[number];
 
@@ -20,11 +20,11 @@ export interface DatacenterView {
   readonly health: Health;
   readonly managers: number;
   readonly workers: number;
-  /** Workers that take more work. */
+  /** Number of workers that accept more work. */
   readonly free_workers: number;
 }
 
-/** Datacenters that nodes have named, best first and then by name. */
+/** Returns the datacenters of all registered nodes, sorted by health (best first) and then by name. */
 export function datacenters(tables: ReadonlyTables): readonly DatacenterView[] {
   const byName = new Map<string, NodeRow[]>();
   for (const node of tables.of(NODES).rows()) {
@@ -55,7 +55,7 @@ function datacenterOf(dc_id: string, nodes: readonly NodeRow[]): DatacenterView 
   };
 }
 
-/** A machine that does not say what it is for does the work. */
+/** Reports whether a node is a worker. A node without roles counts as a worker. */
 function isWorker({ roles }: NodeRow): boolean {
   return roles.includes('worker') || roles.length === 0;
 }

@@ -1,20 +1,20 @@
-/** What can be asked about nodes. */
+/** Queries on the nodes of the fleet. */
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { type NodeRow, NODES, type NodeState, obstacleOf } from './node-table.ts';
 
 export interface NodeView extends NodeRow {
-  /** It is there, not drained, and neither degraded nor overloaded. */
+  /** True if the node is alive, not drained, and neither degraded nor overloaded. */
   readonly can_accept_jobs: boolean;
 }
 
-/** @returns undefined when no such node is registered */
+/** Returns the view of a node, or undefined if the node is not registered. */
 export function nodeView(tables: ReadonlyTables, node_id: string): NodeView | undefined {
   const row = tables.of(NODES).get(node_id);
   return row && viewOf(row);
 }
 
-/** By name, or those of one state in the order in which they changed. */
+/** Lists nodes by name. With a state filter, lists them in the order of their last change. */
 export function listNodes(
   tables: ReadonlyTables,
   { state, ...page }: PageRequest & { readonly state?: NodeState | undefined },

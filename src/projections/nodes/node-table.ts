@@ -1,16 +1,19 @@
-/** The nodes of the fleet as all of them know them: what the log says, not what one node believes. */
+/** The table of the fleet's nodes. It holds the state agreed in the log, not the local view of any one node. */
 import type { ReadonlyTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { ClaimFilter } from '../placement/claim-filter.ts';
 import { counted } from '../tables/row-bytes.ts';
 
-/** Nodes that are remembered; beyond, the one that has been gone for longest makes room. */
+/**
+ * Maximum number of rows. At the limit, a new node evicts a node that left or, failing that, a dead node, least
+ * recently changed first.
+ */
 export const NODES_MAX = 10_000;
 
 export const NODE_STATES = ['alive', 'suspect', 'dead', 'left'] as const;
 export type NodeState = (typeof NODE_STATES)[number];
 
-/** Only a node at the first level gets more work. */
+/** Load and health levels. Only a node at level `normal` receives new work. */
 export const NODE_LEVELS = ['normal', 'degraded', 'overloaded'] as const;
 export type NodeLevel = (typeof NODE_LEVELS)[number];
 
@@ -19,33 +22,36 @@ export type NodeWorker = Pick<ClaimFilter, 'queues' | 'work_types' | 'capabiliti
 export interface NodeRow {
   readonly node_id: string;
   readonly roles: readonly string[];
-  /** Null: it has no GPU. */
+  /** GPU model, or null if the node has no GPU. */
   readonly gpu_model: string | null;
   readonly gpu_count: number;
   readonly cpu_milli: number;
   readonly memory_mib: number;
   readonly datacenter: string | null;
   readonly addresses: readonly string[];
-  /** Its version of Quorate. */
+  /** The Quorate version that the node runs. */
   readonly version: string | null;
-  /** The work that it claims, as it filters it; null: it runs no worker. */
+  /** The claim filter of the node's worker, or null if the node runs no worker. */
   readonly worker: NodeWorker | null;
-  /** It sends heartbeats, so its silence means that it is dead. */
+  /** True if the node sends heartbeats. Such a node is declared dead when its heartbeats stop. */
   readonly reports: boolean;
   readonly state: NodeState;
-  /** Rises when the node refutes what was said of it: what is older does not count. */
+  /** Increases when the node refutes a report about itself. Events with a lower incarnation are ignored. */
   readonly incarnation: number;
-  /** An operator empties it: it gets nothing new. */
+  /** True if an operator has drained the node, so that it receives no new work. */
   readonly is_drained: boolean;
   readonly level: NodeLevel;
   readonly registered_index: number;
-  /** When its state was last another one. */
+  /** Time of the last state change. */
   readonly state_since: number;
-  /** When it was last found dead; null: never. Whoever comes and goes is given more time (`membership/judging.ts`). */
+  /**
+   * Time at which the node was last declared dead, or null if never. A flapping node gets a longer timeout
+   * (`protocols/fleet/heartbeats.ts`).
+   */
   readonly died_at: number | null;
-  /** The entry that changed it last: where its history begins to be read. */
+  /** Index of the entry that last changed the node. The node's history is read backwards from this entry. */
   readonly entry_index: number;
-  /** The revision of that change. */
+  /** Revision of the last change. */
   readonly changed_index: number;
 }
 
@@ -83,12 +89,12 @@ export const NODES: TableDefinition<NodeRow> = {
   heavy: counted('node_id', 'roles', 'gpu_model', 'datacenter', 'addresses', 'version', 'worker'),
 };
 
-/** Whether an operator empties the node. One that never registered cannot be emptied. */
+/** Reports whether a node is drained. An unregistered node is never drained. */
 export function isDrained(tables: ReadonlyTables, node_id: string): boolean {
   return tables.of(NODES).get(node_id)?.is_drained === true;
 }
 
-/** Why a node gets no new jobs. */
+/** The reason why a node cannot accept new jobs. */
 export type Obstacle = 'suspect' | 'dead' | 'left' | 'drained' | 'degraded' | 'overloaded';
 
 export function obstacleOf({ state, is_drained, level }: NodeRow): Obstacle | undefined {

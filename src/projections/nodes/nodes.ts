@@ -1,10 +1,10 @@
 /**
- * Who is in the fleet, and how it is. Gossip and heartbeats are fast and local; the leader's view of them becomes
- * entries, so that every node and every audit sees the same sequence, and decisions follow the log.
+ * Fleet membership and node health. Gossip and heartbeats are fast but local. The leader records its view of them as
+ * entries, so that every node and every audit sees the same sequence, and decisions depend only on the log.
  *
  * ```
  *  register_node ─▶ alive ◀─────────────┐
- *                     │ suspect         │ alive, join: it was refuted, or the node is back
+ *                     │ suspect         │ alive, join: the suspicion was refuted, or the node returned
  *                     ▼                 │
  *                  suspect ── dead ─▶ dead, left ─▶ its claims end at once
  * ```
@@ -35,7 +35,7 @@ import {
 } from './node-table.ts';
 
 const SINCE = 2;
-/** Nodes that share one entry. */
+/** Maximum number of membership events in one entry. */
 const EVENTS_MAX = 1000;
 const LIST_MAX = 16;
 const AMOUNT = z.int().min(0).max(1_000_000_000);
@@ -62,7 +62,7 @@ export const REGISTRATION = NODE.extend({
 });
 type Registration = z.output<typeof REGISTRATION>;
 
-/** What becomes of a node's state by each event. */
+/** The state of a node after each kind of event. */
 const STATE_AFTER = {
   join: 'alive',
   alive: 'alive',
@@ -89,13 +89,16 @@ export type MembershipEvent = z.output<typeof EVENT>;
 
 interface OfNode {
   readonly node_id: string;
-  /** The entry that changed the node before: its history is read from entry to entry, without a search. 0: none. */
+  /**
+   * Index of the previous entry that changed the node, or 0 if there is none. These links let the node's history be
+   * read without a search.
+   */
   readonly before: number;
 }
 
-/** What became true of a node that stays known. */
+/** Facts about a node that remains in the table. */
 export type NodeFacts =
-  /** What it has is in the command. */
+  /** The node's description is in the command and is not repeated in the fact. */
   | ({ readonly type: 'node_registered' } & OfNode)
   | ({
       readonly type: 'node_state_changed';
@@ -116,7 +119,10 @@ function register(ruling: Ruling, { node_id }: Registration): Decision {
   return undefined;
 }
 
-/** Forgets the node that has been gone for longest, where there are too many. @returns why there is no room */
+/**
+ * Makes room for a new node in a full table by evicting a node that left or died.
+ * @returns a refusal if no node can be evicted
+ */
 function madeRoom(ruling: Ruling, node_id: string): Refusal | undefined {
   const nodes = ruling.tables.of(NODES);
   if (nodes.has(node_id) || nodes.size < NODES_MAX) return undefined;
@@ -148,14 +154,17 @@ function observe(ruling: Ruling, event: MembershipEvent, onGone: OnGone): void {
 
 const GONE: ReadonlySet<NodeState> = new Set(['dead', 'left']);
 
-/** What was said of an earlier incarnation has been refuted. */
+/**
+ * Reports whether an event changes the node's state. Events of an earlier incarnation have been refuted and are
+ * ignored.
+ */
 function isNews(row: NodeRow, { event, incarnation }: MembershipEvent): boolean {
   return incarnation >= row.incarnation && STATE_AFTER[event] !== row.state;
 }
 
 type Draining = Extract<Facts, { readonly type: 'node_drained' | 'node_undrained' }>;
 
-/** Asked again, nothing changes. */
+/** Drains or undrains a node. Repeating the command changes nothing. */
 function drain(ruling: Ruling, node_id: string, type: Draining['type']): Refusal | undefined {
   const row = ruling.tables.of(NODES).get(node_id);
   if (row === undefined) return refuse('not-found', `there is no node ${node_id}`, { node_id });
@@ -177,7 +186,7 @@ function nodeChanged(tables: ReadonlyTables, { node_id }: { readonly node_id: st
   return tables.of(NODES).get(node_id)?.changed_index ?? 0;
 }
 
-/** Of a node that was not known before. */
+/** Initial column values of a newly registered node. */
 const UNKNOWN = { incarnation: 0, is_drained: false, level: 'normal', died_at: null } as const;
 
 function registered(
@@ -265,7 +274,10 @@ const folds: FoldsOf<Facts> = {
   node_forgotten: (tables, { node_id }) => tables.of(NODES).remove(node_id),
 };
 
-/** @param onGone what other projections do when a node died or left */
+/**
+ * Creates the `nodes` projection.
+ * @param onGone called when a node dies or leaves, so that other projections can react
+ */
 export function nodesWith(onGone: OnGone): Projection {
   const node_membership_event = command({
     summary: 'Record that nodes joined, are suspected, died or left, as the leader observed.',

@@ -5,20 +5,23 @@ import { GPU_MODEL } from './gpu-power.ts';
 
 export const LIST_MAX = 100;
 
-/** Labels that are compared and never shown as a path: types, capabilities, keys. */
+/** A label, such as a type, capability or key. Labels are only compared and never appear in a URL path. */
 export const LABEL = z.string().regex(/^[\x21-\x7e]{1,128}$/);
 
-/** In thousandths: of a CPU, of a GPU, of an H100. */
+/** An amount in thousandths of a CPU, of a GPU, or of the power of an H100. */
 export const MILLI = z.int().min(0).max(1_000_000_000);
 
 const CLAIM_MAX = 100;
 
 export const CLAIM_FILTER = z.strictObject({
   queues: z.array(IDENTIFIER).min(1).max(LIST_MAX).default(['default']),
-  /** Null: any. */
+  /** Accepted work types, or null to accept any type. */
   work_types: z.array(LABEL).max(LIST_MAX).nullable().default(null),
   capabilities: z.array(LABEL).max(LIST_MAX).default([]),
-  /** Null: none. `count` GPUs are wholly free unless `milli`, what the best one has left, is below 1000. */
+  /**
+   * The worker's GPUs, or null if it has none. `count` GPUs are completely free, unless `milli`, the free share of the
+   * least used GPU, is below 1000.
+   */
   gpu: z
     .strictObject({
       model: GPU_MODEL,
@@ -27,7 +30,7 @@ export const CLAIM_FILTER = z.strictObject({
     })
     .nullable()
     .default(null),
-  /** What is free. Null: not said, then only work that asks for neither is offered. */
+  /** Free CPU and memory. If null, the worker is offered only items that require neither. */
   resources: z
     .strictObject({ cpu_milli: MILLI, memory_mib: z.int().min(0).max(1_000_000_000) })
     .nullable()

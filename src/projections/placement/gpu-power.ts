@@ -1,13 +1,14 @@
 /**
- * How strong a GPU is, in thousandths of an H100: what placement ranks by and what work may ask for.
+ * GPU power, in thousandths of an H100. Placement ranks nodes by it, and work items can require a minimum.
  *
- * A model is looked up by its exact name, then by the longest known name it begins with. A name never
- * ends inside a word of the model, so "A100-SXM4-80GB" is an A100, "A100" is no A10 and "A10G" is
- * neither. Case counts. Whatever is unknown has UNKNOWN_POWER_MILLI.
+ * A model is looked up by its exact name, then by its longest known prefix. A prefix must end at a word boundary, so
+ * "A100-SXM4-80GB" is an A100, "A100" is not an A10, and "A10G" is neither. The lookup is case-sensitive. Unknown
+ * models have UNKNOWN_POWER_MILLI.
  *
- * Since rules version 2, drivers' names count as well: "NVIDIA H100 80GB HBM3" is an H100, and "NVIDIA GeForce RTX 4090" an
- * RTX_4090. So do the labels of Kubernetes and Slurm, which have hyphens or underscores for the spaces.
- * Items may name models in these ways, too: both sides are compared by a key without maker, case and separators.
+ * Since rules version 2, the names that drivers report also match: "NVIDIA H100 80GB HBM3" is an H100, and "NVIDIA
+ * GeForce RTX 4090" is an RTX_4090. So do Kubernetes and Slurm labels, which replace spaces with hyphens or
+ * underscores. Items may use any of these spellings, because both sides are compared by a key that ignores vendor, case
+ * and separators.
  */
 import { z } from 'zod';
 import { refuse } from '../machine/outcome.ts';
@@ -16,11 +17,13 @@ import { rulesInForce } from '../machine/rules.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
 export const UNKNOWN_POWER_MILLI = 100;
-/** Models an operator may rank; beyond, a further one is refused with `backpressure`. */
+/** Maximum number of models whose power an operator can set. Further models are refused with `backpressure`. */
 const GPU_POWER_ROWS_MAX = 1000;
 const POWER_MILLI_MAX = 1_000_000;
 
-/** What holds until an operator says otherwise. The last six are older cards of public traces. */
+/**
+ * Default powers, which an operator can override. The models after `CPU` are older cards that appear in public traces.
+ */
 const DEFAULT_POWER_MILLI: ReadonlyMap<string, number> = new Map([
   ['GH200', 1200],
   ['H100', 1000],
@@ -50,7 +53,7 @@ const GPU_POWER: TableDefinition<GpuPowerRow> = {
   columns: ['model', 'power_milli', 'changed_index'],
 };
 
-/** As drivers report them: printable, spaces allowed. */
+/** A model name as drivers report it: printable ASCII, including spaces. */
 export const GPU_MODEL = z.string().regex(/^[\x20-\x7e]{1,128}$/);
 
 type Facts = {
@@ -59,13 +62,13 @@ type Facts = {
   readonly power_milli: number;
 };
 
-/** Makers and their families of cards, which drivers put before the model. */
+/** Vendor and product family names, which drivers put before the model. */
 const MAKERS = /^(?:(?:NVIDIA|AMD|Intel|GeForce|Tesla|Quadro|Radeon|Instinct)[ _-]+)+/i;
 const TRADEMARKS = /\((?:R|TM)\)/gi;
-/** Public traces name a V100 by its memory. */
+/** Public traces identify a V100 by its memory size. */
 const V100 = /^V100\b.*\b(16|32)GB$/i;
 
-/** The power of a model, in thousandths. */
+/** Returns the power of a model, in thousandths of an H100. */
 export function gpuPower(tables: ReadonlyTables, model: string): number {
   for (const name of readModel(tables, model).names) {
     const power = powerOfName(tables, name);
@@ -75,22 +78,24 @@ export function gpuPower(tables: ReadonlyTables, model: string): number {
 }
 
 interface Model {
-  /** Its spellings and their beginnings, the most exact first. */
+  /** The spellings of the model and their prefixes, most specific first. */
   readonly names: ReadonlySet<string>;
-  /** What the wishes of items are compared with. */
+  /** The keys that are matched against the GPU requirements of items. */
   readonly keys: ReadonlySet<string>;
 }
 
 type Names = Map<string, Model>;
 
 /**
- * Names that were worked out before, for either way to spell models: every claim asks for those of its model, and a fleet has
- * few. What is kept follows from the model alone, so it can be forgotten at any time.
+ * Cache of parsed models for each spelling mode. Every claim looks up its model, and a fleet has few models. Entries
+ * depend only on the model name, so the cache can be cleared at any time.
  */
 const KNOWN_NAMES = { exact: new Map() as Names, plain: new Map() as Names } as const;
 const KNOWN_NAMES_MAX = 100;
 
-/** The keys of a GPU that is reported as `model`. It suits an item that wants one of them. */
+/**
+ * Returns the match keys of a GPU that is reported as `model`. The GPU suits an item that accepts any of these keys.
+ */
 export function gpuNames(tables: ReadonlyTables, model: string): ReadonlySet<string> {
   return readModel(tables, model).keys;
 }
@@ -106,7 +111,10 @@ function readModel(tables: ReadonlyTables, model: string): Model {
   return read;
 }
 
-/** No name has these characters, so under rules version 1 only the name itself matches. */
+/**
+ * Markers for prefix keys and full-name keys. No model name contains these characters, so under rules version 1 only
+ * the plain name matches.
+ */
 const [BEGINNING, WHOLE] = ['\t', '\n'];
 
 function modelOf(model: string, spelling: keyof typeof KNOWN_NAMES): Model {
@@ -124,12 +132,15 @@ function keyOf(name: string): string {
 /** Memory and form factor, which drivers put after the model. */
 const PARTICULARS = /(?:[ _-](?:\d+GB?|HBM\dE?|SXM\d?|PCIE|NVL))+$/i;
 const WANTED = new Map<string, readonly string[]>();
-/** A claim may ask about the model of each waiting item, and working one out takes a microsecond. */
+/**
+ * Maximum size of the cache. A claim may check the model of every waiting item, and computing the keys takes a
+ * microsecond per model.
+ */
 const WANTED_MAX = 25_000;
 
 /**
- * The keys of the GPUs that suit an item which names this model. A driver's name also accepts a claimer that says no
- * more than the model: "NVIDIA H100 80GB HBM3" accepts "H100", but not "NVIDIA H100 PCIe".
+ * Returns the keys of the GPUs that suit an item which requires this model. A full driver name also accepts a worker
+ * that reports only the bare model: "NVIDIA H100 80GB HBM3" accepts "H100", but not "NVIDIA H100 PCIe".
  */
 export function gpusWanted(name: string): readonly string[] {
   const found = WANTED.get(name);
@@ -159,12 +170,18 @@ function spellingsOf(model: string, spelling: keyof typeof KNOWN_NAMES): readonl
   ]);
 }
 
-/** The CSV of nvidia-smi has a space before each name but the first. */
+/**
+ * Strips trademarks, vendor names and surrounding spaces. The CSV output of nvidia-smi has a space before every field
+ * but the first.
+ */
 function plainName(model: string): string {
   return model.replaceAll(TRADEMARKS, '').trim().replace(MAKERS, '');
 }
 
-/** For ASCII letters only, so that no outcome depends on the Unicode tables of a runtime. */
+/**
+ * Flips the case of the matching letters. Handles only ASCII, so that no outcome depends on the Unicode tables of the
+ * runtime.
+ */
 function inOtherCase(text: string, letters: RegExp): string {
   return text.replaceAll(letters, (letter) => String.fromCharCode(letter.charCodeAt(0) ^ 0x20));
 }
@@ -173,7 +190,7 @@ function powerOfName(tables: ReadonlyTables, name: string): number | undefined {
   return tables.of(GPU_POWER).get(name)?.power_milli ?? DEFAULT_POWER_MILLI.get(name);
 }
 
-/** The model itself, then every beginning of it that ends with a word, longest first. */
+/** Yields the model name and each of its prefixes that ends at a word boundary, longest first. */
 function* namesOf(model: string): Generator<string> {
   for (let length = model.length; length > 0; length--)
     if (endsWord(model, length)) yield model.slice(0, length);
