@@ -1,8 +1,8 @@
 /**
- * How a node takes part in a cluster, made of what the settings say, and what they may not say together.
+ * Builds the cluster configuration of a node from its settings, and rejects inconsistent combinations.
  *
- * A node that is told of others, or of a port for them, is one of a cluster; any other is on its own.
- * Beyond loopback nobody is talked to who has not proved to know the secret, or by a certificate.
+ * A node runs in cluster mode if PEERS, JOIN or RAFT_PORT is set. Otherwise it runs standalone. If any cluster address
+ * is not a loopback address, nodes must authenticate with the cluster secret or a certificate.
  */
 import type { Milliseconds } from '../base/time.ts';
 import { isLoopback, parseAddress, type Target } from '../protocols/transport/address.ts';
@@ -12,43 +12,43 @@ import { type ConfiguredPeer, RAFT_PORT } from './values.ts';
 
 export interface ClusterConfig {
   readonly host: string;
-  /** 0: the system chooses. */
+  /** The Raft port, or 0 to let the operating system choose. */
   readonly port: number;
   readonly advertiseHost: string;
-  /** Where others were told to find this node; empty: at `advertiseHost` and its port. */
+  /** This node's own addresses in PEERS. If empty, the node advertises `advertiseHost` and its port. */
   readonly advertised: readonly string[];
-  /** Undefined: without certificates, loopback only. */
+  /** The shared secret. Without a secret or certificates, the cluster is limited to loopback. */
   readonly secret: string | undefined;
-  /** What nodes still know that were not told of the new one yet. */
+  /** The previous secret, which is still accepted during a secret rotation. */
   readonly formerSecret: string | undefined;
   readonly tls: TlsFiles | undefined;
-  /** The others, whether or not the list said names this node too. */
+  /** The nodes in PEERS, excluding this node. */
   readonly peers: readonly ConfiguredPeer[];
-  /** Who votes in a new cluster. */
+  /** The initial voters of a new cluster. */
   readonly voters: readonly string[];
-  /** Whether somebody said them: a node that was only told of a port, or of whom to join, names none. */
+  /** True if PEERS or P2P_VOTERS is set. A node with only RAFT_PORT or JOIN has no explicit voters. */
   readonly saysVoters: boolean;
   readonly join: readonly string[];
-  /** Whoever is due is woken at the next multiple of it. */
+  /** Timer resolution. Raft timers fire at the next multiple of this value. */
   readonly tickMs: Milliseconds;
   readonly heartbeatMs: Milliseconds;
-  /** The least; the most is twice as long. */
+  /** The minimum election timeout. The maximum is twice this value. */
   readonly electionMs: Milliseconds;
-  /** Whether a damaged store is put aside, and taken anew from others: where there are any, and it may. */
+  /** Whether a damaged store may be set aside and copied again from the other nodes, if there are any. */
   readonly repairsFromPeers: boolean;
 }
 
-/** What proves a node by TLS, as paths of PEM files. */
+/** Paths of the PEM files for mutual TLS between nodes. */
 export interface TlsFiles {
   readonly key: string;
   readonly cert: string;
   readonly ca: string;
 }
 
-/** They stand for every address of a machine, and lead to none. */
+/** Wildcard addresses. A node can listen on them, but other nodes cannot connect to them. */
 const WILDCARDS = ['0.0.0.0', '::'];
 
-/** Undefined: a node of its own, that no other can reach. */
+/** Returns the cluster configuration, or undefined for a standalone node. */
 export function clusterOf(values: Values): ClusterConfig | undefined {
   return isOfCluster(values) ? Object.freeze(membership(values)) : undefined;
 }
@@ -96,13 +96,13 @@ function whereabouts(values: Values): OwnAddress {
   return { host, port, advertiseHost, advertised: advertisedIn(values) };
 }
 
-/** A list that was given to every node says of this one, too, how it is reached. */
+/** Returns this node's own addresses in PEERS, unless ADVERTISE_HOST overrides them. */
 function advertisedIn({ ADVERTISE_HOST, PEERS = [], NODE_ID }: Values): readonly string[] {
   if (ADVERTISE_HOST !== undefined) return [];
   return PEERS.filter(({ id }) => id === NODE_ID).flatMap(({ addresses }) => addresses);
 }
 
-/** One list may be given to every node: each leaves itself out. */
+/** Returns PEERS without this node, so that all nodes can share one list. */
 function othersIn({ PEERS: peers = [], NODE_ID }: Values): readonly ConfiguredPeer[] {
   return peers.filter(({ id }) => id !== NODE_ID);
 }
@@ -111,7 +111,7 @@ function everybodyIn(values: Values): readonly string[] {
   return [values.NODE_ID, ...othersIn(values).map(({ id }) => id)];
 }
 
-/** By which a member of the cluster may be found, as far as the settings say. */
+/** Returns the configured node ids and addresses through which a cluster member can be reached. */
 export function contactsOf({
   peers,
   join,
@@ -119,14 +119,14 @@ export function contactsOf({
   return [...peers.map(({ id }) => ({ nodeId: id })), ...join.map((address) => ({ address }))];
 }
 
-/** What the settings of a cluster may say alone but not beside each other. */
+/** Returns an error for each inconsistent combination of cluster settings. */
 export function clusterContradictions(values: Values): readonly Fault[] {
   return isOfCluster(values)
     ? CONTRADICTIONS.flatMap((find) => find(values))
     : lonelyVoters(values);
 }
 
-/** Each of the voters would found a cluster of its own, and lead it. */
+/** Rejects other voters on a standalone node, because each voter would found and lead its own cluster. */
 function lonelyVoters({ NODE_ID, P2P_VOTERS: voters = [] }: Values): readonly Fault[] {
   const others = voters.filter((voter) => voter !== NODE_ID);
   if (others.length === 0) return [];
@@ -173,7 +173,10 @@ function isProven({ CLUSTER_SECRET, CLUSTER_TLS_KEY }: Values): boolean {
   return CLUSTER_SECRET !== undefined || CLUSTER_TLS_KEY !== undefined;
 }
 
-/** TLS on the way of a websocket ends at whoever carries it: no certificate is seen behind that. */
+/**
+ * Requires a secret for websocket peers. Their TLS ends at the HTTP server or proxy, so no peer certificate is
+ * available.
+ */
 function unprovenWebsockets(values: Values): readonly Fault[] {
   const websocket = placesIn(values).find(({ kind }) => kind === 'websocket');
   const needsProof = values.CLUSTER_TLS_KEY !== undefined && values.CLUSTER_SECRET === undefined;
@@ -189,7 +192,7 @@ function secretNeeded(why: string): Fault {
 }
 
 interface NamedPlace {
-  /** Of the setting that says it. */
+  /** The source of the host, as shown in error messages. */
   readonly name: string;
   readonly kind: Target['kind'];
   readonly host: string;
@@ -211,7 +214,10 @@ function targetsOf(addresses: readonly string[]): readonly Target[] {
   return addresses.flatMap((address) => parseAddress(address) ?? []);
 }
 
-/** What PEERS say of this node is taken as it is: a loopback address may be the end of a tunnel. */
+/**
+ * Checks that other nodes can reach the advertised host. An address from PEERS is not checked, because a loopback
+ * address there may be a tunnel endpoint.
+ */
 function unreachable(values: Values): readonly Fault[] {
   const { RAFT_HOST, ADVERTISE_HOST: host = RAFT_HOST } = values;
   if (advertisedIn(values).length > 0 || !leadsAstray(host, values)) return [];
@@ -220,7 +226,7 @@ function unreachable(values: Values): readonly Fault[] {
   return [{ name: 'ADVERTISE_HOST', problem, example }];
 }
 
-/** Nowhere; or, from other machines, to themselves. */
+/** Reports whether `host` is a wildcard, or a loopback address in a cluster that spans several machines. */
 function leadsAstray(host: string, values: Values): boolean {
   const isAmongMachines = placesOfOthers(values).some((place) => !isLoopback(place.host));
   return WILDCARDS.includes(host) || (isAmongMachines && isLoopback(host));
@@ -234,7 +240,7 @@ function namesakes({ PEERS = [] }: Values): readonly Fault[] {
   return [{ name: 'PEERS', problem, example: 'QUORATE_PEERS=node-2@10.0.0.2,node-3@10.0.0.3' }];
 }
 
-/** Every voter has to be reached, or the nodes would found clusters that differ. */
+/** Requires an address for every voter. Otherwise the nodes could found different clusters. */
 function unknownVoters(values: Values): readonly Fault[] {
   const known = everybodyIn(values);
   const { P2P_VOTERS: voters = [] } = values;
@@ -247,14 +253,14 @@ function unknownVoters(values: Values): readonly Fault[] {
     }));
 }
 
-/** Heartbeats would come as seldom as the node is woken, and not as often as was said. */
+/** Rejects a tick longer than the heartbeat interval, because heartbeats are sent only on a tick. */
 function coarseTick({ RAFT_TICK: tick, RAFT_HEARTBEAT: heartbeat }: Values): readonly Fault[] {
   if (tick <= heartbeat) return [];
   const problem = `is ${tick}ms, which is more than RAFT_HEARTBEAT, ${heartbeat}ms; the node sends heartbeats only at a tick`;
   return [{ name: 'RAFT_TICK', problem, example: 'QUORATE_RAFT_TICK=10ms' }];
 }
 
-/** One heartbeat that is lost, and one that is late, shall cost no election. */
+/** The minimum election timeout, in heartbeats. One lost and one late heartbeat must not cause an election. */
 const HEARTBEATS_MIN = 3;
 
 function impatientElection(values: Values): readonly Fault[] {

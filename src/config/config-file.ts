@@ -1,4 +1,4 @@
-/** The file of `--config`: a JSON object of settings by their names in lower case, such as `{ "p2p_port": 8770 }`. */
+/** Parses the `--config` file: a JSON object keyed by lower-case setting names, such as `{ "p2p_port": 8770 }`. */
 import { z } from 'zod';
 import { type Member, membersOf, syntaxSlip } from '../base/json-errors.ts';
 import { isSettingName, type SettingName, SETTINGS } from './settings.ts';
@@ -6,7 +6,7 @@ import { type Fault, type Said, type Source, unknownSetting } from './sources.ts
 import { isList } from './values.ts';
 
 export interface ConfigFile {
-  /** Its path, for messages. */
+  /** The file's path, used in error messages. */
   readonly path: string;
   readonly text: string;
 }
@@ -32,7 +32,7 @@ export function fromFile({ path, text }: ConfigFile): Source {
   };
 }
 
-/** `p2p-port`, as the flag is spelled, and `p2pPort` mean `P2P_PORT`. */
+/** Converts a key such as `p2p-port` or `p2pPort` to the setting name `P2P_PORT`. */
 function nameOf(key: string): string {
   return key.replaceAll(/(?<=[a-z])(?=[A-Z])|-/g, '_').toUpperCase();
 }

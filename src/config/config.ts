@@ -1,6 +1,6 @@
 /**
- * The configuration of a node: what flags, environment and file say becomes one typed, frozen value, or
- * the list of everything that is wrong with it. Nothing else in the house reads the environment.
+ * Loads the configuration of a node. Merges flags, environment and file into one typed, frozen value, or returns all
+ * errors. Other modules take their settings from this value, not from the environment.
  */
 import assert from 'node:assert/strict';
 import type { z } from 'zod';
@@ -32,33 +32,33 @@ import { type WebhookConfig, webhooksOf } from './webhooks.ts';
 
 export interface Config {
   readonly nodeId: string;
-  /** Undefined: the cluster the data directory remembers, or a new one. */
+  /** If undefined, the node uses the cluster id stored in its data directory, or generates a new one. */
   readonly clusterId: string | undefined;
   readonly dataDir: string;
   readonly host: string;
-  /** 0: the system chooses. */
+  /** The HTTP port, or 0 to let the operating system choose. */
   readonly port: number;
   readonly http: HttpConfig;
   readonly logLevel: LogLevel;
   readonly snapshotIntervalMs: Milliseconds;
-  /** After so long without anything new a group besides `main` leaves memory. */
+  /** Idle time after which a group other than `main` is unloaded from memory. */
   readonly groupRestMs: Milliseconds;
   readonly sealedGroupRetentionMs: Milliseconds;
   readonly retention: Retention;
-  /** The data directory was put back from an older copy. */
+  /** True if the data directory was restored from an older copy. */
   readonly restored: boolean;
-  /** What snapshots beyond the newest may take on the disk. */
+  /** Disk budget for snapshots other than the newest. */
   readonly historyBytes: number;
-  /** Recent entries in memory, over all groups. */
+  /** Limits on the recent entries cached in memory, for all groups together. */
   readonly window: { readonly entries: number; readonly bytes: number };
-  /** Recent changes in memory, of each group. */
+  /** Limits on the recent changes kept in memory, per group. */
   readonly undo: { readonly entries: number; readonly bytes: number };
-  /** Shares of the disk in use. */
+  /** Disk usage thresholds, as fractions of the capacity. */
   readonly disk: { readonly throttle: number; readonly reject: number };
-  /** Undefined: every queue has the limits its own configuration says. */
+  /** Limits for the default queue. If undefined, every queue keeps its stored limits. */
   readonly workQueue: WorkQueueLimits | undefined;
   readonly stopTimeoutMs: Milliseconds;
-  /** Undefined: a node of its own, that no other can reach. */
+  /** The cluster configuration, or undefined for a standalone node. */
   readonly cluster: ClusterConfig | undefined;
   readonly membership: MembershipConfig;
   readonly training: Thresholds;
@@ -71,13 +71,13 @@ export interface WorkQueueLimits {
   readonly recovery: number;
 }
 
-/** Where the value of a setting comes from, and how it was written. */
+/** The source of a setting's value, and the text given there. */
 export interface Origin {
   readonly name: SettingName;
-  /** Undefined: left open. Of a secret, only that it was said. */
+  /** The text of the value, or undefined if the setting is unset. Secrets are masked. */
   readonly text: string | undefined;
   readonly kind: Said['kind'];
-  /** The name under which it was said: a flag, a variable, a key of the file. */
+  /** The flag, environment variable or file key that supplied the value. */
   readonly as: string;
 }
 
@@ -91,10 +91,13 @@ export interface ConfigSources {
   readonly file?: ConfigFile | undefined;
 }
 
-/** The limits of the source system, which hold as soon as one of the three is said. */
+/** The queue limits of the Python system that Quorate replaces. They fill in the others if any limit is set. */
 const WORK_QUEUE: WorkQueueLimits = { soft: 500, hard: 1000, recovery: 200 };
 
-/** Reads all sources; earlier ones win. Reports every fault, not the first. */
+/**
+ * Reads all sources. Flags override the environment, which overrides the file. Collects errors instead of stopping at
+ * the first.
+ */
 export function loadConfig({ env, flags, file }: ConfigSources): Loaded {
   const files = file === undefined ? [] : [fromFile(file)];
   const sources = [fromFlags(flags), fromEnvironment(env), ...files, fromTable()];
@@ -104,7 +107,7 @@ export function loadConfig({ env, flags, file }: ConfigSources): Loaded {
     ...read.flatMap(({ faults }) => faults),
   ];
   if (misread.length > 0) return { kind: 'faults', faults: misread };
-  // Each name is paired with what its own schema made of the text.
+  // The cast is safe because each value was parsed by the schema of its setting.
   const values = Object.fromEntries(read.map(({ name, value }) => [name, value])) as Values;
   const contradictions = CONTRADICTIONS.flatMap((find) => find(values));
   if (contradictions.length > 0) return { kind: 'faults', faults: contradictions };
@@ -124,7 +127,7 @@ function readSetting(name: SettingName, sources: readonly Source[]): Reading {
   const { kind, text, as, example } = said;
   const { data: value, error } = schemaOf(name).safeParse(text);
   const issues = error === undefined ? [] : error.issues;
-  // A path is shown as the node uses it, without quotes and `~`.
+  // Show a path as the node uses it, with quotes removed and `~` expanded.
   const shown = shownText(name, typeof value === 'string' ? value : text);
   const faults = issues.map(({ message }) => ({
     name: as,
@@ -134,21 +137,21 @@ function readSetting(name: SettingName, sources: readonly Source[]): Reading {
   return { name, value, origin: { name, kind, text: shown, as }, faults };
 }
 
-/** What stands for a secret wherever settings are shown. */
+/** Replaces a secret wherever settings are displayed. */
 const MASK = '********';
 
-/** The only form in which the text of a setting leaves this file, besides its value. */
+/** Masks the text of a secret. All setting text in origins and error messages must pass through this function. */
 function shownText(name: SettingName, text: string | undefined): string | undefined {
   const { isSecret = false }: Setting<unknown> = SETTINGS[name];
   return isSecret && text !== undefined ? MASK : text;
 }
 
-/** The schemas differ in what they give; here they only have to read. */
+/** Returns the schema of a setting with its output type erased. */
 function schemaOf(name: SettingName): z.ZodType {
   return SETTINGS[name].schema;
 }
 
-/** What each setting may say alone but not beside another. */
+/** Checks for settings that are valid individually but inconsistent with each other. */
 const CONTRADICTIONS: readonly ((values: Values) => readonly Fault[])[] = [
   ({ DISK_THROTTLE, DISK_REJECT }) =>
     DISK_THROTTLE < DISK_REJECT

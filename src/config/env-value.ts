@@ -1,22 +1,25 @@
-/** A shell takes quotes and comments off the lines of an env file. Docker and Kubernetes pass them on. */
+/**
+ * Strips quotes and comments from environment values. A shell removes them when it reads an env file, but Docker and
+ * Kubernetes pass them through.
+ */
 
-/** In quotes, also those of a word processor, and perhaps with a comment behind them. */
+/** Matches a value in straight or typographic quotes, optionally followed by a comment. */
 const QUOTED = /^(?:"([^"]*)"|'([^']*)'|“([^”]*)”)(?:\s+#.*)?$/;
-/** `run #1` is a name. */
+/** Matches a trailing comment. A `#` before a digit, as in `run #1`, is part of the value. */
 const COMMENT = /(?:\s+#(?!\d)|^#\s).*$/s;
 
-/** The text without the spaces and quotes around it. */
+/** Removes surrounding whitespace and quotes. */
 export function unquoted(text: string): string {
-  // Only one of the groups has matched.
+  // At most one capture group matches, so joining the groups yields its text.
   return (QUOTED.exec(text.trim())?.slice(1).join('') ?? text).trim();
 }
 
-/** A `#` inside quotes starts no comment. */
+/** Removes a trailing comment from an unquoted value. Returns a quoted value unchanged. */
 export function withoutComment(text: string): string {
   return QUOTED.test(text.trim()) ? text : text.replace(COMMENT, '');
 }
 
-/** The value of a variable that is no setting of a node; empty if it is not set. */
+/** Cleans the value of a variable that is not a node setting. Returns '' if the variable is unset. */
 export function envValue(text = ''): string {
   return unquoted(withoutComment(text));
 }

@@ -1,4 +1,4 @@
-/** The settings of the HTTP interface: where it listens, and who may use it. */
+/** Settings for the listen address and access control of the HTTP interface. */
 import { setting } from './setting.ts';
 import { anonymousRole, count, host, hosts, off, path } from './values.ts';
 

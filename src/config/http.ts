@@ -1,6 +1,6 @@
 /**
- * Who may use the HTTP interface, as the settings say, and what they may not say together. Beyond loopback nobody is
- * served without tokens, nor without encryption, unless somebody says that a proxy or an overlay network encrypts.
+ * Builds and validates the access configuration of the HTTP interface. Listening beyond loopback requires tokens. It
+ * also requires TLS, unless HTTP_TLS=off declares that a proxy or an overlay network encrypts the traffic.
  */
 import { isLoopback } from '../protocols/transport/address.ts';
 import { SETTINGS, type SettingName, type Values } from './settings.ts';
@@ -8,12 +8,12 @@ import type { Fault } from './sources.ts';
 import type { HttpTlsFiles } from './tls-files.ts';
 
 export interface HttpConfig {
-  /** Undefined: no token is asked for. */
+  /** Path of the tokens file. If undefined, requests need no token. */
   readonly tokensFile: string | undefined;
   readonly anonymous: 'reader' | undefined;
   /** Host names of this node. */
   readonly names: readonly string[];
-  /** Undefined: requests are not encrypted by this node. */
+  /** If undefined, the node serves plain HTTP. */
   readonly tls: HttpTlsFiles | undefined;
 }
 
@@ -27,14 +27,14 @@ export function httpOf(values: Values): HttpConfig {
   });
 }
 
-/** `off` counts more than a certificate that is there. */
+/** Returns the TLS files, if configured. HTTP_TLS=off overrides a configured certificate. */
 function tlsIn(values: Values): HttpTlsFiles | undefined {
   const { HTTP_TLS_CERT: cert, HTTP_TLS_KEY: key, HTTP_TLS } = values;
   if (cert === undefined || key === undefined) return undefined;
   return HTTP_TLS === 'off' ? undefined : Object.freeze({ cert, key });
 }
 
-/** What the settings of the HTTP interface may say alone but not beside each other. */
+/** Returns an error for each inconsistent combination of HTTP settings. */
 export function httpContradictions(values: Values): readonly Fault[] {
   return CONTRADICTIONS.flatMap((find) => find(values) ?? []);
 }
@@ -75,8 +75,8 @@ const anonymousAlone: Find = ({ HTTP_ANONYMOUS, AUTH_TOKENS_FILE }) =>
       );
 
 /**
- * Nodes of other machines are told by their address where there is no secret. Behind a proxy every client has a local
- * one, and could pass for a node.
+ * Requires nodes to authenticate if clients need tokens. Without a secret, nodes are trusted by their loopback address.
+ * Behind a proxy every client has a loopback address and could impersonate a node.
  */
 const unprovenNodes: Find = (values) => {
   const isProven = isAnySet(values.CLUSTER_SECRET, values.CLUSTER_TLS_KEY);

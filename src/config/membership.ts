@@ -1,4 +1,4 @@
-/** The settings by which nodes watch each other. */
+/** Settings for membership and failure detection. */
 import type { Milliseconds } from '../base/time.ts';
 import { ADDRESSES_MAX } from '../protocols/swim/core/messages.ts';
 import type { SwimTiming } from '../protocols/swim/core/swim.ts';
@@ -37,7 +37,7 @@ const urls = list(
   (part) => urlIn(part)?.origin,
 );
 
-/** A share like 0.8, or percent as the source systems have them. */
+/** Parses a fraction such as 0.8, or a percentage such as 80 as in the Python systems that Quorate replaces. */
 const share = reader('a share like 0.8, or percent like 80', (text) => {
   const number = Number(text);
   const percent = text.endsWith('%') ? percentIn(text) : percentOf(number);
@@ -149,12 +149,15 @@ export interface SwimConfig {
 export interface MembershipConfig {
   readonly heartbeatMs: Milliseconds;
   readonly peerTimeoutMs: Milliseconds;
-  /** In percent. */
+  /** The load, in percent, above which a node gets no new jobs. */
   readonly loadMax: number;
   readonly swim: SwimConfig;
 }
 
-/** One lost heartbeat is no death: fleets bring an interval from the source systems, and no time-out that fits it. */
+/**
+ * Builds the membership configuration. Raises the peer timeout to at least two heartbeats, so that one lost heartbeat
+ * does not mark a node dead. Migrated fleets often set an interval without a matching timeout.
+ */
 export function membershipOf(said: Values): MembershipConfig {
   const heartbeatMs = said.P2P_HEARTBEAT_INTERVAL;
   return Object.freeze({

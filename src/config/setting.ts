@@ -1,18 +1,20 @@
-/** What is known of one setting of a node. */
+/** The definition of one node setting. */
 import type { z } from 'zod';
 
 export interface Setting<Value> {
-  /** One line for people. */
+  /** One line of help text. */
   readonly comment: string;
   readonly example: string;
-  /** What holds where nobody says anything, written as one would write it; undefined: left open. */
+  /** The default value, as text to be parsed by the schema. Undefined if the setting has no default. */
   readonly fallback: string | undefined;
   readonly schema: z.ZodType<Value, string | undefined> | z.ZodType<Value, string>;
-  /** The names without prefix under which the source system knows it. */
+  /** The setting's names, without prefix, in the Python system that Quorate replaces. */
   readonly source?: readonly string[];
-  /** It is shown nowhere: not in lists of settings, not in what was wrong with it. */
+  /** If true, the value is masked in listings and error messages. */
   readonly isSecret?: boolean;
-  /** The request that says it to a cluster, where the setting is not in force: all of its nodes decide alike. */
+  /**
+   * The API request to use in a cluster instead. The setting has no effect there, because all nodes must decide alike.
+   */
   readonly inCluster?: string;
 }
 

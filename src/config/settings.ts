@@ -1,7 +1,8 @@
 /**
- * Every setting of a node: one row each. The environment variable is `QUORATE_<NAME>`, the flag is the
- * name in lower case with dashes, the key in a configuration file the name in lower case. Help, checks
- * and `quorate config` are made from this table; a setting is added here and in `config.ts`.
+ * The table of all node settings. The environment variable is `QUORATE_<NAME>`. The flag is the name in lower case with
+ * dashes, and the key in a configuration file is the name in lower case.
+ *
+ * Help text, validation and `quorate config` are derived from this table. Add a new setting here and in `config.ts`.
  */
 import { hostname } from 'node:os';
 import { HTTP_SETTINGS } from './http-settings.ts';
@@ -29,12 +30,14 @@ import { TRAINING_SETTINGS } from './training.ts';
 import { WEBHOOK_SETTINGS } from './webhooks.ts';
 
 export const PREFIX = 'QUORATE_';
-/** A fleet of the source system may keep its unit files: these names mean the same. */
+/**
+ * The variable prefix of the Python system that Quorate replaces. Accepted so that existing unit files keep working.
+ */
 export const SOURCE_PREFIX = 'RINGRIFT_';
 
 export type Setting<Value> = Row<Value>;
 
-/** The limits of the queue that work goes to when nobody says which. */
+/** The API request that sets the limits of the default queue. */
 export const SET_QUEUE_LIMITS = 'PUT /v1/queues/default';
 
 export const SETTINGS = {
@@ -286,14 +289,14 @@ export type Values = {
     : never;
 };
 
-/** In the order of the table. */
+/** All setting names, in table order. */
 export const SETTING_NAMES = Object.keys(SETTINGS) as readonly SettingName[];
 
 export function isSettingName(name: string): name is SettingName {
   return Object.hasOwn(SETTINGS, name);
 }
 
-/** `P2P_PORT` as it is said on the command line. */
+/** Returns the command-line flag of a setting, such as `--p2p-port` for `P2P_PORT`. */
 export function flagOf(name: SettingName): string {
   return `--${name.toLowerCase().replaceAll('_', '-')}`;
 }

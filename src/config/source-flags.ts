@@ -1,11 +1,11 @@
 /**
- * Variables of the source systems (`RINGRIFT_…`) that this build does not read. A fleet keeps its unit files, so they are
- * no mistake; but its operator has to know which of them change nothing.
+ * Finds `RINGRIFT_…` variables of the replaced Python systems that Quorate ignores. They are not errors, because fleets
+ * keep their unit files, but the operator should be warned that they have no effect.
  */
 import { distance } from '../base/nearest.ts';
 import { SETTING_NAMES, type Setting, SETTINGS, SOURCE_PREFIX } from './settings.ts';
 
-/** Names without prefix. One that a setting takes over leaves this list by itself. */
+/** Known legacy variables, without prefix. A name is not reported if a setting lists it in `source`. */
 const OF_COORDINATION = [
   'RAFT_ENABLED',
   'CONSENSUS_MODE',
@@ -38,17 +38,20 @@ const OF_COORDINATION = [
   'WEBHOOK_URL',
 ];
 
-/** More letters than that are another word, such as a flag of the training programs. */
+/** The largest edit distance that counts as a typo. A more distant name probably belongs to another program. */
 const SLIP_MAX = 2;
 
 export interface UnreadFlags {
-  /** Variables that are known and change nothing. */
+  /** Known variables that have no effect. */
   readonly without_effect: readonly string[];
-  /** Unknown variables that look like a slip, with what was probably meant. */
+  /** Unknown variables that look like typos, each with a suggested correction. */
   readonly unknown: readonly string[];
 }
 
-/** @returns undefined where there is nothing to tell. Other variables with the prefix belong to other programs. */
+/**
+ * Returns the ignored and misspelled legacy variables, or undefined if there are none. Other variables with the prefix
+ * are assumed to belong to other programs.
+ */
 export function unreadFlags(env: NodeJS.ProcessEnv): UnreadFlags | undefined {
   const read = SETTING_NAMES.flatMap(sourceNames);
   const unread = Object.keys(env)

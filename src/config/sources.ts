@@ -1,9 +1,9 @@
 /**
- * Where settings are said: flags, the environment, a file. Each source gives what it says as text, with
- * the name under which a person wrote it, and what it says that means nothing.
+ * The sources of settings. Each source yields the text of its settings, the names under which the user wrote them, and
+ * errors for unknown names. In order of precedence:
  *
  * ```
- *   flags > environment: QUORATE_ > environment: RINGRIFT_ > file > fallback of the table
+ *   flags > environment: QUORATE_ > environment: RINGRIFT_ > file > default in the settings table
  * ```
  */
 import { existsSync } from 'node:fs';
@@ -21,22 +21,22 @@ import {
 import { unquoted, withoutComment } from './env-value.ts';
 
 export interface Fault {
-  /** The name as the person wrote it. */
+  /** The name as the user wrote it. */
   readonly name: string;
-  /** What is wrong; reads on after the name. */
+  /** The error text, phrased to follow the name in a sentence. */
   readonly problem: string;
-  /** A line that would have been right; empty where none can be guessed. */
+  /** An example of correct usage, or '' if there is no suggestion. */
   readonly example: string;
 }
 
-/** Something said about a setting. */
+/** The unparsed value of a setting from one source. */
 export interface Said {
   readonly kind: 'flag' | 'environment' | 'file' | 'default';
-  /** Undefined only where the table leaves a setting open and nobody says anything. */
+  /** Undefined only for the default of a setting that has no default value. */
   readonly text: string | undefined;
-  /** `--p2p-port`, `RINGRIFT_P2P_PORT`, `p2p_port in quorate.json`. */
+  /** The name as written, such as `--p2p-port`, `RINGRIFT_P2P_PORT` or `p2p_port in quorate.json`. */
   readonly as: string;
-  /** The same, said rightly. */
+  /** An example of a valid value, in the syntax of this source. */
   readonly example: string;
 }
 
@@ -45,7 +45,7 @@ export interface Source {
   readonly faults: readonly Fault[];
 }
 
-/** What the table says about every setting. */
+/** Returns the defaults of all settings. */
 export function fromTable(): Source {
   const said = new Map<SettingName, Said>();
   for (const name of SETTING_NAMES) {
@@ -56,8 +56,8 @@ export function fromTable(): Source {
 }
 
 /**
- * Variables that are no settings of a node: of the `quorate` command and its workers, and what Kubernetes tells every container of a Service
- * that is called `quorate`. `QUORATE_PORT=8770` is not among them: somebody meant a setting.
+ * `QUORATE_` variables that are not node settings: those of the CLI and its workers, and those that Kubernetes injects
+ * for a Service named `quorate`. `QUORATE_PORT=8770` does not match, because it is probably a misnamed setting.
  */
 const OF_OTHERS = [
   /^(?:URL|TOKEN)=/,
@@ -79,7 +79,7 @@ export function fromFlags(flags: Readonly<Partial<Record<SettingName, string>>>)
 }
 
 export function fromEnvironment(given: NodeJS.ProcessEnv): Source {
-  // The byte order mark of an env file, or a space before `=`, ends up in the name.
+  // Trim the names, because a byte order mark in an env file or a space before `=` becomes part of the name.
   const entries = Object.entries(given).map(([variable, text]) => [variable.trim(), text] as const);
   const env = Object.fromEntries(entries);
   const said = new Map<SettingName, Said>();
@@ -95,7 +95,7 @@ export function fromEnvironment(given: NodeJS.ProcessEnv): Source {
   return { said, faults: variables.sort().map(unknownVariable) };
 }
 
-/** An empty variable says nothing: unit files and compose files pass them on unset. */
+/** Reports whether a variable has a value. Unit files and compose files pass unset variables as empty strings. */
 function isSaid({ text = '' }: Said): boolean {
   return unquoted(text) !== '';
 }
@@ -106,7 +106,10 @@ function saidBy(env: NodeJS.ProcessEnv, as: string, name: SettingName): Said {
   return { kind: 'environment', text, as, example: `${as}=${example}` };
 }
 
-/** The release took a comment for a part of a path: what it stored there is found again. */
+/**
+ * Strips a trailing comment, unless the whole text is an existing path. Older builds treated the comment as part of the
+ * path and may have stored data there.
+ */
 function valueIn(text = ''): string {
   const value = withoutComment(text);
   return value === text || existsSync(text.trim()) ? text : value;
@@ -123,7 +126,7 @@ function isUnknown(variable: string, text: string): boolean {
   return !isSettingName(name) && !OF_OTHERS.some((form) => form.test(`${name}=${text}`));
 }
 
-/** `quorate_data_dir` would be ignored, though it can only mean the setting. */
+/** Reports whether a variable such as `quorate_data_dir` is a setting in the wrong case, which would be ignored. */
 function isMiscased(variable: string, env: NodeJS.ProcessEnv): boolean {
   const meant = variable.toUpperCase();
   return !(meant in env) && meant.startsWith(PREFIX) && isSettingName(meant.slice(PREFIX.length));
@@ -134,7 +137,11 @@ function unknownVariable(variable: string): Fault {
   return unknownSetting(variable, written, (name) => `${PREFIX}${name}=${SETTINGS[name].example}`);
 }
 
-/** @param written the name in the form of the table */
+/**
+ * Returns the error for an unknown setting, with the closest known name as a suggestion.
+ *
+ * @param written the name in upper case with underscores and without prefix
+ */
 export function unknownSetting(
   name: string,
   written: string,

@@ -1,6 +1,6 @@
 /**
- * What proves a node by TLS, to other nodes and to clients, read from the files that the settings name. What is wrong
- * with them is told at the start, by the name of the setting: later it would only show as connections that fail.
+ * Reads and validates the TLS files for cluster and client connections. Errors are reported at startup with the name of
+ * the setting, because later they would appear only as failed connections.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -8,25 +8,29 @@ import { checkServerIdentity, createSecureContext } from 'node:tls';
 import type { TlsFiles } from './cluster.ts';
 import { textOf } from './text-file.ts';
 
-/** As the transport takes it, PEM. */
+/** The PEM contents of the cluster TLS files, as passed to the transport. */
 export interface TlsTexts {
   readonly key: string;
   readonly cert: string;
   readonly ca: string;
 }
 
-/** Paths of the PEM files that prove a node to clients. */
+/** Paths of the PEM files for HTTPS. */
 export interface HttpTlsFiles {
   readonly key: string;
   readonly cert: string;
 }
 
-/** A file that a setting names is not there, or not what it should be. */
+/** Thrown when a file named by a setting is unreadable or invalid. */
 export class FileFault extends Error {}
-/** The same, by the name under which the command line knows it. */
+/** An alias of `SettingFileError`. */
 export const TlsFault = FileFault;
 
-/** @throws FileFault that names the setting */
+/**
+ * Reads the cluster TLS files and checks that the certificate names `nodeId`.
+ *
+ * @throws SettingFileError with the name of the invalid setting.
+ */
 export async function readTls({ key, cert, ca }: TlsFiles, nodeId: string): Promise<TlsTexts> {
   const texts = {
     key: await textIn('CLUSTER_TLS_KEY', key),
@@ -47,11 +51,15 @@ export async function readTls({ key, cert, ca }: TlsFiles, nodeId: string): Prom
 export interface HttpTls {
   readonly key: string;
   readonly cert: string;
-  /** The host names that the certificate is for. */
+  /** The DNS names in the certificate. */
   readonly names: readonly string[];
 }
 
-/** @throws FileFault that names the setting */
+/**
+ * Reads and validates the HTTPS key and certificate.
+ *
+ * @throws SettingFileError with the name of the invalid setting.
+ */
 export async function readHttpTls({ key, cert }: HttpTlsFiles): Promise<HttpTls> {
   const texts = {
     key: await textIn('HTTP_TLS_KEY', key),
@@ -63,7 +71,7 @@ export async function readHttpTls({ key, cert }: HttpTlsFiles): Promise<HttpTls>
   return { ...texts, names: namesIn(own) };
 }
 
-/** `DNS:quorate.example, IP Address:10.0.0.1`: only the first kind is of names. */
+/** Extracts the DNS names from a subjectAltName such as `DNS:quorate.example, IP Address:10.0.0.1`. */
 function namesIn({ subjectAltName = '' }: X509Certificate): readonly string[] {
   return [...subjectAltName.matchAll(/DNS:([^,\s]+)/g)].map(([, name]) => String(name));
 }
@@ -81,7 +89,10 @@ async function textIn(setting: string, file: string): Promise<string> {
 const CERTIFICATE = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----/;
 const KEY = /-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----/;
 const LOCKED = /-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: 4,ENCRYPTED/;
-/** DER begins with a sequence that is longer than 127 bytes. Read as UTF-8, its second byte is none. */
+/**
+ * Detects DER that was decoded as UTF-8. DER starts with the SEQUENCE tag 0x30 and a long-form length byte, which is
+ * invalid UTF-8.
+ */
 const DER = /^0\uFFFD/;
 
 function certificateIn(setting: string, file: string, text: string): X509Certificate {
@@ -95,7 +106,7 @@ interface KeyFile {
   readonly text: string;
 }
 
-/** Checks that a key is one, can be used, and belongs to the certificate. */
+/** Checks that the file holds an unencrypted private key that matches the certificate. */
 function keyOf(certificate: X509Certificate, { setting, file, text }: KeyFile): void {
   if (!KEY.test(text)) throw unlike('private key', setting, file, text);
   if (LOCKED.test(text))
@@ -115,7 +126,7 @@ function keyOf(certificate: X509Certificate, { setting, file, text }: KeyFile): 
 
 const TOOLS = { certificate: 'x509', 'private key': 'pkey' } as const;
 
-/** The file holds no PEM of the kind that is wanted. */
+/** Returns the error for a file that lacks the expected kind of PEM block. */
 function unlike(
   wanted: keyof typeof TOOLS,
   setting: string,

@@ -1,4 +1,4 @@
-/** The settings that decide when a model is trained. */
+/** Settings that control when a model is trained. */
 import {
   DEFAULT_THRESHOLDS,
   ELO_MAX,
@@ -12,7 +12,7 @@ import { count, reader } from './values.ts';
 const HOUR_MS = 3_600_000;
 const SPAN_MS = { min: 1000, max: 14 * 24 * HOUR_MS } as const;
 
-/** A bare number counts hours. */
+/** Parses a duration into milliseconds. A number without a unit is in hours. */
 const hours = reader('a number of hours, or a duration like 30m, from 1s to 14d', (text) => {
   const span = Math.round(isBare(text) ? Number(text) * HOUR_MS : Number(parseDuration(text)));
   return span >= SPAN_MS.min && span <= SPAN_MS.max ? span : undefined;

@@ -1,6 +1,6 @@
 /**
- * How the text of a setting is read: each reader takes what a person would write in a unit file and
- * gives the typed value, or says in a few words what it wanted instead.
+ * Parsers for setting values. Each parser converts text, as written in a unit file, to a typed value, or fails with a
+ * short description of the expected format.
  */
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -12,9 +12,9 @@ import { isBare, parseDuration, parseList, parseSize } from '../base/quantities.
 import { parseAddress } from '../protocols/transport/address.ts';
 import { unquoted } from './env-value.ts';
 
-/** Why a text is refused, where more can be said than what is wanted. */
+/** A parse failure with a more specific message than the expected format. */
 export class Slip {
-  /** Reads on after "which". */
+  /** The error text, phrased to follow the word "which". */
   readonly problem: string;
 
   constructor(problem: string) {
@@ -24,7 +24,7 @@ export class Slip {
 
 type Read<Value> = (text: string) => Value | Slip | undefined;
 
-/** A reader made of a function that answers undefined where the text says nothing it knows. */
+/** Builds a schema from a parse function. If the function returns undefined, the error is "is not <wanted>". */
 export function reader<Value>(wanted: string, read: Read<Value>): z.ZodType<Value, string> {
   return schemaOf((text) => read(unquoted(text)) ?? new Slip(`is not ${wanted}`));
 }
@@ -40,7 +40,7 @@ function schemaOf<Value>(read: (text: string) => Value | Slip): z.ZodType<Value,
 
 const LISTS = new WeakSet<object>();
 
-/** Reads every part of a list between commas. A refusal names the first part that is wrong. */
+/** Builds a schema for a comma-separated list. The error names the first invalid element. */
 export function list<Item>(
   wanted: string,
   read: (part: string) => Item | undefined,
@@ -57,7 +57,7 @@ export function list<Item>(
   return schema;
 }
 
-/** Whether a setting takes several values. */
+/** Reports whether a schema accepts a list of values. */
 export function isList(schema: z.core.$ZodType): boolean {
   return LISTS.has(schema instanceof z.ZodOptional ? schema.unwrap() : schema);
 }
@@ -85,14 +85,14 @@ function numberIn(text: string, low: number, high: number): number | undefined {
   return number >= low && number <= high ? number : undefined;
 }
 
-/** A whole number of things within bounds. */
+/** Builds a schema for an integer from `low` to `high`, inclusive. */
 export function count(low: number, high: number): z.ZodType<number, string> {
   return reader(`a whole number from ${low} to ${high}`, (text) =>
     /^\d+$/.test(text) ? numberIn(text, low, high) : undefined,
   );
 }
 
-/** `85%` as 85; NaN without the sign. */
+/** Parses `85%` as 85. Returns NaN if the percent sign is missing. */
 export function percentIn(text: string): number {
   return Number(/^(\d+(?:\.\d+)?) ?%$/.exec(text)?.[1]);
 }
@@ -102,16 +102,17 @@ export const fraction = reader(
   (text) => numberIn(text, 0, 1) ?? numberIn(String(percentIn(text) / 100), 0, 1),
 );
 
-/** A size of at least `low` bytes. The upper end is more than any disk of today. */
+/** Builds a schema for a size from `low` bytes to 1024 TiB. */
 export function bytes(low: number): z.ZodType<number, string> {
   const wanted = `a size like 64MiB or 1GiB, from ${low} bytes to 1024TiB`;
   return reader(wanted, (text) => numberIn(String(parseSize(text)), low, 2 ** 50));
 }
 
 /**
- * A duration of at least `low` ms. A day is the longest that a timer of ours has to bear.
+ * Builds a schema for a duration from `low` milliseconds to one day, the longest delay that timers need to support.
  *
- * @param bareMax a larger number without a unit is absurd as seconds, and was meant in milliseconds
+ * @param bareMax the largest number accepted without a unit, in seconds. A larger one was probably meant as
+ * milliseconds.
  */
 export function duration(low: Milliseconds, bareMax = Infinity): z.ZodType<Milliseconds, string> {
   const wanted = `a duration like 500ms, 60s or 1h30m, from ${low}ms to 1d`;
@@ -126,15 +127,15 @@ function unitMissing(text: string, meant: string): Slip {
   return new Slip(`counts seconds; write ${text}${meant} or ${text}s`);
 }
 
-/** A duration that usually is a fraction of a second: `80` would be 80 seconds, and `80ms` was meant. */
+/** Like `duration`, for values that are usually below a second. Rejects `80`, which would be 80 seconds, not `80ms`. */
 export function shortDuration(low: Milliseconds): z.ZodType<Milliseconds, string> {
   return duration(low, 5);
 }
 
-/** Minutes, months or MiB. A wrong guess deletes entries. */
+/** The unit `M` could mean minutes, months or MiB. It is rejected because a wrong guess would delete entries. */
 const AMBIGUOUS = /^[\d.]+\s*M$/;
 
-/** How long something is kept. No timer waits for it, so it may be longer than other durations. */
+/** Parses a retention period. The period may exceed one day, because no timer is set for it. */
 export const keptFor = reader('a duration like 12h or 30d, up to 36500d', (text) => {
   if (AMBIGUOUS.test(text)) return new Slip('may be minutes or months; write min or d');
   if (isBare(text) && numberIn(text, 1, 3_599) !== undefined) return unitMissing(text, 'd');
@@ -178,18 +179,18 @@ export const identifiers = list(
   (part) => (IDENTIFIER.test(part) ? part : undefined),
 );
 
-/** Docker gives containers names with underscores. */
+/** Underscores are allowed because Docker container names contain them. */
 const HOST_NAME = /^[A-Za-z0-9](?:[\w.-]{0,251}[A-Za-z0-9])?$/;
-/** Four numbers that are no IPv4 address, such as 10.0.0.256, are no name either. */
+/** Matches an out-of-range IPv4 address such as 10.0.0.256, which must not be accepted as a host name. */
 const MISTYPED_ADDRESS = /^(?=.*(?:25[6-9]|2[6-9]\d|[3-9]\d\d|\d{4}))\d+(?:\.\d+){3}$/;
 
-/** An IPv6 address may stand in brackets, as in a URL. */
+/** Removes the brackets from an IPv6 address in URL notation. */
 export function withoutBrackets(text: string): string {
   return text.replace(/^\[(.*)\]$/, '$1');
 }
 
 export function hostIn(text: string): string | undefined {
-  // The check for loopback compares in lower case.
+  // Normalize the case of "localhost", because the loopback check is case-sensitive.
   const bare = withoutBrackets(text).replace(/^localhost$/i, 'localhost');
   const isName = HOST_NAME.test(bare) && !MISTYPED_ADDRESS.test(bare);
   return isIP(bare) !== 0 || isName ? bare : undefined;
@@ -205,14 +206,17 @@ export const hosts = list(
   (part) => (HOST_NAME.test(part) ? part.toLowerCase() : undefined),
 );
 
-/** More than reading takes a name that entries can carry. */
+/** Accepts only `reader`. Other roles write entries, which must record the name of an actor. */
 export const anonymousRole = reader('reader, the only role without a token', (text) =>
   text.toLowerCase() === 'reader' ? ('reader' as const) : undefined,
 );
 
 const SCHEME = /^(?:http|ws)(s?):\/\//i;
 
-/** What a node prints as its URL leads to it as well: the HTTP port takes websockets of other nodes. */
+/**
+ * Parses a peer address. An HTTP URL is converted to a websocket URL, because the HTTP port also accepts peer
+ * connections.
+ */
 function addressIn(text: string): string | undefined {
   const address = text.replace(SCHEME, (_, secure: string) => `ws${secure.toLowerCase()}://`);
   return parseAddress(address) === undefined ? undefined : address;
@@ -223,23 +227,23 @@ export const addresses = list(
   addressIn,
 );
 
-/** The URL of a node's HTTP port. `host:port` means HTTP. */
+/** Parses the URL of a node's HTTP port. `host:port` defaults to the `http` scheme. */
 export function urlIn(text: string): URL | undefined {
   const url = /^[^/]+:\d+\/?$/.test(text) ? `http://${text}` : text;
   return SCHEME.test(url) && URL.canParse(url) ? new URL(url) : undefined;
 }
 
-/** Another node, as a setting names it. */
+/** One element of the PEERS setting. */
 export interface ConfiguredPeer {
   readonly id: string;
-  /** Where its Raft listens, or a websocket on its HTTP port; best first. */
+  /** Raft addresses or websocket URLs of the peer, in order of preference. */
   readonly addresses: readonly string[];
 }
 
 const PEER = /^(?<id>[A-Za-z0-9._:-]{1,128})@(?<places>.+)$/;
 const PLACE = /^(?<host>\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+)(?<ports>(?::\d{1,5}){0,2})$/;
 export const RAFT_PORT = 4321;
-/** Of HTTP and of Raft, where a peer's are not said. */
+/** The default HTTP and Raft ports of a peer. */
 const PORTS = ['8770', String(RAFT_PORT)];
 
 function peerIn(text: string): ConfiguredPeer | undefined {
@@ -253,12 +257,12 @@ function peerIn(text: string): ConfiguredPeer | undefined {
     : undefined;
 }
 
-/** The address that a place stands for. */
+/** Parses one peer address, given as a URL or as `host[:http port[:raft port]]`. */
 function placeIn(text: string): string | undefined {
   return SCHEME.test(text) ? addressIn(text) : raftAddressIn(text);
 }
 
-/** The host with the port of its Raft. */
+/** Converts `host[:http port[:raft port]]` to `host:raft port`. Returns undefined if either port is invalid. */
 function raftAddressIn(text: string): string | undefined {
   const found = PLACE.exec(text)?.groups;
   if (found === undefined) return undefined;
@@ -267,7 +271,7 @@ function raftAddressIn(text: string): string | undefined {
   return http === undefined ? undefined : raft;
 }
 
-/** `:8770:4321`, `:8770` or nothing. */
+/** Parses `:8770:4321`, `:8770` or '' into the HTTP and Raft ports, filling in the defaults. */
 function portsIn(text: string): readonly string[] {
   const said = text.split(':').slice(1);
   return [...said, ...PORTS.slice(said.length)];
@@ -280,7 +284,7 @@ export const peers = list(
 
 const SECRET_LENGTH_MIN = 16;
 
-/** Quotes belong to it: nodes of an older build take them for a part of the secret, too. */
+/** Parses a secret. Quotes are kept, because nodes of older builds treat them as part of the secret. */
 export const secret = z
   .string()
   .transform((text) => text.trim())
@@ -288,10 +292,10 @@ export const secret = z
     error: `is not a text of at least ${SECRET_LENGTH_MIN} characters`,
   });
 
-/** A secret that the release does not know, so its quotes can be taken off. */
+/** Parses a secret and removes its quotes. Only for settings that older builds do not have. */
 export const quotableSecret = z.string().transform(unquoted).pipe(secret);
 
-/** What only a shell would have read as it was meant. */
+/** Patterns of invalid paths, such as unexpanded shell syntax, with their error messages. */
 const NO_PATHS = [
   [/^$/, 'is not a path'],
   [/\uFFFD/, 'is not UTF-8; save it in that encoding'],
@@ -300,8 +304,8 @@ const NO_PATHS = [
 ] as const;
 
 /**
- * `~` is the home directory, and quotes are taken off. Older builds took both for parts of a name: what they stored there is
- * found again.
+ * Builds a schema for a path that removes quotes and expands `~`. If the literal text is an existing path, it is used
+ * unchanged, because older builds did no expansion and may have stored data there.
  */
 export function pathReader(exists: (path: string) => boolean): z.ZodType<string, string> {
   return schemaOf((given) => {
@@ -315,7 +319,7 @@ export function pathReader(exists: (path: string) => boolean): z.ZodType<string,
 
 export const path = pathReader(existsSync);
 
-/** The only thing to say where a certificate says the rest. */
+/** Accepts only an "off" value. TLS is enabled by configuring a certificate. */
 export const off = reader('off; a certificate and its key turn TLS on', (text) =>
   switchIn(text) === false ? ('off' as const) : undefined,
 );

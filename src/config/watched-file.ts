@@ -1,6 +1,6 @@
 /**
- * A file that is read again when it changes. It is looked at every second instead of listened to: a mounted secret is
- * replaced by moving a link, and a network file system tells nobody.
+ * Reloads a file when it changes. The file is polled every second, because change notifications miss mounted secrets,
+ * which are replaced by swapping a symlink, and do not work on network file systems.
  */
 import { readFile, stat } from 'node:fs/promises';
 import type { Clock, Milliseconds } from '../base/time.ts';
@@ -11,15 +11,15 @@ const LOOK_MS: Milliseconds = 1_000;
 interface WatchedFileOptions {
   readonly path: string;
   readonly clock: Pick<Clock, 'after'>;
-  /** Takes the new text. */
+  /** Called with the new contents after each change. */
   readonly onChange: (text: string) => void;
-  /** The file cannot be read any more. Told once, until it can. */
+  /** Called when the file becomes unreadable. Not called again until a read has succeeded. */
   readonly onMissing: (error: Error) => void;
 }
 
 export class WatchedFile {
   readonly #options: WatchedFileOptions;
-  /** Tells one state of the file from the next; empty: it could not be read. */
+  /** The inode, size and timestamps at the last read, or '' if the read failed. */
   #seen = '';
   #isStopped = false;
   #cancel: () => void = () => undefined;
@@ -28,7 +28,11 @@ export class WatchedFile {
     this.#options = options;
   }
 
-  /** Reads the file, and goes on looking at it. @throws where it cannot be read now */
+  /**
+   * Returns the contents of the file and starts polling.
+   *
+   * @throws if the file cannot be read.
+   */
   async start(): Promise<string> {
     const { path } = this.#options;
     this.#seen = await stateOf(path);
@@ -51,7 +55,7 @@ export class WatchedFile {
 
   async #look(): Promise<void> {
     try {
-      // Before it is read: what is written meanwhile is another change.
+      // Stat before reading, so that a concurrent write is detected by the next poll.
       const state = await stateOf(this.#options.path);
       if (state !== this.#seen) await this.#read(state);
     } catch (error) {

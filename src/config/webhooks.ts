@@ -1,4 +1,4 @@
-/** The settings by which a node keeps and calls webhooks. */
+/** Settings for storing and calling webhooks. */
 import type { Milliseconds } from '../base/time.ts';
 import { type AllowList, isAllowListEntry } from '../protocols/webhooks/allow-list.ts';
 import { setting } from './setting.ts';
@@ -48,7 +48,7 @@ export const WEBHOOK_SETTINGS = {
 };
 
 export interface WebhookConfig {
-  /** Undefined: this node neither takes nor calls webhooks. */
+  /** The encryption key. If undefined, this node neither accepts nor calls webhooks. */
   readonly key: string | undefined;
   readonly formerKey: string | undefined;
   readonly allow: AllowList;
