@@ -1,6 +1,6 @@
 /**
- * Deletes jobs that ended long ago, those of gates and those of managers. Their age is told by the log, not by a clock.
- * The log still shows them.
+ * Deletes gate jobs and datacenter jobs that ended long ago. Age is measured in log time, not by the local clock.
+ * Deleted jobs remain in the log.
  */
 import { z } from 'zod';
 import { JOBS } from '../jobs/job-table.ts';
@@ -15,9 +15,9 @@ import {
 } from '../machine/projection.ts';
 import { DC_JOBS, type DcJobPlace } from './dc-job-table.ts';
 
-/** How long a job that is over can be asked about. */
+/** How long an ended job can still be queried. */
 const KEPT_SECONDS = 24 * 60 * 60;
-/** Jobs of each kind that one entry deletes; a larger backlog is worked off in turns. */
+/** The maximum number of jobs of each kind that one entry deletes. A larger backlog takes several entries. */
 const DELETED_MAX = 100;
 
 export interface DcJobForgotten extends DcJobPlace {
@@ -36,7 +36,7 @@ function cleanUp(ruling: Ruling, seconds: number): undefined {
     ruling.emit<DcJobForgotten>({ type: 'dc_job_forgotten', job_id, dc_id });
 }
 
-/** The oldest of the rows that ended by then. They come in the order of their ends. */
+/** Returns up to `DELETED_MAX` rows that ended at or before `until`. `rows` must be sorted by end time. */
 function endedBy<Row extends Ended>(rows: Iterable<Row>, until: number): readonly Row[] {
   const ended: Row[] = [];
   for (const row of rows) {

@@ -1,4 +1,7 @@
-/** What the commands of managers have in common: they name a job in a datacenter, and ask states and tokens first. */
+/**
+ * Shared schemas and checks for manager commands. Each command names a job in a datacenter, and is checked against the
+ * job's state and the leader's token before its rule runs.
+ */
 import { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
 import { type ClaimPlace, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
@@ -28,10 +31,10 @@ import {
   WORKFLOWS,
 } from './dc-job-table.ts';
 
-/** A job in a datacenter. Where there is only one, nobody has to name it. */
+/** Identifies a job in a datacenter. `dc_id` has a default for deployments with a single datacenter. */
 export const PLACE = z.object({ job_id: IDENTIFIER, dc_id: IDENTIFIER.default('local') });
 
-/** The same, as its leader speaks of it. */
+/** Identifies a job in a datacenter, with the optional fencing token of its leader. */
 export const DC_JOB = PLACE.extend({
   token: TOKEN.nullable()
     .default(null)
@@ -49,7 +52,7 @@ interface Spec<Schema extends z.ZodType<DcJobPlace>> {
   readonly decide: (ruling: Ruling, data: z.output<Schema>) => Decision;
 }
 
-/** A command whose rule is asked only where the state of the job allows it, and its leader says so. */
+/** Defines a command that runs only if the job's state allows it and the token, if given, is the current leader's. */
 export function dcJobCommand<Schema extends z.ZodType<DcJobPlace>>(
   name: DcJobCommand,
   { decide, ...spec }: Spec<Schema>,
@@ -64,7 +67,7 @@ export function dcJobCommand<Schema extends z.ZodType<DcJobPlace>>(
   });
 }
 
-/** The same of a workflow, whose state has to allow it as well. */
+/** Like `dcJobCommand`, but the state of the workflow must also allow the command. */
 export function workflowCommand<Schema extends z.ZodType<WorkflowPlace>>(
   name: WorkflowCommand,
   { decide, ...spec }: Spec<Schema>,
@@ -100,7 +103,7 @@ function deposed(
   return checkToken(ruling, dcJobLeader(data), data.token);
 }
 
-/** The last change of the job itself, or of who leads it. */
+/** Returns the `changed_index` of the job or of its leader claim, whichever is greater. */
 export function dcJobChanged(tables: ReadonlyTables, place: DcJobPlace): number {
   const job = tables.of(DC_JOBS).get(dcJobKey(place));
   const leader = tables.of(JOB_CLAIMS).get(claimKey(dcJobLeader(place)));

@@ -1,4 +1,4 @@
-/** What can be asked about jobs inside a datacenter. */
+/** Queries for jobs inside a datacenter. */
 import { heldClaim } from '../jobs/claim-table.ts';
 import { type JobLeader, leaderIn } from '../jobs/job-queries.ts';
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
@@ -16,16 +16,16 @@ import {
 } from './dc-job-table.ts';
 
 export interface DcJobView extends DcJobRow {
-  /** Null: no manager leads it. */
+  /** The manager that leads the job, or null if there is none. */
   readonly leader: JobLeader | null;
 }
 
 export interface WorkflowView extends WorkflowRow {
-  /** What each worker has of it. */
+  /** The parts of the workflow, one per worker. */
   readonly sub_workflows: readonly Omit<PartRow, 'job_id' | 'dc_id' | 'workflow_id'>[];
 }
 
-/** @returns undefined when the datacenter has no such job */
+/** Returns the view of a job, or undefined if the datacenter has no such job. */
 export function dcJobView(
   tables: ReadonlyTables,
   moment: Moment,

@@ -1,11 +1,12 @@
 /**
- * What is legal for a job inside a datacenter, and for its workflows, in each state: complete by type.
+ * The commands that are legal in each state of a datacenter job and of its workflows. The types force the tables to
+ * cover every state and command.
  *
  * ```
  *  workflow   pending ─▶ assigned ─▶ running ─▶ completed ─▶ aggregated, aggregation_failed
  *                │           │ ▲        │ ▲
  *                │           ▼ └────────▼─┴ retry
- *                └─────▶ failed, cancelled           nothing leaves cancelled
+ *                └─────▶ failed, cancelled           cancelled is terminal
  * ```
  */
 import type { Cells, JobStatus } from '../jobs/job-states.ts';
@@ -57,7 +58,7 @@ const OPEN: JobRow = {
   provision_confirmed: true,
 };
 
-/** Its workflows come to their ends; nothing new begins. */
+/** While a job is being cancelled, its workflows may finish but no new work may start. */
 const CANCELLING: JobRow = {
   ...OPEN,
   complete_job: false,
@@ -117,7 +118,7 @@ export const WORKFLOW_STATUSES = [
 ] as const;
 export type WorkflowStatus = (typeof WORKFLOW_STATUSES)[number];
 
-/** Where `update_workflow_status` may lead from each state. */
+/** The transitions that `update_workflow_status` allows from each state. */
 export const NEXT: Readonly<Record<WorkflowStatus, readonly WorkflowStatus[]>> = {
   pending: ['assigned', 'failed', 'cancelled'],
   assigned: ['running', 'completed', 'failed', 'cancelled'],
@@ -129,7 +130,7 @@ export const NEXT: Readonly<Record<WorkflowStatus, readonly WorkflowStatus[]>> =
   aggregation_failed: [],
 };
 
-/** What counts as the end of a workflow, and under which counter of its job. */
+/** Maps each status that ends a workflow to the job counter that it increments. */
 export const COUNTED = {
   completed: 'workflows_completed',
   failed: 'workflows_failed',

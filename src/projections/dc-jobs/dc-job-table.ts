@@ -1,4 +1,4 @@
-/** The rows of a job inside a datacenter: the job, its workflows, and their parts on workers. */
+/** Tables for jobs inside a datacenter, their workflows, and the sub-workflows that run on workers. */
 import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
@@ -7,12 +7,15 @@ import { counted } from '../tables/row-bytes.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import type { WorkflowStatus } from './dc-job-states.ts';
 
-/** Jobs in datacenters at once; beyond, the one that ended longest ago makes room, or the next is refused. */
+/**
+ * The maximum number of datacenter jobs. At the limit, the job that ended first is evicted. If no job has ended, new
+ * jobs are rejected.
+ */
 export const DC_JOBS_MAX = 10_000;
-/** Workflows of one job; of all jobs. */
+/** The maximum number of workflows per job. `ALL_WORKFLOWS_MAX` limits the total. */
 export const WORKFLOWS_MAX = 1000;
 export const ALL_WORKFLOWS_MAX = 100_000;
-/** Workers of one workflow; parts of all workflows. */
+/** The maximum number of workers per workflow. `ALL_SUB_WORKFLOWS_MAX` limits the total of sub-workflows. */
 export const WORKERS_MAX = 1000;
 export const ALL_PARTS_MAX = 100_000;
 
@@ -23,20 +26,20 @@ export interface DcJobPlace {
 
 export interface DcJobRow extends DcJobPlace {
   readonly status: JobStatus;
-  /** Null: another manager has it. */
+  /** The submitted job definition, or null for a job that is only tracked here and was submitted to another manager. */
   readonly submission: Json | null;
   readonly callback_addr: string | null;
   /** The number of nodes that must confirm free capacity before the job is dispatched. */
   readonly confirmations: number;
-  /** Those that did. */
+  /** The nodes that have confirmed. */
   readonly confirmed_by: readonly string[];
   readonly workflows_total: number;
   readonly workflows_completed: number;
   readonly workflows_failed: number;
   readonly workflows_cancelled: number;
-  /** What its workflows share. */
+  /** Data shared by the job's workflows. */
   readonly context: Json;
-  /** Rises with each change of the context. */
+  /** Incremented on each update of the context. */
   readonly layer_version: number;
   readonly created_at: number;
   readonly ended_at: number | null;
@@ -85,7 +88,7 @@ export interface WorkflowRow extends WorkflowPlace {
   readonly name: string;
   readonly workflow: Json;
   readonly status: WorkflowStatus;
-  /** Whether its first end was counted: a retry is not counted again. */
+  /** True once the workflow's first end was added to the job's counters. A retry is not counted again. */
   readonly is_counted: boolean;
   readonly error: string | null;
   readonly changed_index: number;
@@ -122,7 +125,7 @@ export interface PartPlace extends WorkflowPlace {
 export interface PartRow extends PartPlace {
   readonly cores_allocated: number;
   readonly progress: Json | null;
-  /** Of the newest progress: what is older comes too late. */
+  /** The sequence number of the newest progress report. Older reports are ignored. */
   readonly progress_sequence: number;
   readonly result: Json | null;
   readonly changed_index: number;
@@ -155,7 +158,7 @@ export const SUB_WORKFLOWS: TableDefinition<PartRow> = {
   },
 };
 
-/** A job whose state was asked before, or that a fact speaks of. */
+/** Returns the row of a job. Asserts that the job exists. */
 export function dcJobIn(tables: ReadonlyTables, place: DcJobPlace): DcJobRow {
   const row = tables.of(DC_JOBS).get(dcJobKey(place));
   assert(row !== undefined, 'there is such a job');
@@ -168,7 +171,7 @@ export function workflowIn(tables: ReadonlyTables, place: WorkflowPlace): Workfl
   return row;
 }
 
-/** Replaces columns of a job that a fact speaks of. */
+/** Updates columns of an existing job, and maintains `changed_index` and `ended_at`. */
 export function changeDcJob(
   tables: WritableTables,
   place: DcJobPlace,

@@ -1,11 +1,11 @@
 /**
- * Jobs inside a datacenter, as managers coordinate them: provisioning, workflows, the context they share, leadership,
- * cancellation. `dc-job-states.ts` has what is legal in which state.
+ * The projection of jobs inside a datacenter, which managers coordinate. It covers provisioning, workflows, shared
+ * context, leadership and cancellation. `dc-job-states.ts` lists the legal commands for each state.
  *
  * ```
- *  create_job ─▶ queued ── provision_confirmed, as often as the job asks for ─▶ dispatching ─▶ …
- *  initiate_cancellation   cancels what nobody runs yet; workers are told to stop the rest, and report
- *  complete_cancellation   cancels what has not reported, and the job
+ *  create_job ─▶ queued ── provision_confirmed, once per required confirmation ─▶ dispatching ─▶ …
+ *  initiate_cancellation   cancels pending workflows, and returns those that workers must stop and report
+ *  complete_cancellation   cancels the unfinished workflows and the job
  * ```
  */
 import { z } from 'zod';
@@ -55,7 +55,7 @@ const NEW_JOB = PLACE.extend({
 });
 
 type Facts =
-  /** What was submitted is in the command. */
+  /** The fold reads the submission from the command. */
   | ({ readonly type: 'dc_job_created' } & DcJobPlace)
   | ({ readonly type: 'dc_job_tracked' } & DcJobPlace)
   | ({ readonly type: 'dc_job_moved'; readonly status: JobStatus } & DcJobPlace)
@@ -78,7 +78,7 @@ function add(
   return refusal;
 }
 
-/** Forgets the job that ended longest ago, where there are too many. @returns why there is no room */
+/** Evicts the job that ended first if the table is full. Returns a refusal if no job can be evicted. */
 function madeRoom(ruling: Ruling): Refusal | undefined {
   const jobs = ruling.tables.of(DC_JOBS);
   if (jobs.size < DC_JOBS_MAX) return undefined;
@@ -111,7 +111,9 @@ function moveJob(ruling: Ruling, place: DcJobPlace, status: JobStatus): undefine
   ruling.emit<Facts>({ type: 'dc_job_moved', ...placeOf(place), status });
 }
 
-/** It is cancelled by its own commands, which also cancel its workflows. */
+/**
+ * Excludes the cancellation statuses. Only the cancellation commands set those, because they also cancel the workflows.
+ */
 const STATUS = z.enum(JOB_STATUSES).exclude(['cancelling', 'cancelled']);
 
 function updateStatus(ruling: Ruling, data: DcJobPlace & { readonly status: JobStatus }): Decision {
@@ -124,7 +126,9 @@ function updateStatus(ruling: Ruling, data: DcJobPlace & { readonly status: JobS
   );
 }
 
-/** The last confirmation that was asked for dispatches the job; more of them say nothing new. */
+/**
+ * Records a confirmation, and dispatches the job on the last required one. Ignores duplicate and extra confirmations.
+ */
 function confirm(ruling: Ruling, place: DcJobPlace, node_id: string): Decision {
   const { confirmations, confirmed_by } = dcJobIn(ruling.tables, place);
   const missing = confirmations - confirmed_by.length;
@@ -133,14 +137,14 @@ function confirm(ruling: Ruling, place: DcJobPlace, node_id: string): Decision {
   return missing === 1 ? dispatch(ruling, place) : undefined;
 }
 
-/** Unless its manager did not wait for the confirmations. */
+/** Moves a queued job to `dispatching`. Does nothing if the manager has already advanced the job. */
 function dispatch(ruling: Ruling, place: DcJobPlace): undefined {
   if (dcJobIn(ruling.tables, place).status === 'queued') moveJob(ruling, place, 'dispatching');
 }
 
 type Json = DcJobRow['context'];
 
-/** Null takes a key away. */
+/** Merges `updates` into `context`. A null value removes its key. */
 function merged(context: Json, updates: Json): Json {
   const entries = Object.entries({ ...context, ...updates });
   return Object.fromEntries(entries.filter(([, value]) => value !== null));

@@ -1,8 +1,8 @@
 /**
- * Workflows of a job inside a datacenter, and their parts on workers.
+ * Commands and folds for the workflows of a datacenter job, and for their sub-workflows on workers.
  *
- * What comes late changes nothing: older progress is passed over, a second result does not replace the first, and
- * the counters of the job move once, when a workflow first comes to an end.
+ * Late reports have no effect. Older progress is ignored, and a second result does not replace the first. The job's
+ * counters change only the first time a workflow ends.
  */
 import { z } from 'zod';
 import { BOUNDED_JSON } from '../jobs/job-command.ts';
@@ -40,7 +40,7 @@ const ALLOCATION = PART.extend({ cores_allocated: z.int().min(1).max(1_000_000).
 const PROGRESS = PART.extend({ progress: BOUNDED_JSON, sequence: z.int().min(1) });
 const RESULT = PART.extend({ result: BOUNDED_JSON });
 
-/** What was registered and reported is in the commands. */
+/** Workflow facts. The folds read registrations, progress and results from the command. */
 export type WorkflowFacts =
   | ({ readonly type: 'workflow_registered' } & WorkflowPlace)
   | WorkflowMoved
@@ -62,7 +62,7 @@ function partOf({ worker_id, ...workflow }: PartPlace): PartPlace {
   return { ...placeOf(workflow), worker_id };
 }
 
-/** Registered again, a workflow stays what it is. */
+/** Registers a workflow. Does nothing if the workflow already exists. */
 function register(ruling: Ruling, data: WorkflowPlace): Decision {
   const workflows = ruling.tables.of(WORKFLOWS);
   if (workflows.has(workflowKey(data))) return undefined;
@@ -100,7 +100,7 @@ interface Step {
   readonly to: WorkflowStatus;
 }
 
-/** Moves a workflow on that is where the step begins; one that is further stays there. */
+/** Moves a workflow to `to` if its status is `from`. */
 function advance(ruling: Ruling, place: WorkflowPlace, { from, to }: Step): void {
   const row = ruling.tables.of(WORKFLOWS).get(workflowKey(place));
   if (row?.status === from) move(ruling, place, to);
@@ -130,7 +130,10 @@ function progress(ruling: Ruling, data: z.output<typeof PROGRESS>): Decision {
   return undefined;
 }
 
-/** The first result of a part counts. The answer says whether it was this one, and whether it was the last part. */
+/**
+ * Records the first result of a sub-workflow. The response reports whether this result was recorded and whether all
+ * sub-workflows have finished.
+ */
 function record(ruling: Ruling, data: z.output<typeof RESULT>): Decision {
   const part = partIn(ruling, data);
   if ('kind' in part) return part;
@@ -157,7 +160,7 @@ function update(ruling: Ruling, data: z.output<typeof UPDATE>): Decision {
       );
 }
 
-/** Nothing begins any more in a job that is being cancelled. */
+/** Reports whether the transition is legal. A workflow cannot start while its job is being cancelled. */
 function canBecome(
   { tables }: Ruling,
   from: WorkflowStatus,
@@ -228,7 +231,7 @@ function changePart(tables: WritableTables, place: PartPlace, columns: Partial<P
   tables.of(SUB_WORKFLOWS).put({ ...row, ...columns });
 }
 
-/** The counter that moves when a workflow comes to its first end. */
+/** Returns the job counter to increment, or undefined unless this transition is the workflow's first end. */
 function counterOf({ is_counted }: WorkflowRow, to: WorkflowStatus) {
   return is_counted || !(to in COUNTED) ? undefined : COUNTED[to as keyof typeof COUNTED];
 }

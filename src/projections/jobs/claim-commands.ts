@@ -1,4 +1,4 @@
-/** Who leads a job, who manages it in each datacenter, and which gate has a lease there. */
+/** Commands for the claims on a job: its leading gate, its manager in each datacenter, and datacenter leases. */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import type { Decision, Ruling } from '../machine/projection.ts';
@@ -31,7 +31,7 @@ function lead(ruling: Ruling, { job_id, leader_id, leader_addr, seen_token }: Le
   return claim(ruling, { ...place, holder: leader_id, address: leader_addr });
 }
 
-/** The whole map of a job. */
+/** Releases the manager claims of a job in all datacenters. */
 function releaseManagers(ruling: Ruling, job_id: string): undefined {
   const managers = ruling.tables.of(JOB_CLAIMS).select('by_job', [job_id, 'dc_manager']);
   const keys = [...managers].map(claimKey);

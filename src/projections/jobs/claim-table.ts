@@ -1,4 +1,4 @@
-/** What is claimed of jobs: who leads one, who manages it in a datacenter, and which gate has a lease there. */
+/** The table of claims on jobs: leaders, datacenter managers and datacenter leases. */
 import { isVoid } from '../machine/grants.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
@@ -6,31 +6,34 @@ import { GATES, isLive } from './gate-table.ts';
 import { JOBS } from './job-table.ts';
 import { counted } from '../tables/row-bytes.ts';
 
-/** All claims of all jobs; beyond, the next one is refused. */
+/** The maximum number of claims across all jobs. Further claims are rejected. */
 export const CLAIMS_MAX = 100_000;
 
-/** The first three belong to a job across datacenters, the last one to a job inside one of them. */
+/** The first three kinds belong to a job across datacenters. `job_leader` belongs to a job inside one datacenter. */
 export const CLAIM_KINDS = ['gate_leader', 'dc_manager', 'dc_lease', 'job_leader'] as const;
 export type ClaimKind = (typeof CLAIM_KINDS)[number];
 
-/** What there is to claim once. */
+/** Identifies a claim. Each key has at most one holder. */
 export interface ClaimPlace {
   readonly kind: ClaimKind;
   readonly job_id: string;
-  /** Null: of the job as a whole. */
+  /** The datacenter, or null for a claim on the whole job. */
   readonly dc_id: string | null;
 }
 
 export interface ClaimRow extends ClaimPlace {
   readonly holder: string;
-  /** Where the holder is reached; null: it did not say. */
+  /** The holder's address, or null if none was given. */
   readonly address: string | null;
   readonly token: number;
   readonly claimed_at: number;
-  /** Null: held until it is released or taken over. */
+  /** The lease length, or null if the claim lasts until it is released or taken over. */
   readonly lease_ms: number | null;
   readonly deadline_at: number | null;
-  /** The session of the gate that has the lease: while that goes on, so does the lease. Null: it stands alone. */
+  /**
+   * The session of the gate that holds the lease. The lease stays valid while that session is live. Null if the claim
+   * is not tied to a session.
+   */
   readonly session: number | null;
   readonly changed_index: number;
 }
@@ -43,7 +46,7 @@ export function claimKey({ kind, job_id, dc_id }: ClaimPlace): string {
   return `${kind}/${job_id}/${dc_id ?? ''}`;
 }
 
-/** Of one kind and one job. */
+/** Returns the counter label for the claims of one kind on one job. */
 export function claimsLabel({ kind, job_id }: ClaimPlace): string {
   return `${kind}/${job_id}`;
 }
@@ -74,7 +77,7 @@ export const JOB_CLAIMS: TableDefinition<ClaimRow> = {
   heavy: counted('job_id', 'dc_id', 'holder', 'address'),
 };
 
-/** The claim as it counts at a moment: neither fenced off nor past its lease. */
+/** Returns the claim for a key, or undefined if it is missing, fenced off or expired at `moment`. */
 export function heldClaim(
   tables: ReadonlyTables,
   place: ClaimPlace,
@@ -90,7 +93,7 @@ export function isFencedOff(tables: ReadonlyTables, { job_id, token }: ClaimRow)
   return token < fenceOf(tables, job_id);
 }
 
-/** Tokens below it are stale. */
+/** Returns the job's fence token. Lower tokens are stale. */
 export function fenceOf(tables: ReadonlyTables, job_id: string): number {
   return tables.of(JOBS).get(job_id)?.fence_token ?? 0;
 }

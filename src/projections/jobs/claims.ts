@@ -1,10 +1,11 @@
 /**
- * The rule that all claims of a job share: one holder, and a new token from the log with each grant.
+ * The rules shared by all claims on a job. A claim has one holder, and each grant gets a new fencing token from the
+ * log.
  *
  * ```
- *            claim                     takeover with the token it saw
+ *            claim                     takeover with the current token
  *  free ───────────────▶ held by a ───────────────────────────────────▶ held by b
- *    ▲                      │  └─ claim of another, takeover with an old token: refused, with holder and token
+ *    ▲                      │  └─ another claimant, or a stale takeover: rejected, with holder and token
  *    └──────── release ─────┘
  * ```
  */
@@ -40,13 +41,13 @@ export interface ClaimReleased extends ClaimPlace {
 export interface Wanted extends ClaimPlace {
   readonly holder: string;
   readonly address: string | null;
-  /** The token of the claim that is taken over; null: the place has to be free. */
+  /** The token of the claim to take over. If null, the claim must be free or belong to the same holder. */
   readonly seen_token: number | null;
-  /** Null: until it is released or taken over. */
+  /** The lease length, or null to hold the claim until it is released or taken over. */
   readonly lease_ms: number | null;
 }
 
-/** Grants a claim. Its holder may claim again, and gets a new token. @returns why not, if so */
+/** Grants a claim, or returns a refusal. The current holder may claim again and gets a new token. */
 export function claim(ruling: Ruling, wanted: Wanted): Refusal | undefined {
   const { seen_token, ...grant } = wanted;
   const obstacle = seen_token === null ? taken(ruling, wanted) : changed(ruling, wanted);
@@ -57,7 +58,7 @@ export function claim(ruling: Ruling, wanted: Wanted): Refusal | undefined {
   return undefined;
 }
 
-/** Of a gate that keeps its leases alive. */
+/** Returns the holder's session if the request is for a lease and the holder is a live gate, otherwise null. */
 function sessionOf(ruling: Ruling, { holder, lease_ms }: Wanted): number | null {
   const gate = lease_ms === null ? undefined : ruling.tables.of(GATES).get(holder);
   return gate !== undefined && isLive(gate, ruling) ? gate.session : null;
@@ -72,7 +73,7 @@ function taken(ruling: Ruling, wanted: Wanted): Refusal | undefined {
   });
 }
 
-/** What is taken over has to be as it was seen, whether it still counts or not. */
+/** Rejects a takeover unless `seen_token` matches the stored claim, which may be expired or fenced off. */
 function changed({ tables }: Ruling, wanted: Wanted): Refusal | undefined {
   const row = tables.of(JOB_CLAIMS).get(claimKey(wanted));
   return row?.token === wanted.seen_token ? undefined : stale(row);
@@ -85,13 +86,13 @@ export function stale(row: ClaimRow | undefined): Refusal {
   return refuse('stale-token', `${holder} holds it with token ${token}`, { holder, token });
 }
 
-/** Refuses a token that is not the one under which the place is held now. */
+/** Returns a refusal unless the claim is currently held under `token`. */
 export function checkToken(ruling: Ruling, place: ClaimPlace, token: number): Refusal | undefined {
   const row = heldClaim(ruling.tables, place, ruling);
   return row?.token === token ? undefined : stale(row);
 }
 
-/** @returns the refusal of a token that is newer than the log */
+/** Returns a refusal if `token` is greater than the token of the current entry. */
 export function ungranted(ruling: Ruling, token: number): Refusal | undefined {
   if (token <= ruling.token) return undefined;
   return refuse('conflict', 'the log has not granted this token yet', { token: ruling.token });
@@ -106,10 +107,10 @@ function crowded({ tables }: Ruling, wanted: Wanted): Refusal | undefined {
   return refuse('backpressure', 'there are too many claims of jobs', { limit: CLAIMS_MAX });
 }
 
-/** Gives a claim back, if `token` is the one it was granted with. @returns why not, if so */
+/** Releases a claim if it was granted with `token`. Otherwise returns a refusal. */
 export function release(ruling: Ruling, place: ClaimPlace, token: number): Refusal | undefined {
   const key = claimKey(place);
-  // Rules version 2 also takes the token of a claim that is fenced off or has expired.
+  // Rules version 2 also accepts the token of a claim that is fenced off or has expired.
   const { tables, rules } = ruling;
   const row = rules < 3 ? tables.of(JOB_CLAIMS).get(key) : heldClaim(tables, place, ruling);
   if (row?.token !== token) return stale(row);
@@ -124,7 +125,7 @@ export function emitRelease(ruling: Ruling, key: string): void {
   ruling.emit<ClaimReleased>({ type: 'job_claim_released', kind, job_id, dc_id, holder, token });
 }
 
-/** A claim is a change of its job, too: whoever looked at the job before has seen another one. */
+/** Updates the job's `changed_index`, so that a claim change invalidates earlier reads of the job. */
 function touch(tables: WritableTables, { job_id }: ClaimPlace, { token }: Moment): void {
   const row = tables.of(JOBS).get(job_id);
   if (row !== undefined) tables.of(JOBS).put({ ...row, changed_index: token });

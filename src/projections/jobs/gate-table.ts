@@ -1,10 +1,10 @@
-/** The gates that coordinate jobs, each with the lease it keeps alive. */
+/** The table of gates that coordinate jobs. Each gate has one lease, which it renews. */
 import { type Grant, isVoid } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { counted } from '../tables/row-bytes.ts';
 
-/** Gates that are remembered; beyond, the one that has been gone for longest makes room. */
+/** The maximum number of gates. At the limit, the gate that has been gone longest is evicted. */
 export const GATES_MAX = 1000;
 
 export const GATE_STATES = ['alive', 'suspect', 'gone'] as const;
@@ -14,7 +14,7 @@ export interface GateRow extends Grant {
   readonly gate_id: string;
   readonly address: string | null;
   readonly state: GateState;
-  /** The entry since which it has renewed its lease in time. */
+  /** The index of the entry that started the current session. A session lasts while the lease is renewed in time. */
   readonly session: number;
   readonly changed_index: number;
 }
@@ -28,7 +28,7 @@ export const GATES: TableDefinition<GateRow> = {
   heavy: counted('gate_id', 'address'),
 };
 
-/** Whether the gate still renews its lease. */
+/** Reports whether the gate is not gone and its lease has not expired. */
 export function isLive(row: GateRow, moment: Moment): boolean {
   return row.state !== 'gone' && !isVoid(row, moment);
 }

@@ -1,11 +1,13 @@
 /**
- * Gates, and the one lease each of them keeps alive. The leases it has of datacenters live as long as that one, so a
- * gate with a thousand jobs renews once, not a thousand times.
+ * Gate membership. Each gate renews a single lease, which keeps all its datacenter leases alive. A gate with a thousand
+ * jobs therefore needs only one renewal.
  *
  * ```
  *  join ─▶ alive ── suspect ─▶ suspect ── alive ─▶ alive        leave, dead ─▶ gone
- *            └─ alive within its lease: the same session; later: a new one, which renews no older lease
  * ```
+ *
+ * An `alive` event within the lease continues the gate's session. A later one starts a new session, which does not
+ * renew the old datacenter leases.
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
@@ -40,7 +42,7 @@ const EVENT = z.object({
 });
 type GateEvent = z.output<typeof EVENT>;
 
-/** It is there, and its lease begins anew. */
+/** Marks the gate as alive and restarts its lease. */
 interface GateRenewed {
   readonly type: 'gate_renewed';
   readonly gate_id: string;
@@ -78,7 +80,10 @@ function renew(ruling: Ruling, event: GateEvent): Refusal | undefined {
   return undefined;
 }
 
-/** A gate that joins was restarted, and one that comes late may have lost its leases to another. */
+/**
+ * Reports whether the event continues the gate's session. A `join` does not, because the gate has restarted. A late
+ * renewal does not, because another gate may have taken the leases.
+ */
 function isContinued(
   moment: Moment,
   row: GateRow | undefined,

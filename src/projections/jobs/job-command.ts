@@ -1,4 +1,4 @@
-/** What the commands of jobs have in common: they name a job, and ask its state first. */
+/** Shared schemas and checks for job commands. Each command names a job and is checked against its state first. */
 import { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
@@ -24,7 +24,7 @@ const ERRORS_MAX = 16;
 export const ERRORS = z.array(TEXT).max(ERRORS_MAX);
 export const COUNT = z.int().min(0).default(0);
 
-/** Rows are kept in memory, so what callers put into them is bounded. */
+/** The maximum length of caller-supplied JSON, in characters. Bounded because rows are kept in memory. */
 const JSON_LENGTH_MAX = 64 * 1024;
 export function isBounded(value: object): boolean {
   return JSON.stringify(value).length <= JSON_LENGTH_MAX;
@@ -48,7 +48,7 @@ interface Spec<Schema extends z.ZodType<Named>> {
   readonly decide: (ruling: Ruling, data: z.output<Schema>) => Decision;
 }
 
-/** A command whose rule is asked only where the state of the job allows it. */
+/** Defines a command that runs only if the job's state allows it. */
 export function jobCommand<Schema extends z.ZodType<Named>>(
   name: JobCommand,
   { decide, ...spec }: Spec<Schema>,
@@ -68,14 +68,14 @@ const GATE_TOKEN = TOKEN.nullable()
     'The token of the gate that leads the job. The command is refused if that gate was replaced. Needs rules version 3.',
   );
 
-/** Nodes of rules version 2 would apply the command without checking the token. */
+/** Rejects a token under rules version 2, because older nodes would apply the command without checking it. */
 const NO_TOKEN_YET = z
   .never({
     error: 'needs rules version 3; finish the upgrade of all nodes: `quorate upgrade finish`',
   })
   .optional();
 
-/** Returns a schema with an optional `token`, and the schema of rules version 2, which refuses it. */
+/** Returns a schema with an optional `token`, and the schema for rules version 2, which rejects the token. */
 export function withToken<Shape extends z.ZodRawShape>(
   schema: z.ZodObject<Shape>,
   token: typeof GATE_TOKEN,
@@ -84,7 +84,7 @@ export function withToken<Shape extends z.ZodRawShape>(
   return { schema: schema.extend({ token }), former };
 }
 
-/** A command of the gate that leads a job. With a `token`, it is refused unless that gate still leads. */
+/** Defines a command for the gate that leads a job. If a `token` is given, it must be the current leader's. */
 export function gateCommand<Schema extends z.ZodObject & z.ZodType<Named>>(
   name: JobCommand,
   spec: Spec<Schema>,

@@ -1,4 +1,4 @@
-/** What can be asked about jobs and the DC-manager map. Claims that are fenced off count as none. */
+/** Queries for jobs and the DC-manager map. Claims that are fenced off are omitted. */
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { claimKey, type ClaimRow, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
@@ -14,7 +14,7 @@ import {
   type WorkflowResultRow,
 } from './result-table.ts';
 
-/** One place of the DC-manager map. */
+/** An entry of the DC-manager map: the manager of one job in one datacenter. */
 export interface DcManager {
   readonly job_id: string;
   readonly dc_id: string;
@@ -36,21 +36,21 @@ export interface DcLease {
   readonly dc_id: string;
   readonly lease_holder: string;
   readonly token: number;
-  /** At the earliest: after a change of leaders a lease holds for a while. */
+  /** The earliest time at which the lease can expire. A change of the Raft leader may add a grace period. */
   readonly deadline_at: number;
 }
 
 export interface JobView extends JobRow {
-  /** Null: no gate leads it. */
+  /** The gate that leads the job, or null if there is none. */
   readonly leader: JobLeader | null;
   readonly dc_managers: readonly DcManager[];
   readonly leases: readonly DcLease[];
-  /** What its datacenters have reported. */
+  /** The results that datacenters have reported. */
   readonly results: readonly DcResultRow[];
   readonly aggregate: Aggregate;
 }
 
-/** @returns undefined when there is no such job */
+/** Returns the view of a job, or undefined if the job does not exist. */
 export function jobView(tables: ReadonlyTables, job_id: string): JobView | undefined {
   const row = tables.of(JOBS).get(job_id);
   return row && viewOf(tables, row);
@@ -68,7 +68,7 @@ export function listJobs(
   return { rows: rows.map((row) => viewOf(tables, row)), next };
 }
 
-/** @returns undefined where nobody manages the job */
+/** Returns the manager of a job in a datacenter, or undefined if there is none. */
 export function dcManager(
   tables: ReadonlyTables,
   { job_id, dc_id }: Pick<DcManager, 'job_id' | 'dc_id'>,
@@ -77,7 +77,7 @@ export function dcManager(
   return row === undefined || isFencedOff(tables, row) ? undefined : managerIn(row);
 }
 
-/** The map of all jobs, or that of one; a page may hold fewer than `limit`. */
+/** Lists the managers of all jobs or of one job. A page may hold fewer than `limit` rows. */
 export function listDcManagers(
   tables: ReadonlyTables,
   { job_id, ...page }: PageRequest & { readonly job_id?: string | undefined },
@@ -87,7 +87,7 @@ export function listDcManagers(
   return { rows: rows.filter((row) => !isFencedOff(tables, row)).map(managerIn), next };
 }
 
-/** What single workflows of a job led to, by datacenter. */
+/** Lists the workflow results of a job, ordered by datacenter. */
 export function listWorkflowResults(
   tables: ReadonlyTables,
   { job_id, ...page }: PageRequest & { readonly job_id: string },

@@ -1,4 +1,4 @@
-/** What a gate says of a job as a whole. What it leaves out stays as it is. */
+/** The schema, checks and row update of `set_job`. Omitted fields keep their values. */
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
@@ -21,7 +21,7 @@ export const SET_JOB = JOB.extend({
 });
 export type SetJob = z.output<typeof SET_JOB> & { readonly token?: number | null };
 
-/** The commands that say the same alone: what is said along with a job needs the state that they need. */
+/** Fields that have a command of their own. `set_job` accepts each field only in the states that allow its command. */
 const ALONE = { target_dcs: 'set_target_dcs', submission: 'set_job_submission' } as const;
 const PARTS = Object.keys(ALONE) as (keyof typeof ALONE)[];
 
@@ -54,11 +54,11 @@ const NEW = {
   ended_at: null,
 } as const satisfies Partial<JobRow>;
 
-/** Totals never fall: what a gate says late is older. */
+/** Returns the job's row after `set_job`. Totals never decrease, because a lower total comes from a delayed report. */
 export function asSet(before: JobRow | undefined, data: SetJob, { at, token }: Moment): JobRow {
   const { target_dcs: _target_dcs, token: _token, ...said } = data;
   const known = before ?? { ...NEW, job_id: data.job_id, created_at: at, changed_index: token };
-  // Nothing in it is undefined: the log has no such value.
+  // The spread cannot overwrite a column with undefined, because logged data never contains undefined.
   const row = { ...known, ...(said as Partial<JobRow>) };
   return {
     ...row,

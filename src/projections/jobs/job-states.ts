@@ -1,16 +1,17 @@
 /**
- * The states of a job, and which command may meet it in which: one cell for each, complete by type.
+ * The states of a job and the commands that are legal in each. The types force the table to cover every state and
+ * command.
  *
  * ```
  *  submitted ─▶ queued ─▶ dispatching ─▶ running ─▶ completing ─┬─▶ completed, failed, timeout
  *      └───────────┴───────────┴───────────┴───────────┴─▶ cancelling ─▶ cancelled
  * ```
  *
- * A job moves to the right and may leave states out. It never moves back, and never leaves a state in which it is over.
+ * A job moves to the right and may skip states. It never moves back and never leaves a terminal state.
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 
-/** In the order in which a job passes them; the last four are ends. */
+/** The statuses in lifecycle order. The last four are terminal. */
 export const JOB_STATUSES = [
   'submitted',
   'queued',
@@ -31,20 +32,20 @@ export function isEnd(status: JobStatus): boolean {
   return ENDS.has(status);
 }
 
-/** Whether a job may go from one state to another; it may also stay. */
+/** Reports whether a job may move from `from` to `to`. Keeping the same status is allowed. */
 export function isForward(from: JobStatus, to: JobStatus): boolean {
   return from === to || (!isEnd(from) && JOB_STATUSES.indexOf(to) > JOB_STATUSES.indexOf(from));
 }
 
-/** `absent`: there is no such job. */
+/** A status, or `absent` if the row does not exist. */
 export type State<Status extends string> = Status | 'absent';
 
-/** For each state whether each command is legal. */
+/** A table of which commands are legal in which state. */
 export type Cells<Status extends string, Command extends string> = Readonly<
   Record<State<Status>, Readonly<Record<Command, boolean>>>
 >;
 
-/** The commands that name a job. */
+/** The commands that operate on one job. */
 export const JOB_COMMANDS = [
   'set_job',
   'delete_job',
@@ -90,13 +91,13 @@ const OPEN: Row = {
   release_lease: true,
 };
 
-/** Managers have been told what was submitted. */
+/** The submission cannot change once it has been dispatched to managers. */
 const RUNNING: Row = { ...OPEN, set_job_submission: false };
 
-/** It goes to no other datacenter, but somebody still has to lead it to its end. */
+/** The target datacenters cannot change during cancellation, but the job still needs a leader to finish it. */
 const CANCELLING: Row = { ...RUNNING, set_target_dcs: false, add_target_dc: false };
 
-/** Late results are kept and change no state; what is held may be given back; nobody gets anything new. */
+/** An ended job stores late results without changing status. Claims can be released but not granted. */
 const OVER: Row = {
   ...CANCELLING,
   set_job: false,
@@ -135,7 +136,7 @@ export const JOB_CELLS: Cells<JobStatus, JobCommand> = {
   cancelled: OVER,
 };
 
-/** @returns why a command cannot meet what it names, if so */
+/** Returns a refusal if the command is not legal in `state`. */
 export function illegal<Status extends string, Command extends string>(
   cells: Cells<Status, Command>,
   state: State<Status>,

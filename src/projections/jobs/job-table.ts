@@ -1,4 +1,4 @@
-/** The rows of jobs, as gates coordinate them across datacenters. */
+/** The table of jobs that gates coordinate across datacenters. */
 import { assert } from '../../base/assert.ts';
 import type { Moment, WritableTables } from '../machine/projection.ts';
 import { counted } from '../tables/row-bytes.ts';
@@ -6,27 +6,30 @@ import type { TableDefinition } from '../tables/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import { isEnd, type JobStatus } from './job-states.ts';
 
-/** Jobs at once; beyond, the one that ended longest ago makes room, or the next is refused. */
+/**
+ * The maximum number of jobs. At the limit, the job that ended first is evicted. If no job has ended, new jobs are
+ * rejected.
+ */
 export const JOBS_MAX = 10_000;
-/** Datacenters of one job. */
+/** The maximum number of datacenters per job. */
 export const DATACENTERS_MAX = 64;
 
 export interface JobRow {
   readonly job_id: string;
   readonly status: JobStatus;
-  /** Where it is to run, sorted; empty: not said yet. */
+  /** The datacenters in which the job runs, sorted. Empty until they are set. */
   readonly target_dcs: readonly string[];
-  /** As its gate counted them so far. */
+  /** Completed units of work, as reported by the gate so far. */
   readonly total_completed: number;
   readonly total_failed: number;
   /** Completed units of work per second, in thousandths. */
   readonly rate_milli: number;
   readonly errors: readonly string[];
-  /** What was submitted; null: nobody said. */
+  /** The submitted job definition, or null if none was given. */
   readonly submission: Json | null;
-  /** Who is told of its end; null: nobody. */
+  /** The address to notify when the job ends, or null if there is none. */
   readonly callback_addr: string | null;
-  /** Tokens below it are stale for everything that is claimed of this job. */
+  /** Claims on this job with a lower token are stale. */
   readonly fence_token: number;
   readonly created_at: number;
   readonly ended_at: number | null;
@@ -61,7 +64,7 @@ export const JOBS: TableDefinition<JobRow> = {
   counters: { status: (row) => row.status },
 };
 
-/** Replaces columns of a job that a fact speaks of. */
+/** Updates columns of an existing job, and maintains `changed_index` and `ended_at`. */
 export function changeJob(
   tables: WritableTables,
   job_id: string,

@@ -1,8 +1,8 @@
 /**
- * Jobs across datacenters, as gates coordinate them: what was submitted, where it is to run, who leads it, and who
- * manages it in each datacenter (the DC-manager map).
+ * The projection of jobs that gates coordinate across datacenters. It stores each job's submission, target datacenters
+ * and leader, and its manager in each datacenter (the DC-manager map).
  *
- * Everything hangs on the row of its job, and goes with it. `job-states.ts` has the states and what is legal in each.
+ * Deleting a job also deletes its claims and results. `job-states.ts` lists the legal commands for each state.
  */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
@@ -32,7 +32,7 @@ export interface JobDeleted {
 }
 
 type Facts =
-  /** What its gate says of it is in the command. */
+  /** The fold reads the job's fields from the command. */
   | { readonly type: 'job_set'; readonly job_id: string }
   | {
       readonly type: 'job_targets_set';
@@ -46,7 +46,7 @@ type Facts =
       readonly job_id: string;
       readonly callback_addr: string | null;
     }
-  /** What was submitted is in the command. */
+  /** The fold reads the submission from the command. */
   | { readonly type: 'job_submission_set'; readonly job_id: string }
   | ClaimGranted
   | ClaimReleased
@@ -62,7 +62,7 @@ function setJob(ruling: Ruling, said: SetJob): Decision {
   return target_dcs && setTargets(ruling, job_id, target_dcs);
 }
 
-/** Forgets the job that ended longest ago, where there are too many. @returns why there is no room */
+/** Evicts the job that ended first if the table is full. Returns a refusal if no job can be evicted. */
 function madeRoom(ruling: Ruling): Refusal | undefined {
   const jobs = ruling.tables.of(JOBS);
   if (jobs.size < JOBS_MAX) return undefined;
@@ -81,7 +81,7 @@ function setTargets(
   if (target_dcs.length > DATACENTERS_MAX)
     return refuse('conflict', 'the job has too many datacenters', { limit: DATACENTERS_MAX });
   ruling.emit<Facts>({ type: 'job_targets_set', job_id, target_dcs });
-  // The one that was missing may be none of them any more.
+  // The job may end here, if the datacenters that have not reported are no longer targets.
   conclude(ruling, job_id);
   return undefined;
 }
@@ -106,7 +106,10 @@ function fence(ruling: Ruling, { job_id, fence_token }: Fence): Decision {
   return refusal;
 }
 
-/** A fence only rises, and never above what the log has granted: it would shut out everybody after it. */
+/**
+ * Checks a new fence token. It must exceed the old fence, but not the current entry's token, because it would then
+ * fence off future claims.
+ */
 function misplaced(ruling: Ruling, token: number, before: number): Refusal | undefined {
   if (token <= before)
     return refuse('stale-token', `the fence token is already ${before}`, { token: before });
@@ -118,7 +121,10 @@ function removeOf<Row>(table: WritableTable<Row>, job: readonly string[]): void 
   for (const key of keys) table.remove(key);
 }
 
-/** Leaders inside datacenters outlive the job and its fence. Those that are fenced off must not come back. */
+/**
+ * Removes the job's fenced claims. `job_leader` claims outlive the job, and would become valid again once its fence is
+ * deleted.
+ */
 function removeFencedClaims(tables: WritableTables, job_id: string): void {
   const claims = tables.of(JOB_CLAIMS);
   const fenced = [...claims.select('by_job', [job_id])].filter((row) => isFencedOff(tables, row));
@@ -130,7 +136,7 @@ const folds: FoldsOf<Facts> = {
   ...GATE_FOLDS,
   ...RESULT_FOLDS,
   job_set: (tables, { job_id }, moment) => {
-    // The entry's command says the rest.
+    // The fact holds only the id. The other fields come from the command.
     const row = asSet(tables.of(JOBS).get(job_id), moment.data as SetJob, moment);
     tables.of(JOBS).put(row);
   },

@@ -1,12 +1,14 @@
 /**
- * `process_leadership_claim`: a gate claims a job with a fencing token. The token must be a current one of that job.
+ * `process_leadership_claim`: a gate claims a job with a fencing token. The token must be current for that job.
  *
  * ```
- *  the job has a leader    the leader's token, from the leader          confirmed; nothing changes
- *  the job has none        its `changed_index`, or the fence that       the claimer leads, with a new token
- *                          ended its last leader
- *  anything else           stale-token
+ *  job state       accepted token                              outcome
+ *  has a leader    the leader's token, sent by the leader      confirmed; nothing changes
+ *  has no leader   the job's `changed_index`, or the fence     the claimer leads, with a new token
+ *                  that ended its last leader
  * ```
+ *
+ * Any other token is rejected as `stale-token`.
  */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
@@ -44,14 +46,20 @@ function fillVacancy(ruling: Ruling, request: LeadershipClaim): Decision {
   return isCurrent ? grant(ruling, request, null) : stale(undefined);
 }
 
-/** The last change may have granted a lease or a datacenter. That token belongs to its holder. */
+/**
+ * Reports whether the token is the job's `changed_index`. If the last change granted a claim, the token belongs to that
+ * claim's holder and does not count.
+ */
 function isLastChange(tables: ReadonlyTables, { job_id, fencing_token }: LeadershipClaim): boolean {
   if (tables.of(JOBS).get(job_id)?.changed_index !== fencing_token) return false;
   const claims = [...tables.of(JOB_CLAIMS).select('by_job', [job_id])];
   return claims.every(({ token }) => token !== fencing_token);
 }
 
-/** The row of a fenced leader stays until the next leader replaces it, so each fence admits one leader. */
+/**
+ * Reports whether the token is the fence that ended the last leader. The fenced claim stays in the table until the next
+ * leader replaces it, so each fence admits one leader.
+ */
 function isFenceOfLastLeader(
   tables: ReadonlyTables,
   { job_id, fencing_token }: LeadershipClaim,
@@ -60,7 +68,7 @@ function isFenceOfLastLeader(
   return hasFencedLeader && tables.of(JOBS).get(job_id)?.fence_token === fencing_token;
 }
 
-/** Rules version 2: any number above the token of the leader wins. */
+/** Implements rules version 2, in which any token greater than the leader's wins. */
 function acceptNewer(ruling: Ruling, request: LeadershipClaim, leader?: ClaimRow): Decision {
   if (leader === undefined) return grantUnlessFuture(ruling, request, null);
   if (leader.token < request.fencing_token) return grantUnlessFuture(ruling, request, leader.token);

@@ -1,14 +1,14 @@
-/** What came of a job in each datacenter, and the aggregate of it. */
+/** Tables for the results of a job in each datacenter, and their aggregation. */
 import type { TableDefinition } from '../tables/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import { counted } from '../tables/row-bytes.ts';
 
-/** All results of workflows; beyond, the next one is refused. */
+/** The maximum number of workflow results across all jobs. Further results are rejected. */
 export const WORKFLOW_RESULTS_MAX = 100_000;
-/** Of one job in one datacenter. */
+/** The maximum number of workflow results per job and datacenter. */
 export const WORKFLOWS_MAX = 1000;
 
-/** How a job ends in a datacenter. The first three decide for the whole job, in this order. */
+/** The outcomes of a job in a datacenter, worst first. The worst reported outcome decides the status of the job. */
 export const DC_STATUSES = ['failed', 'cancelled', 'timeout', 'completed'] as const;
 export type DcStatus = (typeof DC_STATUSES)[number];
 
@@ -75,9 +75,9 @@ export const WORKFLOW_DC_RESULTS: TableDefinition<WorkflowResultRow> = {
   counters: { place: resultKey },
 };
 
-/** What the results of a job come to so far. */
+/** The combined results of a job so far. */
 export interface Aggregate {
-  /** Null: undecided, because a datacenter is missing and none has failed, was cancelled or ran out of time. */
+  /** The overall status. Null while a datacenter has not reported and none has failed, been cancelled or timed out. */
   readonly status: DcStatus | null;
   /** The datacenter that decided the status. */
   readonly decided_by: string | null;
@@ -103,7 +103,10 @@ export function aggregate(targets: readonly string[], results: readonly DcResult
 
 const UNDECIDED = { status: null, dc_id: null } as const;
 
-/** The worst counts, and of equal ones the first that reported. Completed is a job only where nothing is missing. */
+/**
+ * Returns the result with the worst status, preferring the earliest report. `completed` counts only if all datacenters
+ * have reported.
+ */
 function deciding(
   results: readonly DcResultRow[],
   missing: readonly string[],

@@ -1,4 +1,4 @@
-/** Results of a job: each datacenter reports once, and the last one ends the job. */
+/** Commands and folds for job results. Each datacenter reports once, and the last report ends the job. */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
@@ -48,7 +48,7 @@ interface Reporter {
   readonly token?: number | null;
 }
 
-/** What was reported is in the command. */
+/** The fold reads the report from the command. */
 interface ResultSet {
   readonly type: 'dc_result_set';
   readonly job_id: string;
@@ -80,7 +80,7 @@ function report(ruling: Ruling, result: Result): Decision {
   return undefined;
 }
 
-/** The first word of a datacenter is its last: what comes again is late. */
+/** Rejects a second report from a datacenter, and a report that would exceed `DATACENTERS_MAX`. */
 function reported({ tables }: Ruling, result: Result): Refusal | undefined {
   const results = tables.of(DC_RESULTS);
   const row = results.get(resultKey(result));
@@ -90,7 +90,9 @@ function reported({ tables }: Ruling, result: Result): Refusal | undefined {
   return refuse('conflict', 'the job has too many datacenters', { limit: DATACENTERS_MAX });
 }
 
-/** A token must be that of the manager of the datacenter, or, since rules version 3, of the gate that leads the job. */
+/**
+ * Checks an optional token. It must belong to the datacenter's manager or, since rules version 3, to the job's leader.
+ */
 function deposed(ruling: Ruling, { job_id, dc_id, token }: Reporter): Refusal | undefined {
   if (typeof token !== 'number' || isOfLeader(ruling, job_id, token)) return undefined;
   return checkToken(ruling, { kind: 'dc_manager', job_id, dc_id }, token);
@@ -100,7 +102,7 @@ function isOfLeader(ruling: Ruling, job_id: string, token: number): boolean {
   return ruling.rules >= 3 && checkToken(ruling, gateLeader(job_id), token) === undefined;
 }
 
-/** Ends a job whose last datacenter has reported. */
+/** Ends the job if all its target datacenters have reported. */
 export function conclude(ruling: Ruling, job_id: string): void {
   const job = ruling.tables.of(JOBS).get(job_id);
   if (job === undefined || isEnd(job.status)) return;
@@ -108,7 +110,7 @@ export function conclude(ruling: Ruling, job_id: string): void {
   if (status !== undefined) ruling.emit<ResultFacts>({ type: 'job_ended', job_id, status });
 }
 
-/** Undefined: a datacenter is missing, or nobody said where the job runs. */
+/** Returns the job's final status, or undefined if the job has no targets or a target has not reported. */
 function endOf({ tables }: Ruling, job: JobRow): DcStatus | undefined {
   const results = [...tables.of(DC_RESULTS).select('by_job', [job.job_id])];
   const { status, missing_dcs } = aggregate(job.target_dcs, results);
@@ -116,7 +118,9 @@ function endOf({ tables }: Ruling, job: JobRow): DcStatus | undefined {
   return isWhole && status !== null ? afterAll(job, status) : undefined;
 }
 
-/** A job that is being cancelled does not complete any more: its last datacenter was only faster. */
+/**
+ * Maps any outcome except `failed` to `cancelled` if the job is being cancelled, even if every datacenter completed.
+ */
 function afterAll(job: JobRow, status: DcStatus): DcStatus {
   if (job.status !== 'cancelling') return status;
   return status === 'failed' ? status : 'cancelled';
@@ -162,7 +166,7 @@ export const RESULT_COMMANDS = {
 
 export const RESULT_FOLDS = {
   dc_result_set: (tables: WritableTables, { job_id }: ResultSet, moment: Moment): void => {
-    // The entry's command is the report.
+    // The report is the command data of this entry.
     const { token: _token, ...result } = moment.data as Result;
     const { at: reported_at, index: changed_index } = moment;
     tables.of(DC_RESULTS).put({ ...result, reported_at, changed_index });
