@@ -1,10 +1,10 @@
-/** Windows of all nodes, merged into steps of equal length. */
+/** Queries that merge the measurement windows of all nodes into steps of equal length. */
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { STATS_WINDOWS, type StatsWindowRow } from './stats.ts';
 
 export interface StatsRange {
   readonly job_id: string;
-  /** Milliseconds since the epoch; `to` is not part of it. */
+  /** The start of the range, in milliseconds since the epoch. `from` is inclusive and `to` is exclusive. */
   readonly from: number;
   readonly to: number;
   readonly step_ms: number;
@@ -13,7 +13,7 @@ export interface StatsRange {
 export interface StatsStep {
   readonly at: number;
   readonly count: number;
-  /** Measurements in a second. */
+  /** Measurements per second. */
   readonly rate: number;
   readonly min: number;
   readonly max: number;
@@ -23,10 +23,10 @@ export interface StatsStep {
   readonly p99: number;
 }
 
-/** Windows that one answer merges: more would keep the node from other things. */
+/** The maximum number of windows that one query merges. Merging more would block the event loop for too long. */
 export const MERGED_MAX = 2000;
 
-/** Steps without measurements are left out. @returns undefined where the range holds too many windows */
+/** Returns the steps that contain measurements, or undefined if the range has more than `MERGED_MAX` windows. */
 export function statsSteps(
   tables: ReadonlyTables,
   range: StatsRange,
@@ -70,7 +70,7 @@ function merged(at: number, rows: readonly StatsWindowRow[], step_ms: number): S
   const min = rows.reduce((least, row) => Math.min(least, row.min), Number.POSITIVE_INFINITY);
   const max = rows.reduce((most, row) => Math.max(most, row.max), Number.NEGATIVE_INFINITY);
   const distribution = distributionOf(rows);
-  // What was rounded may lie outside of what was measured.
+  // Clamp the quantiles, because rounded values can fall outside the measured minimum and maximum.
   const within = (share: number): number =>
     Math.min(max, Math.max(min, quantile(distribution, share)));
   const [p50, p95, p99] = [within(0.5), within(0.95), within(0.99)] as const;
@@ -79,7 +79,7 @@ function merged(at: number, rows: readonly StatsWindowRow[], step_ms: number): S
 
 type Distribution = readonly (readonly [value: number, count: number])[];
 
-/** Counts by value, smallest first. */
+/** Returns the merged counts per value, in ascending order of value. */
 function distributionOf(rows: readonly StatsWindowRow[]): Distribution {
   const counts = new Map<number, number>();
   for (const row of rows) addTo(counts, JSON.parse(row.values) as readonly number[]);
@@ -93,7 +93,7 @@ function addTo(counts: Map<number, number>, values: readonly number[]): void {
   }
 }
 
-/** The value that this share of the measurements does not exceed. */
+/** Returns the smallest value that the fraction `share` of the measurements does not exceed. */
 function quantile(distribution: Distribution, share: number): number {
   let left = share * distribution.reduce((total, [, count]) => total + count, 0);
   const reached = distribution.find(([, count]) => {

@@ -1,9 +1,9 @@
 /**
- * Windows of measurements. A node gathers values of its jobs for a few seconds and writes them as one entry, so
- * thousands of values a second cost one entry every few seconds.
+ * The projection of job measurements. A node buffers measurements for a few seconds and writes the window as one entry,
+ * so thousands of values per second cost one entry every few seconds.
  *
- * A distribution is a list of `{value, count}`: how many measurements were about so large. Whoever gathers rounds to
- * values that all of them share, so lists are merged by adding counts, and anybody can read them in the log.
+ * A distribution is a histogram of `{value, count}` pairs. All nodes round to the same bucket values, so histograms are
+ * merged by adding counts. The format is also readable in the log.
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
@@ -17,12 +17,12 @@ import {
 } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
-/** Windows that are kept; beyond, the oldest go. The log still has them. */
+/** The maximum number of windows. Older windows are evicted but remain in the log. */
 export const WINDOWS_MAX = 20_000;
 export const WINDOW_BYTES_MAX = 32 * 1024 * 1024;
-/** Runs of nodes whose last window is remembered, so that a retry is not counted twice. */
+/** The maximum number of node runs whose last sequence number is stored to deduplicate retried flushes. */
 export const SOURCES_MAX = 10_000;
-/** Jobs of one entry, and values of one distribution. */
+/** The maximum number of jobs per entry. `VALUES_MAX` limits the buckets of one distribution. */
 const JOBS_MAX = 1000;
 const VALUES_MAX = 2000;
 
@@ -64,7 +64,7 @@ const FLUSH = z.object({
 type Flush = z.output<typeof FLUSH>;
 
 export interface StatsWindowRow extends Omit<z.output<typeof WINDOW>, 'values'> {
-  /** `[value, count, value, count, …]` as JSON: as text it takes a tenth of the memory. */
+  /** `[value, count, value, count, …]` as JSON text, which takes a tenth of the memory of the parsed form. */
   readonly values: string;
   readonly node_id: string;
   readonly at: number;
@@ -101,14 +101,14 @@ interface SourceRow {
 
 export const STATS_SOURCES: TableDefinition<SourceRow> = {
   name: 'stats_sources',
-  // A flush of the run before may still be on its way when a node has started again.
+  // The key includes the boot id, because a flush from the previous run can arrive after a restart.
   key: (row) => `${row.node_id}/${row.boot}`,
   columns: ['node_id', 'boot', 'sequence', 'changed_index'],
   since: 2,
   indexes: { by_age: ['changed_index'] },
 };
 
-/** The windows are in the command. */
+/** The fold reads the windows from the command. */
 interface Flushed {
   readonly type: 'stats_window_flushed';
   readonly node_id: string;

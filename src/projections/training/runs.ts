@@ -1,4 +1,4 @@
-/** A run is an item of work. This follows it through the facts of the work queue, and rates the model that it made. */
+/** Tracks training runs, which are work items, by reacting to facts of the work queue. Rates the resulting models. */
 import { z } from 'zod';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import { reactions } from '../machine/reactions.ts';
@@ -24,18 +24,18 @@ const ELO_AS_TEXT = z
   .regex(/^-?\d{1,6}(?:\.\d+)?$/)
   .transform(Number);
 
-/** A result is the worker's own: what cannot be read counts as not said, and never fails the completion. */
+/** The fields read from a worker's result. An invalid field becomes null and never fails the completion. */
 const RESULT = z.object({
   model: TEXT.max(MODEL_LENGTH_MAX).nullable().catch(null),
   elo: z.union([ELO, ELO_AS_TEXT]).transform(wholeElo).nullable().catch(null),
 });
 
-/** Adding 0 turns -0 into 0, which is what an encoded row would be read as. */
+/** Rounds a rating. Adding 0 turns -0 into 0, so that the row is the same after encoding and decoding. */
 export function wholeElo(elo: number): number {
   return Math.round(elo) + 0;
 }
 
-/** The configuration whose newest run is this item. */
+/** Returns the configuration whose newest run is `work_id`, if any. */
 function configOf(tables: ReadonlyTables, work_id: string): TrainingRow | undefined {
   if (!work_id.startsWith(RUN_PREFIX)) return undefined;
   const row = tables.of(TRAINING).get(work_id.slice(RUN_PREFIX.length, work_id.lastIndexOf(':')));
@@ -68,7 +68,10 @@ export const RUN_REACTIONS = reactions<WorkFacts>({
   },
 });
 
-/** Rates the candidate. Without one, the rating is that of the promoted model. */
+/**
+ * Rates the candidate model and promotes it if it gains enough. Without a candidate, updates the promoted model's
+ * rating.
+ */
 export function rate(tables: WritableTables, config: string, elo: number, moment: Moment): void {
   const { candidate, elo: former_elo } = trainingRow(tables, config);
   if (candidate === null) return alter(tables, config, { elo });

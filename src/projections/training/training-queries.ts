@@ -1,4 +1,4 @@
-/** What can be asked about training. */
+/** Queries for training configurations. */
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { WorkView } from '../work-queue/queries.ts';
 import { type Thresholds, thresholdsIn, TRAINING, type TrainingRow } from './training-table.ts';
@@ -18,9 +18,9 @@ export interface TrainingView extends Omit<
   readonly requires: WorkView['requires'];
   readonly state: TrainingState;
   readonly new_games: number;
-  /** Of a run that was triggered now. */
+  /** The priority that a run would get if it were triggered now. */
   readonly priority: number;
-  /** When the next run comes without further reports; null: time alone brings none. */
+  /** The time at which the next run is due without further reports, or null if waiting alone triggers no run. */
   readonly due_at: number | null;
   readonly thresholds: Thresholds;
 }

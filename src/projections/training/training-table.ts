@@ -1,4 +1,4 @@
-/** The configurations that models are trained for, and the thresholds that hold for all of them. */
+/** Tables for training configurations and for the thresholds that apply to all of them. */
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
@@ -6,13 +6,13 @@ import type { TableDefinition } from '../tables/table.ts';
 import type { Json, Requirements } from '../work-queue/work-item.ts';
 import { counted } from '../tables/row-bytes.ts';
 
-/** The leader looks at each of them whenever it asks what is due. */
+/** The maximum number of configurations. The leader scans all of them on each check for due duties. */
 export const CONFIGS_MAX = 256;
 export const GAMES_MAX = 1_000_000_000;
 export const ELO_MAX = 1_000_000;
 const HOUR_MS = 3_600_000;
 
-/** Short and without a colon, because it is a part of the id of a run. */
+/** A configuration name. It is part of a run's id, so it must be short and contain no colon. */
 export const CONFIG = z
   .string()
   .regex(/^[A-Za-z0-9._-]{1,64}$/)
@@ -20,16 +20,18 @@ export const CONFIG = z
 
 export interface TrainingRow {
   readonly config: string;
-  /** Of the work that is added. */
+  /** The queue to which runs are added. */
   readonly queue: string;
   readonly requires: Requirements;
   readonly parameters: Json;
   readonly games: number;
-  /** `games` when the last completed run was triggered: a run that fails uses up none. */
+  /** The value of `games` when the last completed run was triggered. A failed run consumes no games. */
   readonly trained_games: number;
-  /** When that run was completed; before the first, when the configuration became known. */
+  /** The completion time of the last completed run, or the creation time of the configuration if there is none. */
   readonly fresh_at: number;
-  /** The newest run, when it was triggered, and `games` at that time. */
+  /**
+   * The id of the newest run. `triggered_at` is its trigger time, and `run_games` the value of `games` at that time.
+   */
   readonly work_id: string | null;
   readonly triggered_at: number | null;
   readonly run_games: number;
@@ -37,10 +39,10 @@ export interface TrainingRow {
   readonly stagnant_runs: number;
   /** The model of a completed run that has no rating yet. */
   readonly candidate: { readonly model: string | null } | null;
-  /** The promoted model, and its rating. */
+  /** The promoted model. `elo` is its rating. */
   readonly model: string | null;
   readonly elo: number | null;
-  /** The last command of an operator; reports and runs do not change it. */
+  /** Updated by operator commands only, not by reports or runs. */
   readonly changed_index: number;
 }
 
@@ -80,7 +82,7 @@ export function alter(tables: WritableTables, config: string, columns: Partial<T
   tables.of(TRAINING).put({ ...trainingRow(tables, config), ...columns });
 }
 
-/** The `unique_key` of all runs of a configuration, and the beginning of their ids. */
+/** Returns the `unique_key` of a configuration's runs, which is also the prefix of their ids. */
 export function runKey(config: string): string {
   return `training:${config}`;
 }
@@ -97,7 +99,7 @@ export const THRESHOLDS = z.object({
 });
 export type Thresholds = Readonly<z.output<typeof THRESHOLDS>>;
 
-/** Outcomes depend on them: other defaults need another rules version. */
+/** Changing these defaults requires a new rules version, because command outcomes depend on them. */
 export const DEFAULT_THRESHOLDS: Thresholds = {
   min_games: 1000,
   interval_ms: HOUR_MS,

@@ -1,5 +1,6 @@
 /**
- * Training: workers report the games that they played, and the leader adds work of type `training` when a model is due.
+ * The training projection. Workers report the games that they played, and the leader adds a work item of type
+ * `training` when a run is due.
  *
  * ```
  *  report_training ─▶ enough games, or a stale model ─▶ training_triggered ─▶ work ─▶ completed {elo}
@@ -72,13 +73,13 @@ export const SETUP = NAMED.extend({
 
 const TRIGGER = NAMED.extend({
   games: z.int().min(0).describe('All games that were reported until now.'),
-  // The fold of `work_added` reads the item from the command, under this name.
+  // The field must be named `items`, because the fold of `work_added` reads the item from the command.
   items: z.array(WORK_ITEM).length(1).describe('The run.'),
 });
 
 type Facts =
   | ({ readonly type: 'training_config_added' } & Named)
-  /** Its fields are in the command. */
+  /** The fold reads the settings from the command. */
   | ({ readonly type: 'training_configured' } & Named)
   | ({
       readonly type: 'training_reported';
@@ -99,7 +100,7 @@ function tell(ruling: Ruling, fact: Facts): undefined {
   ruling.emit(fact);
 }
 
-/** Emits a fact about a configuration, which is added if it is new. */
+/** Emits a fact about a configuration, creating the configuration first if necessary. */
 function ofAny(ruling: Ruling, fact: Facts & Named): Decision {
   const table = ruling.tables.of(TRAINING);
   const { config } = fact;

@@ -1,10 +1,10 @@
-/** When a configuration is trained, and how urgently. The duty, its rule and the views all ask here. */
+/** Computes when a training run is due, and its priority. Shared by the duty, its rule and the queries. */
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { refusalOfUniqueKey } from '../work-queue/adding.ts';
 import { refusalToAdmit } from '../work-queue/queues.ts';
 import { runKey, type Thresholds, thresholdsIn, type TrainingRow } from './training-table.ts';
 
-/** The first that holds is the state. */
+/** The states in order of precedence. A configuration is in the first state whose condition holds. */
 export const TRAINING_STATES = [
   'running',
   'paused',
@@ -15,7 +15,7 @@ export const TRAINING_STATES = [
 ] as const;
 export type TrainingState = (typeof TRAINING_STATES)[number];
 
-/** A ruling is one. */
+/** The tables at a given log time. `RuleContext` satisfies this interface. */
 export interface TablesAt {
   readonly tables: ReadonlyTables;
   readonly at: number;
@@ -39,7 +39,9 @@ export function newGames({ games, trained_games }: TrainingRow): number {
   return games - trained_games;
 }
 
-/** From when on a run is due unless something changes; infinite: time alone brings none. */
+/**
+ * Returns the time at which a run becomes due if nothing else changes, or infinity if waiting alone triggers no run.
+ */
 export function dueAt(row: TrainingRow, thresholds: Thresholds): number {
   if (isPaused(row, thresholds)) return Number.POSITIVE_INFINITY;
   return Math.max(allowedAt(row, thresholds), wantedAt(row, thresholds));
@@ -58,11 +60,11 @@ function wantedAt(row: TrainingRow, { min_games, stale_ms }: Thresholds): number
   return newGames(row) > 0 ? row.fresh_at + stale_ms : Number.POSITIVE_INFINITY;
 }
 
-/** The priority of ordinary work. */
+/** The default priority of work items. */
 const BASE = 50;
 const POINTS = { perMinGames: 10, gamesMax: 30, whenStale: 20, perStagnantRun: 10 } as const;
 
-/** 0 to 100. Much data and an old model raise it; runs that brought nothing lower it. */
+/** Returns a run's priority, from 0 to 100. New games and an old model raise it, and stagnant runs lower it. */
 export function priorityOf(row: TrainingRow, { tables, at }: TablesAt): number {
   const { min_games, stale_ms } = thresholdsIn(tables);
   const data = Math.min(

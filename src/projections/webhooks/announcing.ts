@@ -1,4 +1,4 @@
-/** Which facts of other projections are events. Without a webhook that asks for them, no outcome and no row changes. */
+/** Turns facts of other projections into webhook events. Changes no outcome or row unless a webhook subscribes. */
 import { assert } from '../../base/assert.ts';
 import type { Moment, Projection, Ruling, WritableTables } from '../machine/projection.ts';
 import { reactions } from '../machine/reactions.ts';
@@ -9,9 +9,9 @@ import type { EventData } from './events.ts';
 import { announce, subscribers } from './outbox.ts';
 import type { Facts } from './webhooks.ts';
 
-/** Work in these states is not tried again by itself. */
+/** Statuses in which a work item is not retried automatically. */
 const GIVEN_UP: ReadonlySet<string> = new Set(['failed', 'dead', 'timeout']);
-/** Of an error, in code points; the item has all of it. */
+/** The maximum length of the error in an event, in code points. The work item keeps the full text. */
 const ERROR_LENGTH_MAX = 200;
 
 function ended(
@@ -40,7 +40,7 @@ function beginTerm(ruling: Ruling, { leader_id }: { readonly leader_id: string }
     ruling.emit<Facts>({ type: 'leader_changed', leader_id });
 }
 
-/** The first entry of a term has no fact that names the leader, so it gets one. */
+/** Wraps `no_op`, the first command of a term, so that it also emits a fact that names the new leader. */
 export function announcingLeaders(rules: Projection): Projection {
   const { no_op } = rules.commands;
   assert(no_op !== undefined, 'the projection has the command that begins a term');

@@ -1,4 +1,4 @@
-/** The events that a webhook can ask for, and what each of them carries. */
+/** The event types that a webhook can subscribe to, and their payloads. */
 
 interface OfRun {
   readonly config: string;
@@ -29,7 +29,7 @@ export interface EventData {
     readonly other: string;
     readonly verdict: string;
   };
-  /** Sent on request, whatever the webhook asks for. */
+  /** Sent by `test_webhook`, regardless of the webhook's subscriptions. */
   readonly test: Readonly<Record<string, never>>;
 }
 

@@ -1,13 +1,13 @@
 /**
- * Webhooks, and the events that wait for them. The entry that causes an event also queues it.
+ * Tables for webhooks and their pending events. An event is queued by the same entry that causes it.
  *
  * ```
  *  sequence   1 … cursor │ cursor + 1 … queued
  *             settled    │ rows of the outbox
  * ```
  *
- * Waiting events are rows and no place in the log, because a leader need not have the log: retention may have trimmed it,
- * or the node began with a snapshot. Rows are in every snapshot and backup.
+ * Pending events are stored as rows instead of log positions, because the leader may not have the entries. Retention
+ * may have trimmed them, or the node may have started from a snapshot. Rows are part of every snapshot and backup.
  */
 import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
@@ -17,31 +17,36 @@ import type { EventType, Format, WebhookEvent } from './events.ts';
 import { counted } from '../tables/row-bytes.ts';
 
 export const WEBHOOKS_MAX = 32;
-/** Of all webhooks together. A receiver that is gone must not stop the cluster, so beyond it events are dropped and counted. */
+/**
+ * The maximum number of pending events across all webhooks. Beyond this limit, events are dropped and counted, so that
+ * an unreachable receiver cannot stall the cluster.
+ */
 export const OUTBOX_MAX = 50_000;
 
 export interface WebhookRow {
   readonly id: string;
-  /** Scheme, host and port. The rest of a URL often is a credential. */
+  /**
+   * The scheme, host and port of the URL. The rest is not stored in clear text, because it often contains a credential.
+   */
   readonly origin: string;
-  /** The whole URL and the secrets, encrypted (`protocols/webhooks/keyring.ts`). */
+  /** The full URL and the secrets, encrypted by `protocols/webhooks/keyring.ts`. */
   readonly sealed: string;
   readonly events: readonly EventType[];
   readonly format: Format;
   /** The sequence number of the newest event. */
   readonly queued: number;
-  /** Events up to this one were delivered, skipped or dropped. */
+  /** The sequence number of the last event that was delivered, skipped or dropped. */
   readonly cursor: number;
   readonly delivered: number;
   readonly skipped: number;
   readonly dropped: number;
   readonly delivered_at: number | null;
-  /** Why the next event is not delivered yet. */
+  /** The error of the last failed attempt to deliver the next event, or null if there is none. */
   readonly error: string | null;
   readonly failing_since: number | null;
-  /** Tells it from a deleted webhook with the same id. */
+  /** Distinguishes this webhook from a deleted one with the same id. */
   readonly incarnation: number;
-  /** The last command of an operator; deliveries do not change it. */
+  /** Updated by operator commands only, not by deliveries. */
   readonly changed_index: number;
 }
 
@@ -73,7 +78,7 @@ export interface OutboxRow {
   readonly id: string;
   readonly sequence: number;
   readonly event: WebhookEvent;
-  /** The entry that caused it, and its time by the wall clock. */
+  /** The index of the entry that caused the event. `at` is that entry's wall-clock time. */
   readonly index: number;
   readonly at: number;
 }
@@ -115,7 +120,7 @@ export function webhookRow(tables: ReadonlyTables, id: string): WebhookRow {
   return row;
 }
 
-/** Queues an event for every webhook that asks for its type. */
+/** Queues an event for every webhook that subscribes to its type. */
 export function announce(tables: WritableTables, event: WebhookEvent, moment: Moment): void {
   for (const { id } of subscribers(tables, event.type)) enqueue(tables, id, event, moment);
 }
@@ -133,7 +138,7 @@ export function enqueue(
   tables.of(WEBHOOKS).put({ ...row, queued: sequence });
 }
 
-/** The longest backlog loses its oldest event, so that a dead receiver costs the others nothing. */
+/** Drops the oldest event of the longest backlog, so that an unreachable receiver does not affect other webhooks. */
 function makeRoom(tables: WritableTables): void {
   const { id, cursor } = allWebhooks(tables).reduce((longest, row) =>
     backlogOf(row) > backlogOf(longest) ? row : longest,
@@ -141,7 +146,7 @@ function makeRoom(tables: WritableTables): void {
   settle(tables, id, cursor + 1, 'dropped');
 }
 
-/** Moves the cursor, and counts the events that it passes. */
+/** Advances the cursor to `through`, removes the events up to it, and adds their number to the counter `how`. */
 export function settle(
   tables: WritableTables,
   id: string,

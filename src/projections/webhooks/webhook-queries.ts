@@ -1,4 +1,4 @@
-/** What can be asked about webhooks. No view has the sealed text. */
+/** Queries for webhooks. Views never include the encrypted URL and secrets. */
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { backlogOf, type WebhookRow, WEBHOOKS } from './outbox.ts';

@@ -1,8 +1,9 @@
 /**
- * Webhooks: who is told of which events, and how far each has been told. The leader sends (`protocols/webhooks`) and
- * records each delivery, so the next leader goes on where it ended.
+ * The webhook projection stores subscriptions and delivery cursors. The leader sends the events (`protocols/webhooks`)
+ * and records each delivery, so a new leader resumes at the cursor.
  *
- * No rule sees a secret: the API seals `put_webhook` before it is proposed (`api/endpoint/proposal.ts`).
+ * Rules never see a plaintext secret. The API encrypts the secrets of `put_webhook` before it proposes the command
+ * (`api/endpoint/proposal.ts`).
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
@@ -73,7 +74,7 @@ const ATTEMPT = NAMED.extend({
 });
 
 export type Facts =
-  /** Its fields are in the command. */
+  /** The fold reads the webhook's fields from the command. */
   | { readonly type: 'webhook_put'; readonly id: string }
   | { readonly type: 'webhook_deleted'; readonly id: string }
   | { readonly type: 'webhook_tested'; readonly id: string }
@@ -99,7 +100,7 @@ function put(ruling: Ruling, { id }: Named): Decision {
   return tell(ruling, { type: 'webhook_put', id });
 }
 
-/** A rule about a webhook that has to exist. */
+/** Wraps a rule so that it receives the webhook's row. Rejects the command if the webhook does not exist. */
 function ofWebhook<Data extends Named>(
   decide: (ruling: Ruling, row: WebhookRow, data: Data) => Decision,
 ) {
@@ -136,7 +137,7 @@ function record(ruling: Ruling, row: WebhookRow, attempt: z.output<typeof ATTEMP
   );
 }
 
-/** The word of a former leader may come late. */
+/** Reports whether the attempt is for the next pending event. An attempt by a former leader may arrive late. */
 function isNext(row: WebhookRow, { incarnation, sequence }: z.output<typeof ATTEMPT>): boolean {
   return incarnation === row.incarnation && sequence === row.cursor + 1 && sequence <= row.queued;
 }
