@@ -1,4 +1,4 @@
-/** Adding work: one item, or a batch in which every item has its own answer. */
+/** Rules for adding work, as a single item or as a batch with one result per item. */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, ReadonlyTables, Ruling } from '../machine/projection.ts';
 import {
@@ -14,7 +14,7 @@ import { refusalToAdmit } from './queues.ts';
 import type { WorkItem } from './work-item.ts';
 import { waitingStatus, WORK } from './work-table.ts';
 
-/** The answer for one item of several. */
+/** The result for one item of a batch. */
 export type ItemResult =
   | { readonly work_id: string; readonly ok: true }
   | ({ readonly work_id: string; readonly ok: false } & Omit<Refusal, 'kind'>);
@@ -25,7 +25,7 @@ export function itemRefused(work_id: string, { kind: _kind, ...why }: Refusal): 
 
 type Obstacle = (tables: ReadonlyTables, item: WorkItem) => Refusal | undefined;
 
-/** In the order in which callers hear of them. */
+/** The admission checks. The caller receives the refusal of the first check that fails. */
 const OBSTACLES: readonly Obstacle[] = [
   refusalOfId,
   refusalOfUniqueKey,
@@ -39,7 +39,7 @@ function refusalOfId(tables: ReadonlyTables, { work_id }: WorkItem): Refusal | u
   return refuse('exists', `there is work ${work_id}`, { work_id, status: row.status });
 }
 
-/** A key is free again once the item that has it is over. */
+/** Returns a refusal if an item that has not ended has the same `unique_key`. */
 export function refusalOfUniqueKey(
   tables: ReadonlyTables,
   { unique_key }: Pick<WorkItem, 'unique_key'>,
@@ -51,7 +51,7 @@ export function refusalOfUniqueKey(
   return refuse('unique-conflict', `${work_id} has this key`, { unique_key, work_id, status });
 }
 
-/** Adds the item. @returns why not */
+/** Adds the item, or returns the refusal of the first failed check. */
 function admit(ruling: Ruling, item: WorkItem, position: number): Refusal | undefined {
   for (const obstacle of OBSTACLES) {
     const refusal = obstacle(ruling.tables, item);

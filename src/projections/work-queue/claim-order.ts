@@ -1,15 +1,15 @@
 /**
- * Who is next. Items are given in this order, and what a claimer may not have is passed over:
+ * Selects the items for a claim. Items are granted in this order, skipping those that the claimer is not eligible for:
  *
  * ```
  *  priority, high to low
  *  the turn of the item's group at this priority     (turns.ts)
- *  arrival: entry index · place in the batch         (pending-items.ts)
+ *  arrival: entry index, then position in the batch  (pending-items.ts)
  * ```
  *
- * A claim searches the groups that wait. A group that was served comes again behind the others of its priority, so the search
- * goes round them by itself. What a claimer cannot have now it cannot have later in the same claim, when less is free: so each
- * group is searched from where the last search ended, and a claim looks at each item once at most, however many it is given.
+ * A claim searches the waiting groups. A served group moves behind the other groups of its priority, which makes the
+ * search round-robin. Free resources only shrink during a claim, so a skipped item stays ineligible. The search of each
+ * group therefore resumes where it stopped, and a claim scans each item at most once, however many items it is granted.
  */
 import { compareKeys, type IndexKey } from '../tables/ordered-index.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
@@ -33,13 +33,16 @@ import { WORK, type WorkRow } from './work-table.ts';
 
 type InForce = Pick<Moment, 'rules'>;
 
-/** Notes an item that became pending. */
+/** Adds an item that became pending to the claim order. */
 export function joinOrder(tables: WritableTables, row: WorkRow, { rules }: InForce): void {
   if (rules < 2) joinLane(tables, row);
   else beginWaiting(tables, row);
 }
 
-/** Notes an item that is not pending any more, but was as `row` says. If it was claimed, `serve` notes the rest. */
+/**
+ * Removes an item that is no longer pending from the claim order. `row` is the item before the change. For a claimed
+ * item, `recordTurn` completes the update.
+ */
 export function leaveOrder(
   tables: WritableTables,
   row: WorkRow,
@@ -49,13 +52,16 @@ export function leaveOrder(
   else if (!isClaimed) endWaiting(tables, row);
 }
 
-/** Notes that an item was claimed. */
+/** Records that the group of a claimed item has had its turn. */
 export function serve(tables: WritableTables, row: WorkRow, at: Place & InForce): void {
   if (at.rules < 2) serveLanes(tables, row, at);
   else serveGroup(tables, row, servedAt(at));
 }
 
-/** The items that a claimer may have, best first. Each is granted before the next is asked for. */
+/**
+ * Yields the items that the claimer is eligible for, best first. The caller must grant each item before it reads the
+ * next.
+ */
 export function inClaimOrder(
   tables: ReadonlyTables,
   claimer: Claimer,
@@ -86,7 +92,7 @@ function* itemsInTurn(
 
 interface Offer {
   readonly row: WorkRow;
-  /** What claim order compares, smallest first. */
+  /** The sort key in claim order. Smaller keys come first. */
   readonly rank: IndexKey;
 }
 
@@ -100,18 +106,18 @@ function sooner(one: WorkRow | undefined, other: WorkRow | undefined): WorkRow |
   return other === undefined || arrivalOf(one) < arrivalOf(other) ? one : other;
 }
 
-/** Goes round the groups of one queue. */
+/** Iterates round-robin over the groups of one queue. */
 class QueueWalk implements Search<WaitingGroup> {
   readonly #tables: ReadonlyTables;
   readonly #search: ClaimSearch;
-  /** A claim makes no item pending, so no priority joins them. */
+  /** The queue's priorities. A claim makes no item pending, so no priority is added during the walk. */
   readonly #priorities: readonly Priority[];
-  /** Where the walk stands: the place among the priorities, and the order of the group. */
+  /** The current index into `#priorities`. `#order` is the order of the current group. */
   #place = 0;
   #order = 0;
-  /** Where to go on in the items of a group. */
+  /** The arrival number at which to resume the search in each item tree. */
   readonly #from = new Map<Items, number>();
-  /** The first item that the claimer may have of the group that was looked at last. */
+  /** The first eligible item of the group that was examined last. */
   #row: WorkRow | undefined;
   #offer: Offer | undefined;
 
@@ -121,7 +127,7 @@ class QueueWalk implements Search<WaitingGroup> {
     this.#priorities = tables.of(WORK).own(PENDING).prioritiesOf(queue);
   }
 
-  /** The best item of the queue that the claimer may have now. */
+  /** Returns the best item of the queue that the claimer is currently eligible for. */
   next(): Offer | undefined {
     if (this.#offer === undefined || !this.#isOpen(this.#offer)) this.#offer = this.#found();
     return this.#offer;
@@ -139,7 +145,7 @@ class QueueWalk implements Search<WaitingGroup> {
     return this.#row !== undefined;
   }
 
-  /** Whether nobody was given it since, and there is still room for it. */
+  /** Reports whether the offered item is still pending and still fits the claimer's free resources. */
   #isOpen({ row }: Offer): boolean {
     return this.#tables.of(WORK).get(row.work_id) === row && this.#search.isFound(row);
   }

@@ -1,8 +1,9 @@
 /**
- * Which process of a node holds an item. Several workers may have one name, and one of them may die while the others live
- * on, or be started again. Then only its own claims end.
+ * Records which process of a machine holds an item. Several worker processes can share a node id. If one of them dies
+ * or restarts, only its own claims end.
  *
- * A claim names its process where that reports itself. All other claims end with their leases, or with their node.
+ * A claim names its process only if that process sends reports. Other claims end when their lease expires or their
+ * machine is gone.
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
@@ -12,13 +13,13 @@ const SINCE = 2;
 export interface ClaimProcessRow {
   readonly work_id: string;
   readonly node_id: string;
-  /** The number that the process reports. */
+  /** The process number, as reported by the worker. */
   readonly process: number;
-  /** Of the claim. */
+  /** The fencing token of the claim. */
   readonly token: number;
 }
 
-/** At most a row for each item that is held. */
+/** Has at most one row per held item. */
 export const CLAIM_PROCESSES: TableDefinition<ClaimProcessRow> = {
   name: 'claim_processes',
   key: (row) => row.work_id,
@@ -26,7 +27,7 @@ export const CLAIM_PROCESSES: TableDefinition<ClaimProcessRow> = {
   since: SINCE,
 };
 
-/** Notes the process that the claim of this entry names, if it names one. */
+/** Records the process named by this entry's claim command, if any. */
 export function noteProcess(
   tables: WritableTables,
   claim: Omit<ClaimProcessRow, 'process'>,
@@ -37,13 +38,13 @@ export function noteProcess(
     tables.of(CLAIM_PROCESSES).put({ ...claim, process });
 }
 
-/** The claim is over. */
+/** Removes the process record of an item whose claim has ended. */
 export function forgetProcess(tables: WritableTables, work_id: string): void {
   const processes = tables.of(CLAIM_PROCESSES);
   if (processes.has(work_id)) processes.remove(work_id);
 }
 
-/** @returns undefined where the holder did not name it */
+/** Returns the process that holds the item, or undefined if the claim named none. */
 export function processOf(tables: ReadonlyTables, work_id: string): number | undefined {
   return tables.of(CLAIM_PROCESSES).get(work_id)?.process;
 }

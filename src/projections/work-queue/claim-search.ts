@@ -1,4 +1,4 @@
-/** Who looks for an item, and what it has left. */
+/** The search state of one claim: the claimer and its remaining resources. */
 import type { Search } from './first-fit.ts';
 import {
   bitsOfClaimer,
@@ -34,7 +34,7 @@ export class ClaimSearch implements Search<WorkRow> {
     return mayHave(this.#claimer, row);
   }
 
-  /** The claimer was given the item. */
+  /** Subtracts the demand of a granted item from the claimer's free resources. */
   spend(row: WorkRow): void {
     if (row.requires === NO_REQUIREMENTS) return;
     const free = without(this.#claimer.free, demandOfRow(row));

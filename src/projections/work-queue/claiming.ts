@@ -1,8 +1,9 @@
 /**
- * Claiming: the next items a claimer may have, or one it names, held for a lease under the entry's token.
+ * Rules for claiming work. A claim grants a lease on the next eligible items, or on one named item. The entry's token
+ * is the fencing token.
  *
- * A claim by filter first offers what has ripened in its queues, so that a late duty hides no work. A
- * claim by name takes that item or none.
+ * A claim by filter first activates the scheduled items that are due in its queues, so that a late duty does not hide
+ * work. A claim by id grants that item or nothing.
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, Moment, ReadonlyTables, Ruling } from '../machine/projection.ts';
@@ -29,30 +30,35 @@ import {
   workRow,
 } from './work-table.ts';
 
-/** Ripened items offered per queue and claim; the duty offers the rest. */
+/** The maximum number of due items that a claim activates per queue. The `activate_work` duty handles the rest. */
 const RIPENED_MAX = 100;
 
-/** The answer repeats the configs of the items, so a claim ends with the item that reaches this. */
+/**
+ * The limit on the total config size of a claim, because the response includes the configs. The item that reaches the
+ * limit is the last one granted.
+ */
 const CLAIM_BYTES_MAX = 4 * 1024 * 1024;
 
 const ANYTHING = CLAIM_FILTER.parse({});
 
 export interface ClaimRequest {
   readonly node_id: string;
-  /** Null: the next one, as the filter says. */
+  /** The item to claim, or null to claim the next items that match the filter. */
   readonly work_id: string | null;
-  /** Null with `work_id`: the caller vouches for what the item requires; its nodes are respected. */
+  /**
+   * If null while `work_id` is set, the item's requirements are not checked. Its target and excluded nodes still apply.
+   */
   readonly filter: ClaimFilter | null;
   readonly lease_seconds: number;
 }
 
-/** The answer per item; the item itself is in the table. */
+/** The result for one claimed item. The item's fields are in the work table. */
 export interface Claim {
   readonly work_id: string;
   readonly token: number;
-  /** Which attempt this is, from 1. */
+  /** The attempt number, starting at 1. */
   readonly attempt: number;
-  /** ms since the epoch. */
+  /** The end of the lease, in milliseconds since the epoch. */
   readonly deadline_at: number;
 }
 
@@ -63,7 +69,7 @@ export function claimWork(ruling: Ruling, request: ClaimRequest): Decision {
     : claimNamed(ruling, request, work_id);
 }
 
-/** Whether a claim by this filter would be given anything now: the very choice the claim makes. */
+/** Reports whether a claim with this filter would be granted an item now. Uses the same selection as the claim. */
 export function claimable(
   tables: ReadonlyTables,
   moment: Moment,
@@ -153,7 +159,7 @@ function grant(
   return { work_id, token, attempt: row.attempts + 1, deadline_at };
 }
 
-/** The end of a lease that begins now: no claim lasts longer than the item's timeout. */
+/** Returns the deadline of a lease that starts now, capped at the item's timeout. */
 export function deadlineOf(
   held: Pick<HeldRow, 'claimed_at' | 'timeout_seconds'>,
   lease_ms: number,
@@ -177,7 +183,7 @@ function claimNamed(ruling: Ruling, request: ClaimRequest, work_id: string): Dec
   return obstacle ?? { results: [grant(ruling, request, { row: offered, place: 0 })] };
 }
 
-/** The row after what time asks for: its claim is over, or it has ripened. */
+/** Expires the item's void claim and activates the item if it is due. Returns the updated row. */
 function freshen(ruling: Ruling, row: WorkRow): WorkRow {
   if (isGranted(row)) expire(ruling, row);
   activateRipe(ruling, [row.work_id]);

@@ -1,10 +1,9 @@
 /**
- * What has to be completed first. An item waits until everything it depends on is completed. Where something failed,
- * was cancelled or is gone, `on_dependency_failure` of the item decides: it goes on waiting and says for what, it runs all
- * the same, or it fails, too.
+ * Dependencies between items. An item waits until all its dependencies are completed. If a dependency fails, is
+ * cancelled or is removed, the item's `on_dependency_failure` decides whether it keeps waiting, runs anyway or fails.
  *
- * Items of a batch may name each other in any order. They are added dependencies first, so that whatever
- * one names is there or was refused; those in a circle have no first and are refused.
+ * Items in a batch may reference each other in any order. They are added in topological order, so each dependency has
+ * already been added or rejected. Items in a cycle are rejected.
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { ReadonlyTables, Ruling } from '../machine/projection.ts';
@@ -13,16 +12,16 @@ import { type Facts, tell } from './facts.ts';
 import type { WorkItem } from './work-item.ts';
 import { isRipe, waitingStatus, WORK, type WorkRow, workRow } from './work-table.ts';
 
-/** Items that may ever wait for one and the same: what its completion has to touch in one entry. */
+/** The maximum number of items that may ever wait for one item. Bounds the rows that its completion updates. */
 export const DEPENDENTS_MAX = 10_000;
 
-/** Those of an item's dependencies that are not completed, each once. */
+/** Returns the item's dependencies that are not completed, without duplicates. */
 export function unmetOf(tables: ReadonlyTables, item: WorkItem): readonly string[] {
   if (item.depends_on.length === 0) return item.depends_on;
   return [...new Set(item.depends_on)].filter((id) => !isCompleted(tables, id));
 }
 
-/** Why an item cannot wait for what it names. */
+/** Returns a refusal if an unmet dependency is unknown, has too many dependents or could form a cycle. */
 export function refusalToWait(tables: ReadonlyTables, item: WorkItem): Refusal | undefined {
   const unmet = unmetOf(tables, item);
   if (unmet.length === 0) return undefined;
@@ -42,8 +41,8 @@ function refusalToWaitFor(tables: ReadonlyTables, work_id: string): Refusal | un
 }
 
 /**
- * An id can be waited for although its item is gone. Given anew, it may not wait itself: what it waits
- * for could be waiting for it.
+ * Rejects an item with unmet dependencies if others still wait for a removed item with the same id. The new item's
+ * dependencies could be among those waiters, which would form a cycle.
  */
 function awaitedRefusal(tables: ReadonlyTables, { work_id }: WorkItem): Refusal | undefined {
   const waiter = tables.of(WORK).index('by_dependency').first([work_id]);
@@ -55,13 +54,13 @@ export function circular(detail: string, work_ids: readonly string[]): Refusal {
   return refuse('dependency-cycle', detail, { work_ids });
 }
 
-/** The items waiting for one that is about to be completed. */
+/** Returns the ids of the items that wait for `work_id`. Must be called before that item is completed. */
 export function waitersFor(tables: ReadonlyTables, work_id: string): readonly string[] {
   if (!isAwaited(tables, work_id)) return [];
   return [...tables.of(WORK).select('by_dependency', [work_id])].map((row) => row.work_id);
 }
 
-/** Offers those that wait for nothing any more. One that was over may have been trimmed meanwhile. */
+/** Activates the given items that are ready to run. Skips missing ids, because an ended item may have been trimmed. */
 export function activateRipe(ruling: Ruling, work_ids: readonly string[]): void {
   const work = ruling.tables.of(WORK);
   for (const work_id of work_ids.filter((id) => work.has(id))) {
@@ -70,14 +69,17 @@ export function activateRipe(ruling: Ruling, work_ids: readonly string[]): void 
   }
 }
 
-/** Items that one entry lets run or fail: what it changes stays bounded. */
+/** The maximum number of dependents that one entry unblocks or fails. */
 const SETTLED_MAX = 1000;
 
 interface Unmeetable {
   readonly items: readonly { readonly work_id: string }[];
 }
 
-/** Tells those that wait for work which ended without being completed. Who is left is told by the next entry. */
+/**
+ * Applies `on_dependency_failure` to the dependents of items that ended without completing. Dependents beyond
+ * `SETTLED_MAX` are left to the next entry.
+ */
 export function settleDependents(ruling: Ruling, { items }: Unmeetable): undefined {
   let left = SETTLED_MAX;
   for (const { work_id } of items.filter((item) =>
@@ -119,22 +121,22 @@ function tellOfFailure(ruling: Ruling, row: WorkRow, dependency: string): void {
   tell(ruling, queue, { type: 'work_dependency_failed', work_id, dependency, status });
 }
 
-/** Places of a batch that depend on each other; alone, unless they are in a circle. */
+/** The batch positions of a strongly connected component. Has a single element unless the items form a cycle. */
 export type Component = readonly [number, ...number[]];
 
-/** @returns every place of the batch, grouped by circle, what others depend on first */
+/** Returns all batch positions grouped into components, with dependencies before their dependents. */
 export function inDependencyOrder(items: readonly WorkItem[]): readonly Component[] {
   return new ComponentSearch(items).components();
 }
 
-/** Whether an item of the batch can never become the first of its component. */
+/** Reports whether the component is a cycle, including a single item that depends on itself. */
 export function isCircle(items: readonly WorkItem[], component: Component): boolean {
   const [place, ...others] = component;
   const item = items[place];
   return others.length > 0 || item?.depends_on.includes(item.work_id) === true;
 }
 
-/** Strongly connected components, in reverse topological order (Tarjan 1972). */
+/** Finds strongly connected components, in reverse topological order (Tarjan 1972). */
 class ComponentSearch {
   readonly #edges: readonly (readonly number[])[];
   readonly #components: Component[] = [];
@@ -143,7 +145,7 @@ class ComponentSearch {
 
   constructor(items: readonly WorkItem[]) {
     const places = new Map<string, number>();
-    // Backwards, so that of two items with one id the first is meant.
+    // Iterate backwards, so that a duplicate id resolves to its first item.
     for (const [place, item] of [...items.entries()].reverse()) places.set(item.work_id, place);
     this.#edges = items.map((item) => item.depends_on.flatMap((id) => places.get(id) ?? []));
   }
@@ -153,7 +155,7 @@ class ComponentSearch {
     return this.#components;
   }
 
-  /** @returns the earliest find that can be reached from here: an older one means a circle */
+  /** Visits an item and returns its low-link. A low-link below the item's own discovery number indicates a cycle. */
   #search(place: number): number {
     const found = this.#foundAt.size;
     this.#foundAt.set(place, found);

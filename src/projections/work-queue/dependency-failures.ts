@@ -1,24 +1,24 @@
 /**
- * Dependencies that will not be completed by themselves, and those that were completed and are gone.
+ * Tracks dependencies that cannot complete without a retry, and completed items that have been removed.
  *
  * ```
- *  an item fails, is cancelled or purged ── somebody waits for it ─▶ UNMEETABLE ── duty settle_dependents ─▶ they run,
- *                                                                       │                                    or fail
- *                                                                       └─ retried, or added anew ─▶ forgotten
- *  a completed item is purged or trimmed ─▶ FINISHED: what names it as a dependency later need not wait
+ *  an item fails, is cancelled or purged ── it has dependents ─▶ UNMEETABLE ── duty settle_dependents ─▶ dependents
+ *                                                                    │                                   run or fail
+ *                                                                    └─ retried or added again ─▶ row removed
+ *  a completed item is purged or trimmed ─▶ FINISHED: later items that depend on it do not wait
  * ```
  *
- * A duty tells the dependents, because there may be more of them than one entry should change. Both tables came with
- * rules version 2 and are empty before.
+ * A duty updates the dependents, because there may be more of them than one entry should change. Both tables are empty
+ * before rules version 2.
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { isEnded, WORK, type WorkRow } from './work-table.ts';
 
 const SINCE = 2;
-/** Completed items that are remembered after they are gone; the oldest are forgotten first. */
+/** The maximum number of removed, completed items whose ids are kept. The oldest ids are evicted first. */
 export const FINISHED_MAX = 100_000;
-/** Items whose dependents one entry tells. */
+/** The maximum number of failed dependencies that one entry processes. */
 const UNMEETABLE_MAX = 100;
 
 interface UnmeetableRow {
@@ -31,7 +31,7 @@ interface FinishedRow {
   readonly gone_index: number;
 }
 
-/** At most one row for each item that others wait for. */
+/** Failed dependencies whose dependents are not settled yet. Has at most one row per awaited item. */
 export const UNMEETABLE: TableDefinition<UnmeetableRow> = {
   name: 'unmeetable_work',
   key: (row) => row.work_id,
@@ -48,7 +48,7 @@ export const FINISHED: TableDefinition<FinishedRow> = {
   indexes: { by_age: ['gone_index'] },
 };
 
-/** The ids of items whose dependents have to be told, oldest first. */
+/** Returns the ids of the items whose dependents must be settled, oldest first. */
 export function unmeetable(tables: ReadonlyTables): readonly string[] {
   const ids: string[] = [];
   for (const { work_id } of tables.of(UNMEETABLE).select('by_age', [])) {
@@ -58,13 +58,13 @@ export function unmeetable(tables: ReadonlyTables): readonly string[] {
   return ids;
 }
 
-/** Whether an item is completed, there or gone. */
+/** Reports whether an item was completed, even if its row has since been removed. */
 export function isCompleted(tables: ReadonlyTables, work_id: string): boolean {
   const row = tables.of(WORK).get(work_id);
   return row === undefined ? tables.of(FINISHED).has(work_id) : row.status === 'completed';
 }
 
-/** An item ended without being completed, or is gone. */
+/** Queues the dependents of an item for settlement, after the item ended or was removed without completing. */
 export function noteUnmeetable(
   tables: WritableTables,
   work_id: string,
@@ -74,12 +74,12 @@ export function noteUnmeetable(
   tables.of(UNMEETABLE).put({ work_id, noted_index: index });
 }
 
-/** Whether any item waits for this one. */
+/** Reports whether any item waits for `work_id`. */
 export function isAwaited(tables: ReadonlyTables, work_id: string): boolean {
   return tables.of(WORK).index('by_dependency').first([work_id]) !== undefined;
 }
 
-/** An item was removed from the table of work. */
+/** Updates the dependency tables after an item was removed from the work table. */
 export function noteGone(tables: WritableTables, row: WorkRow, moment: Moment): void {
   if (moment.rules < SINCE) return;
   if (row.status === 'completed') noteFinished(tables, row.work_id, moment);
@@ -94,7 +94,10 @@ function noteFinished(tables: WritableTables, work_id: string, { index }: Moment
   if (oldest !== undefined) finished.remove(oldest.at(-1) as string);
 }
 
-/** An item was added or revived: it can be completed again, and what it waits for may have failed already. */
+/**
+ * Updates the dependency tables after an item was added or retried. Clears the item's earlier outcome, and queues any
+ * of its dependencies that have already failed.
+ */
 export function noteWaiting(tables: WritableTables, row: WorkRow, moment: Moment): void {
   if (moment.rules < SINCE) return;
   tables.of(UNMEETABLE).remove(row.work_id);

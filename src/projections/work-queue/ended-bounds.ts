@@ -1,26 +1,30 @@
 /**
- * How many items are kept that are over: so many, for so long, and while they do not say too much.
+ * Retention of ended items, which is limited by count, age and total size.
  *
- * What goes first ended first. The log still has it, and `?at=` still shows it.
+ * Items are trimmed in the order in which they ended. Trimmed items remain in the log and can be read with `?at=`.
  */
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import { WORK } from './work-table.ts';
 
 export const ENDED_MAX = 100_000;
 export const ENDED_KEPT_MS = 24 * 60 * 60 * 1000;
-/** What callers said in them. A node with a heap of 256 MiB has to hold it, and twice while a snapshot is written. */
+/** The limit on caller-supplied data in ended items. A 256 MiB heap must hold it twice while a snapshot is written. */
 export const ENDED_BYTES_MAX = 32 * 1024 * 1024;
 
-/** Rows one fold gives up: more than it adds, so the table always shrinks to its bound. */
+/**
+ * The maximum number of rows that one fold trims. A fold ends fewer items than this, so the table shrinks to its limit.
+ */
 const TRIMMED_PER_FOLD = 10;
-/** One long result takes the place of many short ones. */
+/**
+ * The maximum number of rows trimmed when the byte limit is exceeded. One large result can displace many small ones.
+ */
 const TRIMMED_FOR_BYTES = 1000;
 
 export function trimmedAtOnce(tables: ReadonlyTables, moment: Moment): number {
   return isTooMuch(tables, moment) ? TRIMMED_FOR_BYTES : TRIMMED_PER_FOLD;
 }
 
-/** The item that ended first, if it is to go. */
+/** Returns the id of the item that ended first, if a retention limit requires its removal. */
 export function endedToGo(tables: ReadonlyTables, moment: Moment): string | undefined {
   const oldest = tables.of(WORK).index('by_end').first([]);
   if (oldest === undefined) return undefined;
@@ -32,7 +36,7 @@ function isCrowded(tables: ReadonlyTables, moment: Moment): boolean {
   return tables.of(WORK).index('by_end').size > ENDED_MAX || isTooMuch(tables, moment);
 }
 
-/** Under rules version 1 only their number was bounded. */
+/** Reports whether ended items exceed `ENDED_BYTES_MAX`. Rules version 1 has no byte limit. */
 function isTooMuch(tables: ReadonlyTables, { rules }: Moment): boolean {
   return rules >= 2 && tables.of(WORK).saidOver > ENDED_BYTES_MAX;
 }

@@ -1,13 +1,13 @@
 /**
- * An item that is over, as text: a hundred thousand of them are kept to be asked about, and hardly any is.
+ * Packs ended items into JSON text to save memory. Up to 100,000 of them are kept, and few are ever read.
  *
  * ```
- * ["selfplay","bench","completed",37,{},0,[],null,…]    the columns in order, without the id: it is the key
- *                                       └─ requires nothing, as most do
+ * ["selfplay","bench","completed",37,{},0,[],null,…]    the columns in order, without the id, which is the key
+ *                                       └─ 0 encodes "no requirements", the common case
  * ```
  *
- * Moments are told from when the item was added. Column by column, as in `copyOf`: a row read back lies in
- * one piece, and the compiler sees that none is missing.
+ * Timestamps are stored relative to `added_at`. As in `copyOf`, the columns are listed explicitly, so that V8 stores
+ * them inline in the unpacked row and the compiler detects a missing column.
  */
 import { NO_REQUIREMENTS, type Requirements } from './work-item.ts';
 import type { WorkRow } from './work-table.ts';
@@ -101,7 +101,7 @@ export function packEnded(row: WorkRow): string {
 }
 
 export function unpackEnded(work_id: string, text: string): WorkRow {
-  // Written by packEnded above, and by nothing else.
+  // The cast is safe because only packEnded produces this text.
   const columns = JSON.parse(text) as Columns;
   return {
     work_id,

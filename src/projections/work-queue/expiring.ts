@@ -1,4 +1,4 @@
-/** What time does to work: claims end, and scheduled items are offered. */
+/** Duties of the work queue, which expire claims, activate scheduled items and end temporary node exclusions. */
 import { isVoid, voidAt } from '../machine/grants.ts';
 import {
   type Due,
@@ -16,7 +16,7 @@ import { type HeldRow, isGranted, ripeAt, timeoutAt, WORK, type WorkRow } from '
 
 type Expired = Extract<Facts, { readonly type: 'work_expired' }>;
 
-/** Announces that a claim is over: offered again while attempts are left. */
+/** Ends an expired claim. The item becomes pending again if it has attempts left and no cancellation was requested. */
 export function expire(ruling: Ruling, row: HeldRow): void {
   end(ruling, row, isOutOfTime(row, ruling) ? 'timeout' : 'lease-expired');
 }
@@ -26,13 +26,13 @@ function end(ruling: Ruling, row: HeldRow, reason: Expired['reason']): void {
   tell(ruling, queue, { type: 'work_expired', work_id, token, reason, status: afterwards(row) });
 }
 
-/** The holder is gone: its claims end at once. What is beyond the bound ends with its lease. */
+/** Ends the claims of a machine that is gone. Claims beyond the first `DUTIES_MAX` end when their leases expire. */
 export function endClaimsOf(ruling: Ruling, node_id: string): void {
   const held = firstRows(ruling.tables, 'by_holder', [node_id]).filter(isGranted);
   for (const row of held) end(ruling, row, 'node-gone');
 }
 
-/** The processes that held these items are gone. By now an item may be over, or held anew. */
+/** Ends the claims of processes that are gone. Skips items that have since ended or been claimed again. */
 export function endClaims(ruling: Ruling, { items }: Expiries): undefined {
   for (const { work_id, token } of items) {
     const row = ruling.tables.of(WORK).get(work_id);
@@ -50,7 +50,7 @@ function afterwards({ directive, attempts, max_attempts }: HeldRow): Expired['st
   return attempts < max_attempts ? 'pending' : 'timeout';
 }
 
-/** Rechecks each: by now the claim may have been extended, or be another one. */
+/** Expires the given claims. Rechecks each claim, because it may have been extended or replaced since the proposal. */
 export function expireWork(ruling: Ruling, { items }: Expiries): undefined {
   for (const { work_id, token } of items) {
     const row = ruling.tables.of(WORK).get(work_id);
@@ -81,7 +81,10 @@ export function activateWork(
   return undefined;
 }
 
-/** Rechecks it: the item may have failed elsewhere since. */
+/**
+ * Ends the item's temporary exclusions. Rechecks the deadline, because the item may have failed on another machine
+ * since.
+ */
 function readmit(ruling: Ruling, work_id: string): void {
   const row = ruling.tables.of(PASSED_BY).get(work_id);
   if (row !== undefined && row.until <= ruling.at)
@@ -97,7 +100,10 @@ export function due(tables: ReadonlyTables, moment: Moment): Due {
   };
 }
 
-/** After a change of leader deadlines in order are not ends in order: what is looked at is bounded. */
+/**
+ * Returns the duty that expires void claims. After a leader change, the grace period can make claims expire out of
+ * deadline order, so the first `DUTIES_MAX` claims are all checked.
+ */
 function expiries(tables: ReadonlyTables, moment: Moment): Due {
   const soonest = firstRows(tables, 'by_deadline').filter(isGranted);
   const over = soonest.filter((row) => isVoid(row, moment));
@@ -120,13 +126,13 @@ function activations(tables: ReadonlyTables, moment: Moment): Due {
   });
 }
 
-/** Items whose dependents have to be told, oldest first. */
+/** Returns the duty that settles the dependents of failed items, oldest first. */
 function settlements(tables: ReadonlyTables, { at }: Moment): Due {
   const items = unmeetable(tables).map((work_id) => ({ work_id }));
   return duty('settle_dependents', items, { now: at, times: [] });
 }
 
-/** Failed items that the nodes they passed by may have again. */
+/** Returns the duty that ends the temporary node exclusions that have expired. */
 function readmitting(tables: ReadonlyTables, { at }: Moment): Due {
   const { ids, next } = readmissions(tables, { at }, DUTIES_MAX);
   const times = next === undefined ? [] : [next];
@@ -150,7 +156,10 @@ function firstRows(
   return rows;
 }
 
-/** Due now, with what is left over due again at once; or at the first of the coming times. */
+/**
+ * Returns a duty for `items` and schedules an immediate recheck. If there are no items, schedules the earliest of
+ * `times`.
+ */
 function duty(
   type: string,
   items: readonly unknown[],

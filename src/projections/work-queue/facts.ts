@@ -1,4 +1,4 @@
-/** What can become true of work, and how each of it changes the tables. */
+/** The facts of the work queue, and the folds that apply them to the tables. */
 import type { FoldsOf, Moment, Ruling, WritableTables } from '../machine/projection.ts';
 import { joinOrder, leaveOrder, serve } from './claim-order.ts';
 import { forgetProcess, noteProcess } from './claim-processes.ts';
@@ -26,7 +26,7 @@ import { shapeIn } from './shape.ts';
 import type { Json } from './work-item.ts';
 import { isEnd, UNHELD, WORK, type WorkRow, workRow } from './work-table.ts';
 
-/** What a lost or failed attempt leads to. */
+/** The statuses of an item that waits to be claimed. */
 type Waiting = 'pending' | 'scheduled';
 
 export type Facts =
@@ -34,7 +34,7 @@ export type Facts =
       readonly type: 'work_added';
       readonly work_id: string;
       readonly queue: string;
-      /** Its place in its batch; the item itself is in the command. */
+      /** The item's position in its batch. The fold reads the item from the command. */
       readonly position: number;
       readonly waiting_on: readonly string[];
       readonly status: Waiting;
@@ -47,7 +47,7 @@ export type Facts =
       readonly token: number;
       readonly lease_ms: number;
       readonly deadline_at: number;
-      /** Its place among the items of this claim. */
+      /** The item's position among the items of this claim. */
       readonly place: number;
     }
   | { readonly type: 'work_started'; readonly work_id: string; readonly token: number }
@@ -64,7 +64,7 @@ export type Facts =
       readonly token: number;
       readonly result: Json;
     }
-  /** The nodes that it passed by may have it again. */
+  /** Ends the temporary exclusion of these nodes. */
   | {
       readonly type: 'work_readmitted';
       readonly work_id: string;
@@ -76,7 +76,7 @@ export type Facts =
       readonly token: number;
       readonly error: string;
       readonly status: Waiting | 'failed' | 'dead';
-      /** When it is offered again. */
+      /** The earliest time of the next attempt, or null if the item is not retried. */
       readonly not_before: number | null;
     } & Partial<PassingBy>)
   | { readonly type: 'work_released'; readonly work_id: string; readonly token: number }
@@ -96,13 +96,13 @@ export type Facts =
       readonly status: Waiting;
     }
   | {
-      /** What it depends on ended without being completed, and it runs all the same or fails. */
+      /** A dependency ended without completing, so the item stops waiting for it or fails. */
       readonly type: 'work_dependency_failed';
       readonly work_id: string;
       readonly dependency: string;
       readonly status: Waiting | 'failed';
     }
-  /** Everybody who waits for the item was told that it will not be completed. */
+  /** All dependents of an item that did not complete have been settled. */
   | { readonly type: 'work_dependents_settled'; readonly work_id: string }
   | {
       readonly type: 'work_purged';
@@ -118,7 +118,7 @@ export type Facts =
       readonly level: QueueLevel;
     };
 
-/** Emits a fact about a queue or its items, and the level of the queue when that changes with it. */
+/** Emits a fact about a queue or its items, followed by `queue_level_changed` if the queue's level changes. */
 export function tell(ruling: Ruling, queue: string, fact: Facts): void {
   ruling.emit<Facts>(fact);
   const row = queueRow(ruling.tables, queue);
@@ -126,7 +126,7 @@ export function tell(ruling: Ruling, queue: string, fact: Facts): void {
   if (level !== row.level) ruling.emit<Facts>({ type: 'queue_level_changed', queue, level });
 }
 
-/** Writes a row, and notes whether it is among the items to be claimed. */
+/** Writes a row and updates the claim order. */
 function put(tables: WritableTables, row: WorkRow, moment: Moment): void {
   const before = tables.of(WORK).get(row.work_id);
   tables.of(WORK).put(row);
@@ -141,7 +141,10 @@ function remove(tables: WritableTables, row: WorkRow, moment: Moment): void {
   noteGone(tables, row, moment);
 }
 
-/** The next row of an item. Frequent facts set its columns one by one: `Object.assign` looks each one up by its name. */
+/**
+ * Returns a mutable copy of an item's row with a new `changed_index`. Frequent folds assign its columns directly,
+ * because `Object.assign` looks up each column by name.
+ */
 function draftOf(tables: WritableTables, work_id: string, moment: Moment): Draft {
   const row = copyOf(workRow(tables, work_id));
   row.changed_index = moment.token;
@@ -159,8 +162,8 @@ function change(
 }
 
 /**
- * The end of a claim: over, or waiting again with nobody holding it. An item that is over keeps the
- * columns of its last holder.
+ * Moves an item to a waiting or terminal status, which ends any claim on it. A waiting item loses its holder columns.
+ * An ended item keeps the columns of its last holder.
  */
 function settle(
   tables: WritableTables,
@@ -176,7 +179,7 @@ function settle(
   );
   row.directive = 'none';
   row.ended_at = at.moment.at;
-  // An ended item needs no shape; a retry works it out again.
+  // An ended item needs no shape. A retry recomputes it.
   row.shape = '';
   put(tables, row, at.moment);
   count(tables, row.queue, status);
@@ -193,17 +196,17 @@ function trim(tables: WritableTables, moment: Moment): void {
   }
 }
 
-/** What waited for a completed item waits for one less. */
+/** Removes a completed item from the `waiting_on` list of its dependents. */
 function meetDependency(tables: WritableTables, work_id: string): void {
   if (!isAwaited(tables, work_id)) return;
   const work = tables.of(WORK);
-  // All of them first: an index must not change while it is walked.
+  // Copy the rows first, because an index must not change during iteration.
   const waiters = [...work.select('by_dependency', [work_id])];
   for (const row of waiters)
     work.put({ ...row, waiting_on: row.waiting_on.filter((other) => other !== work_id) });
 }
 
-/** An unmet dependency counts those who ever named it: the bound on what its completion touches. */
+/** Increments the dependent count of an unmet dependency. The count bounds the rows that its completion updates. */
 function countDependent(tables: WritableTables, work_id: string): void {
   const row = tables.of(WORK).get(work_id);
   if (row !== undefined) tables.of(WORK).put({ ...row, dependents: row.dependents + 1 });

@@ -1,52 +1,53 @@
 /**
- * Entries in order, of which a claim finds the first that it may have. The entries are the items of a group, or the groups
+ * An ordered tree in which a claim finds its first eligible entry. The entries are the items of a group, or the groups
  * of a priority.
  *
  * ```
  *            ┌── least demand of all ──┐
- *        ┌───┴───┐                 ┌───┴───┐          a claim goes down where the least demand
- *     32 entries 32 entries     32 entries  …         is no more than the claimer has
+ *        ┌───┴───┐                 ┌───┴───┐          a search enters a subtree only if the
+ *     32 entries 32 entries     32 entries  …         claimer meets its least demand
  * ```
  *
- * A claimer that has too little of one thing for all entries looks at one node of the tree, however many wait. The worst case
- * is a mixture, each part of which asks for another thing that the claimer lacks: then it looks at each entry once, which
- * takes about 0.1 µs. Entries that leave do not make the least demand larger at once; a node that was searched in vain works
- * it out anew.
+ * If the claimer lacks the same resource for all entries, the search examines only the root. In the worst case, entries
+ * in every subtree fail on different resources. The search then examines each entry once, at about 0.1 µs per entry.
+ *
+ * Removing an entry does not raise the least demand immediately. A tree node recomputes it after an unsuccessful
+ * search.
  */
 import { assert } from '../../base/assert.ts';
 import { include, type LeastDemand, noDemand } from './least-demand.ts';
 
-/** Entries or nodes in one node. */
+/** The maximum number of entries in a leaf, or of children in a branch. */
 const NODE_MAX = 32;
 
-/** How a tree reads its entries. */
+/** Accessors for the sort key and the demand of an entry. */
 export interface Ordering<Entry> {
-  /** No two entries of a tree have the same number. */
+  /** Returns the sort key, which must be unique within a tree. */
   readonly orderOf: (entry: Entry) => number;
   readonly demandOf: (entry: Entry) => LeastDemand;
 }
 
 export interface Search<Entry> {
-  /** Whether one of the entries may be what is looked for, given the least demand of all of them. */
+  /** Reports whether a subtree with this least demand may contain a match. */
   mayFind(least: LeastDemand): boolean;
   isFound(entry: Entry): boolean;
 }
 
-/** A part of the tree. Everything in it comes behind everything in the parts before it. */
+/** A leaf or branch of the tree. All its entries sort after those of the preceding subtrees. */
 interface Part<Entry> {
-  /** Nothing in it comes before this. */
+  /** The lower bound of the subtree's sort keys, as used by its parent to route a key. */
   readonly from: number;
   readonly least: LeastDemand;
   readonly size: number;
-  /** @returns what does not fit into it any more: the part that follows it */
+  /** Inserts an entry. Returns the new right sibling if the subtree had to be split. */
   put(entry: Entry, order: number, asked: LeastDemand): Part<Entry> | undefined;
   take(order: number): void;
   lower(order: number, asked: LeastDemand): void;
-  /** The first entry that is found at `from` or behind. */
+  /** Returns the first matching entry whose sort key is at least `from`. */
   first(search: Search<Entry>, from: number): Entry | undefined;
 }
 
-/** The place of the last part or entry that begins at `order` or before; -1: none does. */
+/** Returns the last position whose key is at most `order`, or -1 if there is none. Uses binary search. */
 function lastUpTo(length: number, order: number, beginsAt: (place: number) => number): number {
   let [low, high] = [0, length];
   while (low < high) {
@@ -57,7 +58,10 @@ function lastUpTo(length: number, order: number, beginsAt: (place: number) => nu
   return low - 1;
 }
 
-/** Where a full part is cut: what came last of all begins a part of its own and leaves a full one behind. */
+/**
+ * Returns the split position of an overfull tree node. An append splits off only the new element, leaving the node
+ * full.
+ */
 function cutAt(length: number, place: number): number {
   return place === length - 1 ? place : length >>> 1;
 }
@@ -73,7 +77,7 @@ class Leaf<Entry> implements Part<Entry> {
   readonly #ordering: Ordering<Entry>;
   readonly #entries: Entry[];
   least: LeastDemand;
-  /** Whether an entry left since the least demand was worked out. */
+  /** True if an entry was removed since `least` was computed. */
   #isLoose = false;
 
   constructor(ordering: Ordering<Entry>, from: number, entries: Entry[]) {
@@ -133,7 +137,7 @@ class Leaf<Entry> implements Part<Entry> {
     const from = this.#orderAt(place);
     const entries = this.#entries.splice(place);
     this.#isLoose = true;
-    // At once, or the first claim that finds nothing would do it for every leaf.
+    // Recompute the least demand now. Otherwise the first unsuccessful claim would recompute it for every leaf.
     this.#tighten();
     return new Leaf(this.#ordering, from, entries);
   }
@@ -194,7 +198,7 @@ class Branch<Entry> implements Part<Entry> {
     return this.parts[place] as Part<Entry>;
   }
 
-  /** What comes before all parts belongs to the first. */
+  /** Returns the position of the child for `order`. A key below all children belongs to the first child. */
   #placeOf(order: number): number {
     return Math.max(
       0,
@@ -232,13 +236,13 @@ export class FirstFit<Entry> {
       this.#root = this.#root.parts[0] as Part<Entry>;
   }
 
-  /** Notes that the demand of an entry in the tree has become smaller. */
+  /** Updates the tree after the demand of one of its entries has decreased. */
   lower(entry: Entry): void {
     const { orderOf, demandOf } = this.#ordering;
     this.#root.lower(orderOf(entry), demandOf(entry));
   }
 
-  /** The first entry that is found at `from` or behind. */
+  /** Returns the first matching entry whose sort key is at least `from`. */
   first(search: Search<Entry>, from = 0): Entry | undefined {
     return firstIn(this.#root, search, from);
   }

@@ -1,12 +1,13 @@
 /**
- * What a holder says of its item: started, still on it, done, failed, given back.
+ * Commands of an item's holder: start, extend, complete, fail and release.
  *
- * Only the holder's current token counts. An item that is over answers that first, so that a worker that
- * comes late learns how it ended. A claim past its deadline is void, announced or not. Without a token a
- * holder is believed only while the item was claimed once in its life: then there is only one it can be.
+ * Only the token of the current claim is accepted. If the item has ended, the refusal reports its final status before
+ * the token is checked, so that a late worker gets the outcome. A claim past its deadline is void even before
+ * `expire_work` is applied. A command without a token is accepted only if the item was claimed exactly once, because
+ * the holder is then unambiguous.
  *
- * A holder of an item to be cancelled is told so when it extends; the item is cancelled when it fails,
- * releases or lets go of it. If it completes, the work was done before the word arrived.
+ * The response to an extension notifies the holder of a requested cancellation. The item is cancelled when the holder
+ * fails or releases it, or when the claim expires. A completion is still accepted, because the work is already done.
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import { secondsUntil } from '../machine/grants.ts';
@@ -31,7 +32,7 @@ import {
   type WorkRow,
 } from './work-table.ts';
 
-/** What a caller says it holds. */
+/** Identifies the claim that a caller presents. */
 interface Grip {
   readonly work_id: string;
   readonly token: number | null;
@@ -39,7 +40,7 @@ interface Grip {
 
 type Held = { readonly kind: 'held'; readonly row: HeldRow };
 
-/** The item as the caller holds it, or why it does not. */
+/** Returns the item's row if the caller holds the item, otherwise a refusal. */
 function heldBy(ruling: Ruling, grip: Grip): Held | Refusal {
   const row = ruling.tables.of(WORK).get(grip.work_id);
   if (row === undefined)
@@ -85,7 +86,7 @@ export function startWork(ruling: Ruling, grip: Grip): Decision {
 
 interface Extension {
   readonly items: readonly (Grip & {
-    /** Null: as long as before. */
+    /** The new lease length, or null to keep the current length. */
     readonly lease_seconds: number | null;
   })[];
 }
@@ -106,12 +107,14 @@ function extend(ruling: Ruling, item: Extension['items'][number]): unknown {
   return ruling.rules < 2 ? extended : { ...extended, timeout_in: timeoutIn(held.row, ruling) };
 }
 
-/** The holder of work on a drained node finishes it and takes no more. */
+/**
+ * Returns the directive for the holder. A holder on a drained machine gets `drain`: finish the item and claim no more.
+ */
 function directiveFor({ tables }: Ruling, { directive, claimed_by }: HeldRow): string {
   return directive === 'none' && isDrained(tables, claimed_by) ? 'drain' : directive;
 }
 
-/** Whole seconds until the item is lost however often its lease is extended; null: never. */
+/** Returns the whole seconds until the attempt times out regardless of extensions, or null if it has no timeout. */
 function timeoutIn(row: HeldRow, { at }: Moment): number | null {
   const end = timeoutAt(row);
   return end === undefined ? null : secondsUntil(end, at);
@@ -130,7 +133,7 @@ export function completeWork(ruling: Ruling, grip: Grip & { readonly result: Jso
 interface Failure {
   readonly error: string;
   readonly retryable: boolean;
-  /** Null: the backoff of the attempt. */
+  /** The delay before the next attempt, or null to use exponential backoff. */
   readonly delay_seconds: number | null;
 }
 
@@ -140,7 +143,7 @@ export function failWork(ruling: Ruling, { work_id, token, ...failure }: Grip & 
   if (held.row.directive === 'cancel') return cancelHeld(ruling, held.row);
   const { error } = failure;
   const leads = leadsTo(held.row, failure, ruling);
-  // Under rules version 1 the next claim could give it to the same node.
+  // Rules version 1 does not exclude the node on which the attempt failed.
   const passed = ruling.rules < 2 ? {} : passingBy(ruling.tables, held.row, leads.not_before);
   const { token: current } = held.row;
   const fact = {
@@ -157,12 +160,15 @@ export function failWork(ruling: Ruling, { work_id, token, ...failure }: Grip & 
 
 type Failed = Extract<Facts, { readonly type: 'work_failed' }>;
 
-/** As its holder says, or longer from attempt to attempt. */
+/** Returns the retry delay that the holder requested, or the exponential backoff for this attempt. */
 function delayMs({ work_id, attempts }: HeldRow, delay_seconds: number | null): number {
   return delay_seconds === null ? backoffMs(work_id, attempts) : delay_seconds * 1000;
 }
 
-/** What a failure leads to: never again, no more, or not now. */
+/**
+ * Returns the status after a failure: `failed` if not retryable, `dead` if no attempts are left, otherwise a waiting
+ * status.
+ */
 function leadsTo(
   row: HeldRow,
   { retryable, delay_seconds }: Failure,
@@ -183,7 +189,7 @@ export function releaseWork(ruling: Ruling, grip: Grip): Decision {
   return undefined;
 }
 
-/** The word of a holder that was asked to cancel. */
+/** Cancels an item whose holder failed or released it after a cancellation was requested. */
 function cancelHeld(ruling: Ruling, { work_id, queue, error }: HeldRow): Decision {
   tell(ruling, queue, { type: 'work_cancelled', work_id, reason: error ?? '' });
   return undefined;

@@ -1,9 +1,9 @@
 /**
- * Names that are made of two parts, such as `default pending`, as keys of maps. A string that was just put together has to be
- * copied and hashed before a map finds it; one that is kept has not. A claim needs ten of them.
+ * Interns two-part map keys such as `default pending`. A newly concatenated string must be flattened and hashed before
+ * a map lookup, but an interned string is already flat and hashed. A claim needs ten such keys.
  */
 
-/** A name follows from its parts alone, so all can be forgotten at any time. */
+/** The cache is cleared at this size. Clearing is always safe, because a key depends only on its parts. */
 const NAMES_MAX = 4096;
 
 type Part = string | number;
@@ -11,7 +11,7 @@ type Part = string | number;
 const kept = new Map<string, Map<Part, string>>();
 let count = 0;
 
-/** Both, with a space between them. */
+/** Returns both parts joined by a space. */
 export function joined(first: string, second: Part): string {
   return kept.get(first)?.get(second) ?? keep(first, second);
 }

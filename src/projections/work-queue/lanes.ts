@@ -1,14 +1,14 @@
 /**
- * Claim order under rules version 1; later versions have that of `claim-order.ts`, and no lanes.
+ * The claim order of rules version 1. Later versions use `claim-order.ts` and have no lanes.
  *
- * Pending items of one queue, shape, priority and group form a lane, in order of arrival. A lane's row
- * shows its head and when its group was served last, so the first lane of a shape holds the shape's best
- * item, and the best item of all is the best of the shapes' first lanes.
+ * A lane holds the pending items of one queue, shape, priority and group, in order of arrival. A lane's row stores its
+ * head and its group's last turn. The first lane of a shape therefore holds the best item of that shape, and the best
+ * item overall is found by comparing the first lanes of all shapes.
  *
  * ```
- *  order of lanes, and of items:    priority, high to low
- *                                   the group's last turn at this priority, longest ago first
- *                                   entry index · place in the batch · id
+ *  order of lanes and items:        priority, high to low
+ *                                   the group's last turn at this priority, oldest first
+ *                                   entry index, position in the batch, id
  *
  *  queue, target ─┬ shape A ─┬ 90 ─┬ group x, turn 0    head w7        a claim compares w7 and w2:
  *                 │          │     └ group y, turn 410  head w3        two lookups, however many
@@ -16,10 +16,9 @@
  *                 └ shape B ── 90 ── group y, turn 410  head w2
  * ```
  *
- * Turns are taken per queue, group and priority; items without a group are together a group of their
- * queue. To find one item costs O(distinct shapes · log n), to serve it as many rows as there are shapes
- * in which its group waits at this priority. Shapes are not capped: a fleet that excludes or targets
- * nodes item by item makes as many as it uses.
+ * Turns are tracked per queue, group and priority. Items without a group key form one group in their queue. Finding an
+ * item costs O(distinct shapes · log n). Granting it updates one row for each shape in which its group waits at this
+ * priority. The number of shapes is not capped, and it grows if items exclude or target different nodes.
  */
 import {
   AFTER_NUMBER,
@@ -36,15 +35,15 @@ import { WORK, type WorkRow, workRow } from './work-table.ts';
 
 interface LaneRow extends Omit<Turn, 'waits_since'> {
   readonly shape: string;
-  /** '' where any node may have the items. */
+  /** The target node, or '' if any node may claim the items. */
   readonly target: string;
-  /** The head. */
+  /** The first item of the lane. */
   readonly work_id: string;
   readonly added_index: number;
   readonly position: number;
 }
 
-/** Lanes that have an item. */
+/** The lanes that are not empty. */
 export const LANES: TableDefinition<LaneRow> = {
   name: 'work_lanes',
   key: (row) => laneKey(row, row),
@@ -65,19 +64,19 @@ export const LANES: TableDefinition<LaneRow> = {
   },
 };
 
-/** What claim order compares, smallest first. */
+/** Returns a lane's sort key in claim order. Smaller keys come first. */
 function rankOf(lane: LaneRow): IndexKey {
   return [-lane.priority, lane.served, lane.added_index, lane.position, lane.work_id];
 }
 
-/** Where the items of a shape wait. */
+/** The index prefix of the lanes of one shape. */
 interface ShapeAt {
   readonly queue: string;
   readonly target: string;
   readonly shape: string;
 }
 
-/** The distinct shapes that wait in a queue for any node, then those for this one. */
+/** Yields the distinct pending shapes of a queue: first the untargeted shapes, then those that target `node_id`. */
 function* shapesFor(tables: ReadonlyTables, queue: string, node_id: string): Generator<ShapeAt> {
   const order = tables.of(LANES).index('order');
   for (const target of ['', node_id]) yield* shapesUnder(order, queue, target);
@@ -97,7 +96,7 @@ function* shapesUnder(
   }
 }
 
-/** The lane whose head comes first among these shapes; undefined when none of them has one. */
+/** Returns the lane of these shapes whose head is first in claim order, or undefined if they have no lanes. */
 function bestLane(tables: ReadonlyTables, shapes: readonly ShapeAt[]): LaneRow | undefined {
   const heads = shapes.flatMap((shape) => firstLane(tables, shape) ?? []);
   return heads.reduce<LaneRow | undefined>(earlier, undefined);
@@ -117,7 +116,7 @@ function earlier(one: LaneRow | undefined, other: LaneRow): LaneRow {
 type LaneOf = Grouped & Pick<WorkRow, 'shape'>;
 type TurnOf = Pick<Turn, 'queue' | 'priority' | 'group_key'>;
 
-/** Notes an item that became pending: at the head of its lane, or behind it. */
+/** Adds an item that became pending to its lane. Updates the lane's row only if the item is the new head. */
 export function joinLane(tables: WritableTables, row: WorkRow): void {
   const turn = turnOf(row);
   const lane = tables.of(LANES).get(laneKey(turn, row));
@@ -125,7 +124,7 @@ export function joinLane(tables: WritableTables, row: WorkRow): void {
     tables.of(LANES).put(laneOf(tables, turn, row));
 }
 
-/** Notes an item that is no longer pending: if it was the head of its lane, the next one is. */
+/** Removes an item that is no longer pending from its lane. If the item was the head, the next item replaces it. */
 export function leaveLane(
   tables: WritableTables,
   row: LaneOf & { readonly work_id: string },
@@ -142,7 +141,7 @@ function laneKey(group: Grouped, { shape }: Pick<LaneRow, 'shape'>): string {
   return `${groupOf(group)} ${shape}`;
 }
 
-/** The order within a lane. */
+/** Returns an item's sort key within its lane. */
 function arrivalOf({ added_index, position, work_id }: Arrival): IndexKey {
   return [added_index, position, work_id];
 }
@@ -171,21 +170,23 @@ function headOf(tables: ReadonlyTables, lane: IndexKey): WorkRow | undefined {
   return tuple === undefined ? undefined : work.at(tuple);
 }
 
-/** Notes that a group had its turn. A lane goes on showing a forgotten turn until its head changes. */
+/**
+ * Records a group's turn in all its lanes. If the turn is later evicted, a lane keeps the value until its head changes.
+ */
 export function serveLanes(tables: WritableTables, row: LaneOf, at: Place): void {
   const served = servedAt(at);
   restAfter(tables, row, served);
   const { queue, priority, group_key } = turnOf(row);
   const lanes = tables.of(LANES);
-  // All of them first: an index must not change while it is walked.
+  // Copy the rows first, because an index must not change during iteration.
   const ofGroup = [...lanes.select('by_group', [queue, priority, group_key])];
   for (const lane of ofGroup) lanes.put({ ...lane, served });
 }
 
-/** What comes of the lanes when rules version 2 takes effect: groups that wait for their turn. */
+/** Converts lanes into waiting groups. This migration runs when rules version 2 takes effect. */
 export function turnLanesIntoGroups(tables: WritableTables): void {
   const lanes = [...tables.of(LANES).rows()];
-  // In order of arrival, so that a group waits since the first of its heads came.
+  // Sort by arrival, so that a group's `waits_since` is the arrival of its earliest lane head.
   lanes.sort((one, other) => compareKeys(arrivalOf(one), arrivalOf(other)));
   for (const lane of lanes) {
     beginWaiting(tables, lane);
@@ -193,12 +194,12 @@ export function turnLanesIntoGroups(tables: WritableTables): void {
   }
 }
 
-/** A shape the claimer is allowed to have. */
+/** A shape that the claimer is eligible for, ignoring free resources. */
 interface Offer extends ShapeAt {
   readonly demand: Demand;
 }
 
-/** The items to give, one after another: each is chosen after the one before was granted. */
+/** Yields the items to grant. The caller must grant each item before it reads the next. */
 export function* itemsByLane(
   tables: ReadonlyTables,
   claimer: Claimer,
@@ -214,7 +215,7 @@ export function* itemsByLane(
   }
 }
 
-/** Each distinct shape that waits, if it is for this claimer, by its string. */
+/** Returns the pending shapes that the claimer is eligible for, keyed by shape string. */
 function offersTo(
   tables: ReadonlyTables,
   claimer: Claimer,

@@ -1,24 +1,25 @@
 /**
- * What the least demanding of several items asks for. A claimer that has less can have none of them, so a claim passes over
- * thousands of items at one look.
+ * The least demand is a lower bound on the requirements of a set of items. A claimer that does not meet it is eligible
+ * for none of the items, so a claim can skip thousands of items with one comparison.
  *
  * ```
  *  items           4 CPUs, 1 GB, training     1 CPU, 8 GB, selfplay
- *  least demand    1 CPU,  1 GB, training or selfplay                  2 CPUs and 2 GB are free: look at each of them
- *                                                                      half a CPU is free: none of them
+ *  least demand    1 CPU,  1 GB, training or selfplay                  2 CPUs and 2 GB free: examine each item
+ *                                                                      half a CPU free: skip all items
  * ```
  *
- * Names are bits of one number, and several names share a bit. So a claimer may look in vain, but it never misses an item.
+ * Names are hashed to the bits of a mask, and several names can share a bit. This allows false positives but no false
+ * negatives.
  */
 import { gpusWanted } from '../placement/gpu-power.ts';
 import type { Claimer } from './shape.ts';
 import { gpuMilliOf } from './shape.ts';
 import type { WorkRow } from './work-table.ts';
 
-/** Above every amount that an item can ask for. */
+/** Greater than any amount that an item can require. */
 const MOST = 2 ** 31 - 1;
 const ALL_BITS = -1;
-/** The bit of items that take any GPU model. */
+/** The bit for items that accept any GPU model. */
 const ANY_MODEL = 1;
 
 export interface LeastDemand {
@@ -26,18 +27,23 @@ export interface LeastDemand {
   memory_mib: number;
   gpu_milli: number;
   gpu_power_milli: number;
-  /** The types of all items, and again by other bits: a fleet may have thousands of types. */
+  /**
+   * A mask of the work types of all items. `other_type_bits` is a second hash, since there may be thousands of types.
+   */
   work_types: number;
   other_type_bits: number;
-  /** The models that any of them names. */
+  /** A mask of the GPU models that at least one item accepts. */
   gpu_models: number;
-  /** Capabilities that each of them needs. */
+  /** A mask of the capabilities that every item requires. */
   capabilities: number;
-  /** Nodes that each of them excludes; null: all nodes. By name, since a shared bit would hide items from another node. */
+  /**
+   * The nodes that every item excludes, or null for all nodes. Stored by name, because a hash collision would hide
+   * items from another node.
+   */
   excluded_nodes: readonly string[] | null;
 }
 
-/** Of no items at all: nobody can have any of them. */
+/** Returns the least demand of an empty set, which no claimer meets. */
 export function noDemand(): LeastDemand {
   return {
     cpu_milli: MOST,
@@ -69,7 +75,7 @@ export function demandOfItem({ requires, work_type, excluded_nodes }: WorkRow): 
   };
 }
 
-/** `least` comes to stand for what `other` stands for, too. */
+/** Lowers `least` in place, so that it also covers the items of `other`. */
 export function include(least: LeastDemand, other: LeastDemand): void {
   least.cpu_milli = Math.min(least.cpu_milli, other.cpu_milli);
   least.memory_mib = Math.min(least.memory_mib, other.memory_mib);
@@ -96,7 +102,7 @@ export function excludes({ excluded_nodes }: LeastDemand, node_id: string): bool
   return excluded_nodes === null || excluded_nodes.includes(node_id);
 }
 
-/** The names of a claimer as bits. */
+/** A claimer's work types, GPU names and capabilities, as bit masks. */
 export interface ClaimerBits {
   readonly work_types: number;
   readonly other_type_bits: number;
@@ -113,7 +119,7 @@ export function bitsOfClaimer({ work_types, gpu_names, capabilities }: Claimer):
   };
 }
 
-/** Whether the claimer may be one whom items of this demand are for. */
+/** Reports whether the claimer's masks are compatible with `least`. False positives are possible. */
 export function isFor(least: LeastDemand, claimer: ClaimerBits): boolean {
   if ((least.work_types & claimer.work_types) === 0) return false;
   if ((least.other_type_bits & claimer.other_type_bits) === 0) return false;

@@ -1,4 +1,4 @@
-/** The row of an item that was just added. */
+/** Builds the row of a newly added item. */
 import { assert } from '../../base/assert.ts';
 import type { Moment } from '../machine/projection.ts';
 import { sharedJson, sharedNames } from './row-layout.ts';
@@ -6,10 +6,10 @@ import { shapeIn } from './shape.ts';
 import { sharedRequirements, type WorkItem } from './work-item.ts';
 import type { WorkRow } from './work-table.ts';
 
-/** An item as it is logged: one that was checked under rules version 1 says nothing of failures. */
+/** An item as stored in the log. Items validated under rules version 1 lack `on_dependency_failure`. */
 type AddedItem = Omit<WorkItem, 'on_dependency_failure'> & Partial<WorkItem>;
 
-/** The data of the two commands that add work, as their schemas parsed it. */
+/** The parsed data of `add_work` or `add_work_batch`. */
 type AddedData = AddedItem | { readonly items: readonly AddedItem[] };
 
 function itemAt(data: AddedData, position: number): AddedItem {
@@ -19,14 +19,17 @@ function itemAt(data: AddedData, position: number): AddedItem {
   return item;
 }
 
-/** What the fact says besides the command. */
+/** The fields that come from the `work_added` fact instead of the command. */
 interface Added {
   readonly position: number;
   readonly waiting_on: readonly string[];
   readonly status: 'pending' | 'scheduled';
 }
 
-/** Column by column, in the order of `copyOf` and without a spread: then all rows share one layout in V8. */
+/**
+ * Builds the row. Lists the columns in the order of `copyOf` and without a spread, so that all rows share one V8
+ * layout.
+ */
 export function newRow({ position, waiting_on, status }: Added, moment: Moment): WorkRow {
   const item = itemAt(moment.data as AddedData, position);
   return {

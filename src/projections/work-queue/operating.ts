@@ -1,4 +1,4 @@
-/** What operators and owners do to work: cancel, revive, purge; pause, resume and bound queues. */
+/** Commands for operators and owners: cancel, retry and purge items, and pause, resume and limit queues. */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, ReadonlyTables, Ruling } from '../machine/projection.ts';
 import { refusalOfUniqueKey } from './adding.ts';
@@ -17,7 +17,7 @@ import {
   type WorkRow,
 } from './work-table.ts';
 
-/** The named item, handed to a rule; refused where there is none. */
+/** Runs `rule` on an item's row, or returns `not-found` if the item does not exist. */
 function named(ruling: Ruling, work_id: string, rule: (row: WorkRow) => Decision): Decision {
   const row = ruling.tables.of(WORK).get(work_id);
   return row === undefined
@@ -30,7 +30,9 @@ interface Cancellation {
   readonly reason: string;
 }
 
-/** Work that is held is cancelled at its holder's next word, or when the claim ends. */
+/**
+ * Cancels an item. A held item is only marked, and is cancelled when its holder fails or releases it or the claim ends.
+ */
 export function cancelWork(ruling: Ruling, { work_id, reason }: Cancellation): Decision {
   return named(ruling, work_id, (row) => {
     if (isEnded(row)) return illegal(row);
@@ -41,7 +43,7 @@ export function cancelWork(ruling: Ruling, { work_id, reason }: Cancellation): D
   });
 }
 
-/** Asked again, nothing changes: the first reason stands. */
+/** Requests the cancellation of a held item. A repeated request has no effect and keeps the first reason. */
 function askToCancel(
   ruling: Ruling,
   { work_id, queue, directive }: HeldRow,
@@ -56,7 +58,7 @@ const REVIVABLE: ReadonlySet<Status> = new Set(['dead', 'failed', 'timeout', 'ca
 
 interface Retry {
   readonly work_id: string;
-  /** Null: as before. */
+  /** The new excluded nodes, or null to keep the current list. */
   readonly excluded_nodes: readonly string[] | null;
 }
 
@@ -74,7 +76,7 @@ export function retryWork(ruling: Ruling, { work_id, excluded_nodes }: Retry): D
   });
 }
 
-/** A revived item is as good as a new one: its key must be free and its queue must have room. */
+/** Checks that an item can be retried. As for a new item, its unique key must be free and its queue must have room. */
 function refusalToRevive(tables: ReadonlyTables, row: WorkRow): Refusal | undefined {
   if (!REVIVABLE.has(row.status)) return illegal(row);
   return refusalOfUniqueKey(tables, row) ?? refusalToAdmit(tables, row.queue);
@@ -85,7 +87,7 @@ interface Purge {
   readonly statuses: readonly Status[];
 }
 
-/** One result: how many are gone and how many are left for the next command. */
+/** Purges up to `BATCH_MAX` items. The result has the number of items purged and the number remaining. */
 export function purgeWork(ruling: Ruling, { queue, statuses }: Purge): Decision {
   const distinct = [...new Set(statuses)];
   const work_ids = distinct

@@ -1,13 +1,13 @@
 /**
- * An item that failed on a node goes to another one, while another can take it: the node is passed by for a while.
+ * Temporarily excludes the machine on which an item failed, if another machine can take the item.
  *
  * ```
- *  fails on n1 ── n2 could take it ─▶ n1 among its excluded nodes ── a minute after it is offered ─▶ n1 may have it again
- *      └───────── nobody else could ─▶ n1 may have it again at once
+ *  fails on n1 ── n2 is eligible ─▶ n1 is excluded ── a minute after the item is due ─▶ n1 is eligible again
+ *      └───────── no other machine is eligible ─▶ n1 is not excluded
  * ```
  *
- * Whether another node can take an item is judged by what it registered. It may be busy for hours, so the node is not passed
- * by for ever. The fact `work_failed` says who is passed by, until when, and who else can take the item.
+ * Eligibility is judged by a machine's registered resources. The other machine may be busy for hours, so the exclusion
+ * expires. The `work_failed` fact records the excluded machine, the expiry time and one eligible machine.
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
@@ -17,9 +17,9 @@ import { CLAIM_FILTER, type ClaimFilter } from '../placement/claim-filter.ts';
 import type { HeldRow, WorkRow } from './work-table.ts';
 
 const SINCE = 2;
-/** How long the others have the first choice, from when the item is offered. */
+/** How long an exclusion lasts after the item becomes due again. */
 export const PASSED_BY_MS = 60_000;
-/** Nodes that are looked at for one that can take an item. */
+/** The maximum number of live machines to examine for one that can take the item. */
 const LOOKED_AT_MAX = 1000;
 
 interface PassedByRow {
@@ -28,7 +28,7 @@ interface PassedByRow {
   readonly until: number;
 }
 
-/** The nodes that failed items pass by: at most a row for each item that waits. */
+/** The temporarily excluded machines of failed items. Has at most one row per item. */
 export const PASSED_BY: TableDefinition<PassedByRow> = {
   name: 'passed_by_nodes',
   key: (row) => row.work_id,
@@ -37,16 +37,19 @@ export const PASSED_BY: TableDefinition<PassedByRow> = {
   indexes: { by_end: ['until'] },
 };
 
-/** What a failure says of the node that it passes by. */
+/** The fields of `work_failed` that describe a temporary exclusion. */
 export interface PassingBy {
   readonly passes_by: string;
-  /** ms since the epoch. */
+  /** The end of the exclusion, in milliseconds since the epoch. */
   readonly passes_by_until: number;
-  /** Another node that can take the item. */
+  /** Another machine that can take the item. */
   readonly taker: string;
 }
 
-/** @returns undefined where nobody else could take the item, or it is not tried again */
+/**
+ * Returns the exclusion for a failed attempt, or undefined if the item is not retried, its holder is not registered or
+ * no other machine can take it.
+ */
 export function passingBy(
   tables: ReadonlyTables,
   row: HeldRow,
@@ -86,20 +89,20 @@ export function isPassing(part: Partial<PassingBy>): part is PassingBy {
   return part.passes_by !== undefined;
 }
 
-/** Notes whom an item passes by. @returns its excluded nodes from now on */
+/** Records a temporary exclusion and returns the item's new `excluded_nodes`. */
 export function pass(
   tables: WritableTables,
   { work_id, excluded_nodes }: WorkRow,
   { passes_by, passes_by_until: until }: PassingBy,
 ): readonly string[] {
   const before = tables.of(PASSED_BY).get(work_id)?.node_ids ?? [];
-  // An operator may have excluded it meanwhile: that lasts.
+  // If an operator has excluded the node in the meantime, that exclusion stays permanent.
   if (excluded_nodes.includes(passes_by)) return excluded_nodes;
   tables.of(PASSED_BY).put({ work_id, node_ids: [...before, passes_by], until });
   return [...excluded_nodes, passes_by];
 }
 
-/** Items whose passed-by nodes may have them again, soonest first. */
+/** Returns up to `limit` items whose exclusions have expired, earliest first, and the next expiry time. */
 export function readmissions(
   tables: ReadonlyTables,
   { at }: Pick<Moment, 'at'>,

@@ -1,14 +1,14 @@
 /**
- * The pending items, arranged so that a claim passes over thousands that it cannot have at one look.
+ * An index of pending items that lets a claim skip thousands of ineligible items with one comparison.
  *
  * ```
  *  queue ── priority ── groups, in the order of their turns ── target node ── items, in the order of arrival
  *                       └─────────── first-fit.ts ────────┘                   └─────── first-fit.ts ───────┘
  * ```
  *
- * A group is the items of one queue, priority and group key. Two tables keep this up: the table of work brings the items, and
- * the table of turns the order of the groups. A snapshot or a rollback restores their rows in any order, so a group may lack
- * either for a moment.
+ * A group consists of the items with the same queue, priority and group key. The work table supplies the items, and the
+ * turns table supplies the order of the groups. A snapshot or a rollback restores rows in any order, so a group may
+ * temporarily lack either.
  */
 import type { OwnIndex, Shared } from '../tables/row-index.ts';
 import { FirstFit, type Ordering } from './first-fit.ts';
@@ -16,20 +16,20 @@ import { joined } from './joined-names.ts';
 import { demandOfItem, include, type LeastDemand, noDemand } from './least-demand.ts';
 import type { WorkRow } from './work-table.ts';
 
-/** Places in one entry: above the most items of a batch. */
+/** The arrival numbers reserved per entry. Must exceed the maximum batch size. */
 const PLACES_PER_ENTRY = 1024;
 
-/** Where items wait that any node may have. */
+/** The target key for items that any node may claim. */
 export const ANY_NODE = '';
 
 export type Grouped = Pick<WorkRow, 'queue' | 'priority' | 'group_key'>;
 
-/** The name of a group; items without a key are together a group of their queue and priority. */
+/** Returns the name of an item's group. Items without a group key form one group per queue and priority. */
 export function groupOf({ queue, priority, group_key }: Grouped): string {
   return joined(joined(queue, priority), group_key ?? '');
 }
 
-/** Where an item stands in the order of arrival: no two items have the same number. */
+/** Returns an item's arrival number, which is unique and increases in order of arrival. */
 export function arrivalOf({
   added_index,
   position,
@@ -42,11 +42,13 @@ export type Items = FirstFit<WorkRow>;
 export const BY_ARRIVAL: Ordering<WorkRow> = { orderOf: arrivalOf, demandOf: demandOfItem };
 
 export interface WaitingGroup {
-  /** Its items, by the node that they are for. */
+  /** The group's items, by target node. */
   readonly targets: Map<string, Items>;
-  /** Of all items since the group began to wait. It may be too small, and then a claim looks at the group in vain. */
+  /**
+   * The least demand of all items since the group began to wait. It may be too low, which only causes a wasted search.
+   */
   readonly least: LeastDemand;
-  /** Where it stands among the groups of its priority; undefined: nowhere. */
+  /** The priority level that contains the group, or undefined if the group is not in the turn order. */
   priority: Priority | undefined;
   order: number;
 }
@@ -67,9 +69,9 @@ function ifPending(row: WorkRow | undefined): WorkRow | undefined {
 }
 
 export class PendingItems implements OwnIndex<WorkRow> {
-  /** As many as there are items, at most: what is empty goes. */
+  /** The groups by name. Empty groups are removed, so there are no more groups than items. */
   readonly #groups = new Map<string, WaitingGroup>();
-  /** By queue, the highest first. Likewise. */
+  /** The priority levels of each queue, highest first. Empty levels are removed. */
   readonly #priorities = new Map<string, readonly Priority[]>();
   #from: WorkRow | undefined;
   #to: WorkRow | undefined;
@@ -86,17 +88,17 @@ export class PendingItems implements OwnIndex<WorkRow> {
     this.#to = undefined;
   }
 
-  /** Whether an item of the group waits, for whichever node. */
+  /** Reports whether the group has a pending item for any target. */
   has(group: string): boolean {
     return (this.#groups.get(group)?.targets.size ?? 0) > 0;
   }
 
-  /** The priorities at which groups wait, the highest first. */
+  /** Returns the priority levels of a queue that have waiting groups, highest first. */
   prioritiesOf(queue: string): readonly Priority[] {
     return this.#priorities.get(queue) ?? [];
   }
 
-  /** Gives a group its place among those of its priority, or another one. */
+  /** Inserts a group into the turn order of its priority, or moves it to a new position. */
   place(grouped: Grouped, order: number): void {
     const group = this.#group(groupOf(grouped));
     group.priority?.groups.take(group);
@@ -105,7 +107,7 @@ export class PendingItems implements OwnIndex<WorkRow> {
     group.priority.groups.put(group);
   }
 
-  /** Takes the place of a group away. */
+  /** Removes a group from the turn order. */
   displace(grouped: Grouped): void {
     const name = groupOf(grouped);
     const group = this.#group(name);
@@ -171,5 +173,5 @@ function itemsFor({ targets }: WaitingGroup, { target_node }: WorkRow): Items {
   return items;
 }
 
-/** An index of the table of work; `own` finds it there. */
+/** The definition of this index on the work table. Pass it to `own` to get the instance. */
 export const PENDING = (shared: Shared): PendingItems => shared(PendingItems);

@@ -1,6 +1,6 @@
 /**
- * What can be asked about work. Who holds what is as of the last entry, so that all nodes say the same of
- * it; what is left of a claim is by the clock.
+ * Queries for work items and queues. Holders are determined as of the last entry, so that all nodes agree. The
+ * remaining time of a claim is computed from the local clock.
  */
 import {
   countsByName,
@@ -31,24 +31,24 @@ import {
   type WorkRow,
 } from './work-table.ts';
 
-/** An item as callers see it: readable amounts, and what is left of its claim. */
+/** An item as returned to callers, with GPU power as a fraction and the remaining time of its claim. */
 export interface WorkView extends Omit<
   WorkRow,
   'requires' | 'shape' | 'deadline_at' | 'on_dependency_failure'
 > {
-  /** Left out until rules version 2 is in force. */
+  /** Omitted before rules version 2. */
   readonly on_dependency_failure?: WorkRow['on_dependency_failure'];
   readonly requires: Omit<Requirements, 'min_gpu_power_milli'> & {
-    /** 1 is an H100. */
+    /** GPU power relative to an H100, which is 1. */
     readonly min_gpu_power: number;
   };
-  /** ms since the epoch; in the first seconds of a term later than the lease alone says. */
+  /** The end of the claim, in milliseconds since the epoch. Includes the grace period at the start of a term. */
   readonly deadline_at: number | null;
-  /** Whole seconds, at least one; null when nobody holds it. */
+  /** Whole seconds until the claim expires, at least 1. Null if the item is not held. */
   readonly expires_in: number | null;
 }
 
-/** @returns undefined when there is no such item (any more) */
+/** Returns the view of an item, or undefined if the item does not exist. */
 export function workView(
   tables: ReadonlyTables,
   moment: Reading,
@@ -60,7 +60,8 @@ export function workView(
 
 /**
  * Returns the items that are still held under the given claims. The tables may be newer than the entry that granted a
- * claim, so the item may have ended or gone to another holder, even one of the same name. Only the token tells.
+ * claim, so the item may have ended or been claimed again, even under the same node id. Claims are therefore compared
+ * by token.
  */
 export function stillHeld(
   tables: ReadonlyTables,
@@ -74,7 +75,10 @@ export function stillHeld(
   });
 }
 
-/** Column by column: a row that is copied with rest and spread becomes a dictionary in V8, which is slow to build and encode. */
+/**
+ * Builds the view column by column. With rest and spread, V8 would create a dictionary, which is slow to build and
+ * encode.
+ */
 function viewOf(row: WorkRow, moment: Reading): WorkView {
   const holder = holderAt(row, moment);
   const view: WorkView = {
@@ -132,11 +136,13 @@ function viewOfRequirements(requires: Requirements): WorkView['requires'] {
 export interface WorkQuery extends PageRequest {
   readonly status?: Status | undefined;
   readonly queue?: string | undefined;
-  /** The node that holds the items. */
+  /** Selects the items held by this node id. */
   readonly holder?: string | undefined;
 }
 
-/** Items queue by queue in order of arrival; a holder's just so. A page may hold fewer than `limit`. */
+/**
+ * Lists items by queue and then by arrival, or only by arrival for a holder. A page may hold fewer than `limit` rows.
+ */
 export function listWork(
   tables: ReadonlyTables,
   moment: Reading,
@@ -147,7 +153,7 @@ export function listWork(
   return { rows: asked.map((row) => viewOf(row, moment)), next };
 }
 
-/** The index that narrows the most; `isAsked` leaves out the rest. */
+/** Chooses the most selective index. `matchesQuery` applies the remaining filters. */
 function selectionOf({ status, queue, holder }: WorkQuery): Selection {
   if (holder !== undefined) return { index: 'by_holder', prefix: [holder] };
   const lanes = status === undefined ? STATUSES : [status];
@@ -164,27 +170,27 @@ function isOneOf(asked: string | undefined, value: string): boolean {
 
 type Totals = Pick<QueueRow, (typeof TOTALS)[number]>;
 
-/** A queue: its limits and level, what is in it now, and what ever happened in it. */
+/** A queue's limits, backpressure level, current item counts and lifetime totals. */
 export interface QueueView {
   readonly queue: string;
   readonly paused: boolean;
   readonly limits: Pick<QueueRow, 'soft' | 'hard' | 'recovery'>;
   readonly level: QueueRow['level'];
-  /** Scheduled and pending. */
+  /** The number of scheduled and pending items. */
   readonly waiting: number;
-  /** What callers who are turned away are told; null while they are not. */
+  /** The retry delay sent to rejected callers, or null if the queue is not rejecting items. */
   readonly retry_after_seconds: number | null;
   readonly by_status: Readonly<Record<Status, number>>;
   readonly totals: Totals;
   readonly changed_index: number;
 }
 
-/** @returns undefined for a queue nothing was ever added to or set for */
+/** Returns the view of a queue, or undefined if the queue was never used or configured. */
 export function queueView(tables: ReadonlyTables, queue: string): QueueView | undefined {
   return tables.of(QUEUES).has(queue) ? viewOfQueue(tables, queueRow(tables, queue)) : undefined;
 }
 
-/** Queues by name. */
+/** Lists queues in order of name. */
 export function listQueues(tables: ReadonlyTables, page: PageRequest): Page<QueueView> {
   const { rows, next } = pageOfRows(tables.of(QUEUES), { index: 'by_name', prefix: [] }, page);
   return { rows: rows.map((row) => viewOfQueue(tables, row)), next };
@@ -218,11 +224,11 @@ function sumOfTotals(rows: readonly QueueRow[]): Totals {
 }
 
 export interface WorkStats {
-  /** Items there are, those that are over included until they are trimmed. */
+  /** The number of items, including ended items that have not been trimmed yet. */
   readonly total: number;
   readonly by_status: Readonly<Record<Status, number>>;
   readonly by_type: Readonly<Record<string, number>>;
-  /** Since the beginning, of all queues. */
+  /** Lifetime totals of all queues. */
   readonly totals: Totals;
   /** Queues that are not at level `none`. */
   readonly backpressure: readonly Pick<QueueView, 'queue' | 'level' | 'waiting' | 'limits'>[];

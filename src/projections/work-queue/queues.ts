@@ -1,15 +1,15 @@
 /**
- * Queues: how much may wait in each, whether it is paused, and what has happened in it.
+ * The table of queues, with each queue's limits, pause flag, backpressure level and totals.
  *
  * ```
  *        waiting ≥ soft          waiting ≥ hard
- *  none ───────────────▶ throttle ───────────────▶ reject       adding is refused at reject
+ *  none ───────────────▶ throttle ───────────────▶ reject       new items are rejected
  *    ▲ └──────────────── waiting ≥ hard ─────────────▲ │
  *    └── ≤ recovery ──── throttle ◀──── < soft ────────┘
  * ```
  *
- * A level falls only where the one below begins, so that producers are not let in and turned away item
- * by item. `waiting` counts scheduled and pending items.
+ * The levels have hysteresis, so that producers are not alternately admitted and rejected with each item. `waiting`
+ * counts scheduled and pending items.
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
@@ -17,9 +17,9 @@ import type { TableDefinition } from '../tables/table.ts';
 import { WAITING, WORK } from './work-table.ts';
 
 export const QUEUES_MAX = 1000;
-/** Items that wait in all queues together; beyond, adding is refused with `backpressure`. */
+/** The maximum number of waiting items across all queues. Further items are rejected with `backpressure`. */
 const WAITING_MAX = 1_000_000;
-/** What callers are told who find a queue full: long enough for a fleet to claim some. */
+/** The retry delay sent to callers when a queue is full. Long enough for workers to claim some items. */
 export const RETRY_AFTER_SECONDS = 5;
 
 export const LIMITS = { soft: 50_000, hard: 100_000, recovery: 20_000 } as const;
@@ -46,10 +46,10 @@ export interface Limits {
 
 export interface QueueRow extends Limits, Readonly<Record<Total, number>> {
   readonly queue: string;
-  /** Nothing of a paused queue is claimed; what is held goes on. */
+  /** If true, no item of the queue can be claimed. Existing claims continue. */
   readonly paused: boolean;
   readonly level: QueueLevel;
-  /** The last change an operator made; 0: none. */
+  /** The token of the last change by an operator, or 0 if there was none. */
   readonly changed_index: number;
 }
 
@@ -60,7 +60,7 @@ export const QUEUES: TableDefinition<QueueRow> = {
   indexes: { by_name: [] },
 };
 
-/** A queue as it is, or as it would begin. */
+/** Returns a queue's row, or a row with default values if the queue does not exist. */
 export function queueRow(tables: ReadonlyTables, queue: string): QueueRow {
   return (
     tables.of(QUEUES).get(queue) ?? {
@@ -91,7 +91,9 @@ export function changeQueue(
 
 type Counting = QueueRow & Record<Total, number>;
 
-/** A row of its own: a literal, which keeps its columns in the object itself. Every command makes one. */
+/**
+ * Copies a row with an object literal, so that V8 stores the columns inline. Nearly every work command makes a copy.
+ */
 function copyOf(row: QueueRow): QueueRow {
   return {
     queue: row.queue,
@@ -112,7 +114,7 @@ function copyOf(row: QueueRow): QueueRow {
   };
 }
 
-/** Counts what happened to an item of the queue. */
+/** Increments one of the queue's lifetime totals. */
 export function count(tables: WritableTables, queue: string, total: Total): void {
   const row: Counting = copyOf(queueRow(tables, queue));
   row[total] += 1;
@@ -145,12 +147,12 @@ const NEXT_LEVEL: Readonly<Record<QueueLevel, NextLevel>> = {
   },
 };
 
-/** The level a queue is to have, given the one it has. */
+/** Returns the queue's next backpressure level, given its current level and the number of waiting items. */
 export function levelOf(tables: ReadonlyTables, row: QueueRow): QueueLevel {
   return NEXT_LEVEL[row.level](waitingIn(tables, row.queue), row);
 }
 
-/** Why a queue takes no further item now. */
+/** Returns a refusal if the queue cannot accept another item. */
 export function refusalToAdmit(tables: ReadonlyTables, queue: string): Refusal | undefined {
   const { level, hard } = queueRow(tables, queue);
   if (level === 'reject') return full(`queue ${queue} is full`, hard);
@@ -158,7 +160,7 @@ export function refusalToAdmit(tables: ReadonlyTables, queue: string): Refusal |
   return refusalToOpen(tables, queue);
 }
 
-/** Why there can be no further queue. */
+/** Returns a refusal if the queue does not exist and `QUEUES_MAX` is reached. */
 export function refusalToOpen(tables: ReadonlyTables, queue: string): Refusal | undefined {
   const queues = tables.of(QUEUES);
   const isRoom = queues.has(queue) || queues.size < QUEUES_MAX;
@@ -169,14 +171,14 @@ function full(detail: string, limit: number): Refusal {
   return refuse('backpressure', detail, { limit, retry_after_seconds: RETRY_AFTER_SECONDS });
 }
 
-/** Queues of a claim that are not paused. */
+/** Returns the given queues without the paused ones. */
 export function openQueues(tables: ReadonlyTables, queues: readonly string[]): readonly string[] {
   const isOpen = (queue: string): boolean => !queueRow(tables, queue).paused;
-  // Most claims meet no paused queue, and need no second list.
+  // Avoid allocating an array in the common case that no queue is paused.
   return queues.every(isOpen) ? queues : queues.filter(isOpen);
 }
 
-/** The moment as an operator's change notes it. */
+/** Returns the `changed_index` column for an operator's change. */
 export function changedAt(moment: Moment): Pick<QueueRow, 'changed_index'> {
   return { changed_index: moment.token };
 }

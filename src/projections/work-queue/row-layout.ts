@@ -1,4 +1,4 @@
-/** Keeps the rows of work small: all have one layout in V8, and share the empty values of the columns that callers left out. */
+/** Keeps work rows small. All rows have the same V8 layout and share the empty values of omitted columns. */
 import { type Json, sharedRequirements } from './work-item.ts';
 import type { WorkRow } from './work-table.ts';
 
@@ -16,7 +16,7 @@ export function sharedNames(names: readonly string[]): readonly string[] {
   return names.length === 0 ? NO_NAMES : names;
 }
 
-/** A row from a snapshot. As it is decoded, it takes two thirds more memory than it needs. */
+/** Compacts a row decoded from a snapshot, which would otherwise take two thirds more memory. */
 export function compacted(read: WorkRow): WorkRow {
   const row = copyOf(read);
   row.config = sharedJson(read.config);
@@ -28,8 +28,8 @@ export function compacted(read: WorkRow): WorkRow {
 }
 
 /**
- * A row of its own with the same columns, to be changed before it is put. Column by column, because so
- * its columns lie in the object itself: a spread row takes twice the memory and four times as long.
+ * Returns a mutable copy of a row. The columns are listed explicitly, so that V8 stores them inline. A spread copy
+ * takes twice the memory and four times as long.
  */
 export function copyOf(row: WorkRow): Draft {
   return {

@@ -1,12 +1,12 @@
 /**
- * The shape of an item: everything that decides who may have it, as one canonical string.
+ * Eligibility of a claimer for an item. An item's shape is a canonical string of all fields that affect eligibility.
  *
- * Items of the same shape are alike to every claimer, so under rules version 1 a claim looks at each distinct shape once,
- * however many items wait (`lanes.ts`). Later versions keep no shape: they read what an item demands from the item.
+ * Items of the same shape are equivalent for every claimer, so under rules version 1 a claim examines each distinct
+ * shape once, however many items wait (`lanes.ts`). Later versions store no shape and read the demand from the item.
  *
  * ```
- *  item ── shapeOf ──▶ string ── demandOf ──▶ Demand ─┐ is allowed     who and what the claimer is
- *    └────────────── demandOfRow ───────────▶         ├─▶ and fits ──▶ what it has left
+ *  item ── shapeOf ──▶ string ── demandOf ──▶ Demand ─┐   vetoOf: node, work type, capabilities, GPU
+ *    └────────────── demandOfRow ───────────▶         ├─▶ fits:   free resources
  *  filter ──────────── claimerOf ───────────▶ Claimer ┘
  * ```
  */
@@ -19,7 +19,7 @@ interface Shaped extends Pick<WorkItem, 'queue' | 'work_type' | 'requires' | 'ta
   readonly excluded_nodes: readonly string[];
 }
 
-/** What an item takes while it is held. A share is thousandths of one GPU. */
+/** Resources that an item needs or a claimer has free. `gpu_share_milli` is in thousandths of one GPU. */
 interface Amounts {
   readonly gpus: number;
   readonly gpu_share_milli: number;
@@ -27,7 +27,7 @@ interface Amounts {
   readonly memory_mib: number;
 }
 
-/** A shape, read. */
+/** The parsed form of a shape. */
 export interface Demand extends Amounts {
   readonly queue: string;
   readonly work_type: string;
@@ -38,11 +38,11 @@ export interface Demand extends Amounts {
   readonly gpu_power_milli: number;
 }
 
-/** Who asks, with what. */
+/** The machine that makes a claim, with its filter and free resources. */
 export interface Claimer {
   readonly node_id: string;
   readonly queues: readonly string[];
-  /** Null: any. */
+  /** The accepted work types, or null for any type. */
   readonly work_types: ReadonlySet<string> | null;
   readonly capabilities: ReadonlySet<string>;
   readonly gpu_names: ReadonlySet<string>;
@@ -50,9 +50,9 @@ export interface Claimer {
   readonly free: Amounts;
 }
 
-/** What a node without a GPU is ranked as. */
+/** The GPU model used to rank a machine without a GPU. */
 const NO_GPU = 'CPU';
-/** A claimer that does not say what it has free. */
+/** The free resources assumed for a claimer that reports none. */
 const NOTHING_SAID = { cpu_milli: 0, memory_mib: 0 } as const;
 
 export function shapeOf(item: Shaped): string {
@@ -72,12 +72,12 @@ export function shapeOf(item: Shaped): string {
   return JSON.stringify(fields);
 }
 
-/** The shape as an item keeps it: since rules version 2 it keeps none. */
+/** Returns the value of an item's `shape` column, which is '' since rules version 2. */
 export function shapeIn({ rules }: Pick<Moment, 'rules'>, item: Shaped): string {
   return rules < 2 ? shapeOf(item) : '';
 }
 
-/** The order in which a caller lists names means nothing. */
+/** Sorts and deduplicates names, so that the caller's order has no effect. */
 function canonical(names: readonly string[]): readonly string[] {
   return names.length < 2 ? names : [...new Set(names)].sort();
 }
@@ -85,7 +85,9 @@ function canonical(names: readonly string[]): readonly string[] {
 type GpuDemand = readonly [gpus: number, share_milli: number];
 const NO_GPUS: GpuDemand = [0, 0];
 
-/** Either whole GPUs or a share of one: what asks for more than a share gets whole ones. */
+/**
+ * Returns the demand as either whole GPUs or a share of one GPU. A share of several GPUs is rounded up to whole GPUs.
+ */
 function gpusOf(requires: Requirements): GpuDemand {
   return requires.min_gpus + requires.min_gpu_milli === 0 ? NO_GPUS : someGpusOf(requires);
 }
@@ -96,13 +98,13 @@ function someGpusOf({ min_gpus, min_gpu_milli }: Requirements): GpuDemand {
   return isWhole ? [gpus, 0] : [0, min_gpu_milli];
 }
 
-/** What an item takes of GPUs, in thousandths. */
+/** Returns an item's GPU demand, in thousandths of a GPU. */
 export function gpuMilliOf(requires: Requirements): number {
   const gpu = gpusOf(requires);
   return gpu[0] * 1000 + gpu[1];
 }
 
-/** What the shape of an item says, from the item itself. */
+/** Returns an item's demand without building its shape string. */
 export function demandOfRow(row: Shaped): Demand {
   const { queue, work_type, target_node, excluded_nodes, requires } = row;
   const gpu = gpusOf(requires);
@@ -135,7 +137,7 @@ type Fields = readonly [
 ];
 
 export function demandOf(shape: string): Demand {
-  // Written by shapeOf above, and by nothing else.
+  // The cast is safe because only shapeOf produces this string.
   const fields = JSON.parse(shape) as Fields;
   const [queue, work_type, target_node, excluded_nodes, capabilities, gpu_models] = fields;
   const [, , , , , , gpu_power_milli, [gpus, gpu_share_milli], cpu_milli, memory_mib] = fields;
@@ -183,7 +185,7 @@ function freeIn({ gpu, resources }: ClaimFilter): Amounts {
 type HostAmounts = Pick<Amounts, 'cpu_milli' | 'memory_mib'>;
 type FreeGpus = Pick<Amounts, 'gpus' | 'gpu_share_milli'>;
 
-/** Where even the best GPU is partly taken, none is wholly free. */
+/** Returns the claimer's free GPUs. `gpu.milli` describes the least used GPU, so below 1000 no whole GPU is free. */
 function freeGpus(gpu: ClaimFilter['gpu']): FreeGpus {
   if (gpu === null || gpu.count === 0) return { gpus: 0, gpu_share_milli: 0 };
   return gpu.milli < 1000
@@ -193,7 +195,9 @@ function freeGpus(gpu: ClaimFilter['gpu']): FreeGpus {
 
 type Veto = (demand: Demand, claimer: Claimer) => boolean;
 
-/** Why a claimer may not have an item, whatever else it has; the names are what callers are told. */
+/**
+ * Conditions that make a claimer ineligible regardless of free resources. The keys are returned to callers as reasons.
+ */
 const VETOES = {
   'target-node': ({ target_node }, { node_id }) => target_node !== null && target_node !== node_id,
   'excluded-node': ({ excluded_nodes }, { node_id }) => excluded_nodes.includes(node_id),
@@ -209,10 +213,12 @@ const VETOES = {
 const ALL_VETOES: readonly Veto[] = Object.values(VETOES);
 const VETO_NAMES = Object.keys(VETOES) as readonly (keyof typeof VETOES)[];
 
-/** What a caller that names an item must still respect: it vouches for the rest itself. */
+/**
+ * The vetoes that still apply to a claim by id without a filter. The caller is responsible for the other requirements.
+ */
 const NODE_VETOES = ['target-node', 'excluded-node'] as const;
 
-/** The name of the first veto. */
+/** Returns the name of the first veto that applies, if any. */
 export function vetoOf(demand: Demand, claimer: Claimer): string | undefined {
   return VETO_NAMES.find((name) => VETOES[name](demand, claimer));
 }
@@ -221,7 +227,7 @@ export function nodeVetoOf(demand: Demand, claimer: Claimer): string | undefined
   return NODE_VETOES.find((name) => VETOES[name](demand, claimer));
 }
 
-/** Whether what is free is enough. */
+/** Reports whether the free resources cover the demand. */
 export function fits(demand: Amounts, free: Amounts): boolean {
   return fitsGpus(demand, free) && fitsHost(demand, free);
 }
@@ -230,25 +236,28 @@ function fitsHost(demand: HostAmounts, free: HostAmounts): boolean {
   return demand.cpu_milli <= free.cpu_milli && demand.memory_mib <= free.memory_mib;
 }
 
-/** A share comes from the GPU that is broken into already, or a whole one is broken into. */
+/** Reports whether the GPU demand fits. A share comes from the partly used GPU, or else from a free whole GPU. */
 function fitsGpus(demand: FreeGpus, free: FreeGpus): boolean {
   if (demand.gpus > free.gpus) return false;
   return demand.gpu_share_milli <= free.gpu_share_milli || free.gpus > 0;
 }
 
-/** What is left once an item that fits is held. */
+/** Subtracts a demand from the free resources. The demand must fit. */
 export function without(free: Amounts, demand: Amounts): Amounts {
   const broken = demand.gpu_share_milli > free.gpu_share_milli ? 1 : 0;
   return {
     gpus: free.gpus - demand.gpus - broken,
-    // What was left of the GPU broken into before is given up for the rest of this claim.
+    // If the share needs a new GPU, the remainder of the previous GPU is not used again in this claim.
     gpu_share_milli: free.gpu_share_milli * (1 - broken) + 1000 * broken - demand.gpu_share_milli,
     cpu_milli: free.cpu_milli - demand.cpu_milli,
     memory_mib: free.memory_mib - demand.memory_mib,
   };
 }
 
-/** Whether a claimer may have the item now. Claims ask this of thousands of items. */
+/**
+ * Reports whether the claimer is eligible for the item and has room for it. A claim may call this for thousands of
+ * items.
+ */
 export function mayHave(claimer: Claimer, row: Shaped): boolean {
   const { free } = claimer;
   if (!fitsHost(row.requires, free) || !claimer.queues.includes(row.queue)) return false;

@@ -1,15 +1,15 @@
 /**
- * Whose turn it is: at each priority of a queue the groups of items take turns, the one that was served longest ago first.
+ * Round-robin between groups. At each priority of a queue, the least recently served group goes first.
  *
  * ```
  *  queue default   90 ── x never served, waits since entry 7
  *                        y served at entry 410
- *                  50 ── y served at entry 398      a turn at one priority is none at another
+ *                  50 ── y served at entry 398      turns are tracked separately per priority
  * ```
  *
- * Groups that were never served come first, in the order in which they began to wait. A claim writes one row here, however
- * many items the group has and whatever they ask for. Until rules version 2 only the last turns are kept here, and `lanes.ts`
- * has the order.
+ * Groups that were never served come first, in the order in which they began to wait. Granting an item writes one row
+ * here, regardless of the group's size and demands. Before rules version 2, this table stores only the last turns, and
+ * `lanes.ts` maintains the order.
  */
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { OwnIndex } from '../tables/row-index.ts';
@@ -17,21 +17,23 @@ import type { TableDefinition } from '../tables/table.ts';
 import { arrivalOf, type Grouped, groupOf, PENDING, type PendingItems } from './pending-items.ts';
 import { WORK, type WorkRow } from './work-table.ts';
 
-/** Turns remembered of groups that have nothing waiting; beyond, the one served longest ago counts as never served. */
+/**
+ * The maximum number of turns stored for idle groups. The oldest turn is evicted, and its group counts as never served.
+ */
 const TURNS_MAX = 10_000;
-/** Turns within one entry: above the most items of a claim. */
+/** The turn numbers reserved per entry. Must exceed the maximum number of items in a claim. */
 const TURNS_PER_ENTRY = 128;
-/** Above the arrival of every item: an index is below 2^40. */
+/** The order offset for served groups. Exceeds every arrival number, because an entry index is below 2^40. */
 const SERVED_FROM = 2 ** 50;
 
 export interface Turn {
   readonly queue: string;
   readonly priority: number;
-  /** '' for items without a group. */
+  /** The group key, or '' for items without one. */
   readonly group_key: string;
-  /** `index · 128 + place in the claim` of the last item served; 0: never. */
+  /** `index · 128 + position in the claim` of the last item served, or 0 if the group was never served. */
   readonly served: number;
-  /** The arrival of the item with which the group began to wait; null: nothing of it waits. */
+  /** The arrival number of the item with which the group began to wait, or null if the group has no pending items. */
   readonly waits_since: number | null;
 }
 
@@ -42,7 +44,7 @@ export const TURNS: TableDefinition<Turn> = {
   columns: ['queue', 'priority', 'group_key', 'served', 'waits_since'],
   later: { waits_since: { since: 2, before: null } },
   indexes: {
-    /** Groups at rest. */
+    /** Idle groups, ordered by their last turn. */
     by_turn: { tuple: ({ served, waits_since }) => (waits_since === null ? [served] : undefined) },
   },
   own: [(shared) => new TurnOrder(PENDING(shared))],
@@ -54,12 +56,12 @@ function isInLine(turn: Turn | undefined): turn is TurnInLine {
   return turn !== undefined && turn.waits_since !== null;
 }
 
-/** Where a group stands among those of its priority. No two groups have the same number. */
+/** Returns a group's sort key within its priority. The key is unique. */
 function orderOf({ served, waits_since }: TurnInLine): number {
   return served === 0 ? waits_since : SERVED_FROM + served;
 }
 
-/** Keeps the groups of the pending items in the order of their turns. */
+/** Keeps the groups in `PendingItems` sorted by turn. */
 class TurnOrder implements OwnIndex<Turn> {
   readonly #pending: PendingItems;
   #before: Turn | undefined;
@@ -80,7 +82,7 @@ class TurnOrder implements OwnIndex<Turn> {
   }
 }
 
-/** Where a claim stands: the entry, and the place of the item among those it was given. */
+/** The index of a claim's entry, and the position of an item within that claim. */
 export interface Place {
   readonly index: number;
   readonly place: number;
@@ -98,7 +100,7 @@ function stateOf(tables: ReadonlyTables, group: string): State {
   return tables.of(TURNS).get(group) ?? UNKNOWN;
 }
 
-/** Notes an item that became pending. */
+/** Marks the group of a newly pending item as waiting, unless it already is. */
 export function beginWaiting(
   tables: WritableTables,
   row: Grouped & Pick<WorkRow, 'added_index' | 'position'>,
@@ -107,7 +109,7 @@ export function beginWaiting(
   if (waits_since === null) put(tables, row, { served, waits_since: arrivalOf(row) });
 }
 
-/** Notes an item that waits no more without being served: its group may have had no other. */
+/** Handles an item that stopped being pending without a claim. Marks its group as idle if no pending items remain. */
 export function endWaiting(tables: WritableTables, row: Grouped): void {
   const group = groupOf(row);
   if (isWaiting(tables, group)) return;
@@ -116,7 +118,7 @@ export function endWaiting(tables: WritableTables, row: Grouped): void {
   else restAfter(tables, row, served);
 }
 
-/** Notes that a group had its turn. */
+/** Records that a group has had its turn. */
 export function serveGroup(tables: WritableTables, row: Grouped, served: number): void {
   const group = groupOf(row);
   if (isWaiting(tables, group))
@@ -128,7 +130,7 @@ function isWaiting(tables: ReadonlyTables, group: string): boolean {
   return tables.of(WORK).own(PENDING).has(group);
 }
 
-/** Keeps the last turn of a group that has nothing waiting. */
+/** Stores the last turn of an idle group, and evicts the oldest turn beyond `TURNS_MAX`. */
 export function restAfter(tables: WritableTables, row: Grouped, served: number): void {
   put(tables, row, { served, waits_since: null });
   const turns = tables.of(TURNS);

@@ -1,52 +1,55 @@
-/** What a caller says of an item of work. Unknown fields are refused: a mistyped one changes who gets it. */
+/**
+ * The schema of a work item. Unknown fields are rejected, because a misspelled field could change who may claim the
+ * item.
+ */
 import { z } from 'zod';
 import { LABEL, LIST_MAX, MILLI } from '../placement/claim-filter.ts';
 import { GPU_MODEL } from '../placement/gpu-power.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
 
-/** Items of one batch, of one renewal, of one purge. */
+/** The maximum number of items in one batch, renewal or purge. */
 export const BATCH_MAX = 1000;
 export const LEASE_SECONDS_MAX = 24 * 60 * 60;
 const TIMEOUT_SECONDS_MAX = 30 * 24 * 60 * 60;
-/** As `timeout_seconds`: the holder keeps the item for as long as it goes on extending its lease. */
+/** The `timeout_seconds` value for no timeout. The holder keeps the item as long as it extends the lease. */
 export const NO_TIMEOUT = 0;
 const ATTEMPTS_MAX = 1000;
-/** Milliseconds since the epoch that a number of seconds can still be added to. */
+/** The maximum timestamp, in milliseconds since the epoch. Leaves room to add a delay and remain a safe integer. */
 const TIME_MAX = 2 ** 52;
 
-/** What zod calls `z.json()` in a JSON Schema. */
+/** The id that zod gives `z.json()` in a JSON Schema. */
 const JSON_ID = '__schema0';
 /**
- * Described as `z.json()` is, but not checked: it comes from `JSON.parse`. zod cannot compile a schema that contains a
- * recursive one.
+ * Has the JSON Schema of `z.json()` but skips validation, because the value comes from `JSON.parse`. `z.json()` is
+ * recursive, and zod cannot compile a schema that contains a recursive one.
  */
 const ANY_JSON = z.unknown().meta({
   id: JSON_ID,
   ...z.toJSONSchema(z.array(z.json())).$defs?.[JSON_ID],
 }) as z.ZodType<z.core.util.JSONType>;
 
-/** A JSON object; the bound on a command's bytes is its bound. */
+/** A JSON object, bounded only by the size limit of a command. */
 export const JSON_OBJECT = z.record(z.string(), ANY_JSON);
 export type Json = z.output<typeof JSON_OBJECT>;
 
-/** What callers write for people. Well-formed, so that it survives its own encoding. */
+/** Free-form text. Lone surrogates are rejected, because they would not survive encoding. */
 export const TEXT = z
   .string()
   .max(4096)
   .regex(/^[^\ud800-\udfff]*$/u);
 
-/** What the claimer must have; 0 and an empty list ask for nothing. */
+/** The requirements that a claimer must meet. 0 or an empty list means no requirement. */
 const REQUIREMENTS_FIELDS = z.strictObject({
-  /** The claimer has all of them. */
+  /** The claimer must have all of these capabilities. */
   capabilities: z.array(LABEL).max(LIST_MAX).default([]),
-  /** The claimer's GPU goes by one of them; none: any. */
+  /** The claimer's GPU must match one of these models. An empty list accepts any GPU. */
   gpu_models: z.array(GPU_MODEL).max(LIST_MAX).default([]),
-  /** Of an H100, like 0.8; kept in thousandths, because rules know whole numbers only. */
+  /** GPU power relative to an H100, such as 0.8. Stored in thousandths, because rules use only integers. */
   min_gpu_power: z.number().min(0).max(1000).multipleOf(0.001).optional(),
   min_gpu_power_milli: MILLI.default(0),
-  /** Whole GPUs. */
+  /** The number of whole GPUs. */
   min_gpus: z.int().min(0).max(1024).default(0),
-  /** A share of one GPU, or with `min_gpus` above 1 at least so much of each: then they count as whole. */
+  /** A share of one GPU, in thousandths. Ignored if `min_gpus` is above 1, because the item then takes whole GPUs. */
   min_gpu_milli: z.int().min(0).max(1000).default(0),
   cpu_milli: MILLI.default(0),
   memory_mib: z.int().min(0).max(1_000_000_000).default(0),
@@ -59,14 +62,14 @@ const REQUIREMENTS = REQUIREMENTS_FIELDS.transform(({ min_gpu_power, ...requires
 );
 export type Requirements = Readonly<z.output<typeof REQUIREMENTS>>;
 
-/** What most items require: nothing. One object for all of them. */
+/** The shared object for items without requirements, which is the common case. */
 export const NO_REQUIREMENTS: Requirements = REQUIREMENTS.parse({});
 
 function asksForNothing(amount: Requirements[keyof Requirements]): boolean {
   return typeof amount === 'number' ? amount === 0 : amount.length === 0;
 }
 
-/** The same requirements, as the one object where they ask for nothing. */
+/** Returns `NO_REQUIREMENTS` if the requirements are empty, otherwise `requires`. */
 export function sharedRequirements(requires: Requirements): Requirements {
   for (const name of REQUIREMENT_NAMES) if (!asksForNothing(requires[name])) return requires;
   return NO_REQUIREMENTS;
@@ -74,7 +77,7 @@ export function sharedRequirements(requires: Requirements): Requirements {
 
 const REQUIREMENT_NAMES = Object.keys(NO_REQUIREMENTS) as (keyof Requirements)[];
 
-/** What becomes of an item when something that it depends on ends without being completed. */
+/** The policies for an item whose dependency ends without completing. */
 export const ON_DEPENDENCY_FAILURE = ['wait', 'run', 'fail'] as const;
 export type OnDependencyFailure = (typeof ON_DEPENDENCY_FAILURE)[number];
 
@@ -109,7 +112,7 @@ export const WORK_ITEM = z.strictObject({
 });
 export type WorkItem = Readonly<z.output<typeof WORK_ITEM>>;
 
-/** Under rules version 1 an attempt took an hour at most, unless another limit was said. */
+/** The item schema of rules version 1, in which the timeout of an attempt defaults to one hour. */
 export const WORK_ITEM_1 = WORK_ITEM.extend({
   timeout_seconds: z.int().min(1).max(TIMEOUT_SECONDS_MAX).default(3600),
   on_dependency_failure: z

@@ -1,5 +1,5 @@
 /**
- * The work queue: items that wait, are claimed for a lease, done once, and tried again when they are not.
+ * The work queue projection. Items are claimed under a lease, completed at most once, and retried after a failure.
  *
  * ```
  *              time, dependencies                 start
@@ -9,13 +9,13 @@
  *      │                              ├── release, expiry ─┤      │ complete (from both)
  *      ├───────── fail: backoff ──────┼───────────────────┤      ▼
  *      │                              │                   │   completed
- *      │                              │                   ├─▶ failed     not to be tried again
+ *      │                              │                   ├─▶ failed     not retryable
  *      │                              │                   ├─▶ dead       failed, attempts exhausted
  *      │                              │                   ├─▶ timeout    expired, attempts exhausted
- *      └─────────── retry ────────────┴───── from these ◀─┴─▶ cancelled  also straight from waiting
+ *      └─────────── retry ────────────┴───── from these ◀─┴─▶ cancelled  also directly from waiting
  * ```
  *
- * A claim's fencing token is that of the entry that granted it; with the item's id it names the grant.
+ * A claim's fencing token is the token of the entry that granted it. The token and the item's id identify the grant.
  */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
@@ -51,16 +51,16 @@ import {
 import { TURNS } from './turns.ts';
 import { ENDED, WAITING, WORK } from './work-table.ts';
 
-/** The longest a failed item may be told to wait: a week. */
+/** The maximum retry delay that a holder may request: one week. */
 const DELAY_SECONDS_MAX = 7 * 24 * 60 * 60;
 const LEASE_SECONDS = z.int().min(1).max(LEASE_SECONDS_MAX);
 const LIMIT = z.int().min(0).max(1_000_000);
 
 const QUEUE = z.object({ queue: IDENTIFIER });
 const HELD = z.object({ work_id: IDENTIFIER, token: TOKEN });
-/** As `HELD`, but without a token the holder's word counts while the item was claimed only once. */
+/** Like `HELD`, but the token may be omitted if the item was claimed only once. */
 const SAID_TO_BE_HELD = HELD.extend({ token: TOKEN.nullable().default(null) });
-/** A claim under rules version 1. */
+/** The schema of `claim_work` under rules version 1. */
 const CLAIM_1 = z.object({
   node_id: IDENTIFIER,
   work_id: IDENTIFIER.nullable().default(null),

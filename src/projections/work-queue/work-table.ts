@@ -1,8 +1,8 @@
 /**
- * The rows of work: what was asked for, how far it is, and who holds it.
+ * The table of work items, with each item's definition, progress and holder.
  *
- * A row outlives its claim until `expire_work` announces the end, so nobody reads `status` alone to know
- * who holds an item: `holderAt` is asked for a moment and says the same before and after.
+ * An expired claim stays in its row until `expire_work` is applied, so `status` alone does not show whether an item is
+ * held. Use `holderAt`, which returns the same result before and after that command.
  */
 import { assert } from '../../base/assert.ts';
 import { isVoid, secondsUntil, voidAt } from '../machine/grants.ts';
@@ -16,18 +16,18 @@ import { PENDING } from './pending-items.ts';
 import { compacted } from './row-layout.ts';
 import { type Json, NO_TIMEOUT, type OnDependencyFailure, type Requirements } from './work-item.ts';
 
-/** Nobody works on it yet. `scheduled`: its time has not come, or something it depends on is not done. */
+/** The statuses of an unclaimed item. A `scheduled` item waits for its `not_before` time or for a dependency. */
 export const WAITING = ['scheduled', 'pending'] as const;
-/** Somebody holds it. */
+/** The statuses of a claimed item. */
 export const HELD = ['claimed', 'running'] as const;
-/** Over: only an operator's retry revives it, and not what is completed. */
+/** The terminal statuses. An operator can retry an item in any of them except `completed`. */
 export const ENDED = ['completed', 'failed', 'cancelled', 'timeout', 'dead'] as const;
 
 export const STATUSES = [...WAITING, ...HELD, ...ENDED] as const;
 export type Status = (typeof STATUSES)[number];
 type Ended = (typeof ENDED)[number];
 
-/** What the next word to the holder carries. `drain` is for nodes that are being emptied. */
+/** The instruction returned to the holder with its next lease extension. `drain` is for machines being drained. */
 type Directive = 'none' | 'cancel' | 'drain';
 
 export interface WorkRow {
@@ -35,37 +35,37 @@ export interface WorkRow {
   readonly work_type: string;
   readonly queue: string;
   readonly status: Status;
-  /** 0–100, higher first. */
+  /** From 0 to 100. Higher priorities are claimed first. */
   readonly priority: number;
   readonly config: Json;
   readonly requires: Requirements;
   readonly excluded_nodes: readonly string[];
   readonly target_node: string | null;
-  /** At most one item that is not over has it. */
+  /** A key that is unique among the items that have not ended. */
   readonly unique_key: string | null;
-  /** Items of one group take turns with those of other groups. */
+  /** The fairness group. Groups of the same priority are served round-robin. */
   readonly group_key: string | null;
   readonly depends_on: readonly string[];
-  /** Those of `depends_on` that are not completed. */
+  /** The ids in `depends_on` that the item still waits for. */
   readonly waiting_on: readonly string[];
-  /** How many items have ever named this one as unmet. */
+  /** The number of items that were ever added with this item as an unmet dependency. */
   readonly dependents: number;
   readonly max_attempts: number;
   readonly attempts: number;
-  /** `NO_TIMEOUT`: none. */
+  /** The time limit of one attempt, or `NO_TIMEOUT`. */
   readonly timeout_seconds: number;
-  /** ms since the epoch: not before then; null: at once. */
+  /** The earliest time at which the item can be claimed, in milliseconds since the epoch. Null means immediately. */
   readonly not_before: number | null;
   readonly added_index: number;
   readonly added_at: number;
-  /** Its place in the batch it came with. */
+  /** The item's position in the batch that added it. */
   readonly position: number;
-  /** Everything eligibility depends on, as one string (`shape.ts`); '' once the item is over, or since rules version 2. */
+  /** The eligibility fields as one string (`shape.ts`). Empty for ended items, and since rules version 2. */
   readonly shape: string;
-  /** The holder; of an item that is over, the last one. */
+  /** The current holder, or the last holder of an ended item. */
   readonly claimed_by: string | null;
   readonly token: number | null;
-  /** How often it was ever claimed: above 1 a word without a token is ambiguous. */
+  /** The total number of claims. If it is above 1, a command without a token is ambiguous. */
   readonly claim_count: number;
   readonly claimed_at: number | null;
   readonly started_at: number | null;
@@ -80,7 +80,7 @@ export interface WorkRow {
   readonly on_dependency_failure: OnDependencyFailure;
 }
 
-/** A row somebody holds, or held until its grant became void. */
+/** The row of a claimed or running item. The claim may already be void. */
 export interface HeldRow extends WorkRow {
   readonly claimed_by: string;
   readonly token: number;
@@ -89,7 +89,7 @@ export interface HeldRow extends WorkRow {
   readonly lease_ms: number;
 }
 
-/** The columns of an item that nobody holds. */
+/** The column values of an item without a holder. */
 export const UNHELD = {
   claimed_by: null,
   token: null,
@@ -120,17 +120,17 @@ export function isEnded(row: WorkRow): boolean {
   return isEnd(row.status);
 }
 
-/** The row as its holder has it now; undefined when nobody holds it, announced or not. */
+/** Returns the row if its claim is valid at `moment`. Returns undefined for a void claim, even before `expire_work`. */
 export function holderAt(row: WorkRow, moment: Moment): HeldRow | undefined {
   return isGranted(row) && !isVoid(row, moment) ? row : undefined;
 }
 
-/** Of a claim that is held, as of `now`. */
+/** Returns the whole seconds from `now` until the claim becomes void, at least 1. */
 export function secondsLeft(row: HeldRow, moment: Moment, now: number): number {
   return secondsUntil(voidAt(row, moment), now);
 }
 
-/** When the time of an item's attempt is over, however often its lease is extended; undefined: never. */
+/** Returns the time at which the attempt times out regardless of extensions, or undefined if it has no timeout. */
 export function timeoutAt({
   claimed_at,
   timeout_seconds,
@@ -138,22 +138,22 @@ export function timeoutAt({
   return timeout_seconds === NO_TIMEOUT ? undefined : claimed_at + timeout_seconds * 1000;
 }
 
-/** Whether nothing but its own time keeps an item from being offered. */
+/** Reports whether an item is scheduled and waits only for its `not_before` time. */
 function isUnblocked(row: WorkRow): boolean {
   return row.status === 'scheduled' && row.waiting_on.length === 0;
 }
 
-/** Whether a scheduled item is to be offered now. */
+/** Reports whether a scheduled item is due to become pending. */
 export function isRipe(row: WorkRow, asked: RealTimeQuestion): boolean {
   return isUnblocked(row) && ripeAt(row) <= realTime(asked);
 }
 
-/** On the wall clock: callers give this time. */
+/** Returns the item's earliest start in wall-clock time. Callers supply `not_before`, so it is not in log time. */
 export function ripeAt(row: Pick<WorkRow, 'not_before'>): number {
   return row.not_before ?? 0;
 }
 
-/** The status of an item nobody holds: pending if it may be offered now. */
+/** Returns `pending` if an unclaimed item can be claimed now, otherwise `scheduled`. */
 export function waitingStatus(
   row: Pick<WorkRow, 'not_before' | 'waiting_on'>,
   asked: RealTimeQuestion,
@@ -161,7 +161,7 @@ export function waitingStatus(
   return row.waiting_on.length === 0 && ripeAt(row) <= realTime(asked) ? 'pending' : 'scheduled';
 }
 
-/** Counter labels of a queue's rows in one status. */
+/** Returns the counter label for the items of a queue in one status. */
 export function inQueue(queue: string, status: Status): string {
   return joined(queue, status);
 }
@@ -214,7 +214,7 @@ export const WORK: TableDefinition<WorkRow> = {
       row.unique_key !== null ||
       row.waiting_on.length > 0,
     indexes: {
-      /** Pending items lane by lane (`lanes.ts`), each lane in order of arrival. Without a shape there is no lane. */
+      /** Pending items by lane (`lanes.ts`) and then by arrival. Items without a shape are not indexed. */
       pending: {
         tuple: (row) =>
           row.status === 'pending' && row.shape !== ''
@@ -245,7 +245,7 @@ export const WORK: TableDefinition<WorkRow> = {
         isGranted(row) ? [row.claimed_by, row.added_index, row.position] : undefined,
     },
     by_end: { tuple: (row) => (isEnded(row) ? [row.ended_at ?? 0, row.changed_index] : undefined) },
-    /** Lists of a queue merge its statuses: an index of its own would weigh more than all that asks for it. */
+    /** Also serves listings by queue, which merge the statuses. A separate index would not be worth its memory. */
     by_status: {
       tuple: (row) => [row.status, row.queue, row.added_index, row.position],
       isPartitioned: true,
@@ -268,7 +268,7 @@ export const WORK: TableDefinition<WorkRow> = {
   },
 };
 
-/** The row a fact or an index speaks of. */
+/** Returns the row of an item. Asserts that the item exists. */
 export function workRow(tables: ReadonlyTables, work_id: string): WorkRow {
   const row = tables.of(WORK).get(work_id);
   assert(row !== undefined, 'a fact about work speaks of a row');
