@@ -1,33 +1,39 @@
 /**
- * The port of failure detection. A detector knows what one way of watching says of the nodes: heartbeats
- * (`heartbeat/`), or gossip (`swim/`). It decides nothing. The leader compares its opinions with the table `nodes`
- * (`membership-duty.ts`), and what differs becomes an entry, which everything else follows.
+ * The interface for failure detection. A detector assesses each node from heartbeats (`heartbeats.ts`) or from gossip
+ * (`gossip-detector.ts`), but changes no state. The leader compares each assessment with the `nodes` table
+ * (`membership-duty.ts`) and proposes a log entry if they differ. The rest of the system reacts only to those entries.
  *
  * ```
- *  signs of life ─▶ detector ─ opinionOf(node) ─▶ the leader's duty ─▶ node_membership_event ─▶ table `nodes`
+ *  heartbeats, gossip ─▶ detector ─ assess(node) ─▶ MembershipDuty ─▶ node_membership_event ─▶ table `nodes`
  * ```
  */
 import type { NodeLevel, NodeRow } from '../../projections/nodes/node-table.ts';
 
-/** What a node should be, as far as the detector knows. */
+/** The state of a node according to a detector. */
 export interface Opinion {
   readonly event: 'alive' | 'suspect' | 'dead' | 'left';
-  /** The way of watching that found it. */
+  /** The detection method that produced this assessment. */
   readonly source: 'http' | 'swim';
   readonly incarnation: number;
-  /** Who saw it. */
+  /** The ids of the nodes that observed the state. */
   readonly observers: readonly string[];
 }
 
 export interface Detector {
-  /** Called when this node begins to lead: what it did not hear as a follower proves nothing. */
+  /** Called when this node becomes leader. Followers receive no heartbeats, so earlier silence must not count. */
   led(): void;
-  /** Called before each round of questions. */
+  /** Called before each round of `assess` calls. */
   refresh?(): void;
-  /** @param now log time. @returns undefined where it has nothing to say against the table */
+  /**
+   * Returns the detected state of a node, or undefined if there is not enough evidence to change the table.
+   * @param now log time
+   */
   opinionOf(node: NodeRow, now: number): Opinion | undefined;
-  /** Whether one process of a node is gone while the node lives on. @param now log time */
+  /**
+   * Reports whether one process of a node has died while the node is still alive.
+   * @param now log time
+   */
   isProcessGone(node: NodeRow, process: number, now: number): boolean;
-  /** The level of the node's load and health; undefined where it is not known. */
+  /** Returns the load level of a node, or undefined if the level is unknown. */
   levelOf(node: NodeRow): NodeLevel | undefined;
 }

@@ -1,15 +1,17 @@
 /**
- * The heartbeats of the fleet on one node. Any node takes them, and only the leader counts them.
+ * Handles the fleet's heartbeats on one node. Every node accepts heartbeats, but only the leader records them. A
+ * follower forwards them to the leader.
  *
  * ```
- *  report ─▶ this node leads ─▶ heartbeats ─▶ the leader's duty ─▶ entries
- *     └────▶ another leads ───▶ question to it ──▲
+ *  report ─▶ on the leader ─▶ Heartbeats ─▶ MembershipDuty ─▶ log entries
+ *     └────▶ on a follower ─▶ forward ──▲
  *
- *  question  ["heartbeat", node, report as JSON]
- *  answer    ["heard", drained] | ["taken", machine] | ["unknown-node"] | ["unheard"]
+ *  request   ["heartbeat", node, report as JSON]
+ *  response  ["heard", drained] | ["taken", machine] | ["unknown-node"] | ["unheard"]
  * ```
  *
- * Extending a lease and registering count as heartbeats. The leader applies every entry, so it sees them by itself.
+ * Lease extensions and registrations also count as heartbeats. They need no forwarding, because the leader applies
+ * every entry.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
@@ -26,17 +28,17 @@ import { Heartbeats } from './heartbeats.ts';
 import { type Load, REPORT, type Report } from './report.ts';
 
 const HEARTBEAT_TOPIC = 'heartbeat';
-/** How often the leader looks whether somebody is silent for too long. */
+/** The interval at which the leader checks for nodes that have timed out. */
 const LOOK_MS: Milliseconds = 1_000;
 
-/** What became of a report. */
+/** The result of submitting a heartbeat report. */
 export type Heard =
   | { readonly kind: 'heard'; readonly is_drained: boolean }
-  /** Another machine uses the same name. */
+  /** Another machine already uses the same node name. */
   | { readonly kind: 'taken'; readonly by: string }
-  /** The node has to register first. */
+  /** The node must register first. */
   | { readonly kind: 'unknown-node' }
-  /** No leader was there to hear it. */
+  /** The report did not reach a leader. */
   | { readonly kind: 'unheard' };
 
 export interface FleetGroup extends MembershipGroup {
@@ -55,31 +57,31 @@ export interface FleetOptions {
   readonly nodeId: string;
   readonly clock: Clock;
   readonly group: FleetGroup;
-  /** Undefined: there are no other nodes. */
+  /** Sends requests to other nodes. Undefined if this node runs standalone. */
   readonly exchange: NodeQuestions | undefined;
   readonly interval: Milliseconds;
   readonly peerTimeout: Milliseconds;
-  /** In percent. */
+  /** The load, in percent, above which a node is overloaded. */
   readonly loadMax: number;
-  /** Undefined: heartbeats alone decide. */
+  /** The gossip view. If undefined, failures are detected by heartbeats alone. */
   readonly gossip?: GossipView | undefined;
   readonly onError: (error: unknown) => void;
 }
 
-/** The fields that facts of `extend_work` and `register_node` name things by. */
+/** The identifying fields in the facts of `extend_work` and `register_node`. */
 interface SignFact {
   readonly work_id?: string;
   readonly node_id?: string;
 }
 
-/** Who gave a sign of life. */
+/** The node and process from which an entry originated. */
 interface Sign {
   readonly node_id: string;
-  /** Undefined: it did not say so. */
+  /** The process id, or undefined if the sender did not provide one. */
   readonly process?: number | undefined;
 }
 
-/** Who an entry of a type came from. */
+/** Maps each entry type that counts as a heartbeat to a function that finds its sender. */
 const SIGNS: Readonly<Record<string, (fact: SignFact, tables: ReadonlyTables) => Sign>> = {
   extend_work: ({ work_id = '' }, tables) => ({
     node_id: tables.of(WORK).get(work_id)?.claimed_by ?? '',
@@ -126,12 +128,12 @@ export class Fleet {
     return [this.#loop.status()];
   }
 
-  /** How often nodes are to report. */
+  /** The interval at which nodes should send heartbeats. */
   get intervalMs(): Milliseconds {
     return this.#options.interval;
   }
 
-  /** Takes the report of a node, here or at the leader. */
+  /** Records a node's report, or forwards it to the leader if this node is a follower. */
   report(node_id: string, report: Report): Promise<Heard> {
     const { group } = this.#options;
     return group.isLeader
@@ -146,17 +148,17 @@ export class Fleet {
       const values = [node_id, JSON.stringify(report)];
       return heardIn(await exchange.askNode({ nodeId: group.leader }, HEARTBEAT_TOPIC, values));
     } catch {
-      // The leader is gone, or its build is older: the node reports again, here or elsewhere.
+      // The leader is unreachable or runs an older build. The sender will report again, possibly to another node.
       return { kind: 'unheard' };
     }
   }
 
-  /** The last load that a node reported; undefined where this node does not lead, or has not heard it. */
+  /** Returns the load that a node last reported, or undefined if this node is a follower or has no recent report. */
   loadOf(node_id: string): Load | undefined {
     return this.#options.group.isLeader ? this.#heartbeats.loadOf(node_id) : undefined;
   }
 
-  /** Takes an applied entry for a sign of life of the node that it came from, where it is one. */
+  /** Counts an applied lease extension or registration as a heartbeat of the node that sent it. */
   note({ entry, outcome }: Pick<AppliedEntry, 'entry' | 'outcome'>): void {
     const signOf = SIGNS[entry.type];
     if (signOf === undefined || outcome.kind !== 'applied') return;
@@ -170,12 +172,12 @@ export class Fleet {
     const row = this.#rowOf(node_id);
     if (row === undefined) return { kind: 'unknown-node' };
     const by = this.#heartbeats.heard(row, report);
-    // One that stops need not wait for the next look.
+    // Record a graceful shutdown immediately instead of at the next periodic check.
     if (report.leaves) this.#loop.poke();
     return by === undefined ? { kind: 'heard', is_drained: row.is_drained } : { kind: 'taken', by };
   }
 
-  /** One that was registered by hand does not report, until it does. */
+  /** Returns the row of a node that sends heartbeats. A manually registered node is not monitored until it reports. */
   #rowOf(node_id: string): NodeRow | undefined {
     const row = this.#options.group.machine.tables.of(NODES).get(node_id);
     return row?.reports === true ? row : undefined;
@@ -207,7 +209,7 @@ const READERS: Readonly<Record<string, (answer: Fields) => Heard>> = {
   'unknown-node': () => ({ kind: 'unknown-node' }),
 };
 
-/** A node of the last release does not know the topic, and answers something else. */
+/** Decodes the leader's response. An older release does not support the topic, and its response maps to `unheard`. */
 function heardIn(answer: Fields): Heard {
   const read = READERS[answer.text()];
   return read === undefined ? { kind: 'unheard' } : read(answer);

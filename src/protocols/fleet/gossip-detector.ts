@@ -1,16 +1,16 @@
 /**
- * Turns the leader's view of gossip into opinions for the log, in the modes `swim` and `hybrid`.
+ * The failure detector for the `swim` and `hybrid` modes. It assesses nodes from the leader's gossip view.
  *
- * | gossip says of the node | `swim` | `hybrid` |
+ * | state of the node in gossip | `swim` | `hybrid` |
  * |---|---|---|
  * | one of its processes is alive | alive | alive |
- * | suspected | no change | no change |
- * | dead | dead after the restart grace | the same, once a heartbeat is overdue too |
- * | nothing; or dead, but it has reported since | dead after `PEER_TIMEOUT` | heartbeats decide |
- * | dead by one observer only; or gossip has not started | heartbeats decide | heartbeats decide |
+ * | suspect | no change | no change |
+ * | dead | dead after the restart grace period | the same, once a heartbeat is also overdue |
+ * | unknown, left, or dead but has reported since | dead after `PEER_TIMEOUT` | heartbeats decide |
+ * | dead with only one observer, or gossip has not started | heartbeats decide | heartbeats decide |
  *
- * Suspicions stay out of the log, because most are refuted within a second. Load, the end of single processes and a node's
- * own word that it leaves come from its reports in every mode.
+ * Suspicions are not written to the log, because most are refuted within a second. In every mode, heartbeat reports are
+ * the source for load, for the death of individual processes and for graceful shutdowns.
  */
 import type { Milliseconds } from '../../base/time.ts';
 import type { NodeLevel, NodeRow } from '../../projections/nodes/node-table.ts';
@@ -19,25 +19,25 @@ import { type Heartbeats, type HeartbeatsOptions, isFlapping } from './heartbeat
 import { isLiving } from '../swim/core/messages.ts';
 import type { MemberView } from '../swim/core/swim.ts';
 
-/** A supervisor starts a crashed process again within this time. */
+/** The time allowed for a supervisor to restart a crashed process before its node is declared dead. */
 const RESTART_GRACE_MS: Milliseconds = 3_000;
-/** A heartbeat is overdue after so many intervals. */
+/** The number of heartbeat intervals after which a heartbeat is overdue. */
 const OVERDUE = 1.2;
 
 export interface GossipView {
   readonly mode: 'swim' | 'hybrid';
-  /** Undefined while gossip has not started. */
+  /** Returns the known gossip members, or undefined if gossip has not started. */
   members(): readonly MemberView[] | undefined;
 }
 
 export interface GossipDetectorOptions extends HeartbeatsOptions {
   readonly gossip: GossipView;
   readonly heartbeats: Heartbeats;
-  /** Between heartbeats. */
+  /** The heartbeat interval. */
   readonly interval: Milliseconds;
 }
 
-/** For each node the process that stands for it: one that is alive, or else suspected, or else the last one that went. */
+/** Picks one process to represent each node, preferring alive, then suspect, then the most recently dead or left. */
 export function byNode(members: readonly MemberView[]): ReadonlyMap<string, MemberView> {
   const rank = { alive: 2, suspect: 1, dead: 0, left: 0 };
   const bestLast = members.toSorted(
@@ -50,7 +50,7 @@ export class GossipDetector implements Detector {
   readonly #options: GossipDetectorOptions;
   #nodes: ReadonlyMap<string, MemberView> = new Map();
   #living = 0;
-  /** Since then this node has both led and gossiped. */
+  /** The time since which this node has been both leader and a gossip member. */
   #watchesSince: Milliseconds = 0;
 
   constructor(options: GossipDetectorOptions) {
@@ -92,7 +92,7 @@ export class GossipDetector implements Detector {
   }
 
   #ofLiving(row: NodeRow, member: MemberView, now: number): Opinion | undefined {
-    // A new leader may not have heard yet of a death or a farewell that the last one logged.
+    // A new leader's gossip view may not yet include a death or a leave that the previous leader logged.
     const isCurrent =
       this.#watched >= this.#options.peerTimeout || member.age_ms < now - row.state_since;
     return member.state === 'alive' && isCurrent
@@ -102,7 +102,7 @@ export class GossipDetector implements Detector {
 
   #ofDead(row: NodeRow, member: MemberView, now: number): Opinion | undefined {
     const { heartbeats } = this.#options;
-    // A death needs a second observer, if there is a second node.
+    // Require a second observer for a death, unless fewer than two nodes are alive.
     if (member.observers.length < Math.min(2, this.#living)) return heartbeats.opinionOf(row, now);
     const hasReportedSince = heartbeats.silenceOf(row.node_id) < member.age_ms;
     return hasReportedSince
@@ -134,7 +134,10 @@ export class GossipDetector implements Detector {
       : undefined;
   }
 
-  /** A leader that is alone in gossip may be the one that is cut off. It must not bury the fleet. */
+  /**
+   * Whether heartbeats are also consulted. A leader alone in gossip may be partitioned and must not declare all nodes
+   * dead.
+   */
   get #countsHeartbeats(): boolean {
     return this.#options.gossip.mode === 'hybrid' || this.#living < 2;
   }
@@ -149,6 +152,6 @@ function opinion(
   row: NodeRow,
   { incarnation, observers }: Pick<MemberView, 'incarnation' | 'observers'>,
 ): Opinion {
-  // Each process counts from 0, and the log ignores an incarnation below the one that it has.
+  // Every process starts at incarnation 0, and the state machine ignores an incarnation below the stored one.
   return { event, source: 'swim', incarnation: Math.max(row.incarnation, incarnation), observers };
 }

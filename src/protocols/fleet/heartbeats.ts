@@ -1,18 +1,18 @@
 /**
- * The heartbeats of all nodes, in the memory of the leader. Nothing of them is in the log but what follows.
+ * Tracks the heartbeats of all nodes in the leader's memory. Only the resulting state changes are written to the log.
  *
  * ```
- *  heard ─────────▶ alive ── silent for the timeout ──▶ dead
- *    ▲                │ says that it leaves ─────────▶ left
- *    └── heard again ─┴────────────────────────────────▶ alive
+ *  heartbeat ─────▶ alive ── no heartbeat for the timeout ──▶ dead
+ *    ▲                │ reports that it is leaving ─────────▶ left
+ *    └─ new heartbeat ┴─────────────────────────────────────▶ alive
  * ```
  *
- * A node that died within the last ten minutes is given four times as long. So a node with a bad connection, which is
- * heard again and again, changes its state at most twice in that time. The time of death is in the table, so the next
- * leader judges alike.
+ * A node that died within the last ten minutes gets four times the timeout. As a result, a node with an unstable
+ * connection that keeps reporting changes state at most twice in that period. The time of death is stored in the table,
+ * so the next leader applies the same timeout.
  *
- * Several processes of a machine may report under its name. The node lives while one of them is heard. A process of another
- * machine is told whose name it uses.
+ * Several processes on one machine may report under the same node name. The node is alive as long as one of them
+ * reports. A process on another machine receives a response that names the machine already using the name.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type NodeLevel, type NodeRow, NODES_MAX } from '../../projections/nodes/node-table.ts';
@@ -23,14 +23,14 @@ import { type Load, loadScore, type Report } from './report.ts';
 
 const FLAPPING_MS: Milliseconds = 10 * 60_000;
 const FLAPPING_FACTOR = 4;
-/** Processes of one name that are told apart; of more, the first ones are enough to keep the node alive. */
+/** The maximum number of processes tracked per node name. The first ones are enough to keep the node alive. */
 const PROCESSES_MAX = 8;
 
 export interface HeartbeatsOptions {
   readonly nodeId: string;
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly peerTimeout: Milliseconds;
-  /** In percent: a node with a higher load gets no new jobs. */
+  /** The load, in percent, above which a node gets no new jobs. */
   readonly loadMax: number;
 }
 
@@ -40,13 +40,13 @@ interface Process {
 }
 
 interface Known {
-  /** The last sign of life, also of one that sent no report. */
+  /** The time of the last heartbeat, including lease extensions and registrations. */
   at: Milliseconds;
-  /** What it said of itself last. */
+  /** The state that the node last reported. */
   word: 'alive' | 'left';
   load: Load | undefined;
   readonly level: LevelWatch;
-  /** By machine and number; those that began to report first come first. */
+  /** The reporting processes, keyed by machine and process id, in the order of their first report. */
   readonly processes: Map<string, Process>;
   readonly signs: ProcessSigns;
 }
@@ -55,7 +55,7 @@ const UNHEARD = { at: Number.NEGATIVE_INFINITY, word: 'alive', load: undefined }
 
 export class Heartbeats implements Detector {
   readonly #options: HeartbeatsOptions;
-  /** By node: at most as many as can be registered. */
+  /** The heartbeat state by node id. Limited to the maximum number of registered nodes. */
   readonly #known = new Map<string, Known>();
   #leadsSince: Milliseconds;
 
@@ -68,7 +68,10 @@ export class Heartbeats implements Detector {
     this.#leadsSince = this.#now;
   }
 
-  /** Takes a report of a registered node. @returns another machine that has used the name for longer, if there is one */
+  /**
+   * Records a report from a registered node.
+   * @returns the name of another machine that has used this node name for longer, if any
+   */
   heard(node: Pick<NodeRow, 'node_id' | 'cpu_milli'>, report: Report): string | undefined {
     const known = this.#of(node.node_id);
     if (known === undefined) return undefined;
@@ -83,7 +86,10 @@ export class Heartbeats implements Detector {
     return this.#olderThan(known, report);
   }
 
-  /** Takes another sign of life than a report. @param process undefined: it is not known which one gave it */
+  /**
+   * Records activity other than a report, such as a lease extension.
+   * @param process the id of the active process, if known
+   */
   seen(node_id: string, process?: number): void {
     const known = this.#of(node_id);
     if (known === undefined) return;
@@ -91,7 +97,7 @@ export class Heartbeats implements Detector {
     if (process !== undefined) this.#sign(known, process);
   }
 
-  /** Undefined once the node is silent: its load was another one since. */
+  /** Returns the last reported load, or undefined if the node has timed out and the value is stale. */
   loadOf(node_id: string): Load | undefined {
     const { at, load } = this.#known.get(node_id) ?? UNHEARD;
     return this.#isSilent(at) ? undefined : load;
@@ -108,7 +114,7 @@ export class Heartbeats implements Detector {
     };
   }
 
-  /** A new leader has not heard those that died before: it waits as long as for a node. */
+  /** A new leader has no heartbeat history, so it waits one full node timeout before reporting a process as gone. */
   isProcessGone(row: NodeRow, process: number, now: number): boolean {
     const since = this.#now - this.timeoutFor(row, now);
     const signs = this.#known.get(row.node_id)?.signs;
@@ -119,12 +125,15 @@ export class Heartbeats implements Detector {
     return this.#known.get(node_id)?.level.levelAt(this.#now);
   }
 
-  /** The time since the last sign of life; infinite if there was none. */
+  /** Returns the time since the node's last heartbeat, or infinity if none was received. */
   silenceOf(node_id: string): Milliseconds {
     return this.#now - (this.#known.get(node_id) ?? UNHEARD).at;
   }
 
-  /** The silence after which the node is dead. @param now log time */
+  /**
+   * Returns how long the node may go without a heartbeat before it is declared dead.
+   * @param now log time
+   */
   timeoutFor(row: NodeRow, now: number): Milliseconds {
     return this.#options.peerTimeout * (isFlapping(row, now) ? FLAPPING_FACTOR : 1);
   }
@@ -159,13 +168,13 @@ export class Heartbeats implements Detector {
     signs.note(process, this.#now, this.#now - FLAPPING_FACTOR * this.#options.peerTimeout);
   }
 
-  /** Names of before that nobody uses any more. */
+  /** Evicts nodes that have been silent for longer than the longest timeout. */
   #forgetSilent(): void {
     const oldest = this.#now - FLAPPING_FACTOR * this.#options.peerTimeout;
     for (const [node_id, { at }] of this.#known) if (at < oldest) this.#known.delete(node_id);
   }
 
-  /** The node has left when its last process has. */
+  /** Removes the reporting process, and marks the node as left if no other process is still reporting. */
   #leave(known: Known, report: Report): undefined {
     known.processes.delete(nameOf(report));
     known.signs.forget(report.process);
@@ -181,7 +190,7 @@ export class Heartbeats implements Detector {
   }
 
   #note(processes: Map<string, Process>, report: Report): void {
-    // One that comes back after a silence has lost its turn.
+    // Drop processes that timed out, so a returning process loses its precedence for the node name.
     const silent = [...processes].filter(([, { last }]) => this.#isSilent(last));
     for (const [name] of silent) processes.delete(name);
     const own = nameOf(report);
@@ -194,7 +203,10 @@ export class Heartbeats implements Detector {
   }
 }
 
-/** @param now log time */
+/**
+ * Reports whether the node died within the last `FLAPPING_MS`.
+ * @param now log time
+ */
 export function isFlapping({ died_at }: NodeRow, now: number): boolean {
   return died_at !== null && now - died_at < FLAPPING_MS;
 }

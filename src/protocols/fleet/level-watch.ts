@@ -1,20 +1,20 @@
 /**
- * The level of one node's load: `overloaded` above a limit, `normal` below it. Telemetry moves all the time and levels are
- * entries of the log, so a level changes only after the load has been beyond its limit for a while, and back only from a
- * margin below it.
+ * Derives a node's level (`overloaded`, `degraded` or `normal`) from its load reports, with hysteresis. Load fluctuates
+ * constantly and every level change is a log entry. The level therefore changes only after the load has stayed past the
+ * limit for `LEVEL_HOLD_MS`, and returns to normal only when the load is a margin below the limit.
  *
  * ```
- *  score  ────── limit ──────────── above it for HELD_MS ─▶ overloaded
- *         ── limit − MARGIN ─────── below it for HELD_MS ─▶ normal
+ *  score  ────── limit ──────────── above for LEVEL_HOLD_MS ─▶ overloaded
+ *         ── limit − MARGIN ─────── below for LEVEL_HOLD_MS ─▶ normal
  * ```
  */
 import type { Milliseconds } from '../../base/time.ts';
 import type { NodeLevel } from '../../projections/nodes/node-table.ts';
 
-/** Three heartbeats, unless they were set otherwise. */
+/** How long a new level must persist before it takes effect. Equal to three heartbeats at the default interval. */
 export const HELD_MS: Milliseconds = 15_000;
 export const MARGIN_PERCENT = 10;
-/** From this share on a disk is as good as full. */
+/** The disk usage, in percent, above which a node is `degraded`. */
 const DISK_PERCENT_MAX = 90;
 
 export interface Measured {
@@ -26,14 +26,17 @@ export class LevelWatch {
   #wanted: NodeLevel = 'normal';
   #since: Milliseconds = Number.POSITIVE_INFINITY;
 
-  /** @param current the level in the log */
+  /**
+   * Records a load sample.
+   * @param limit the load score, in percent, above which the node is overloaded
+   */
   note(measured: Measured, limit: number, at: Milliseconds): void {
     const wanted = levelFor(measured, limit, this.#wanted);
     if (wanted !== this.#wanted || this.#since === Number.POSITIVE_INFINITY) this.#since = at;
     this.#wanted = wanted;
   }
 
-  /** @returns undefined while the load has not kept its side of the limit for long enough */
+  /** Returns the level, or undefined if it has not been stable for `LEVEL_HOLD_MS`. */
   levelAt(now: Milliseconds): NodeLevel | undefined {
     return now - this.#since >= HELD_MS ? this.#wanted : undefined;
   }

@@ -1,10 +1,11 @@
 /**
- * The leader's duty about nodes: what a detector says, and the table `nodes` does not yet, is proposed. Nodes that
- * change together share one entry.
+ * The leader's periodic membership task. It proposes an entry whenever the failure detector disagrees with the `nodes`
+ * table. Nodes that change state at the same time are batched into one entry.
  *
- * A node may live on without one of its processes, such as a worker that was started again. The claims of that process end.
+ * A node can outlive one of its processes, for example when a worker restarts. This task ends the claims of the dead
+ * process.
  *
- * A new leader has not heard the nodes itself, so its detector counts from the moment in which it began to lead.
+ * A new leader has received no heartbeats yet, so its detector measures timeouts from the start of its leadership.
  */
 import { type NodeLevel, type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
 import { DUTIES_MAX, type ReadonlyTables } from '../../projections/machine/projection.ts';
@@ -14,23 +15,23 @@ import {
 } from '../../projections/work-queue/claim-processes.ts';
 import type { Detector } from './detector.ts';
 
-/** Nodes in one entry; the others follow at the next look. */
+/** The maximum number of node events per entry. Remaining events are proposed in the next run. */
 export const EVENTS_MAX = 1000;
-/** Level changes of one look: each is an entry. */
+/** The maximum number of level changes per run. Each change is a separate entry. */
 const LEVELS_MAX = 100;
 
-/** What the duty needs of the group `main`. */
+/** The part of the `main` group that `MembershipDuty` uses. */
 export interface MembershipGroup {
   readonly machine: { readonly tables: ReadonlyTables };
   readonly isLeader: boolean;
-  /** Log time. */
+  /** Returns the current log time. */
   now(): number;
 }
 
 export interface MembershipDutyOptions {
   readonly group: MembershipGroup;
   readonly detector: Detector;
-  /** Proposes a command and resolves when it was applied or refused. */
+  /** Proposes a command and resolves when the command has been applied or rejected. */
   readonly propose: (type: string, data: Readonly<Record<string, unknown>>) => Promise<unknown>;
 }
 
@@ -50,7 +51,7 @@ export class MembershipDuty {
     this.#options = options;
   }
 
-  /** Compares the table with what was seen, if this node leads. */
+  /** Proposes entries for the differences between the detector and the tables. Does nothing on a follower. */
   async look(): Promise<void> {
     const { group, detector } = this.#options;
     if (group.isLeader && !this.#led) detector.led();
@@ -81,7 +82,7 @@ export class MembershipDuty {
     if (items.length > 0) await this.#options.propose('end_claims', { items });
   }
 
-  /** The claims of processes that are gone; beyond the bound, at the next look. */
+  /** Returns up to `DUTIES_MAX` claims held by dead processes. Remaining claims are handled in the next run. */
   #abandoned(): readonly ClaimProcessRow[] {
     const found: ClaimProcessRow[] = [];
     for (const row of this.#options.group.machine.tables.of(CLAIM_PROCESSES).rows()) {
@@ -108,7 +109,7 @@ export class MembershipDuty {
   }
 }
 
-/** One that has left is not found dead later. */
+/** Reports whether the event would mark a node as dead after it has left. Such events are skipped. */
 function isOver({ state }: NodeRow, event: Event['event']): boolean {
   return state === 'left' && event === 'dead';
 }

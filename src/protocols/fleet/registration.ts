@@ -1,4 +1,4 @@
-/** What a process registers of its machine, beside what others have registered under the same name. */
+/** Merges the registrations of several processes that run on one machine under the same node name. */
 import type { NodeRow } from '../../projections/nodes/node-table.ts';
 
 export type Registration = Pick<
@@ -17,8 +17,9 @@ export type Registration = Pick<
 >;
 
 /**
- * A voter and a worker on one machine are one node, with the roles of both. The voter knows nothing of GPUs.
- * @param known what the table says of a node of this name
+ * Merges a process's registration into that of the existing node. A voter and a worker on one machine form one node
+ * with the roles of both. The existing GPU fields are kept if the process reports no GPUs, as a voter does.
+ * @param known the existing row for this node name, if any
  */
 export function together(own: Registration, known: NodeRow | undefined): Registration {
   if (known?.state !== 'alive') return own;

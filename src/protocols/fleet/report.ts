@@ -1,8 +1,8 @@
-/** What a node says in a heartbeat, and the load that follows from it. */
+/** The schema of a heartbeat report, and the load score computed from a report. */
 import { z } from 'zod';
 
 const PERCENT = z.number().min(0).max(100);
-/** Processes that wait for a processor. More is no machine but a mistake. */
+/** The number of runnable processes. A value above the maximum is assumed to be an error. */
 const LOAD_AVERAGE = z.number().min(0).max(100_000);
 const TEXT = z.string().min(1).max(255);
 
@@ -32,12 +32,14 @@ export const REPORT = z.strictObject({
 });
 export type Report = Readonly<z.output<typeof REPORT>>;
 
-/** A load average of so many processes for each CPU counts as 100 percent. */
+/** The load percentage per unit of load average, for a node whose CPU count is unknown. */
 const PERCENT_PER_LOAD = 10;
 
 /**
- * The load of a node in percent: its scarcest resource. The load average counts ten percent for each process that runs
- * or waits, as in the source systems. That fits a machine of ten CPUs, so one that says how many it has is measured by them.
+ * Returns the load of a node in percent, which is the highest of its CPU usage, memory usage and scaled load average.
+ *
+ * The load average is scaled by the node's CPU count. If the count is unknown, each running or waiting process adds ten
+ * percent, as in the systems that Quorate replaces. That rate corresponds to a machine with ten CPUs.
  */
 export function loadScore(load: Load, { cpu_milli }: { readonly cpu_milli: number }): number {
   const perProcess = cpu_milli === 0 ? PERCENT_PER_LOAD : 100_000 / cpu_milli;

@@ -1,22 +1,25 @@
 /**
- * The side of a node that reports: it says again and again how loaded it is, and registers what it has at the first time.
+ * The sending side of heartbeats. It reports the node's load on every beat and registers the node's resources once.
  *
  * ```
- *  beat ─▶ report ─┬─ heard ─▶ the first time: register
- *                  ├─ unknown-node ──────────▶ register, and report again
- *                  └─ taken: another machine has the name, and nothing of it is overwritten
+ *  beat ─▶ report ─┬─ heard ────────▶ register, on the first beat only
+ *                  ├─ unknown-node ─▶ register, then report again
+ *                  └─ taken: another machine has the name, so its registration is left unchanged
  * ```
  *
- * Agents, workers and voters report alike; they differ in how they reach the service.
+ * Agents, workers and voters all use this class. They differ only in how they reach the service.
  */
 import type { Heard } from './fleet.ts';
 import type { Load, Report } from './report.ts';
 
 export interface ReporterOptions {
-  /** The machine and the process, as reports name them. */
+  /** The machine name and process id included in every report. */
   readonly origin: Pick<Report, 'machine' | 'process'>;
   readonly load: () => Promise<Load>;
-  /** Makes the node known. @throws where the service refuses */
+  /**
+   * Registers the node.
+   * @throws if the service rejects the registration
+   */
   readonly register: () => Promise<void>;
   readonly report: (report: Report) => Promise<Heard>;
 }
@@ -36,7 +39,7 @@ export class Reporter {
     return heard;
   }
 
-  /** Says that this process stops on purpose, unless nobody knows of it. */
+  /** Reports a graceful shutdown of this process. Does nothing if the process never registered. */
   async leave(): Promise<void> {
     if (this.#isRegistered) await this.#say({ leaves: true });
   }
