@@ -1,11 +1,12 @@
 /**
- * Keeps the address of this node in the log up to date. The log holds each member with the addresses it joined with.
- * A node that has moved has its new address written in front of them, so that the others, and nodes that join, find it.
+ * Keeps this node's address in the log up to date. The log stores each member with the addresses it joined with. A node
+ * whose address has changed asks the leader to prepend the new address, so that current and future members can reach
+ * it.
  *
- *   question  ["moved", members: the asker as only voter]
- *   answer    ["changed"] | ["refused", reason]      the asker tries again in a moment
+ *   request   ["moved", members with the sender as the only voter]
+ *   response  ["changed"] | ["refused", reason]      the sender retries shortly after a refusal
  *
- * If neither side can reach the other under a known address, the new one has to be set in PEERS.
+ * If neither side can reach the other at a known address, the operator must set the new address in PEERS.
  */
 import { isIn, type Member, type Members } from '../../log/format/members.ts';
 import type { ConfigurationChange, MemberEngine } from '../engine.ts';
@@ -15,7 +16,7 @@ import type { NodeQuestions } from '../transport/router.ts';
 import { isOf } from './admitting.ts';
 
 const MOVED_TOPIC = 'moved';
-/** The newest come first, and are tried first. */
+/** The maximum number of addresses per member. The newest address is stored and tried first. */
 const ADDRESSES_MAX = 4;
 
 type Verdict = readonly [kind: ConfigurationChange['kind'], reason: string];
@@ -38,14 +39,14 @@ export class AddressUpdate {
     options.exchange.answer(MOVED_TOPIC, (from, question) => this.#answer(from, question));
   }
 
-  /** Tells the leader, if the log holds other addresses. */
+  /** Sends this node's addresses to the leader if any of them is missing from the log. */
   async look(): Promise<void> {
     const { engine, self, exchange } = this.#options;
     const { leader } = engine();
     if (leader === undefined || !this.#hasMoved(self())) return;
     if (engine().isLeader) return void (await this.#relocate(self()));
     const asker: Members = { voters: [self()], outgoing: [], learners: [] };
-    // The leader may go at any moment: the next look tells the next one.
+    // Ignore failures. The leader may change at any time, and the next check retries with the new leader.
     await exchange.askNode({ nodeId: leader }, MOVED_TOPIC, [asker]).catch(() => undefined);
   }
 

@@ -1,21 +1,21 @@
 /**
- * How a leader answers a node that asks to take part.
+ * The leader's handler for join requests.
  *
  * ```
- *  question  [members: the asker as only voter, whether it was taken in before]
+ *  request  [members with the sender as the only voter, whether the sender was admitted before]
  *
- *   voter already ─────────────────────▶ ["voter", cluster]
- *   learner ─── caught up: promoted ───▶ ["learner", cluster]    it asks again until it votes
- *      └─────── there are 7 voters ────▶ ["full", reason]        it stays a learner
- *   taken in before, and no member ────▶ ["removed", ""]         by an operator: it does not come back by itself
- *   an objection ──────────────────────▶ ["refused", reason]
- *   else: taken in as a learner ───────▶ ["learner", cluster]    a lost store under its id is removed
+ *   already a voter ─────────────────────▶ ["voter", cluster]
+ *   learner ─── promoted if caught up ───▶ ["learner", cluster]    the sender retries until it is a voter
+ *      └─────── there are 7 voters ──────▶ ["full", reason]        the sender stays a learner
+ *   admitted before, no longer a member ─▶ ["removed", ""]         removed by an operator; does not rejoin
+ *   fails the admission check ───────────▶ ["refused", reason]
+ *   otherwise, added as a learner ───────▶ ["learner", cluster]    a lost store with the same id is removed
  * ```
  *
- * A node that does not lead answers ["leader", its addresses with blanks between].
+ * A follower responds with ["leader", the leader's addresses separated by spaces].
  *
- * `main` admits any node whose id is not in use. Another group admits only a node that takes part in it already,
- * with the store under which `main` knows it.
+ * `main` admits any node whose id is not in use. Any other group admits only a node that already belongs to the group,
+ * and only with the store that `main` records for that node.
  */
 import { isIn, type Member, type Members, membersById } from '../../log/format/members.ts';
 import type { Milliseconds } from '../../base/time.ts';
@@ -23,18 +23,18 @@ import type { MemberEngine } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { PeerIdentity } from '../transport/network.ts';
 
-/** Asked of a node, about `main`. */
+/** The node-level topic for joining `main`. */
 export const JOIN_TOPIC = 'join';
-/** Asked of any other group. */
+/** The group-level topic for rejoining a group other than `main`. */
 export const RETURN_TOPIC = 'return';
 
-/** A store that spoke so recently is alive: another one under its id is a mistake, or a copy. */
+/** A store that responded within this time is alive. A second store with its node id is misconfigured or a copy. */
 const ALIVE_MS: Milliseconds = 5_000;
 
 export interface AdmittingOptions {
   readonly engine: MemberEngine;
   readonly clusterId: () => string;
-  /** Why a store that takes no part yet may not, if so. */
+  /** Returns the reason to reject a store that is not yet a member, or undefined to admit it. */
   readonly objection: (candidate: Member) => string | undefined;
 }
 
@@ -43,7 +43,7 @@ type Verdict = readonly [
   detail: string,
 ];
 
-/** Looks like the answer of a follower: the asker tries again in a moment. */
+/** A follower's response without a leader address, which makes the sender retry shortly. */
 const ASK_AGAIN: Verdict = ['leader', ''];
 
 export class Admitting {
@@ -70,14 +70,17 @@ export class Admitting {
     return wasIn ? this.#removed(candidate) : this.#takeIn(candidate);
   }
 
-  /** A leader that was cut off does not know whom its successor took in. A read proves that this node still leads. */
+  /**
+   * Confirms leadership with a read before responding `removed`. A deposed leader lacks the members that its successor
+   * added.
+   */
   async #removed(candidate: Member): Promise<Verdict> {
     const { kind } = await this.#options.engine.read();
     if (kind !== 'at') return ASK_AGAIN;
     return this.#known(candidate) ?? this.#ifCommitted(['removed', '']);
   }
 
-  /** Undefined: it takes no part. */
+  /** Returns the response for an existing voter or learner, or undefined if the candidate is not a member. */
   #known(candidate: Member): Verdict | Promise<Verdict> | undefined {
     const { engine, clusterId } = this.#options;
     const { voters, learners } = engine.members();
@@ -85,7 +88,9 @@ export class Admitting {
     return isIn(learners, candidate) ? this.#promote(candidate) : undefined;
   }
 
-  /** A learner that has not caught up is refused and asks again; not so where there can be no further voter. */
+  /**
+   * Tries to promote a learner. A lagging learner retries later. If no more voters are allowed, the response is `full`.
+   */
   async #promote({ id }: Member): Promise<Verdict> {
     const change = await this.#options.engine.membershipChanges.promote(id);
     return change.kind === 'refused' && change.code === 'invalid'
@@ -93,7 +98,10 @@ export class Admitting {
       : this.#ifCommitted(['learner', this.#options.clusterId()]);
   }
 
-  /** The asker acts on this answer for good, so it must not rest on members that the next leader may take back. */
+  /**
+   * Returns the verdict only if the configuration is committed. The sender treats the verdict as final, and the next
+   * leader could revert an uncommitted configuration.
+   */
   #ifCommitted(verdict: Verdict): Verdict {
     return this.#options.engine.areMembersCommitted() ? verdict : ASK_AGAIN;
   }
@@ -112,7 +120,7 @@ export class Admitting {
   }
 }
 
-/** In `main`: another store of this node answered lately. */
+/** The admission check for `main`. Returns a rejection reason if another store with this node id responded recently. */
 export function objectionToAlive(
   engine: Pick<MemberEngine, 'silenceOf'>,
   { id }: Member,
@@ -122,7 +130,10 @@ export function objectionToAlive(
   return `another running node has the id ${id}; choose another NODE_ID`;
 }
 
-/** In any other group: the node does not belong to it, or `main` does not know this store of it. */
+/**
+ * The admission check for other groups. Returns a rejection reason if the node does not belong to the group, or if
+ * `main` records a different store for the node.
+ */
 export function objectionToStranger(
   belonging: ReadonlySet<string>,
   main: Members,
@@ -133,7 +144,7 @@ export function objectionToStranger(
   return `${id} has not joined the group main with this data directory yet`;
 }
 
-/** Whether the peer speaks for itself. */
+/** Reports whether the member has the same node id and store id as the authenticated peer. */
 export function isOf({ id, store }: Member, { nodeId, storeId }: PeerIdentity): boolean {
   return id === nodeId && store === storeId;
 }

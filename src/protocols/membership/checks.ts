@@ -1,14 +1,14 @@
 /**
- * The services of membership have one shape. Each registers the topic it answers at the router when it is created, and
- * looks once a second whether there is something to ask the others.
+ * Runs the periodic membership checks. Each check registers its request topic, if it has one, with the router when it
+ * is created. It then runs once per second and contacts other nodes only if its condition holds.
  *
- * | service | question | it looks whether |
+ * | check | purpose | condition |
  * |---|---|---|
- * | `removal-check.ts` | am I still a member? | no leader has been heard for a while |
- * | `leader-reason.ts` | why do you lead? | a leader is new |
- * | `address-update.ts` | write down my new address | the log holds another one |
- * | `second-cluster.ts` | did you begin a second cluster? | a foreign store runs at the address of a member |
- * | `clock-skew-handover.ts` | | this node leads with a wrong clock |
+ * | `removal-check.ts` | detect that this node was removed | no recent contact with a leader |
+ * | `leader-reason.ts` | fetch the reason for the last election | there is a new leader |
+ * | `address-update.ts` | store this node's new address | the log holds a different address |
+ * | `second-cluster.ts` | stop a node that founded a second cluster | a foreign store runs at a member's address |
+ * | `clock-skew-handover.ts` | transfer leadership | this node is leader and its clock is skewed |
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { Loop } from '../../base/loop.ts';
@@ -19,13 +19,18 @@ export interface Check {
   look(): Promise<void>;
 }
 
-/** One loop for all checks. They run side by side, so one that waits for a dead node delays no other. */
+/**
+ * Creates one loop for all checks. The checks run concurrently, so waiting for a dead node does not block the others.
+ */
 export function loopOf(checks: readonly Check[], clock: Clock): Loop {
-  // The name is part of what `/status` shows.
+  // The loop name appears in the `/status` response.
   return new Loop({ name: 'standing', clock, interval: LOOK_MS, run: () => lookAll(checks) });
 }
 
-/** @throws the first error, after all have finished */
+/**
+ * Runs all checks concurrently.
+ * @throws the first error, after all checks have finished
+ */
 async function lookAll(checks: readonly Check[]): Promise<void> {
   const results = await Promise.allSettled(checks.map((check) => check.look()));
   const failed = results.find((result) => result.status === 'rejected');

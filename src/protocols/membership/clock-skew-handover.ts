@@ -1,15 +1,15 @@
 /**
- * A leader whose clock is wrong hands leadership to a voter whose clock is right. It stamps entries by the median of
- * all clocks, but only while it hears the others; and its log lines mislead a person who compares them with those of
- * other nodes. Where no other voter can lead, it stays.
+ * Transfers leadership from a leader with a skewed clock to a voter with a correct clock. The leader timestamps entries
+ * with the median of all clocks, but that correction works only while it can reach its peers. Its log lines are also
+ * misleading when compared with those of other nodes. If no other voter is eligible, the leader stays.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MemberEngine } from '../engine.ts';
 import type { PeerClocks } from './peer-clocks.ts';
 
-/** A voter that answered so recently can take over. */
+/** A voter is eligible as successor only if it responded within this time. */
 const ANSWERED_MS: Milliseconds = 1_000;
-/** After a transfer that failed. The group accepts nothing while one is under way. */
+/** The delay before retrying a failed transfer. The group accepts no proposals while a transfer is in progress. */
 const PAUSE_MS: Milliseconds = 30_000;
 
 export interface ClockSkewHandoverOptions {
@@ -27,7 +27,7 @@ export class ClockSkewHandover {
     this.#options = options;
   }
 
-  /** Hands over, if there is reason to and a successor. */
+  /** Transfers leadership if this node is a leader with a skewed clock and an eligible successor exists. */
   async look(): Promise<void> {
     const { engine, clock, onHandOver } = this.#options;
     const successor = this.#shouldHandOver() ? this.#successor() : undefined;
@@ -43,7 +43,9 @@ export class ClockSkewHandover {
     return engine().status().role === 'leader';
   }
 
-  /** The voter that answered last: one that died a moment ago may still seem to be there. */
+  /**
+   * Returns the eligible voter that responded most recently, since a voter that has just died may still appear alive.
+   */
   #successor(): string | undefined {
     const { engine, clocks } = this.#options;
     const right = engine()

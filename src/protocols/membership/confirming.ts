@@ -1,14 +1,15 @@
 /**
- * Before a node gives up its damaged store, it asks the others whether they can do without it.
+ * Before a node discards its damaged store, it confirms with its peers that the cluster has a quorum without that
+ * store.
  *
  * ```
- *  ["confirm"]   the asker is a member, and a majority answers the leader ─▶ ["confirmed", cluster]
+ *  ["confirm"]   the sender is a member, and the leader reaches a quorum ─▶ ["confirmed", cluster]
  *                otherwise ───────────────────────────────────────────────▶ ["refused", reason]
  * ```
  *
- * The damaged store is not open while its node asks, so the majority that answers does not include it. That majority
- * holds everything that was ever acknowledged, and can admit another store in its place. Without a majority, what is
- * left of the damaged store may be needed, so it stays untouched.
+ * The damaged store is closed during the request, so it is not part of that quorum. The quorum holds every acknowledged
+ * entry and can admit a replacement store. Without a quorum, the remains of the damaged store may be needed, so the
+ * store is left untouched.
  */
 import { membersById } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -24,7 +25,7 @@ export interface Confirmer {
   readonly clusterId: () => string;
 }
 
-/** Has this node answer the question. */
+/** Registers the handler for `confirm` requests. */
 export function answerConfirm(exchange: NodeQuestions, confirmer: Confirmer): void {
   exchange.answer(CONFIRM_TOPIC, (from) => confirm(from, confirmer));
 }
@@ -44,7 +45,7 @@ export interface AskingToConfirm {
   readonly exchange: NodeQuestions;
   readonly addresses: readonly string[];
   readonly clock: Clock;
-  /** After so long it gives up. */
+  /** The total time after which retries stop. */
   readonly timeout: Milliseconds;
 }
 
@@ -52,7 +53,7 @@ export type Confirmation =
   | { readonly kind: 'confirmed'; readonly clusterId: string }
   | { readonly kind: 'refused'; readonly reason: string };
 
-/** Asks all addresses again and again, until one confirms or time is up. */
+/** Sends `confirm` to all addresses, and retries until one node confirms or the timeout expires. */
 export async function askToConfirm(asking: AskingToConfirm): Promise<Confirmation> {
   const { clock, timeout } = asking;
   const until = clock.monotonic() + timeout;
@@ -72,7 +73,7 @@ async function askAll({ exchange, addresses }: AskingToConfirm): Promise<Confirm
   return heard.find(({ kind }) => kind === 'confirmed') ?? heard[0] ?? SILENCE;
 }
 
-/** Undefined: the node does not answer, or is too old to know the question. */
+/** Returns undefined if the node does not respond, or runs an older build that does not support the request. */
 async function askOne(exchange: NodeQuestions, address: string): Promise<Confirmation | undefined> {
   try {
     const answer = await exchange.askNode({ address }, CONFIRM_TOPIC, []);

@@ -1,13 +1,14 @@
 /**
- * Keeps the last copy of the log's beginning. A node whose store began with a snapshot copies the older entries in
- * the background; until it has them it counts in every majority, but cannot serve audits. So before a node is removed
- * on purpose, those that stay are asked whether they hold every entry it holds.
+ * Prevents the removal of the last node that holds the oldest log entries. A node whose store started from a snapshot
+ * copies the older entries in the background. Until the copy completes, the node counts toward quorums but cannot serve
+ * audits. Before a planned removal, the leader therefore checks that a remaining node holds every entry that the
+ * departing node holds.
  *
- *   question  ["history-held", group, incarnation]
- *   answer    ["held", entries missing from the first one on, newest entry] | ["trimmed"]
+ *   request   ["history-held", group, incarnation]
+ *   response  ["held", number of entries missing at the start, last index] | ["trimmed"]
  *
- * A node that is so far behind that it will be given a snapshot holds nothing, since the snapshot replaces its log.
- * A node that does not answer counts as dead and can always be removed, unless it was heard a moment ago.
+ * A node that lags far enough to be sent a snapshot counts as holding nothing, because the snapshot replaces its log. A
+ * node that does not respond is treated as dead and can be removed, unless it was in contact with the leader recently.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Milliseconds } from '../../base/time.ts';
@@ -18,31 +19,34 @@ import type { Router } from '../transport/router.ts';
 export const HELD_TOPIC = 'history-held';
 
 const ANSWER_MS: Milliseconds = 1_000;
-/** A node that answered this leader so recently is alive, even if it did not answer this question. */
+/** A node that responded to this leader within this time is alive, even if the history request to it failed. */
 const HEARD_MS: Milliseconds = 5_000;
 
 export interface HistoryHoldersOptions {
   readonly nodeId: string;
   readonly group: GroupId;
   readonly exchange: Pick<Router, 'ask'>;
-  /** Of this node. */
+  /** Returns the history status of this node. */
   readonly status: () => HistoryStatus;
-  /** The newest entry of this node. */
+  /** Returns the index of this node's last entry. */
   readonly last: () => number;
-  /** The index of this node's newest snapshot, which followers behind it may be given; 0: there is none. */
+  /**
+   * Returns the index of this node's newest snapshot, or 0 if there is none. Lagging followers may be sent this
+   * snapshot.
+   */
   readonly newestSnapshot: () => Promise<number>;
-  /** Time since a peer answered this leader; undefined where that is not known. */
+  /** Returns the time since a peer last responded to this leader, or undefined if unknown. */
   readonly silenceOf: (id: string) => Milliseconds | undefined;
 }
 
-/** The entries a node holds: those after the missing ones, up to the last. A node that trims its log counts as holding none. */
+/** The entries that a node holds, from `missing + 1` to `last`. A node that trims its log counts as holding none. */
 interface Holding {
   readonly id: string;
   readonly missing: number;
   readonly last: number;
 }
 
-/** Of the nodes that answer. */
+/** The held ranges by node id. Nodes that did not respond are absent. */
 type Holdings = ReadonlyMap<string, Holding>;
 
 const NOTHING = { missing: Number.POSITIVE_INFINITY, last: 0 } as const;
@@ -54,13 +58,13 @@ export class HistoryHolders {
     this.#options = options;
   }
 
-  /** The answer of this node. */
+  /** Returns this node's response to a `history-held` request. */
   answer(): readonly unknown[] {
     const { missing, last } = this.#own();
     return missing === NOTHING.missing ? ['trimmed'] : ['held', missing, last];
   }
 
-  /** @returns why these should not leave now, for people; undefined: no entry would be lost with them */
+  /** Returns a user-facing reason not to remove the `leaving` nodes yet, or undefined if no entry would be lost. */
   async objectionTo(
     leaving: readonly string[],
     staying: readonly string[],
@@ -77,7 +81,7 @@ export class HistoryHolders {
     return best.missing < least ? objection(best, least) : undefined;
   }
 
-  /** The usual case, in which no node has to be asked. */
+  /** Reports whether this node stays and has the complete history. In this common case no requests are needed. */
   #isWholeAmong(staying: readonly string[]): boolean {
     const { nodeId, status } = this.#options;
     return staying.includes(nodeId) && status().state === 'whole';
@@ -118,7 +122,10 @@ function fuller(one: Holding, other: Holding): Holding {
   return other.missing < one.missing ? other : one;
 }
 
-/** @param snapshot a node behind this index may be given the snapshot, and then lacks everything before it */
+/**
+ * Returns the smallest number of missing entries among the remaining nodes, or infinity if no node qualifies.
+ * @param snapshot a node behind this index is ignored, because it may be sent the snapshot and lose all earlier entries
+ */
 function leastMissing(staying: readonly Holding[], snapshot: number): number {
   const known = staying.filter(({ missing }) => missing !== NOTHING.missing);
   const bar = Math.max(snapshot, ...known.map(({ missing }) => missing));

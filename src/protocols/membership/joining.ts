@@ -1,25 +1,26 @@
 /**
- * How a node with an empty store becomes a member: it founds a new cluster with the others, or joins one that exists.
- * For a store that has ever been a member its log decides, and nothing here runs.
+ * Makes a node with an empty store a cluster member, either by founding a new cluster with its peers or by joining an
+ * existing one. Once a store has finished joining, its log determines membership and this procedure no longer runs.
  *
  * ```
- *                 ┌ every voter is empty ──▶ found: the same members and cluster on all of them ─▶ voter
- *  empty ─ hello ─┼ one counts us as voter ─▶ found as it did ──────────────────────────────────▶ voter
- *                 └ founded without us ────▶ ask its leader: learner ─ caught up ─ ask again ───▶ voter
- *                                                              └ seven vote already, or it was removed: it stops asking
+ *                 ┌ every voter is empty ───────▶ found, with the same members and cluster id on each ─▶ voter
+ *  empty ─ hello ─┼ a peer lists us as a voter ─▶ found, with that peer's members ─────────────────────▶ voter
+ *                 └ founded without us ─────────▶ join request: learner ─ catch up ─ join request ─────▶ voter
+ *                                                                  └ seven voters already, or removed: stop retrying
  * ```
  *
- * A node that is not among the voters of a new cluster waits until they have founded it, and stays a learner.
+ * A node that is not a configured voter of a new cluster waits until the voters have founded it, and stays a learner.
  *
- * The first node of a grown cluster has settings that name no other voter, so on an empty store it cannot tell from
- * them whether its cluster exists. The members of such a cluster keep dialling it. The only voter of a new cluster
- * therefore listens for a while before it founds, and every node also asks the nodes that are connected to it.
+ * If a cluster grew from a single node, that node's settings name no other voter. After losing its store, the node
+ * cannot determine from its settings whether the cluster exists, but the other members keep dialling it. The only voter
+ * of a new cluster therefore waits for incoming connections before founding, and every node also queries its connected
+ * peers.
  *
- * An empty store has no vote at first, even under the id of a voter: it joins as a learner and replaces the voter's
- * former store once it holds the whole state.
+ * An empty store never votes at first, even if it has the node id of a voter. It joins as a learner and replaces the
+ * voter's previous store once it holds the complete state.
  *
- * The id of a new cluster is a hash of the names and stores of its voters. Each voter derives it by itself, so it does
- * not matter which of them begins, or how many.
+ * The id of a new cluster is a hash of the voters' node ids and store ids. Each voter computes the id independently, so
+ * any number of voters may found the cluster, in any order.
  */
 import { createHash } from 'node:crypto';
 import { isIn, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
@@ -35,30 +36,32 @@ const ATTEMPT_MS: Milliseconds = 250;
 
 export interface JoiningOptions {
   readonly self: Member;
-  /** The voters of a new cluster, with their addresses. This node may not be one of them. */
+  /** The voters of a new cluster, with their addresses. This node need not be one of them. */
   readonly voters: readonly Omit<Member, 'store'>[];
-  /** Addresses of members of a cluster to join instead. */
+  /** Addresses of members of an existing cluster. If there are any, this node joins instead of founding. */
   readonly join: readonly string[];
-  /** How long the only voter of a new cluster listens for an existing cluster before it founds. */
+  /** How long the only voter of a new cluster waits for connections from an existing cluster before founding. */
   readonly listenFor: Milliseconds;
-  /** The ids of the nodes whose links are up, whichever side dialled. */
+  /** Returns the ids of the nodes whose links are up, regardless of which side dialled. */
   readonly connected: () => readonly string[];
-  /** Records the members of an existing cluster, so that a restart joins them. Durable when it resolves. */
+  /**
+   * Persists the members of an existing cluster, so that this node joins them after a restart. Resolves when durable.
+   */
   readonly mustJoin: (members: Members) => Promise<void>;
   readonly engine: MemberEngine;
   readonly exchange: NodeQuestions;
   readonly clock: Clock;
-  /** The cluster this store belongs to; empty: none yet. */
+  /** Returns the id of this store's cluster, or an empty string if the store has none yet. */
   readonly clusterId: () => string;
-  /** Makes the store belong to a cluster. Durable when it resolves. */
+  /** Persists the cluster id in the store. Resolves when durable. */
   readonly belong: (clusterId: string) => Promise<void>;
-  /** Whether this store began to join before the last start, and has not become what it wants to be. */
+  /** Reports whether this store started joining before the last restart and has not yet reached its target role. */
   readonly isJoining: () => boolean;
-  /** Whether the cluster has ever admitted this store. */
+  /** Reports whether the cluster has ever admitted this store. */
   readonly isTaken: () => boolean;
-  /** Records that it was admitted. Durable when it resolves. */
+  /** Records that the cluster has admitted this store. Resolves when durable. */
   readonly taken: () => Promise<void>;
-  /** Records that joining is over. Durable when it resolves. */
+  /** Records that this store has finished joining. Resolves when durable. */
   readonly arrived: () => Promise<void>;
   readonly onProgress: (what: string) => void;
 }
@@ -71,7 +74,7 @@ export class Joining {
   #wantsVote: boolean;
   #goal: Goal;
   #reported = '';
-  /** Counted in attempts, so time in which the process did not run is not taken for silence. */
+  /** The time spent waiting for an existing cluster. Advanced per attempt, so that a process stall does not count. */
   #listened: Milliseconds = 0;
   /** Whether a node outside the configured voters has reported an existing cluster. */
   #wasFound = false;
@@ -80,7 +83,7 @@ export class Joining {
     this.#options = options;
     const { engine, exchange, clock, voters, self } = options;
     this.#wantsVote = voters.some(({ id }) => id === self.id);
-    // A store that joined empty asks until it may vote. One that was made a learner by an operator stays one.
+    // A store that joined empty retries until it is a voter. A store that an operator made a learner stays a learner.
     const hasToJoin = engine.members() === NO_MEMBERS || options.isJoining();
     this.#goal = hasToJoin ? 'member' : 'reached';
     exchange.answer(HELLO_TOPIC, () => Promise.resolve(this.#hello()));
@@ -115,12 +118,12 @@ export class Joining {
     const { engine, self } = this.#options;
     const { voters, learners } = engine.members();
     const wanted = this.#wantsVote ? voters : [...voters, ...learners];
-    // The next leader may take back members that are not committed, and would then send this node nothing.
+    // The next leader may revert an uncommitted configuration, and would then stop replicating to this node.
     if (!isIn(wanted, self) || !engine.areMembersCommitted()) return this.#continue();
     await this.#arrive();
   }
 
-  /** From now on the log decides: this run is the last. */
+  /** Records that joining is complete and stops the loop. Afterwards the log alone determines membership. */
   async #arrive(): Promise<void> {
     await this.#options.arrived();
     this.#goal = 'reached';
@@ -133,7 +136,7 @@ export class Joining {
     return isKnownSomewhere ? this.#askToJoin() : this.#foundOrFollow();
   }
 
-  /** A node that founds the same cluster relies on these members for good, so they must be committed. */
+  /** Builds the `hello` response. It lists only committed members, because a co-founder adopts them permanently. */
   #hello(): readonly unknown[] {
     const { engine, self, clusterId } = this.#options;
     const members = engine.members(engine.status().commit_index);
@@ -150,13 +153,16 @@ export class Joining {
     return voters.filter(({ id }) => id !== self.id);
   }
 
-  /** The connected nodes that the settings do not name as voters. */
+  /** Returns the connected nodes that are not configured as voters. */
   #callers(): readonly string[] {
     const { connected, voters } = this.#options;
     return connected().filter((caller) => voters.every(({ id }) => id !== caller));
   }
 
-  /** Founds a cluster if no node knows of one and every voter is empty; otherwise follows the existing cluster. */
+  /**
+   * Joins an existing cluster if a peer reports one. Otherwise founds a cluster once every voter reports an empty
+   * store.
+   */
   async #foundOrFollow(): Promise<void> {
     const ask = (id: string): Promise<StoreState> => askStoreState(this.#options.exchange, id);
     const [ofVoters, ofCallers] = await Promise.all([
@@ -200,7 +206,7 @@ export class Joining {
     return this.#found(others);
   }
 
-  /** Every voter derives the same members and the same cluster id from the same answers. */
+  /** Founds the cluster. Every voter derives the same members and cluster id from the same responses. */
   async #found(others: readonly Member[]): Promise<void> {
     const { self, engine, belong } = this.#options;
     const voters = [self, ...others].sort((one, other) => (one.id < other.id ? -1 : 1));
@@ -224,7 +230,7 @@ export class Joining {
     this.#report(`asked to join as ${this.#options.self.id}: ${verdict} ${detail}`);
   }
 
-  /** What follows from each answer of a leader. After any other answer this node asks again. */
+  /** The action for each response from a leader. Any other response only leads to a retry. */
   readonly #consequences: { readonly [verdict: string]: (detail: string) => Promise<void> } = {
     learner: async (clusterId) => {
       await this.#options.belong(clusterId);
@@ -235,11 +241,14 @@ export class Joining {
       this.#wantsVote = false;
       return Promise.resolve();
     },
-    // It hears no leader now, so the removal check will ask, and report the removal.
+    // A removed node receives nothing from the leader, so the removal check will detect and report the removal.
     removed: () => this.#arrive(),
   };
 
-  /** The leader if it is known, otherwise the configured voters and the callers; and the addresses from the settings. */
+  /**
+   * Returns the targets of a join request: the leader if known, otherwise the configured voters and connected nodes.
+   * The configured join addresses always follow.
+   */
   #targets(): readonly NodeOrAddress[] {
     const { self, voters, join, engine } = this.#options;
     const { leader } = engine;
@@ -249,7 +258,7 @@ export class Joining {
     return [...nodes, ...join.map((address) => ({ address }))];
   }
 
-  /** @returns the answer of the leader, if a target is the leader or knows it; otherwise the last answer */
+  /** Tries each target in turn. Returns the leader's response, or the last response if the leader was not reached. */
   async #askAll(targets: readonly NodeOrAddress[]): Promise<Answer> {
     let last: Answer = ['nobody', 'answered: no address is known'];
     for (const target of targets) {
@@ -259,7 +268,7 @@ export class Joining {
     return last;
   }
 
-  /** A follower answers with the addresses of the leader. */
+  /** Sends a join request to the target, and follows a redirect to the leader if the target is a follower. */
   async #askLeaderThrough(target: NodeOrAddress): Promise<Answer> {
     let answer = await this.#askOne(target);
     for (const address of leaderIn(answer)) {
@@ -280,7 +289,7 @@ export class Joining {
     }
   }
 
-  /** Reports each change once. */
+  /** Reports progress, skipping a message that repeats the previous one. */
   #report(what: string): void {
     if (what === this.#reported) return;
     this.#reported = what;
@@ -290,12 +299,12 @@ export class Joining {
 
 type Answer = readonly [verdict: string, detail: string];
 
-/** A node that did not answer, or follows without knowing a leader, has decided nothing. */
+/** Reports whether the response is a decision by the leader, as opposed to a redirect or a failed request. */
 function isOfLeader([verdict]: Answer): boolean {
   return verdict !== 'leader' && verdict !== 'nobody';
 }
 
-/** The addresses of the leader in the answer of a follower; none in any other. */
+/** Returns the leader's addresses from a follower's redirect, or an empty list for any other response. */
 function leaderIn([verdict, detail]: Answer): readonly string[] {
   return verdict === 'leader' ? detail.split(' ').filter((address) => address !== '') : [];
 }
@@ -312,12 +321,12 @@ function isMember(state: StoreState): state is MemberState {
   return state.kind === 'member';
 }
 
-/** Empty unless the store may take part in founding. */
+/** Returns the store id if the store is empty and may be a founder, or an empty string otherwise. */
 function storeOf(state: StoreState | undefined): string {
   return state?.kind === 'empty' ? state.store : '';
 }
 
-/** In the form of a UUID, derived from the founding stores alone. */
+/** Derives a cluster id in UUID format from the founders' node ids and store ids. */
 function clusterIdOf(voters: readonly Member[]): string {
   const stores = voters.map(({ id, store }) => `${id} ${store}`).join('\n');
   const hex = createHash('sha256').update(stores).digest('hex');

@@ -1,8 +1,9 @@
 /**
- * Asks the leader of `main` whether it takes commands. A follower cannot tell from its own state: the leader's disk may be
- * full, a new cluster may be on its way to the newest rules, or the leader may be out of reach.
+ * Queries whether the leader of `main` accepts commands. A follower cannot determine this from its own state, because
+ * the leader may be unreachable, its disk may be full, or a new cluster may still be upgrading to the newest rules
+ * version.
  *
- *   request   ["intake", "intake", 0]    has the form of a request about a group, which older releases answer quietly
+ *   request   ["intake", "intake", 0]    shaped like a group request, so older releases respond without logging an error
  *   response  ["leading", the rules version that is due, whether the disk is full] | ["following"]
  */
 import type { Fields } from '../transport/fields.ts';
@@ -12,12 +13,12 @@ const INTAKE_TOPIC = 'intake';
 const REQUEST = [INTAKE_TOPIC, 0] as const;
 
 export interface Intake {
-  /** The rules version that is in force at the leader, or that it puts in force without waiting for an operator. */
+  /** The rules version that is active on the leader, or that the leader will activate without operator action. */
   readonly rulesDue: number;
   readonly isDiskFull: boolean;
 }
 
-/** A leader of an older release reports nothing, so it holds up no rolling upgrade. */
+/** The status assumed for a leader of an older release, so that such a leader does not block a rolling upgrade. */
 const OLDER_RELEASE: Intake = { rulesDue: 1, isDiskFull: false };
 
 export interface LeaderIntakeOptions {
@@ -29,7 +30,7 @@ export interface LeaderIntakeOptions {
 
 export class LeaderIntake {
   readonly #options: LeaderIntakeOptions;
-  /** Callers share one request: anybody may call `/readyz`. */
+  /** The request in flight. Concurrent callers share it, because `/readyz` is unauthenticated. */
   #pending: Promise<Intake | undefined> | undefined;
 
   constructor(options: LeaderIntakeOptions) {
@@ -37,7 +38,7 @@ export class LeaderIntake {
     options.exchange.answer(INTAKE_TOPIC, () => this.#respond());
   }
 
-  /** @returns undefined if no leader answers */
+  /** Returns the leader's status, or undefined if no leader responds. */
   ask(): Promise<Intake | undefined> {
     this.#pending ??= this.#request()
       .catch(() => undefined)

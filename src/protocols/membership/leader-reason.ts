@@ -1,15 +1,15 @@
 /**
- * Why the leader leads. Only the node that asked for votes knows its reason, so a follower asks its leader once in
- * each term.
+ * Fetches the reason for the last election. Only the candidate records why it started an election, so each follower
+ * requests the reason from its leader once per term.
  *
- *   question  ["election"]
- *   answer    [term, reason, wall clock when it asked]   term 0: it has not asked since it started
+ *   request   ["election"]
+ *   response  [term, reason, wall-clock time of the election]   term is 0 if the node has not campaigned since startup
  */
 import type { ElectionReport } from '../engine.ts';
 import type { NodeQuestions } from '../transport/router.ts';
 
 const ELECTION_TOPIC = 'election';
-/** Every reason is shorter; the rest of a longer text is cut off. */
+/** The length at which a received reason is truncated. All valid reasons are shorter. */
 const REASON_CHARACTERS_MAX = 200;
 const NEVER = [0, '', 0] as const;
 
@@ -17,7 +17,7 @@ export interface LeaderReasonOptions {
   readonly nodeId: string;
   readonly exchange: NodeQuestions;
   readonly leadership: () => { readonly term: number; readonly leader_id: string | undefined };
-  /** The last election for which this node asked for votes. */
+  /** Returns the last election that this node started. */
   readonly own: () => Omit<ElectionReport, 'node_id'> | null;
 }
 
@@ -30,7 +30,7 @@ export class LeaderReason {
     options.exchange.answer(ELECTION_TOPIC, () => Promise.resolve(this.#answer()));
   }
 
-  /** The last election this node knows of: its leader's, or a later one of its own. In one term, the leader's counts. */
+  /** The most recent election started by the leader or by this node. If the terms are equal, the leader's is used. */
   get lastElection(): ElectionReport | null {
     const { nodeId, own } = this.#options;
     const known = own();
@@ -39,7 +39,7 @@ export class LeaderReason {
     return [...heard, ...mine].sort((one, other) => other.term - one.term)[0] ?? null;
   }
 
-  /** Asks the leader, unless it has answered in this term. */
+  /** Requests the reason from the leader, unless it was already received in this term. */
   async look(): Promise<void> {
     const { nodeId, leadership } = this.#options;
     const { term, leader_id: leader } = leadership();
@@ -58,7 +58,7 @@ export class LeaderReason {
       const why = reason.slice(0, REASON_CHARACTERS_MAX);
       if (term > 0) this.#heard = { term, why, at, node_id: nodeId };
     } catch {
-      // The leader is gone, or too old to know the question: the next look asks again.
+      // The leader is unreachable or too old to support the request. The next check retries.
     }
   }
 

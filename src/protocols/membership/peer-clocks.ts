@@ -1,22 +1,22 @@
 /**
- * The common time of a cluster: the median of its nodes' wall clocks. A leader stamps entries by it, so one clock
- * that is an hour wrong neither ends leases nor freezes them.
+ * Computes the cluster time as the median of the nodes' wall clocks. The leader timestamps entries with the cluster
+ * time, so a single clock that is off by an hour neither expires leases early nor keeps them from expiring.
  *
  * ```
- *   asked at 100 (mine) ─────────▶ "7 305" (theirs)       offset: 7 305 − 120 = 7 185
- *   heard at 140 (mine) ◀────────────┘                    the middle of asking and hearing: 120
+ *   request sent at 100 (local) ───────▶ "7 305" (peer)      offset: 7 305 − 120 = 7 185
+ *   response received at 140 (local) ◀──────┘                midpoint of the round trip: 120
  *
- *   offsets of all, mine (0) among them   −3   0   7 185      median 0: the others agree with me
- *                                         −7 188  −7 185  0   median −7 185: I am the one who is wrong
+ *   all offsets, including the local 0    −3   0   7 185       median 0: the local clock is correct
+ *                                         −7 188  −7 185  0    median −7 185: the local clock is skewed
  * ```
  *
- * The last offset heard of a peer holds until the peer answers again. Of an even number of offsets, the middle one
- * that is nearer to this node's own clock counts. A node that has heard no other goes by its own clock.
+ * A peer's last measured offset is kept until the peer responds again. With an even number of offsets, the median is
+ * the middle value closer to the local clock. A node without any measurements uses its local clock.
  *
- * A node whose own clock is more than two seconds off reports it, and hands leadership over
- * (`clock-skew-handover.ts`): its stamps are right only as long as it hears the others.
+ * A node whose clock is more than two seconds off reports the skew and transfers leadership (`clock-skew-handover.ts`),
+ * because its timestamps are correct only while it can reach its peers.
  *
- * Such a node also waits longest before it asks for votes. The Raft core knows nothing of wall clocks.
+ * Such a node also uses the longest election timeouts. The Raft core itself does not use wall clocks.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { ClockReport } from '../engine.ts';
@@ -25,29 +25,29 @@ import type { NodeQuestions } from '../transport/router.ts';
 
 const CLOCK_TOPIC = 'clock';
 const LOOK_MS: Milliseconds = 2_000;
-/** An answer that took longer says too little about when it was given. */
+/** The maximum round-trip time of a sample. Slower samples are too imprecise and are discarded. */
 const ANSWER_MS_MAX: Milliseconds = 1_000;
-/** A clock that is further from the middle is wrong. */
+/** A clock that differs from the median by more than this is considered skewed. */
 const OFF_MS: Milliseconds = 2_000;
-/** A node that should not lead draws its election timeout from this share of the span upwards. */
+/** A node with a skewed clock picks its election timeout above this fraction of the timeout range. */
 const LAST_TENTH = 0.9;
 
 export interface PeerClocksOptions {
   readonly clock: Clock;
   readonly exchange: NodeQuestions;
-  /** The ids of the other voters. */
+  /** Returns the ids of the other voters. */
   readonly peers: () => readonly string[];
-  /** This node's own clock went wrong, or is right again. */
+  /** Called when the local clock becomes skewed or becomes correct again. */
   readonly onTurned?: (report: ClockReport) => void;
 }
 
-/** A clock like the node's own, except that its wall clock shows the common time. */
+/** A `Clock` whose `now` returns the cluster time. Monotonic time and timers come from the local clock. */
 export class PeerClocks implements Clock {
   readonly #options: PeerClocksOptions;
   readonly #loop: Loop;
-  /** By peer; as many as there are other voters. */
+  /** The clock offset of each other voter, by node id. */
   #offsets: ReadonlyMap<string, Milliseconds> = new Map();
-  /** The median of them and of this node's own offset, 0. */
+  /** The median of the peers' offsets and the local offset of 0. */
   #correction: Milliseconds = 0;
 
   constructor(options: PeerClocksOptions) {
@@ -74,31 +74,32 @@ export class PeerClocks implements Clock {
     return this.#loop.status();
   }
 
-  /** How far this node's own wall clock is behind the common time, in whole milliseconds; negative if it is ahead. */
+  /** How far the local wall clock is behind the cluster time, in whole milliseconds. Negative if it is ahead. */
   get correction(): Milliseconds {
     return this.#correction;
   }
 
-  /** Whether this node's own clock is wrong. */
+  /** Whether the local clock is skewed. */
   get isOff(): boolean {
     return isFar(this.#correction);
   }
 
-  /** Whether the clock of a peer is known and right. */
+  /** Reports whether a peer's clock has been measured and is within `SKEW_MS_MAX` of the cluster time. */
   isRight(peer: string): boolean {
     const offset = this.#offsets.get(peer);
     return offset !== undefined && !isFar(offset - this.#correction);
   }
 
   report(): ClockReport {
-    // -0 would be shown as such in some places.
+    // Avoid -0, which some outputs would print with its sign.
     const offset_ms = this.#correction === 0 ? 0 : -this.#correction;
     return { offset_ms, is_off: this.isOff, heard: this.#offsets.size };
   }
 
   /**
-   * Draws the election timeout, as a share of the span it may lie in. With a wrong clock it lies near the end, so that
-   * other nodes ask for votes first. It remains random, or two such nodes would ask at the same time for ever.
+   * Maps a random number to a position in the election timeout range, from 0 to 1. If the local clock is skewed, the
+   * position is near the end of the range so that other nodes campaign first. It stays random, because two skewed nodes
+   * would otherwise keep campaigning at the same time.
    */
   draw(random: number): number {
     return this.isOff ? LAST_TENTH + random * (1 - LAST_TENTH) : random;
@@ -135,7 +136,7 @@ export class PeerClocks implements Clock {
       const took = clock.monotonic() - asked;
       return took > ANSWER_MS_MAX ? undefined : theirs - Math.round(wall + took / 2);
     } catch {
-      // It does not answer, or is too old to know the question: the last offset holds.
+      // The peer is unreachable or too old to support the request. The caller keeps the previous offset.
       return undefined;
     }
   }
@@ -151,7 +152,7 @@ function isFar(offset: Milliseconds): boolean {
   return Math.abs(offset) > OFF_MS;
 }
 
-/** Of two in the middle, the one nearer to zero. */
+/** Returns the median. For an even count, returns the middle value that is closer to zero. */
 export function medianOf(offsets: readonly Milliseconds[]): Milliseconds {
   const sorted = offsets.toSorted((one, other) => one - other);
   const low = sorted[(sorted.length - 1) >> 1] as Milliseconds;

@@ -1,12 +1,13 @@
 /**
- * Whether this node is still a member. A removed node is sent nothing any more: its log may end before the entry
- * that removed it. So when it has not heard a leader for a while, it asks the others, which hold that entry.
+ * Detects that this node has been removed from the cluster. The leader stops replicating to a removed node, so the
+ * node's log may end before the entry that removed it. A node that has had no recent contact with a leader therefore
+ * queries its peers, which hold that entry.
  *
- *   question  ["standing", index of the newest members in the asker's log]
- *   answer    ["removed", index of the members without it] | ["member", 0]
+ *   request   ["standing", index of the newest configuration in the sender's log]
+ *   response  ["removed", index of the first configuration without the sender] | ["member", 0]
  *
- * Only committed members count, and only those of nodes that know as much as the asker: a node that lags behind may
- * not know yet that the asker was admitted.
+ * A peer considers only committed configurations, and reports a removal only if it is at least as up to date as the
+ * sender. A lagging peer may not yet have the entry that admitted the sender.
  */
 import { isIn, type Member, type Members, type MembersAt } from '../../log/format/members.ts';
 import type { Milliseconds } from '../../base/time.ts';
@@ -15,22 +16,24 @@ import type { Fields } from '../transport/fields.ts';
 import type { PeerIdentity } from '../transport/network.ts';
 import type { NodeOrAddress, NodeQuestions } from '../transport/router.ts';
 
-/** The word is part of the protocol between nodes. */
+/** The topic name is part of the wire protocol and must not change. */
 const REMOVAL_TOPIC = 'standing';
-/** A leader that was heard so recently still counts this node as a member. */
+/** Contact with a leader within this time implies that this node is still a member. */
 const SILENT_MS: Milliseconds = 2_000;
 
 export interface RemovalCheckOptions {
   readonly self: Pick<Member, 'id' | 'store'>;
   readonly exchange: NodeQuestions;
-  /** The members from each index on, as the own log says, ascending. */
+  /** Returns the configurations in the local log, in ascending index order. */
   readonly members: () => readonly MembersAt[];
-  /** The nodes to ask where the own log names none: this node was removed before any entry arrived. */
+  /**
+   * The nodes to query if the local log has no configuration, as when this node was removed before receiving any entry.
+   */
   readonly contacts: readonly NodeOrAddress[];
   readonly commit: () => number;
-  /** Time since a leader was heard. */
+  /** Returns the time since the last contact with a leader. */
   readonly silence: () => Milliseconds;
-  /** Until a node has joined, nobody can have removed it. */
+  /** Reports whether this node is still joining. A node cannot be removed before it has joined. */
   readonly isJoining: () => boolean;
   readonly onRemoved: (removal: Removal) => void;
 }
@@ -46,12 +49,12 @@ export class RemovalCheck {
     );
   }
 
-  /** Undefined: this node is a member, or no other has said otherwise. */
+  /** The detected removal, or undefined if no peer has reported one. */
   get removal(): Removal | undefined {
     return this.#removal;
   }
 
-  /** Asks the others, if there is reason to. */
+  /** Queries the peers if this node has joined but has had no recent contact with a leader. */
   async look(): Promise<void> {
     if (!this.#isInDoubt()) {
       this.#removal = undefined;
@@ -59,7 +62,7 @@ export class RemovalCheck {
     }
     const answers = await Promise.all(this.#others().map((other) => this.#ask(other)));
     const [removal] = answers.filter((answer) => answer !== undefined);
-    // While no node answers, the last answer holds.
+    // Keep the previous result if no peer reports a removal, since the peers may be unreachable.
     if (removal !== undefined) this.#learn(removal);
   }
 
@@ -83,7 +86,7 @@ export class RemovalCheck {
     return [...ids].map((nodeId) => ({ nodeId }));
   }
 
-  /** Undefined: it says nothing of a removal, does not answer, or is too old to know the question. */
+  /** Returns undefined if the peer reports no removal, does not respond, or is too old to support the request. */
   async #ask(other: NodeOrAddress): Promise<Removal | undefined> {
     const [newest = { index: 0 }] = this.#options.members().slice(-1);
     try {
@@ -105,7 +108,7 @@ export class RemovalCheck {
   }
 }
 
-/** @returns the first members without it, after the last with it */
+/** Returns the configuration that follows the last one containing the member, if any. */
 function removalOf(
   who: Pick<Member, 'id' | 'store'>,
   committed: readonly MembersAt[],

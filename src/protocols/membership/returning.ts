@@ -1,14 +1,14 @@
 /**
- * Coming back to a group with another store: the node belongs to the group, but the store it had there is lost.
+ * Rejoins a group with a new store. This is needed when a node belongs to the group but has lost its previous store.
  *
  * ```
- *  not a voter of the group ── asks the others, once a round ──▶ learner ─ caught up ─▶ voter
+ *  not a voter of the group ── one request per round ──▶ learner ─ caught up ─▶ voter
  * ```
  *
- * Each round asks once and waits for nothing, since the group's own log says how far the node came. Where the
- * group has no leader, the question has woken it, and the next round asks again.
+ * Each round sends the request once and does not wait for promotion, because the group's own log records the progress.
+ * If the group has no leader, the request wakes the group and the next round retries.
  *
- * `main` records which store a node has, so the leader of the group can check the request without asking other nodes.
+ * `main` records the store of each node, so the group's leader can validate the request without contacting other nodes.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Member } from '../../log/format/members.ts';
@@ -16,18 +16,18 @@ import type { Milliseconds } from '../../base/time.ts';
 import { NOT_UNDERSTOOD, type Router, UNKNOWN_GROUP } from '../transport/router.ts';
 import { RETURN_TOPIC } from './admitting.ts';
 
-/** How long a node may take to wake a group and answer for it. */
+/** The request timeout, which includes the time that the peer needs to wake the group. */
 const ANSWER_MS: Milliseconds = 2_000;
 
 export interface ReturningOptions {
   readonly exchange: Pick<Router, 'ask'>;
   readonly self: Member;
   readonly group: GroupId;
-  /** The others that take part in the group. */
+  /** The ids of the other members of the group. */
   readonly others: readonly string[];
 }
 
-/** The answer of the leader, if it was reached; otherwise the last answer. */
+/** The leader's response, or the last response if the leader was not reached. */
 export interface ReturningAnswer {
   readonly from: string;
   readonly verdict: string;
@@ -44,7 +44,7 @@ export async function askToReturn(options: ReturningOptions): Promise<ReturningA
 }
 
 const WITHOUT_DETAIL = [UNKNOWN_GROUP, NOT_UNDERSTOOD];
-/** Answers of nodes that follow, or do not have the group yet. */
+/** Responses after which the next peer is tried, because this peer is a follower, is unreachable or lacks the group. */
 const KEEP_ASKING = ['leader', 'silence', ...WITHOUT_DETAIL];
 
 async function askOne(

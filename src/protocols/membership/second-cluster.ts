@@ -1,20 +1,20 @@
 /**
- * Stops a node that began a second cluster in the place of a member of an existing one. That happens if the node starts
- * on an empty or restored directory while no member can reach it.
+ * Stops a node that has founded a second cluster while using the node id of a member of an existing cluster. This
+ * happens if the node starts on an empty or restored directory while no member can reach it.
  *
- * A member that finds a foreign store at the address of another member sends a claim there:
+ * A member that finds a foreign store at the address of another member sends a claim to that address:
  *
  *   request   ["claim", cluster id, members, creation time of the sender's store, whether its cluster has a quorum]
  *   response  []
  *
- * A claim is sent after the handshake, so its sender has proved the cluster secret or a certificate. Only the receiver
- * ever stops. It does so if all of this holds:
+ * A claim is sent after the handshake, so the sender is authenticated by the cluster secret or a certificate. Only the
+ * receiver ever stops, and only if all of these conditions hold:
  *
- * - It began its own cluster. A node that joined one ignores claims.
- * - The sender is not one of its members, and lists the receiver's node id with another store.
- * - The sender's store is older, so a cluster that was begun later cannot stop an earlier one.
+ * - The receiver founded its own cluster. A node that joined a cluster ignores claims.
+ * - The sender is not a member of the receiver's cluster, and lists the receiver's node id with a different store.
+ * - The sender's store is older. This prevents a newer cluster from stopping an older one.
  * - The sender's cluster has a quorum, or the receiver is the only member of a cluster that it founded on an empty
- *   directory. So a leftover node of a lost cluster cannot stop the cluster that was restored in its place.
+ *   directory. This prevents a leftover node of a lost cluster from stopping the restored cluster.
  */
 import type { Identity } from '../../log/store/identity.ts';
 import { isIn, type Member, type Members, membersById } from '../../log/format/members.ts';
@@ -27,9 +27,9 @@ import type { Check } from './checks.ts';
 
 export const CLAIM_TOPIC = 'claim';
 
-/** A member whose link is up, but which has not answered its leader for this long, may have another store. */
+/** A member whose link is up but that has not responded to the leader for this long may have a different store. */
 const SILENT_MS: Milliseconds = 1_000;
-/** The pause between rounds of claims doubles from the first value to the second while a foreign store stays. */
+/** The delay between claims doubles from the minimum to the maximum while a foreign store remains. */
 const PAUSE_MS_MIN: Milliseconds = 500;
 const PAUSE_MS_MAX: Milliseconds = 4_000;
 
@@ -43,15 +43,18 @@ export interface Claim {
 
 export interface SecondClusterOptions {
   readonly identity: () => Identity;
-  /** CLUSTER_ID of the settings. Claims of other clusters are ignored if it is set. */
+  /** The CLUSTER_ID setting. If it is set, claims from other clusters are ignored. */
   readonly configuredClusterId: string | undefined;
   readonly engine: () => Pick<MemberEngine, 'members' | 'read' | 'silenceOf'>;
   readonly exchange: NodeQuestions;
   readonly clock: Clock;
   readonly links: () => readonly LinkStatus[];
-  /** Sends a claim to each address, on connections that name no cluster: a node of another one refuses all others. */
+  /**
+   * Sends a claim to each address. The connections omit the cluster id, because a node of another cluster would reject
+   * them.
+   */
   readonly sendClaim: (addresses: readonly string[], values: readonly unknown[]) => Promise<void>;
-  /** This node must stop serving. */
+  /** Called when this node must stop serving. */
   readonly onConflict: (claim: Claim) => Promise<void>;
 }
 
@@ -69,7 +72,7 @@ export class SecondClusterCheck implements Check {
     });
   }
 
-  /** Sends a claim to the members at whose addresses a foreign store may run. */
+  /** Sends a claim to each member address at which a foreign store may be running. */
   async look(): Promise<void> {
     const suspects = this.#suspects();
     if (suspects.length === 0) this.#pause = PAUSE_MS_MIN;
@@ -93,7 +96,10 @@ export class SecondClusterCheck implements Check {
     return suspected.flatMap(({ node_id }) => members.get(node_id) ?? []);
   }
 
-  /** With the same CLUSTER_ID in its settings, a foreign store passes the handshake. */
+  /**
+   * Reports whether the link may lead to a foreign store. Such a store passes the handshake if it has the same
+   * CLUSTER_ID.
+   */
   #isSuspect({ node_id, state, last_error = '' }: LinkStatus): boolean {
     if (state !== 'up') return last_error.includes('wrong-cluster');
     return Number(this.#options.engine().silenceOf(node_id)) >= SILENT_MS;
@@ -124,7 +130,10 @@ function beganCluster(own: Identity, members: readonly Member[]): boolean {
   return !hasJoined && isIn(members, { id: own.nodeId, store: own.storeId });
 }
 
-/** `isJoining` is absent in a store that was restored, or that began on a node without a Raft port. */
+/**
+ * Reports whether this node is the only member of a cluster that it founded on an empty directory. `isJoining` is
+ * undefined in a store that was restored, or that was created on a node without a Raft port.
+ */
 function isLoneFounder(own: Identity, members: readonly Member[]): boolean {
   return own.isJoining === false && members.length === 1;
 }

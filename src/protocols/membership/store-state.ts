@@ -1,10 +1,10 @@
 /**
- * A node with an empty store sends these requests to other nodes before it founds a cluster.
+ * The `hello` request, which a node with an empty store sends to its peers before founding a cluster.
  *
  *   request   ["hello"]
  *   response  ["member", cluster id, committed members] | ["empty", store id] | ["listening"]
  *
- * "listening" comes from a node that may found a cluster alone. No other node may count its store as a founder.
+ * A node responds with "listening" if it may found a cluster alone. Other nodes must not count its store as a founder.
  */
 import type { Members } from '../../log/format/members.ts';
 import type { Fields } from '../transport/fields.ts';

@@ -1,18 +1,18 @@
 /**
- * Whether the voters that a node's settings name are those of the log. The settings count for the founding of
- * a cluster only; afterwards the log says who votes, and a list that differs misleads whoever reads it, or
- * founds another cluster with it on emptied disks.
+ * Compares the voters in a node's settings with the voters in the log. The settings are used only to found a cluster,
+ * and afterwards the log determines the voters. An outdated list misleads operators, and would found a different
+ * cluster if the disks were wiped.
  */
 import { createHash } from 'node:crypto';
 
 const HASH_DIGITS = 16;
 
 export interface VoterConfig {
-  /** By the settings, ascending. */
+  /** The voter ids from the settings, sorted. */
   readonly said: readonly string[];
-  /** By the newest committed members in the log, ascending. */
+  /** The voter ids of the newest committed configuration, sorted. */
   readonly committed: readonly string[];
-  /** Of the lists, so that those of many nodes are compared at a glance. */
+  /** Hashes of the two lists, for quick comparison across nodes. */
   readonly said_hash: string;
   readonly committed_hash: string;
   readonly matches: boolean;
