@@ -1,10 +1,11 @@
 /**
- * Drives a SWIM core: it seals and opens packets, forwards those of relayed members, and keeps the timer.
+ * The driver of the SWIM core. It encrypts and decrypts packets, forwards the packets of relayed members and runs the
+ * timer.
  *
  * ```
- *  network, relay links ─▶ open ─┬─ for this member ─▶ core ─▶ seal ─▶ network, relay links
- *                                ├─ from or for a relayed member ─▶ forwarded
- *                                └─ anything else ─▶ counted and dropped
+ *  network, relay links ─▶ decrypt ─┬─ for this member ─▶ core ─▶ encrypt ─▶ network, relay links
+ *                                   ├─ from or for a relayed member ─▶ forwarded
+ *                                   └─ anything else ─▶ counted and dropped
  * ```
  */
 import type { Clock } from '../../base/time.ts';
@@ -16,16 +17,16 @@ import type { GossipNetwork, RelayLink } from './network.ts';
 import { Downlinks, type Relays, Uplink } from './relay.ts';
 import { DROP_REASONS, type DropReason, type Opened, ReplayWindow, Seal } from './seal.ts';
 
-/** A rejected member is named at most so often. */
+/** The minimum interval between `onRejected` calls. */
 const REJECTION_PAUSE_MS = 60_000;
 const KEEP_ALIVE: Message = { kind: 'ping', seq: 0, path: 0, retry: false, claims: [] };
 
 export interface GossipListener {
-  /** A member is new, or in another state. */
+  /** Called when a member is added or changes state. */
   onEvent(member: Claim): void;
-  /** There is no room for this member. */
+  /** Called when a member cannot be added because the member list is full. */
   onRejected(member: Claim): void;
-  /** This member is now reached through the node at the URL. */
+  /** Called when the node at `url` becomes the relay of the local member. */
   onRelay(url: string): void;
 }
 
@@ -77,7 +78,7 @@ export class Gossip {
     return this.#core.slowdown;
   }
 
-  /** How many members this one relays for. */
+  /** The number of members for which this member is the relay. */
   get relayed(): number {
     return this.#downlinks.size;
   }
@@ -91,11 +92,11 @@ export class Gossip {
   }
 
   introduce(seed: Claim): void {
-    // Without an address, this member joins through its relay.
+    // A member without an address joins through its relay instead.
     if (this.self.addresses.length > 0) this.#carryOut(this.#core.introduce(seed, this.#now));
   }
 
-  /** Becomes the relay of the member that dialled this link. */
+  /** Accepts an incoming link and becomes the relay of the member that dialled it. */
   accept(link: RelayLink): void {
     if (this.#isStopped || this.self.addresses.length === 0) return link.close();
     link.listen(
@@ -107,7 +108,7 @@ export class Gossip {
       link.send(packet);
   }
 
-  /** Tells the others that this member leaves, and closes everything. */
+  /** Announces that this member is leaving, then stops the timers and closes all links and sockets. */
   async stop(): Promise<void> {
     if (this.#isStopped) return;
     this.#carryOut(this.#core.leave(this.#now));
@@ -155,7 +156,7 @@ export class Gossip {
 
   #greeted(opened: Opened): void {
     const relay = decode(opened.message)?.claims[0];
-    // One list of relays may be given to every node. A link to itself falls silent, and the next relay is dialled.
+    // All nodes may share one relay list, so a node can dial itself. That link times out and the next relay is dialled.
     if (relay === undefined || relay.id === this.self.id) return;
     this.#options.listener.onRelay(this.#uplink.url);
     this.#carryOut(this.#core.relayBy(relay, this.#now));
@@ -224,7 +225,7 @@ export class Gossip {
     this.#carryOut(this.#core.wake(this.#now));
   }
 
-  /** Watches the relay links. */
+  /** Sends a keep-alive to the relay and advances the timeouts of the relay links. Runs once per probe interval. */
   #tick(): void {
     const { clock, timing } = this.#options;
     const { via } = this.self;

@@ -1,10 +1,13 @@
-/** How a process finds the gossip of its fleet. Agents get an invitation with each heartbeat; nodes of the cluster ask each other. */
+/**
+ * Provides the information that a process needs to join gossip. Agents receive an invitation in each heartbeat
+ * response. Cluster nodes request a seed from each other.
+ */
 import { z } from 'zod';
 import type { NodeQuestions } from '../transport/router.ts';
 import { CLAIM } from './core/codec.ts';
 import type { Claim } from './core/messages.ts';
 
-/** The question has no values. The answer is the node's own claim as JSON, or `null`. */
+/** The request has no fields. The response is the node's own claim as JSON, or `null`. */
 const SEED_TOPIC = 'gossip-seed';
 
 export const INVITATION = z.object({
@@ -28,7 +31,9 @@ export function answerWithSeed(exchange: NodeQuestions, self: () => Claim | unde
   exchange.answer(SEED_TOPIC, () => Promise.resolve([JSON.stringify(self() ?? null)]));
 }
 
-/** @returns undefined if the node is away, does not gossip, or is of an older build */
+/**
+ * Requests a node's own claim. Returns undefined if the node is unreachable, does not gossip or runs an older build.
+ */
 export async function askForSeed(
   exchange: NodeQuestions,
   nodeId: string,

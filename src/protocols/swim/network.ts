@@ -1,31 +1,33 @@
-/** The ways by which packets of gossip travel. Real processes use `sockets.ts` and websockets; simulations bring their own. */
+/**
+ * The transport interfaces for gossip packets. Production uses `sockets.ts` and websockets, and simulations use fakes.
+ */
 
-/** UDP and TCP on one port. Packets may be lost without notice. */
+/** A packet transport over UDP and TCP on one port. Packets may be dropped silently. */
 export interface GossipNetwork {
   listen(receiver: Receiver): void;
-  /** @param path an address for a datagram, or the name under which a packet of an open connection was received */
+  /** @param path an address to send a datagram to, or the name of an open connection as passed to `Receiver.packet` */
   send(path: string, packets: readonly Buffer[]): void;
-  /** Like `send`, but opens a connection to an address. */
+  /** Like `send`, but opens a TCP connection if the path is an address. */
   stream(path: string, packets: readonly Buffer[]): void;
   close(): Promise<void>;
 }
 
 export interface Receiver {
-  /** @param path sending to it answers the packet */
+  /** @param path the path on which to send a reply */
   packet(packet: Buffer, path: string): void;
   tooLarge(): void;
-  /** The port at this address is closed. */
+  /** Called when a TCP connection to the address is refused. */
   refused(address: string): void;
 }
 
-/** A lasting connection between a member and its relay. */
+/** A persistent connection between a member and its relay. */
 export interface RelayLink {
   listen(onPacket: (packet: Buffer) => void, onClose: () => void): void;
   send(packet: Buffer): void;
   close(): void;
 }
 
-/** For a member that can only dial out. */
+/** A no-op network for a member that can make only outbound connections. */
 export const NO_NETWORK: GossipNetwork = {
   listen: () => undefined,
   send: () => undefined,

@@ -1,5 +1,5 @@
 /**
- * Both ends of a relay link. A member that can only dial out keeps such a link to a node of the cluster.
+ * Both ends of a relay link. A member that can make only outbound connections keeps such a link to a cluster node.
  *
  * ```
  *  member ── dials ─────────────▶ relay
@@ -7,20 +7,20 @@
  *  member ── sync, `via` relay ─▶ relay ◀── datagrams for the member ──▶ the fleet
  * ```
  *
- * Sealed packets prove that both ends belong to the fleet. The relay forwards them unchanged.
+ * The encrypted packets authenticate both ends as members of the fleet. The relay forwards packets unchanged.
  */
 import { MEMBERS_MAX } from './core/members.ts';
 import type { MemberId } from './core/messages.ts';
 import type { RelayLink } from './network.ts';
 
-/** Links that have not sent a sealed packet yet. Beyond, the oldest one is closed. */
+/** The maximum number of links that have not yet sent an authenticated packet. On overflow the oldest is closed. */
 const UNPROVEN_MAX = 128;
-/** These count intervals of probing, so a stall of this process closes no link. */
+/** Idle timeouts, in probe intervals. They are counted in ticks, so a stall of this process does not close links. */
 const DOWNLINK_SILENCE = 25;
 const UPLINK_SILENCE = 4;
 const DIAL_SILENCE = 6;
 
-/** The links of the members that this one relays for. */
+/** The links to the members for which this member is the relay. */
 export class Downlinks {
   readonly #unproven = new Set<RelayLink>();
   readonly #byMember = new Map<MemberId, RelayLink>();
@@ -40,7 +40,9 @@ export class Downlinks {
     if (this.#unproven.size > UNPROVEN_MAX || this.#links.size > MEMBERS_MAX) this.close(oldest);
   }
 
-  /** A member sent a fresh packet to this one over the link. */
+  /**
+   * Records an authenticated, non-replayed packet from `member`. The first such packet binds the link to that member.
+   */
   heard(link: RelayLink, member: MemberId): void {
     const state = this.#links.get(link);
     if (state === undefined) return;
@@ -72,21 +74,21 @@ export class Downlinks {
 export interface Relays {
   readonly urls: readonly string[];
   readonly dial: (url: string) => RelayLink;
-  /** False: a relay is dialled only if no pings arrive without one. */
+  /** Whether to always use a relay. If false, a relay is dialled only when no pings arrive directly. */
   readonly always: boolean;
 }
 
-/** Intervals without a ping after which a member takes itself for unreachable: at its start, and later. */
+/** The number of probe intervals without a ping after which this member dials a relay, at startup and afterwards. */
 const UNREACHED = { first: 5, later: 25 } as const;
 
-/** The link of this member to its relay. If it breaks or is silent, the next relay is dialled. */
+/** The link from this member to its relay. If the link closes or times out, the next relay is dialled. */
 export class Uplink {
   link: RelayLink | undefined;
   url = '';
   readonly #relays: Relays;
   readonly #onPacket: (packet: Buffer) => void;
   #turn = 0;
-  /** Intervals until the next relay is dialled. */
+  /** The number of probe intervals until the next relay is dialled. */
   #left: number;
 
   constructor(relays: Relays, onPacket: (packet: Buffer) => void) {
@@ -95,12 +97,12 @@ export class Uplink {
     this.#left = relays.always ? 0 : UNREACHED.first;
   }
 
-  /** A ping arrived without a relay. */
+  /** Records an incoming ping, which postpones dialling a relay if none has been dialled yet. */
   reached(): void {
     if (this.#turn === 0 && !this.#relays.always) this.#left = UNREACHED.later;
   }
 
-  /** A sealed packet arrived over the link. */
+  /** Records an authenticated packet on the link, which resets the idle timeout. */
   heard(): void {
     this.#left = UPLINK_SILENCE;
   }

@@ -1,15 +1,15 @@
 /**
- * Packets of gossip are sealed with AES-256-GCM.
+ * Encrypts and authenticates gossip packets with AES-256-GCM.
  *
  * ```
  *  [2: "Q" 1][4: key id][6: sender][6: counter][6: receiver][message, encrypted][16: tag]
  *                       └────── nonce ───────┘
  * ```
  *
- * The header is authenticated. A recorded packet is of no use: only the process that it names takes it, and only once. No clock is
- * needed for that.
+ * The header is authenticated. A captured packet cannot be replayed, because only the process named as receiver accepts
+ * it, and only once. Replay protection does not depend on clocks.
  *
- * The key is derived from the secret of the cluster by HKDF. Agents get the key, and cannot find the secret from it.
+ * The key is derived from the cluster secret with HKDF. Agents receive the key but cannot recover the secret from it.
  */
 import { createCipheriv, createDecipheriv, createHash, hkdfSync } from 'node:crypto';
 import { MEMBERS_MAX } from './core/members.ts';
@@ -20,11 +20,13 @@ const AT = { key: 2, sender: 6, counter: 12, receiver: 18, message: 24 } as cons
 const NUMBER_BYTES = 6;
 const TAG_BYTES = 16;
 const CIPHER = 'aes-256-gcm';
-/** A packet counts as replayed once so many later ones of its sender have overtaken it. */
+/**
+ * The replay window size. A packet is dropped as a replay once this many later packets from its sender have arrived.
+ */
 const REORDERED_MAX = 64;
 const SENDERS_MAX = 2 * MEMBERS_MAX;
 
-/** Why a packet is dropped. `docs/gossip.md` explains them. */
+/** The reasons for dropping a packet, as documented in `docs/gossip.md`. */
 export const DROP_REASONS = [
   'stranger',
   'other_cluster',
@@ -43,7 +45,7 @@ export interface Opened {
   readonly message: Buffer;
 }
 
-/** @returns the key in base64 */
+/** Derives the gossip key from the cluster secret and returns it in base64. */
 export function gossipKey(secret: string, clusterId: string): string {
   return Buffer.from(hkdfSync('sha256', secret, clusterId, 'quorate gossip', 32)).toString(
     'base64',
@@ -55,7 +57,7 @@ export class Seal {
   #keys: ReadonlyMap<number, Buffer> = new Map();
   #counter: number;
 
-  /** @param counter a random start, so that even two processes that draw one id share no nonce */
+  /** @param counter a random initial value, so that two processes with the same id still use different nonces */
   constructor(id: MemberId, counter: number) {
     this.#id = id;
     this.#counter = counter;
@@ -68,7 +70,7 @@ export class Seal {
     );
   }
 
-  /** One packet for each key: while the secret is changed, the receiver may know either. */
+  /** Encrypts the message once per key, because during secret rotation the receiver may have either key. */
   close(to: MemberId, message: Uint8Array): readonly Buffer[] {
     this.#counter += 1;
     return [...this.#keys].map(([keyId, key]) => {
@@ -119,9 +121,11 @@ function opened(packet: Buffer, key: Buffer): Opened | 'damaged' {
   }
 }
 
-/** Remembers the highest counters of each sender. Of too many senders, it forgets the one that has been silent longest. */
+/**
+ * Detects replays by tracking the highest counters of each sender. When full, it evicts the least recently seen sender.
+ */
 export class ReplayWindow {
-  /** In rising order. Everything up to the first counter is refused. */
+  /** The recent counters of each sender, in ascending order. Counters up to and including the first are rejected. */
   readonly #counters = new Map<MemberId, number[]>();
 
   isFirst({ from, counter }: Opened): boolean {

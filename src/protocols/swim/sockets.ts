@@ -1,7 +1,7 @@
 /**
- * The real network of gossip: UDP and TCP on one port. On TCP each packet follows its length in four bytes.
+ * The production gossip transport, using UDP and TCP on one port. On TCP, each packet has a four-byte length prefix.
  *
- * Addresses are IP addresses. Looking up names would take threads that the log needs for its writes.
+ * Only IP addresses are supported. DNS lookups would occupy thread pool threads that the log needs for writes.
  */
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -20,9 +20,11 @@ import { endpoint, parseAddress } from '../transport/address.ts';
 import { DATAGRAM_BYTES_MAX, STREAM_BYTES_MAX } from './core/codec.ts';
 import type { GossipNetwork, Receiver } from './network.ts';
 
-/** In each direction. A further connection is closed, or not opened. */
+/**
+ * The connection limit in each direction. Above it, incoming connections are closed and outgoing ones are not opened.
+ */
 const CONNECTIONS_MAX = 128;
-/** A connection carries one question and its answer. */
+/** The maximum lifetime of a connection, which carries one request and its response. */
 const CONNECTION_MS: Milliseconds = 5_000;
 const QUEUED_DATAGRAMS_MAX = 4096;
 const LENGTH_BYTES = 4;
@@ -50,12 +52,12 @@ export class GossipSockets implements GossipNetwork {
     this.port = udp.address().port;
     this.#isV6 = udp.address().family === 'IPv6';
     server.maxConnections = CONNECTIONS_MAX;
-    // Each of these errors loses one packet, and probes expect losses.
+    // These errors lose at most one packet each, and probes tolerate packet loss.
     udp.on('error', ignore);
     server.on('error', ignore).on('connection', (socket) => this.#serve(socket));
   }
 
-  /** @throws the error of the system if the port cannot be opened for both protocols */
+  /** @throws the system error if the port cannot be bound for both TCP and UDP */
   static async open({ host, port }: Place, clock: Clock): Promise<GossipSockets> {
     const server = createServer().listen(port, host);
     await once(server, 'listening');
@@ -97,14 +99,14 @@ export class GossipSockets implements GossipNetwork {
       if (code === 'ECONNREFUSED') this.#receiver?.refused(path);
     });
     this.#serve(socket);
-    // The other side answers as it reads, and then ends its half too.
+    // Half-close the connection. The peer responds as it reads, and then closes its side.
     socket.end(framed(packets));
   }
 
   async close(): Promise<void> {
     const closed = once(this.#server.close(), 'close');
     for (const socket of this.#connections.values()) socket.destroy();
-    // Node hands datagrams to the system a tick after `send`. The last ones leave meanwhile.
+    // Node.js passes datagrams to the kernel one tick after `send`. Waiting here lets the last datagrams go out.
     await closed;
     await once(this.#udp.close(), 'close');
   }
@@ -140,7 +142,7 @@ export class GossipSockets implements GossipNetwork {
   }
 }
 
-/** Cuts a stream into packets. */
+/** Splits a byte stream into length-prefixed packets. */
 export class PacketReader {
   readonly #onPacket: (packet: Buffer) => void;
   #chunks: Buffer[] = [];
@@ -152,7 +154,7 @@ export class PacketReader {
     this.#onPacket = onPacket;
   }
 
-  /** @returns false if the stream announces a packet that is too large */
+  /** Consumes a chunk. Returns false if a length prefix exceeds `STREAM_BYTES_MAX`. */
   read(chunk: Buffer): boolean {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
@@ -160,7 +162,7 @@ export class PacketReader {
     return this.#wanted <= STREAM_BYTES_MAX;
   }
 
-  /** Passes on a packet that was cut off, so that it is counted. */
+  /** Emits a truncated final packet, so that it is counted as dropped. */
   end(): void {
     if (this.#bytes > 0) this.#onPacket(Buffer.concat(this.#chunks));
   }

@@ -1,28 +1,33 @@
 /**
- * How claims change what a member believes, and when a suspicion becomes a death.
+ * Applies claims to the member list, and declares a suspect dead when its suspicion times out.
  *
  * ```
- *  alive ── a probe fails ─▶ suspect ── time-out ─▶ dead ─▶ forgotten
+ *  alive ── a probe fails ─▶ suspect ── timeout ──▶ dead ─▶ forgotten
  *    ▲                          │                    │
  *    └─── the member raises its incarnation ─────────┘
  * ```
  *
- * As in Lifeguard (arXiv 1707.00788), the time-out of a suspicion shrinks with each further observer. So a member whose own network
- * is bad cannot get others declared dead before they have refuted it.
+ * As in Lifeguard (arXiv 1707.00788), the suspicion timeout shrinks with each additional observer. A member with a bad
+ * network connection therefore cannot get other members declared dead before they can refute the suspicion.
  */
 import type { Member, Members } from './members.ts';
 import { type Claim, isLiving, MEMBER_STATES, OBSERVERS_MAX } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
-/** A suspicion of one observer lasts so many times longer than a confirmed one. */
+/** The timeout multiplier for a suspicion with a single observer, relative to a fully confirmed suspicion. */
 const UNCONFIRMED_FACTOR = 6;
-/** A closed port is evidence, not silence. The rest of the time-out is for a firewall that rejects for a moment. */
+/**
+ * The timeout multiplier for a member whose port is closed. A refused connection is stronger evidence than a missing
+ * ack. The remaining time allows for a firewall that rejects connections briefly.
+ */
 const REFUSED_FACTOR = 0.2;
-/** After a longer cut, members find each other by `Swim.introduce`. */
+/**
+ * How long dead and left members are retained. After a longer partition, members reconnect through `Swim.introduce`.
+ */
 const REMEMBERED_MS = 3_600_000;
 
 export class Beliefs {
-  /** The members that changed their state since these lists were emptied, and those that found no room. */
+  /** The state changes, and the members rejected because the list was full. The caller drains both arrays. */
   readonly events: Claim[] = [];
   readonly rejected: Claim[] = [];
   readonly #members: Members;
@@ -35,13 +40,15 @@ export class Beliefs {
     this.#timeout = suspicionTimeout;
   }
 
-  /** Takes a claim about another member, and passes it on if it is news. */
+  /** Applies a claim about another member, and queues it for broadcast if it changed the local state. */
   hear(claim: Claim, now: number): void {
     const news = this.learn(claim, now);
     if (news !== undefined) this.#outbox.spread(news);
   }
 
-  /** Takes a claim about another member. @returns the new belief, if it changed */
+  /**
+   * Applies a claim about another member without broadcasting it. Returns the updated claim, or undefined if unchanged.
+   */
   learn(claim: Claim, now: number): Claim | undefined {
     const member = this.#members.get(claim.id);
     if (member === undefined) return this.#add(claim, now);
@@ -49,14 +56,14 @@ export class Beliefs {
     return next === undefined ? undefined : this.#believe(member, next, now);
   }
 
-  /** Changes this member, at a new incarnation, and tells the others. */
+  /** Updates the local member, raises its incarnation and queues the change for broadcast. */
   announce(change: Partial<Claim>): void {
     const { self } = this.#members;
     this.#members.self = { ...self, incarnation: self.incarnation + 1, ...change };
     this.#outbox.spread(this.#members.self);
   }
 
-  /** The time at which the next suspicion ends. */
+  /** The time at which the next suspicion times out. */
   get deadline(): number {
     return Math.min(...[...this.#members.suspects].map((member) => this.#deadlineOf(member)));
   }
@@ -76,7 +83,10 @@ export class Beliefs {
     return claim;
   }
 
-  /** An unknown member that is gone stays unknown. Otherwise members would remind each other of it for ever. */
+  /**
+   * Adds an unknown member unless it is dead or has left. Otherwise members would keep re-adding it to each other's
+   * lists.
+   */
   #add(claim: Claim, now: number): Claim | undefined {
     if (!isLiving(claim)) return undefined;
     const isAdded = this.#members.add(claim, now);
@@ -98,12 +108,15 @@ function factorOf({ observers }: Claim, possible: number): number {
   return UNCONFIRMED_FACTOR - ((UNCONFIRMED_FACTOR - 1) * Math.log(seen)) / Math.log(wanted);
 }
 
-/** When a cut heals, each side reports the other one dead. So a reported death counts as a suspicion, and each member waits for itself. */
+/**
+ * Downgrades a reported death of a living member to a suspicion, so that each member runs its own timeout. When a
+ * partition heals, each side reports the other side as dead.
+ */
 function doubted(known: Claim, claim: Claim): Claim {
   return claim.state === 'dead' && isLiving(known) ? { ...claim, state: 'suspect' } : claim;
 }
 
-/** @returns undefined if the claim says nothing new */
+/** Merges a claim into the known claim. Returns undefined if the claim adds no information. */
 function merged(known: Claim, claim: Claim): Claim | undefined {
   const order = precedence(claim, known);
   if (order === 0) return confirmed(known, claim);

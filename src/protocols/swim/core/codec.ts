@@ -1,12 +1,13 @@
 /**
- * Messages as MessagePack arrays.
+ * Encodes and decodes SWIM messages as MessagePack arrays.
  *
  * ```
  *  message  [kind, claims, …the fields of the kind]
  *  claim    [id, node_id, incarnation, state, addresses, via, observers, refused]
  * ```
  *
- * Kinds and states are their places in a list. Further elements at the end of an array are ignored, so a later release can add some.
+ * Kinds and states are encoded as list indexes. Extra elements at the end of an array are ignored, so later releases
+ * can append fields.
  */
 import { Packr } from 'msgpackr';
 import { z } from 'zod';
@@ -21,10 +22,10 @@ import {
   OBSERVERS_MAX,
 } from './messages.ts';
 
-/** A datagram of this size passes tunnels and overlays on Ethernet in one piece. */
+/** The maximum datagram size. It avoids fragmentation in tunnels and overlay networks on Ethernet. */
 export const DATAGRAM_BYTES_MAX = 1400;
 export const STREAM_BYTES_MAX = 1_000_000;
-/** The seal, and a message without its claims, take at most so much of a packet. */
+/** An upper bound on the bytes that the encryption header, the tag and a message without claims occupy in a packet. */
 export const OVERHEAD_BYTES = 80;
 
 const NUMBER = z.int().min(0).max(MEMBER_ID_MAX);
@@ -48,7 +49,7 @@ export const CLAIM = z.object({
   refused: z.boolean().describe('Its port was found closed.'),
 });
 
-/** The order of kinds and of fields is part of the format. */
+/** The order of the kinds and of their fields is part of the wire format. */
 const BODIES = {
   ping: z.object({ seq: NUMBER, path: NUMBER, retry: z.boolean() }),
   ack: z.object({ seq: NUMBER, path: NUMBER, digest: NUMBER }),
@@ -73,7 +74,7 @@ export function encode(message: Message): Uint8Array {
   ]);
 }
 
-/** @returns undefined if the bytes are no message */
+/** Returns undefined if the bytes are not a valid message. */
 export function decode(bytes: Uint8Array): Message | undefined {
   try {
     const [place, claims, ...fields] = ENVELOPE.parse(unpack(bytes));
@@ -86,7 +87,7 @@ export function decode(bytes: Uint8Array): Message | undefined {
   }
 }
 
-/** At least the length of the encoded claim. Its texts are ASCII. */
+/** Returns an upper bound on the encoded size of a claim. All strings in a claim are ASCII. */
 export function bytesOf({ node_id, addresses, observers }: Claim): number {
   return [node_id, ...addresses, ...observers].reduce((sum, text) => sum + text.length + 2, 32);
 }

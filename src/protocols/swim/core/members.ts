@@ -1,26 +1,28 @@
-/** The members that one process knows, and the paths to them. */
+/** The local list of gossip members and the network paths to them. */
 import { type Claim, isLiving, type MemberId, NOBODY, RELAY_PATH } from './messages.ts';
 
-/** Processes that are remembered, dead ones included: four for each machine of the largest fleet. */
+/**
+ * The maximum number of tracked processes, including dead ones. Allows four per machine in the largest supported fleet.
+ */
 export const MEMBERS_MAX = 4096;
 
 export interface Member {
   claim: Claim;
-  /** When it came into its state. */
+  /** The time of the last change of state or incarnation. */
   since: number;
-  /** The path that answered last. */
+  /** The path on which the last ack was received. */
   path: string | undefined;
 }
 
 export class Members {
-  /** This process. It is in none of the lists. */
+  /** The local member. It is not included in any of the collections. */
   self: Claim;
   readonly suspects = new Set<Member>();
-  /** Dead or left, the oldest first. */
+  /** The members that are dead or have left, oldest first. */
   readonly gone = new Set<Member>();
   readonly #random: () => number;
   readonly #byId = new Map<MemberId, Member>();
-  /** In a random order, which is the order of probes. */
+  /** The alive and suspect members in probe order, which is random. */
   readonly #living: Member[] = [];
   #turn = 0;
   #digest = 0;
@@ -34,7 +36,7 @@ export class Members {
     return this.#living;
   }
 
-  /** Equal on two members that know the same living members at the same incarnations. */
+  /** A hash of the living members and their incarnations. Two members with the same view have the same digest. */
   get digest(): number {
     return (this.#digest ^ hashOf(this.self)) >>> 0;
   }
@@ -43,7 +45,10 @@ export class Members {
     return this.#byId.get(id);
   }
 
-  /** @returns false if there is no room, because all known members live */
+  /**
+   * Adds a member, evicting the oldest dead or left member if necessary. Returns false if the list is full of living
+   * members.
+   */
   add(claim: Claim, now: number): boolean {
     const [oldest] = this.gone;
     if (this.#isFull && oldest !== undefined) this.forget(oldest);
@@ -65,13 +70,16 @@ export class Members {
     if (isLiving(before) !== isLiving(claim)) this.#reorder(member);
   }
 
-  /** Only for members that are gone. */
+  /** Removes a member, which must be dead or have left. */
   forget(member: Member): void {
     this.gone.delete(member);
     this.#byId.delete(member.claim.id);
   }
 
-  /** Round robin. One step of a shuffle each time gives every round another order. */
+  /**
+   * Returns the next probe target in round-robin order. Each call does one shuffle step, so every round has a new
+   * order.
+   */
   nextToProbe(): Member | undefined {
     const living = this.#living;
     if (this.#turn >= living.length) this.#turn = 0;
@@ -80,7 +88,7 @@ export class Members {
     return drawn[0];
   }
 
-  /** Up to `count` random members that are not suspected. */
+  /** Returns up to `count` random members in the `alive` state. */
   sample(count: number, except: MemberId = NOBODY): readonly Member[] {
     const start = this.#below(this.#living.length);
     const window = 4 * count;
@@ -93,7 +101,7 @@ export class Members {
       .slice(0, count);
   }
 
-  /** Every path to a member, best first. */
+  /** Returns all paths to a member, best first. */
   pathsTo(claim: Claim): readonly string[] {
     if (this.self.addresses.length === 0) return [RELAY_PATH];
     const isLinked = this.self.via !== NOBODY || claim.via === this.self.id;

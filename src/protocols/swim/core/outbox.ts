@@ -1,18 +1,21 @@
-/** The messages that a step of the core sends, and the news that ride on them. */
+/** Collects the outgoing messages of one step of the core, and piggybacks queued broadcasts on them. */
 import { bytesOf, DATAGRAM_BYTES_MAX, OVERHEAD_BYTES, STREAM_BYTES_MAX } from './codec.ts';
 import type { Members } from './members.ts';
 import type { Body, Claim, MemberId, Message, Peer } from './messages.ts';
 
-/** A member that has just started knows one other. News are repeated for a fleet of at least this size, or they would die out. */
+/**
+ * The minimum fleet size used to compute the retransmit limit. A newly started member has only one peer in its list,
+ * and its broadcasts would otherwise stop before reaching the whole fleet.
+ */
 const EXPECTED_MEMBERS = 50;
 const REPEATS_PER_DECADE = 5;
-/** Beyond, the oldest news are dropped. A sync repairs what was missed. */
+/** The maximum number of queued broadcasts. On overflow the oldest is dropped, and a later sync repairs the loss. */
 const NEWS_MAX = 256;
 
 export interface Sending {
   readonly to: Peer;
   readonly message: Message;
-  /** By a new TCP connection, if the path is an address. */
+  /** Whether to send over a new TCP connection. Applies only if the path is an address. */
   readonly stream: boolean;
 }
 
@@ -41,13 +44,17 @@ export class Outbox {
     if (this.#news.size > NEWS_MAX) this.#news.delete(oldest);
   }
 
-  /** Sends a message with news. Several paths to one member count as one repetition. */
+  /**
+   * Queues a message with piggybacked broadcasts. Sending on several paths to one member counts as one transmission.
+   */
   send(id: MemberId, paths: readonly string[], body: Body): void {
     const message = { ...body, claims: this.#withNews(this.#accusation(id)) };
     for (const path of paths) this.#sendings.push({ to: { id, path }, message, stream: false });
   }
 
-  /** Sends a message that will probably not arrive, so it uses up no news. */
+  /**
+   * Queues a message without broadcasts, so that a message that is likely to be lost does not use up retransmissions.
+   */
   sendBare(to: Peer, body: Body, stream = false): void {
     this.#sendings.push({ to, message: { ...body, claims: this.#accusation(to.id) }, stream });
   }
@@ -75,7 +82,10 @@ export class Outbox {
     return sendings;
   }
 
-  /** Every message to a suspected or dead member says so, so that it can refute at once. */
+  /**
+   * Returns the claim about the recipient unless it is alive. Including this claim lets the recipient refute
+   * immediately.
+   */
   #accusation(id: MemberId): readonly Claim[] {
     const member = this.#members.get(id);
     return member === undefined || member.claim.state === 'alive' ? [] : [member.claim];

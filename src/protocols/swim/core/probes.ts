@@ -1,16 +1,17 @@
 /**
- * Probes: one member finds out whether another one answers. A failed path is not a failed member, so a probe tries more and more.
- * An ack ends it at any step. Each step takes a quarter of the probe time-out.
+ * Probes test whether another member responds. A failed path does not imply a failed member, so a probe escalates
+ * through the steps below. An ack ends the probe at any step. Each step takes a quarter of the probe timeout.
  *
- * | step | own probe | probe for another member |
+ * | step | direct probe | indirect probe, on behalf of another member |
  * |---|---|---|
- * | 1 | ping on the path that answered last | ping on every path |
- * | 2 | ping on every path, and ask three helpers | ping by TCP |
- * | 3 | ping by TCP | nack |
+ * | 1 | ping on the last working path | ping on every path |
+ * | 2 | ping on every path, and send `ping_request` to three helpers | ping over TCP |
+ * | 3 | ping over TCP | nack |
  * | 4 | wait for the helpers | end |
  * | 5 | suspect the member | |
  *
- * TCP passes where UDP is blocked, and it tells a closed port from silence. A helper that sends a nack counts as an observer.
+ * TCP works on networks that block UDP, and it distinguishes a closed port from a timeout. A helper that sends a nack
+ * counts as an observer.
  */
 import type { Beliefs } from './beliefs.ts';
 import type { Member, Members } from './members.ts';
@@ -18,25 +19,25 @@ import { type Claim, type MemberId, type MessageOf, OBSERVERS_MAX, type Peer } f
 import type { Outbox } from './outbox.ts';
 
 const HELPERS = 3;
-/** Probes under way. Further requests get no answer. */
+/** The maximum number of concurrent probes. Additional probe requests are ignored. */
 const PROBES_MAX = 64;
-/** A member in the worst local health takes so many times longer for everything. */
+/** The maximum local health multiplier, which scales the probe interval and the probe timeout. */
 const SLOWDOWN_MAX = 8;
-/** The `seq` of a ping whose answer nobody waits for. */
+/** The `seq` of a ping whose ack is ignored. */
 const UNTRACKED = 0;
 
 type Step = (probe: Probe, now: number) => void;
 
 interface Probe {
   readonly seq: number;
-  /** As it was at the beginning: a later incarnation overrides the verdict. */
+  /** The target's claim at the start of the probe. A later incarnation overrides the probe's result. */
   readonly target: Claim;
   readonly paths: readonly string[];
   readonly steps: Step[];
   readonly onAck: () => void;
   due: number;
   helpers: readonly Member[];
-  /** By helper: whether it found the port closed. */
+  /** The received nacks by helper id. The value is true if the helper found the port closed. */
   readonly nacks: Map<MemberId, boolean>;
   readonly closed: Set<string>;
 }
@@ -48,7 +49,9 @@ export interface CoreParts {
 }
 
 export class Probes {
-  /** Lifeguard's local health. It rises with signs that this member itself is slow or cut off. */
+  /**
+   * Lifeguard's local health multiplier. It increases when there is evidence that this member is slow or partitioned.
+   */
   slowdown = 1;
   readonly #parts: CoreParts;
   readonly #stepMs: number;
@@ -91,7 +94,7 @@ export class Probes {
     this.#start(member, { steps, onAck }, now);
   }
 
-  /** Pings without a verdict. A member that is suspected or believed dead learns of it and refutes. */
+  /** Pings a member without tracking the ack. A member marked suspect or dead receives that claim and refutes it. */
   contact({ claim }: Member): void {
     this.#pingEverywhere(claim, UNTRACKED);
   }
@@ -193,7 +196,7 @@ export class Probes {
   #suspect(probe: Probe, now: number): void {
     const { members, beliefs } = this.#parts;
     const { target, helpers, nacks } = probe;
-    // If the helpers are silent too, the fault is probably here.
+    // If no helper responded either, the problem is probably local.
     if (nacks.size === 0 && helpers.length > 0) this.slowBy(1);
     const witnesses = helpers.map(({ claim }) => claim).filter(({ id }) => nacks.has(id));
     const names = new Set([members.self, ...witnesses].map(({ node_id }) => node_id));
@@ -202,7 +205,7 @@ export class Probes {
     beliefs.hear({ ...target, state: 'suspect', observers, refused }, now);
   }
 
-  /** A path may work in one direction only. */
+  /** Returns all paths to the sender, because the path on which its packet arrived may work in only one direction. */
   #everyPathBack(from: Peer): readonly string[] {
     const { members } = this.#parts;
     const member = members.get(from.id);

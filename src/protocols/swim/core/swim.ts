@@ -1,8 +1,9 @@
 /**
- * The SWIM core finds out who is alive, by probes and gossip. It is a pure state machine: time and chance are arguments, and each
- * step returns its effects. A driver (`../gossip.ts`) sends the messages and sets its timer to `wake_at`.
+ * The SWIM core detects failures with probes and gossip. It is a pure state machine. Time and randomness are inputs,
+ * and each step returns its effects. The driver (`../gossip.ts`) sends the messages and sets a timer for `wake_at`.
  *
- * `now` is a monotonic clock in milliseconds. Time in which this process was stalled does not count against others.
+ * `now` is monotonic time in milliseconds. Time during which this process was stalled does not count toward the
+ * timeouts of other members.
  */
 import { StallAdjustedClock } from '../../../base/stall-adjusted-clock.ts';
 import { Beliefs } from './beliefs.ts';
@@ -19,39 +20,39 @@ import { Outbox, type Sending } from './outbox.ts';
 import { Probes } from './probes.ts';
 import { Syncs } from './syncs.ts';
 
-/** Members that get news in each round of gossip. */
+/** The number of members that receive broadcasts in each gossip round. */
 const FANOUT = 3;
 const ROUNDS_PER_INTERVAL = 4;
-/** A member that leaves has one round only. */
+/** The fanout of a leave message. It is larger because a leaving member gossips only once. */
 const LEAVE_FANOUT = 8;
-/** The time-out of a probe, in intervals. */
+/** The probe timeout, in probe intervals. */
 export const PROBE_INTERVALS = 2;
 
 export interface SwimTiming {
-  /** One member is probed in each interval. */
+  /** The probe interval. One member is probed per interval. */
   readonly interval_ms: number;
-  /** The least time that a suspected member of a fleet of ten has to refute. It grows with the logarithm of the fleet. */
+  /** The base suspicion timeout for a fleet of up to ten members. It grows with the logarithm of the fleet size. */
   readonly suspicion_ms: number;
 }
 
 export interface SwimOptions extends Pick<Claim, 'id' | 'node_id' | 'addresses'> {
-  /** At least 0 and below 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly timing: SwimTiming;
 }
 
 export interface Effects {
   readonly send: readonly Sending[];
-  /** Members that are new or in another state. */
+  /** The members that were added or changed state. */
   readonly events: readonly Claim[];
-  /** Members that were not taken in, because `MEMBERS_MAX` are alive. */
+  /** The members that were not added because `MEMBERS_MAX` members are alive. */
   readonly rejected: readonly Claim[];
-  /** When to call `wake`. It replaces the time of the step before. */
+  /** The time at which to call `wake`. It replaces the time returned by the previous step. */
   readonly wake_at: number;
 }
 
 export interface MemberView extends Claim {
-  /** How long it has been in its state. */
+  /** The time since the member entered its current state. */
   readonly age_ms: number;
 }
 
@@ -116,12 +117,12 @@ export class Swim {
     return this.#members.self;
   }
 
-  /** 1 while this member is well. */
+  /** The local health multiplier. It is 1 while this member is healthy. */
   get slowdown(): number {
     return this.#probes.slowdown;
   }
 
-  /** Everybody who is known, this member included. */
+  /** Returns all known members, including the local member. */
   members(now: number): readonly MemberView[] {
     const at = this.#clock.at(now);
     const others = [...this.#members.living, ...this.#members.gone];
@@ -136,7 +137,9 @@ export class Swim {
     return member === undefined ? [] : this.#members.pathsTo(member.claim);
   }
 
-  /** Joins the fleet of a member that was found by other means. Does nothing if that member is known to be alive. */
+  /**
+   * Joins the fleet through a seed member discovered outside gossip. Does nothing if the seed is already marked alive.
+   */
   introduce(seed: Claim, now: number): Effects {
     return this.#step(now, (at) => {
       if (seed.id === this.self.id || this.#members.get(seed.id)?.claim.state === 'alive') return;
@@ -145,7 +148,10 @@ export class Swim {
     });
   }
 
-  /** From now on `RELAY_PATH` leads to this member, which forwards packets in both directions. */
+  /**
+   * Makes `relay` the relay of the local member. `RELAY_PATH` then leads to the relay, which forwards in both
+   * directions.
+   */
   relayBy(relay: Claim, now: number): Effects {
     return this.#step(now, (at) => {
       this.#beliefs.learn(relay, at);
@@ -164,7 +170,7 @@ export class Swim {
     });
   }
 
-  /** A TCP connection to the address was refused. */
+  /** Records that a TCP connection to the address was refused. */
   refused(address: string): void {
     this.#probes.refused(address);
   }
@@ -177,7 +183,7 @@ export class Swim {
     });
   }
 
-  /** Tells the others that this member goes. It is the last step. */
+  /** Announces that this member is leaving. This must be the last step. */
   leave(now: number): Effects {
     return this.#step(now, () => {
       this.#beliefs.announce({ state: 'left' });
@@ -222,16 +228,18 @@ export class Swim {
     this.#probeAt = now + this.#options.timing.interval_ms * this.slowdown;
     const next = this.#members.nextToProbe();
     if (next !== undefined) this.#probes.begin(next, now);
-    // This member may have missed a refutation.
+    // Ping a suspect, in case this member missed its refutation.
     this.#contactOneOf([...suspects], 0);
-    // Cuts heal by this. A dead member gets about one ping in each interval from the whole fleet.
+    // Pinging dead members heals partitions. Each dead member gets about one ping per interval from the whole fleet.
     this.#contactOneOf(
       [...gone].filter(({ claim }) => claim.state === 'dead'),
       living.length,
     );
   }
 
-  /** Draws one of at least `lots` places, some of which may be empty. */
+  /**
+   * Pings one random member. If there are fewer members than `lots`, it pings with probability `members.length / lots`.
+   */
   #contactOneOf(members: readonly Member[], lots: number): void {
     const member = members[Math.floor(this.#options.random() * Math.max(members.length, lots))];
     if (member !== undefined) this.#probes.contact(member);

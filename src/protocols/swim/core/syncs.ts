@@ -1,18 +1,22 @@
 /**
- * Push-pull: two members exchange all they know. It lets a new member in, and repairs what gossip missed.
+ * Push-pull synchronization, in which two members exchange their full member lists. It is used to join the fleet and to
+ * recover updates that gossip missed.
  *
- * Every ack carries a digest of the sender's members. A sync begins only if digests keep differing, so a quiet fleet has none.
+ * Every ack carries a digest of the sender's member list. An ack triggers a sync only if the digests differ repeatedly,
+ * so a stable fleet performs no syncs.
  */
 import type { Member } from './members.ts';
 import { type Claim, isLiving, type MessageOf, NOBODY, type Peer, RELAY_PATH } from './messages.ts';
 import type { CoreParts, Probes } from './probes.ts';
 
-/** Digests differ for a moment whenever news spread. */
+/**
+ * The number of consecutive digest mismatches that triggers a sync. Digests differ briefly whenever an update spreads.
+ */
 const MISMATCHES_MIN = 3;
-/** A sync grows with the fleet, and so does the pause after it: its bytes a second stay the same. */
+/** The delay between syncs grows with the fleet size, as does the size of a sync, so the bandwidth stays constant. */
 const PAUSE_MS_PER_MEMBER = 10;
 const PAUSE_MS_MIN = 1000;
-/** Disputed members that are asked after one sync. */
+/** The maximum number of disputed members that are pinged after one sync. */
 const DISPUTES_MAX = 32;
 
 export class Syncs {
@@ -36,7 +40,7 @@ export class Syncs {
   begin(partner: Claim, now: number): void {
     const { members, outbox } = this.#parts;
     const { via } = members.self;
-    // A relay forwards datagrams only, so a member behind one syncs with the relay itself.
+    // A relay forwards only datagrams, so a relayed member syncs with the relay itself.
     const peers =
       via === NOBODY
         ? partner.addresses.map((path) => ({ id: partner.id, path }))
@@ -46,7 +50,10 @@ export class Syncs {
     this.#notBefore = now + Math.max(PAUSE_MS_MIN, PAUSE_MS_PER_MEMBER * members.living.length);
   }
 
-  /** Only the sender's own claim is passed on. The fleet knows the others already. */
+  /**
+   * Merges a received member list. Only the sender's own claim is rebroadcast, because the fleet already has the
+   * others.
+   */
   receive({ claims, is_answer }: MessageOf<'sync'>, from: Peer, now: number): void {
     const { beliefs, outbox } = this.#parts;
     for (const claim of claims.filter(({ id }) => id === from.id)) beliefs.hear(claim, now);
@@ -61,13 +68,13 @@ export class Syncs {
     return this.#mismatches >= MISMATCHES_MIN && now >= this.#notBefore;
   }
 
-  /** A ping shows a new member that others can reach it. */
+  /** Pings the sync partner, so that a new member can detect that it is reachable without a relay. */
   #greet({ id }: Peer): void {
     const member = this.#parts.members.get(id);
     if (member !== undefined) this.#probes.contact(member);
   }
 
-  /** The partner may have been behind a cut. If it disagrees on who lives, the member in question is asked. */
+  /** Pings each member on whose liveness the two lists disagree, because the partner may have been partitioned. */
   #settleDisputes(claims: readonly Claim[], now: number): void {
     for (const member of claims.flatMap((claim) => this.#disputed(claim)).slice(0, DISPUTES_MAX)) {
       if (isLiving(member.claim)) this.#probes.begin(member, now);
@@ -81,7 +88,7 @@ export class Syncs {
   }
 }
 
-/** These two states come from the member itself. */
+/** Reports whether the state is one that only the member itself can announce. */
 function isOwnWord({ state }: Claim): boolean {
   return state === 'alive' || state === 'left';
 }
