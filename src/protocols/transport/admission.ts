@@ -1,6 +1,6 @@
 /**
- * Who may be talked to: the rules a hello is held against, in the order in which a person would want to
- * know of them. Each names its reason; the first that objects is what both sides are told.
+ * The checks that decide whether a peer may connect. They run in order of relevance to an operator, and both sides
+ * report the reason from the first check that fails.
  */
 import type { Duplex } from 'node:stream';
 import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
@@ -8,24 +8,25 @@ import type { Objection, Refusal } from './handshake.ts';
 import type { Hello } from './hello.ts';
 import type { PeerIdentity } from './network.ts';
 
-/** How the other end came here. */
+/** The network origin and TLS status of a connection's remote end. */
 export interface Origin {
-  /** `host:port` as dialled, or as seen. */
+  /** The address that was dialled, or the remote `host:port` of an accepted connection. */
   readonly address: string;
-  /** The connection stays on this machine. */
+  /** Whether the remote end is a loopback address. */
   readonly isLocal: boolean;
   readonly proof: Proof;
 }
 
-/** What TLS knows of the other end. */
+/** The result of verifying the peer's TLS certificate. */
 export type Proof =
   | { readonly kind: 'none' }
   | { readonly kind: 'certificate'; readonly certificate: PeerCertificate }
   | { readonly kind: 'untrusted'; readonly reason: string };
 
 /**
- * Sockets are opened so that TLS lets everybody through to here: who is not trusted is then told why, by
- * the handshake, instead of being cut off. Nobody here resumes a session, so one that is resumed proves nothing.
+ * Returns the TLS status of a connection. Sockets are configured to accept any certificate, so that the handshake can
+ * send an untrusted peer the reason for its rejection. Nodes never resume TLS sessions, so a resumed session is treated
+ * as untrusted.
  */
 export function proofOf(stream: Duplex): Proof {
   if (!(stream instanceof TLSSocket)) return { kind: 'none' };
@@ -34,14 +35,14 @@ export function proofOf(stream: Duplex): Proof {
   return { kind: 'untrusted', reason: String(stream.authorizationError) };
 }
 
-/** What may be wrong with a certificate besides who signed it. */
+/** Messages for certificate errors other than an unknown signer, by error code. */
 const FAULTS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'the certificate or its authority has expired: renew it',
   CERT_NOT_YET_VALID: 'it is not valid yet according to the clock of the refusing node',
 };
 const NOT_SIGNED = "the authority of this node's cluster has not signed it";
 
-/** Whom there is no reason to listen to. */
+/** Rejects a peer with an untrusted certificate, and a non-loopback peer if neither a secret nor TLS is in use. */
 export function stranger(origin: Origin, secret: string | undefined): Refusal | undefined {
   const { proof } = origin;
   if (proof.kind === 'untrusted') return untrusted(proof.reason);
@@ -53,7 +54,7 @@ function untrusted(reason: string): Refusal {
   return { code: 'wrong-certificate', detail: `${fault} (${reason})` };
 }
 
-/** Without a secret or a certificate, only this machine is trusted. */
+/** Rejects a non-loopback peer. Without a secret or a certificate, only the local machine is trusted. */
 function fromElsewhere(origin: Origin): Refusal | undefined {
   if (origin.isLocal) return undefined;
   return {
@@ -62,7 +63,7 @@ function fromElsewhere(origin: Origin): Refusal | undefined {
   };
 }
 
-/** What a hello must satisfy before anything is proved. */
+/** Returns the check that a peer's hello must pass before the proofs are exchanged. */
 export function objections(own: Hello, origin: Origin, expected: string | undefined): Objection {
   const rules: readonly Objection[] = [
     (peer) => differentVersion(own, peer),
@@ -102,7 +103,9 @@ function unexpected(peer: Hello, expected: string | undefined): Refusal | undefi
   return { code: 'wrong-node', detail: `node ${nodeId} answers at an address of node ${expected}` };
 }
 
-/** A store without a cluster yet may talk to any: that is how it joins. */
+/**
+ * Rejects a peer from another cluster. A store without a cluster id may connect to any cluster, so that it can join.
+ */
 export function differentCluster(own: PeerIdentity, peer: PeerIdentity): Refusal | undefined {
   const [one, other] = [own.clusterId, peer.clusterId];
   if (one === other || one === undefined || other === undefined) return undefined;
@@ -112,7 +115,7 @@ export function differentCluster(own: PeerIdentity, peer: PeerIdentity): Refusal
   };
 }
 
-/** A certificate speaks for the node it names, and for no other. */
+/** Rejects a peer whose certificate was not issued for its node id. */
 function otherName(peer: Hello, proof: Proof): Refusal | undefined {
   if (proof.kind !== 'certificate') return undefined;
   const { nodeId } = peer.identity;

@@ -1,10 +1,12 @@
-/** Questions that wait for their answers on one connection. Each settles once, and none outlives the connection. */
+/**
+ * Tracks the outstanding requests on one connection. Each request settles exactly once, at the latest on disconnect.
+ */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { AskTimeout, LinkLost, NotSent, PeerRefused } from './network.ts';
 
-/** Questions that wait at once; the next fails at once. */
+/** The maximum number of outstanding requests. Additional requests fail immediately. */
 export const PENDING_MAX = 16_384;
-/** Ids are four bytes; by the time they begin again, what had the same id is long over. */
+/** Request ids are 32 bits wide. By the time an id is reused, the earlier request has long finished. */
 const IDS = 2 ** 32;
 
 interface Pending {
@@ -27,8 +29,10 @@ export class Asks {
   }
 
   /**
-   * Sends a question by `send`, under an id of its own.
-   * @throws AskTimeout after `within`, LinkLost when the connection ends or does not take it, PeerRefused
+   * Assigns an id to a request, calls `send` with that id and waits for the response.
+   * @throws RequestTimeout if no response arrives in `within` milliseconds
+   * @throws LinkLost if the connection closes or its send queue is full
+   * @throws PeerRefused if the peer rejects the request or too many requests are outstanding
    */
   ask(within: Milliseconds, send: (id: number) => boolean): Promise<Buffer> {
     if (this.#pending.size >= PENDING_MAX)
@@ -40,7 +44,7 @@ export class Asks {
     return answer;
   }
 
-  /** An answer nobody waits for any more is dropped. */
+  /** Resolves the request with this id. A response to a request that is no longer pending is dropped. */
   answered(id: number, answer: Buffer): void {
     this.#settle(id)?.resolve(answer);
   }
@@ -49,7 +53,7 @@ export class Asks {
     this.#fail(id, new PeerRefused(reason));
   }
 
-  /** Fails everything that waits. */
+  /** Rejects all pending requests with `LinkLost`. */
   lost(reason: string): void {
     for (const id of this.#pending.keys()) this.#fail(id, new LinkLost(reason));
   }

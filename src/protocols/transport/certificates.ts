@@ -1,14 +1,14 @@
 /**
- * What proves this node by TLS. It is read anew every minute: certificates are renewed by replacing their
- * files, and nothing has to be restarted. What cannot be used, like a key without its certificate, is kept
- * out, and what was in use stays.
+ * Holds this node's TLS credentials and reloads them every minute, so that certificates can be renewed by replacing the
+ * files without a restart. If the new files are unusable, for example a key without its certificate, the current
+ * credentials stay in use.
  */
 import { X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { Complaints } from './complaints.ts';
 
-/** PEM. Only certificates of this authority are accepted. */
+/** TLS credentials in PEM format. Only peer certificates signed by `ca` are accepted. */
 export interface TlsIdentity {
   readonly key: string;
   readonly cert: string;
@@ -16,22 +16,22 @@ export interface TlsIdentity {
 }
 
 export interface TlsSource {
-  /** @throws where something is missing, or does not belong together */
+  /** @throws if a file is missing or the files do not match each other */
   read(): Promise<TlsIdentity>;
-  /** Told when another certificate is in use from now on, and until when it is valid. */
+  /** Called with the expiry date when a new certificate takes effect. */
   renewed(validTo: string): void;
 }
 
 export interface CertificatesOptions {
   readonly source: TlsSource;
   readonly clock: Clock;
-  /** Told what an operator has to see to. */
+  /** Called with problems that need an operator's attention. */
   readonly tell: (error: Error) => void;
 }
 
 const LOOK_MS: Milliseconds = 60_000;
 const DAY_MS: Milliseconds = 86_400_000;
-/** So long before a certificate expires it is said, once a day. */
+/** How long before a certificate expires the daily warnings start. */
 const WARNING_MS: Milliseconds = 14 * DAY_MS;
 
 export class Certificates {
@@ -39,7 +39,7 @@ export class Certificates {
   readonly #warnings: Complaints;
   #current: TlsIdentity;
   #follow: (renewed: TlsIdentity) => void = () => undefined;
-  /** Why the last ones that were read are not in use. */
+  /** The error from the last reload, if it failed. */
   #fault: string | undefined;
   #cancel: () => void = () => undefined;
   #isStopped = false;
@@ -50,7 +50,7 @@ export class Certificates {
     this.#current = current;
   }
 
-  /** @throws what the source throws */
+  /** @throws any error from `source.read` */
   static async read(options: CertificatesOptions): Promise<Certificates> {
     return new Certificates(options, await options.source.read());
   }
@@ -59,7 +59,7 @@ export class Certificates {
     return this.#current;
   }
 
-  /** Looks after them from now on; `follow` is given those that take the place of the current ones. */
+  /** Starts the periodic reload. `follow` is called with the new credentials whenever they change. */
   watch(follow: (renewed: TlsIdentity) => void): void {
     this.#follow = follow;
     this.#lookSoon();

@@ -1,16 +1,16 @@
 /**
- * A channel: frames both ways on a connection whose ends know each other. It hears when the other end
- * falls silent, tells how it ended, once, and leaves what the frames mean to who uses it.
+ * A channel carries frames in both directions on an authenticated connection. It detects an unresponsive peer and
+ * reports the close reason once. The channel's handler interprets all frame kinds except the first three.
  *
  * ```
- *   0 ping      answered by 1
+ *   0 ping      the peer replies with pong
  *   1 pong
- *   2 bye       why, as text: the last frame of who closes on purpose
- *   3 …         belongs to the user: `conversation.ts`, `transfer.ts`
+ *   2 bye       the reason as text; the last frame of a graceful close
+ *   3 …         defined by the handler: `rpc-channel.ts`, `transfer.ts`
  * ```
  *
- * Silence is counted in beats, not in milliseconds: after this process itself was stopped for a while,
- * one beat has passed, and what waits in its sockets is read before anybody is called silent.
+ * Idle time is counted in timer ticks (beats), not in milliseconds. A stall of this process counts as a single beat, so
+ * buffered socket data is read before any peer times out.
  */
 import type { Duplex } from 'node:stream';
 import { FRAME_BYTES_MAX, FrameFault, type FrameReader, type Frame, frameOf } from './frames.ts';
@@ -18,38 +18,41 @@ import type { Introduced } from './connection-handshake.ts';
 import { Outbox } from './outbox.ts';
 import type { Milliseconds } from '../../base/time.ts';
 
-/** How often everything that is open is looked at. */
+/** The interval at which `beat` is called on every open channel. */
 export const BEAT_MS: Milliseconds = 500;
-/** Beats without a byte after which a sign of life is asked for, at every beat. */
+/** The number of idle beats after which a ping is sent on every beat. */
 const PING_BEATS = 2;
-/** Beats without a byte after which the other end counts as gone: 5 s. */
+/** The number of idle beats after which the connection is closed (5 s). */
 export const SILENT_BEATS = 10;
-/** The same where somebody else claims its place: 1 to 1.5 s. */
+/** The timeout of `isAlive` in beats (1 to 1.5 s). It applies when another process connects with the peer's node id. */
 const CLAIMED_BEATS = 3;
 
 const KIND = { ping: 0, pong: 1, bye: 2 } as const;
-/** The first kind that belongs to the user of a channel. */
+/** The first frame kind available to the channel's handler. */
 export const USER_KIND = 3;
 
-/** Why a channel is over. */
+/** The reason why a channel closed. */
 export type Ending =
-  /** The same two nodes have another connection, which goes on. */
+  /** Another connection between the same two nodes supersedes this one. */
   { readonly kind: 'replaced' } | { readonly kind: 'lost'; readonly reason: string };
 
 const REPLACED_REASON = 'replaced';
 
-/** Whether the other end is there, asked by who has to know it now. */
+/** A pending `isAlive` check. */
 interface Question {
   readonly answer: Promise<boolean>;
   readonly resolve: (isAlive: boolean) => void;
-  /** So many quiet beats are a no. */
+  /** The idle beat count at which the check fails. */
   readonly lastBeat: number;
 }
 
 export interface ChannelUser {
-  /** May throw FrameFault: the connection ends. The body lies in what was read: copy what is kept for long. */
+  /**
+   * Handles a frame. The body is a view into the read buffer, so copy it before retaining it for long.
+   * @throws FrameError to close the connection
+   */
   frame(kind: number, body: Buffer): void;
-  /** Once, at the end, and never inside of a call of `open`. */
+  /** Called once when the channel closes, and never synchronously from `open`. */
   over(ending: Ending): void;
 }
 
@@ -80,7 +83,7 @@ export class Channel {
     return this.#state === 'over';
   }
 
-  /** Begins to read. */
+  /** Starts reading from the stream. */
   open(): void {
     if (this.#state !== 'new') return;
     this.#state = 'open';
@@ -89,11 +92,11 @@ export class Channel {
     stream.on('end', this.#ended);
     stream.on('error', this.#failed);
     stream.on('close', this.#ended);
-    // What came right behind the handshake, or an end that came before anybody listened.
+    // Process any frames that arrived with the handshake, or a close that occurred before the listeners were attached.
     setImmediate(() => this.#begin());
   }
 
-  /** Once per BEAT_MS. */
+  /** Advances the idle timeout and sends a ping if one is due. Must be called every `BEAT_MS`. */
   beat(): void {
     if (!this.#isListening) return;
     this.#quietBeats += 1;
@@ -102,12 +105,12 @@ export class Channel {
     if (this.#quietBeats > PING_BEATS) this.ping();
   }
 
-  /** Asks for a sign of life now. */
+  /** Sends a ping immediately. */
   ping(): void {
     this.outbox.insist(frameOf(KIND.ping));
   }
 
-  /** Whether the other end gives a sign of life right now. Who asks meanwhile hears the same answer. */
+  /** Pings the peer and reports whether any data arrives in time. Concurrent callers share one check. */
   async isAlive(): Promise<boolean> {
     if (this.#state === 'over') return false;
     this.#question ??= this.#ask();
@@ -149,25 +152,25 @@ export class Channel {
     if (this.#state === 'open') this.#stream.resume();
   }
 
-  /** Ends it here and now. */
+  /** Destroys the connection immediately and notifies the handler. */
   cut(reason: string): void {
     if (!this.#leave()) return;
     this.#stream.destroy();
     this.#user.over({ kind: 'lost', reason });
   }
 
-  /** Sends what waits, as far as it is taken, then `last`, and closes. `over` is not called. */
+  /** Flushes as many queued frames as the socket accepts, sends `last` and closes. Does not call `over`. */
   finish(last: Frame): void {
     this.outbox.flush();
     if (this.#leave()) this.#farewell(this.#stream, last);
   }
 
-  /** Finishes with a reason that the other end's `over` will hear. */
+  /** Closes gracefully. The peer's `over` callback receives the reason. */
   bye(reason: string): void {
     this.finish(frameOf(KIND.bye, Buffer.from(reason)));
   }
 
-  /** Finishes because another connection goes on in its place. */
+  /** Closes gracefully because another connection supersedes this one. */
   replaced(): void {
     this.bye(REPLACED_REASON);
   }
@@ -220,7 +223,7 @@ export class Channel {
     );
   }
 
-  /** @returns whether it was not over before */
+  /** Marks the channel as closed and detaches its listeners. Returns false if the channel was already closed. */
   #leave(): boolean {
     if (this.#state === 'over') return false;
     this.#state = 'over';

@@ -1,9 +1,9 @@
-/** Clear lines for the operator about what does not work, and not the same line again and again. */
+/** Reports errors to the operator and suppresses repeats of the same error. */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
-/** Unless it is said otherwise, a line is not repeated for so long. */
+/** The default time for which repeats of an error are suppressed. */
 export const REPEAT_MS: Milliseconds = 60_000;
-/** Different lines that are remembered; beyond it the oldest is forgotten, and may be said again. */
+/** The maximum number of tracked errors. On overflow the oldest is evicted and may be reported again. */
 const REMEMBERED_MAX = 256;
 
 export class Complaints {
@@ -18,7 +18,10 @@ export class Complaints {
     this.#repeat = repeat;
   }
 
-  /** @param about what stays the same from one time to the next, whatever the other end says */
+  /**
+   * Reports `line` unless an error with the same key was reported recently.
+   * @param about the deduplication key, which should not depend on data sent by the peer
+   */
   complain(about: string, line: string): void {
     const now = this.#clock.monotonic();
     const before = this.#said.get(about);

@@ -1,6 +1,4 @@
-/**
- * The handshake of two nodes, carried over a connection. The caller limits its time by destroying the stream.
- */
+/** Runs the node-to-node handshake over a stream. The caller enforces the timeout by destroying the stream. */
 import type { Duplex } from 'node:stream';
 import { type Origin, stranger } from './admission.ts';
 import { type Frame, FrameFault, FrameReader, pack } from './frames.ts';
@@ -14,25 +12,25 @@ import {
 } from './handshake.ts';
 import type { Hello } from './hello.ts';
 
-/** From dialling, or accepting, to knowing each other; beyond it the connection is cut. */
+/** The time allowed from dialling or accepting a connection until the handshake completes. */
 export const HANDSHAKE_MS_MAX = 3_000;
 
-/** A connection whose other end is known. Nothing of it is read until somebody does. */
+/** A connection that has completed the handshake. The stream stays paused until its new owner resumes it. */
 export interface Introduced {
   readonly stream: Duplex;
-  /** May hold frames that came right behind the handshake. */
+  /** The frame reader, which may already hold frames that followed the handshake. */
   readonly reader: FrameReader;
   readonly peer: Hello;
   readonly origin: Origin;
-  /** Who dialled, by node id. */
+  /** The id of the node that dialled. */
   readonly dialledBy: string;
-  /** The cluster this side said it belongs to. */
+  /** The cluster id that this node sent in its hello. */
   readonly told: string | undefined;
 }
 
-/** One of the two did not want the other, or was not of this protocol; the message names why. */
+/** The handshake failed, for example because one side rejected the other or the peer uses a different protocol. */
 export class HandshakeRefused extends Error {
-  /** The kind of reason: of a few, whatever the other end says. */
+  /** The failure category. It comes from a fixed set and never contains data sent by the peer. */
   readonly code: RefusalCode | 'refused-there' | 'foreign' | 'late' | 'crowd';
 
   constructor(code: HandshakeRefused['code'], message: string) {
@@ -45,13 +43,16 @@ const FOREIGN = 'it does not speak this protocol';
 
 export interface ConnectionHandshakeOptions extends HandshakeOptions {
   readonly origin: Origin;
-  /** Asked by the listener, of a dialler that has proved itself; undefined: no objection. */
+  /** Called on the listening side once the dialler is authenticated. Returns a refusal, or undefined to accept. */
   readonly onProof: (peer: Hello) => Promise<Refusal | undefined>;
-  /** Sends a last frame and closes, in its own time. */
+  /** Sends a final frame and closes the stream asynchronously. */
   readonly farewell: (stream: Duplex, frame: Frame) => void;
 }
 
-/** @throws HandshakeRefused, or what ended the stream. The stream is closed then, or about to be. */
+/**
+ * Performs the handshake on a stream. On failure the stream is closed or closing.
+ * @throws HandshakeRefused, or the error that closed the stream
+ */
 export function shakeHandsOn(
   stream: Duplex,
   options: ConnectionHandshakeOptions,
@@ -126,7 +127,7 @@ class ConnectionHandshake {
     this.#refused(step);
   }
 
-  /** Nothing more is read until it is clear whether the peer may come. */
+  /** Pauses reading until `onProof` has accepted or rejected the peer. */
   #decide(send: readonly Frame[], peer: Hello): void {
     this.#state = 'deciding';
     this.#stream.pause();

@@ -1,12 +1,12 @@
 /**
- * What two nodes say to each other on a channel: messages that nobody answers, and questions.
+ * One-way messages and request/response calls between two nodes, on top of a `Channel`.
  *
  * ```
  *   3 message   [bytes]
- *   4 question  [4: id][bytes]
- *   5 answer    [4: id][bytes]
- *   6 refusal   [4: id][why, as text]      too many questions at once, or answering failed
- *   7 cluster   [cluster id]               learned after the handshake
+ *   4 question  [4: id][bytes]             a request
+ *   5 answer    [4: id][bytes]             its response
+ *   6 refusal   [4: id][reason as text]    too many concurrent requests, or the handler failed
+ *   7 cluster   [cluster id]               sent if the id is assigned after the handshake
  * ```
  */
 import type { Duplex } from 'node:stream';
@@ -26,7 +26,7 @@ const KIND = {
   cluster: USER_KIND + 4,
 } as const;
 
-/** Questions of one peer that are being answered at once; the next is refused at once. */
+/** The maximum number of concurrent requests from one peer. Additional requests are rejected immediately. */
 const ANSWERING_MAX = 16_384;
 const ID_BYTES = 4;
 
@@ -46,7 +46,7 @@ export class Conversation {
   readonly #asks: Asks;
   readonly #rules: ReadonlyMap<number, (body: Buffer) => void>;
   #peer: PeerIdentity;
-  /** What the other end knows of this one. */
+  /** The cluster id last sent to the peer. */
   #told: string | undefined;
   #answering = 0;
   #dropped = 0;
@@ -78,7 +78,7 @@ export class Conversation {
     return this.#channel.outbox.bytes;
   }
 
-  /** Messages that the queue had no room for. */
+  /** The number of messages dropped because the send queue was full. */
   get dropped(): number {
     return this.#dropped;
   }
@@ -92,17 +92,20 @@ export class Conversation {
     this.#channel.beat();
   }
 
-  /** Asks for a sign of life now. */
+  /** Sends a ping immediately. */
   ping(): void {
     this.#channel.ping();
   }
 
-  /** Whether the other end gives a sign of life right now. */
+  /** Pings the peer and reports whether any data arrives in time. */
   isAlive(): Promise<boolean> {
     return this.#channel.isAlive();
   }
 
-  /** The bytes must not change any more. @throws RangeError where they are too many for a frame */
+  /**
+   * Queues a one-way message. The caller must not modify the bytes afterwards.
+   * @throws RangeError if the message does not fit in a frame
+   */
   send(message: Uint8Array): void {
     assertFits(message);
     if (!this.#channel.outbox.offer(frameOf(KIND.message, message))) this.#dropped += 1;
@@ -112,7 +115,11 @@ export class Conversation {
     this.#channel.outbox.flush();
   }
 
-  /** @throws AskTimeout, LinkLost, PeerRefused; RangeError where it is too long for a frame */
+  /**
+   * Sends a request and returns the response.
+   * @throws RequestTimeout, LinkLost or PeerRefused
+   * @throws RangeError if the request does not fit in a frame
+   */
   async ask(question: Uint8Array, within: Milliseconds): Promise<Buffer> {
     assertFits(question);
     const { outbox } = this.#channel;
@@ -121,13 +128,13 @@ export class Conversation {
     );
   }
 
-  /** Ends it with a reason the other end will hear. */
+  /** Sends the reason to the peer, closes the channel and rejects all pending requests. */
   close(reason: string): void {
     this.#channel.bye(reason);
     this.#asks.lost(reason);
   }
 
-  /** Ends it because another connection between the two goes on. */
+  /** Closes the channel because another connection between the two nodes supersedes it. */
   replaced(): void {
     this.#channel.replaced();
     this.#asks.lost('another connection took its place');
@@ -153,7 +160,10 @@ export class Conversation {
       .catch(this.#options.onError);
   }
 
-  /** An answer that the queue has no room for is refused in its place: nobody waits for nothing. */
+  /**
+   * Sends a response. If the send queue is full, sends a refusal instead so that the caller need not wait for a
+   * timeout.
+   */
   #answer(id: number, answer: Uint8Array): void {
     assertFits(answer);
     if (this.#channel.isOver) return;
@@ -187,7 +197,7 @@ export class Conversation {
 
   #over(ending: Ending): void {
     const reason = ending.kind === 'lost' ? ending.reason : 'another connection took its place';
-    // Who asked hears of it before anything else is begun in its place.
+    // Reject the pending requests first, before the `over` callback starts a replacement connection.
     this.#asks.lost(reason);
     this.#options.over(ending);
   }

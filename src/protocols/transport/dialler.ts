@@ -1,4 +1,4 @@
-/** Opens connections to addresses, by TCP, TLS or websocket, and shakes hands on them. */
+/** Opens outgoing TCP, TLS and websocket connections and performs the handshake on them. */
 import { once } from 'node:events';
 import { connect as connectTcp, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -21,12 +21,12 @@ import type { Sockets } from './sockets.ts';
 import { type Websocket, WebsocketStream } from './websocket-stream.ts';
 
 /**
- * Whether the certificate is trusted is looked at by `proofOf`, and whom it names is held against the
- * hello: a node is known by its id, not by its address.
+ * Defers certificate verification to the handshake. `tlsStatusOf` checks that the certificate is trusted, and its name
+ * is compared with the node id in the hello, because a node is identified by its id and not by its address.
  */
 const JUDGED_LATER = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
 
-/** Opens a websocket by a route. */
+/** Opens a websocket, using `route` to resolve the host. */
 export type DialWebsocket = (url: string, route: Route) => Websocket;
 
 export interface DiallerOptions {
@@ -34,22 +34,22 @@ export interface DiallerOptions {
   readonly clock: Clock;
   readonly names: Names;
   readonly secret: string | undefined;
-  /** Tried where the other end does not know the secret. */
+  /** The previous secret during rotation. It is tried if the peer rejects the current secret. */
   readonly formerSecret: string | undefined;
   readonly certificates: Certificates | undefined;
-  /** Undefined: this node cannot. */
+  /** Opens websockets. Undefined if this node cannot dial websocket addresses. */
   readonly websocket: DialWebsocket | undefined;
-  /** A hello of this node, with a nonce that was never used before. */
+  /** Creates a hello for this node with a fresh nonce. */
   readonly hello: (purpose: Purpose) => Hello;
 }
 
 export interface Call {
   readonly purpose: Purpose;
-  /** Who must answer; undefined: whoever does. */
+  /** The node id that the peer must have, or undefined to accept any node. */
   readonly expected: string | undefined;
 }
 
-/** One address, dialled for a call until the signal aborts. */
+/** A connection attempt to one address. The signal cancels it. */
 interface Dial extends Call {
   readonly address: string;
   readonly target: Target;
@@ -58,9 +58,9 @@ interface Dial extends Call {
 
 export class Dialler {
   readonly #options: DiallerOptions;
-  /** Of those that wait in `reach`. */
+  /** The dials in progress that were started by `reach`. */
   readonly #approaches = new Set<MultiAddressDial>();
-  /** Why nobody is to be reached any more. */
+  /** The reason passed to `stop`, or undefined while the dialler is running. */
   #stopped: string | undefined;
 
   constructor(options: DiallerOptions) {
@@ -73,7 +73,11 @@ export class Dialler {
     return new MultiAddressDial(addresses, attempt, this.#options.clock);
   }
 
-  /** The same within a time. @throws LinkLost, AskTimeout */
+  /**
+   * Connects to one of the addresses and completes the handshake, with a timeout.
+   * @throws LinkLost if every address fails or the dialler is stopped
+   * @throws RequestTimeout if `within` expires
+   */
   async reach(addresses: readonly string[], call: Call, within: Milliseconds): Promise<Introduced> {
     if (this.#stopped !== undefined) throw new LinkLost(this.#stopped);
     const approach = this.approach(addresses, call);
@@ -90,7 +94,7 @@ export class Dialler {
     }
   }
 
-  /** Gives up whom it wants to reach. */
+  /** Aborts all pending `reach` calls and rejects future ones. */
   stop(reason: string): void {
     this.#stopped = reason;
     for (const approach of this.#approaches) approach.abort(new LinkLost(reason));
@@ -159,7 +163,7 @@ export class Dialler {
   }
 }
 
-/** @throws where it is no address */
+/** @throws if the address is invalid */
 function targetOf(address: string): Target {
   const target = parseAddress(address);
   if (target === undefined) throw new Error('this is no address of the form host:port');
@@ -173,12 +177,12 @@ function isOtherSecret(error: unknown): boolean {
 }
 
 function originOf({ address, target }: Dial, stream: Duplex): Origin {
-  // Names may lead anywhere: what counts is where the socket went, if it can be seen.
+  // A host name can resolve to any address, so use the socket's remote address if it is available.
   const host = stream instanceof Socket ? placeOf(stream) : target.host;
   return { address, isLocal: isLoopback(host), proof: proofOf(stream) };
 }
 
-/** @throws where the peer has reset it as soon as it opened: nobody can see any more where it went */
+/** @throws if the peer reset the connection immediately, which leaves the socket without a remote address */
 function placeOf({ remoteAddress }: Socket): string {
   if (remoteAddress === undefined) throw new Error('the connection was reset at once');
   return remoteAddress;

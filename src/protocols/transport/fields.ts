@@ -1,14 +1,17 @@
 /**
- * Fields of a message that came from outside, taken one after another, each checked for what it must be.
- * Nothing behind this file has to doubt the shape of a message.
+ * Reads the fields of an untrusted message in order and validates the type of each. Callers can rely on the shape of
+ * the returned values.
  */
 import { packr } from '../../log/format/command.ts';
 import type { Member, Members } from '../../log/format/members.ts';
 
-/** The bytes are no message of ours. The link they came by is not to be trusted further. */
+/** The bytes are not a valid message. The link on which they arrived should no longer be trusted. */
 export class BadMessage extends Error {}
 
-/** More members than a group may have, with room for both halves of a change. */
+/**
+ * The maximum length of a member list. It exceeds the largest group, with room for both halves of a joint
+ * configuration.
+ */
 const MEMBERS_MAX = 64;
 const ADDRESSES_MAX = 16;
 
@@ -20,12 +23,12 @@ export class Fields {
     this.#values = values;
   }
 
-  /** @throws BadMessage where the bytes are not one MessagePack array */
+  /** @throws BadMessage if the bytes are not a single MessagePack array */
   static of(bytes: Buffer): Fields {
     return Fields.#from(unpacked(bytes));
   }
 
-  /** An integer of 0 to 2^53 - 1. */
+  /** Reads an integer from 0 to 2^53 - 1. */
   whole(): number {
     return this.#take(isWhole, 'a whole number');
   }
@@ -46,7 +49,7 @@ export class Fields {
     return this.#take(isBytes, 'bytes');
   }
 
-  /** A list of bytes each. */
+  /** Reads a list of buffers. */
   manyBytes(): readonly Buffer[] {
     return this.#take(isManyBytes, 'a list of bytes');
   }
@@ -55,14 +58,14 @@ export class Fields {
     return this.#take(isMembers, 'members of a group');
   }
 
-  /** What is left: lists of fields each. */
+  /** Reads all remaining fields, each of which must be a nested list of fields. */
   rest(): readonly Fields[] {
     const lists = this.#values.slice(this.#next);
     this.#next = this.#values.length;
     return lists.map((values) => Fields.#from(values));
   }
 
-  /** @throws BadMessage */
+  /** @throws BadMessage if the value is not an array */
   static #from(values: unknown): Fields {
     if (!Array.isArray(values)) throw new BadMessage('not a list of fields');
     return new Fields(values);

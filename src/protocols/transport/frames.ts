@@ -1,5 +1,5 @@
 /**
- * Frames: how bytes between nodes are cut into messages.
+ * The framing of the byte stream between two nodes.
  *
  * ```
  *  0        4      5                    4 + length
@@ -9,25 +9,25 @@
  *           └──────── payload ──────────┘
  * ```
  *
- * `length` counts the payload, big-endian, 1 to 8 MiB. What the kinds are is said by those who talk:
- * `handshake.ts` first, then `channel.ts` and who uses it. A length outside the bounds ends the
- * connection: nothing after it can be trusted to begin where it should.
+ * `length` is the payload size, big-endian, from 1 byte to 8 MiB. The kinds are defined by `handshake.ts` during the
+ * handshake, and afterwards by `channel.ts` and its handlers. An out-of-range length closes the connection, because the
+ * following frame boundaries cannot be trusted.
  */
 
-/** The largest payload. A longer message is not sent; a peer that announces one is cut off. */
+/** The maximum payload size. A larger message is not sent, and a peer that announces one is disconnected. */
 export const FRAME_BYTES_MAX = 8 * 1024 * 1024;
 
 const LENGTH_BYTES = 4;
 const HEAD_BYTES = LENGTH_BYTES + 1;
 const ID_BYTES = 4;
-/** The longest body: whoever sends a longer one is at fault. */
+/** The maximum body size. Sending a larger body is a caller error. */
 export const BODY_BYTES_MAX = FRAME_BYTES_MAX - 1 - ID_BYTES;
-/** Bodies up to here are copied into one buffer with their neighbours; longer ones go as they are. */
+/** Bodies up to this size are copied into one buffer with adjacent frames. Larger bodies are written without a copy. */
 const COPIED_BYTES_MAX = 16 * 1024;
 
 const NOTHING: Buffer = Buffer.alloc(0);
 
-/** A frame to be sent: the head is ours, the body still belongs to whoever gave it. */
+/** An outgoing frame. The body is not copied and still refers to the caller's buffer. */
 export interface Frame {
   readonly head: Buffer;
   readonly body: Uint8Array;
@@ -40,7 +40,7 @@ export function frameOf(kind: number, body: Uint8Array = NOTHING): Frame {
   return { head, body };
 }
 
-/** A frame whose body begins with the id of a question. */
+/** Creates a frame whose body is prefixed with a request id. */
 export function frameWithId(kind: number, id: number, body: Uint8Array): Frame {
   const head = Buffer.allocUnsafe(HEAD_BYTES + ID_BYTES);
   head.writeUInt32BE(1 + ID_BYTES + body.length, 0);
@@ -49,7 +49,7 @@ export function frameWithId(kind: number, id: number, body: Uint8Array): Frame {
   return { head, body };
 }
 
-/** @throws RangeError where the bytes are too many for a frame */
+/** @throws RangeError if the bytes do not fit in a frame */
 export function assertFits({ length }: Uint8Array): void {
   if (length > BODY_BYTES_MAX)
     throw new RangeError(`${length} bytes are more than a frame holds (${BODY_BYTES_MAX})`);
@@ -59,7 +59,7 @@ export function bytesOf({ head, body }: Frame): number {
   return head.length + body.length;
 }
 
-/** What one write carries: runs of short frames in one buffer each, long bodies by reference. */
+/** Returns the buffers for one write. Consecutive small frames are concatenated, and large bodies are not copied. */
 export function pack(frames: readonly Frame[]): Uint8Array[] {
   const packed: Uint8Array[] = [];
   let run: Uint8Array[] = [];
@@ -76,7 +76,7 @@ export function pack(frames: readonly Frame[]): Uint8Array[] {
   return packed;
 }
 
-/** The bytes are not frames. */
+/** The peer sent a malformed or unexpected frame. */
 export class FrameFault extends Error {}
 
 interface Partial {
@@ -85,11 +85,11 @@ interface Partial {
 }
 
 /**
- * Cuts a stream of bytes into payloads. A payload that lies whole in what was read is given out without a
- * copy; one that is spread over many reads is gathered in a buffer of its own size, however small the reads.
+ * Splits a byte stream into payloads. A payload contained in a single read is returned without a copy. A payload that
+ * spans several reads is assembled in one buffer of its exact size, however small the reads are.
  */
 export class FrameReader {
-  /** May grow once it is known who speaks. */
+  /** The maximum payload size. It is raised once the peer is authenticated. */
   limit: number;
   #bytes = NOTHING;
   #at = 0;
@@ -105,7 +105,10 @@ export class FrameReader {
     this.#at = 0;
   }
 
-  /** The next payload, or nothing until more bytes come. @throws FrameFault */
+  /**
+   * Returns the next payload, or undefined if more bytes are needed.
+   * @throws FrameError if the length is out of range
+   */
   next(): Buffer | undefined {
     if (this.#partial !== undefined) return this.#fill(this.#partial);
     if (this.#bytes.length - this.#at < LENGTH_BYTES) return undefined;

@@ -1,33 +1,33 @@
 /**
- * The handshake: the first thing on every connection, whatever it is for. Both sides say who they are;
- * the one that dialled proves first that it knows the cluster's secret, so that nobody who merely
- * connects is given anything to guess at.
+ * The handshake that starts every connection, regardless of its purpose. Both sides send their identity. The dialler
+ * proves knowledge of the cluster secret first, so an unauthenticated client receives no proof from which it could
+ * guess the secret.
  *
  * ```
- *  dialler ── hello ─▶ ◀─ hello ── listener      both at once
+ *  dialler ── hello ─▶ ◀─ hello ── listener      sent concurrently
  *          ── proof ──────────────▶              HMAC-SHA-256 over both hellos, keyed by the secret
- *          ◀────────────── proof ──              now the dialler knows the listener
- *          ── welcome ────────────▶              now the listener knows that it is known
+ *          ◀────────────── proof ──              authenticates the listener
+ *          ── welcome ────────────▶              confirms that the dialler accepted the listener
  *
- *  listening for: hello ─▶ proof ─▶ (listener: welcome) ─▶ known
- *                    └────────┴──────────┴─▶ refused, by either: the reason crosses the wire by name
+ *  expected next: hello ─▶ proof ─▶ (listener: welcome) ─▶ known
+ *                    └────────┴──────────┴─▶ refused by either side, which sends the reason to the other
  * ```
  *
- * A proof is made under a label of its side, so it cannot be sent back to its maker, and over the nonces,
- * identities and purposes of both, so it cannot be used again. Without a secret the key is empty: then
- * certificates, or the loopback address, must say who may come (`admission.ts`). Who is able to alter
- * packets on the way is stopped by TLS only: frames after the handshake carry no proof of their own.
- * While the secret is changed there are two: the dialler chooses one, and both prove that.
+ * A proof includes a label for the prover's side, which prevents reflection. It covers the nonces, identities and
+ * purposes of both sides, which prevents replay. Without a secret the key is empty, and access is controlled by
+ * certificates or restricted to loopback (`admission.ts`). Frames after the handshake are not authenticated, so only
+ * TLS protects against tampering in transit. During secret rotation the dialler chooses one of the two secrets, and
+ * both sides prove that one.
  *
- * A value that is stepped: no sockets and no time.
+ * `Handshake` is a pure state machine without sockets or timers.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { type Frame, frameOf } from './frames.ts';
 import { decodeHello, encodeHello, type Hello } from './hello.ts';
 
-/** The largest payload of a handshake; a peer that is not known yet may not send more at once. */
+/** The maximum payload size during the handshake, while the peer is unauthenticated. */
 export const HANDSHAKE_BYTES_MAX = 1024;
-/** The reason of a refusal, in bytes; a longer one is cut. */
+/** The length in bytes at which a received refusal reason is truncated. */
 const REFUSAL_BYTES_MAX = 512;
 
 const KIND = { hello: 1, proof: 2, welcome: 3, refusal: 4 } as const;
@@ -37,16 +37,18 @@ export type Side = 'dialler' | 'listener';
 const OTHER_SIDE: { readonly [S in Side]: Side } = { dialler: 'listener', listener: 'dialler' };
 
 export type RefusalCode =
-  /** No version is spoken by both. */
+  /** The two nodes have no protocol version in common. */
   | 'version'
   | 'wrong-cluster'
-  /** Not the node that was dialled, or the node itself, or another with the name of one that is here. */
+  /**
+   * The peer is not the node that was dialled, is this node itself, or has the id of a node that is already running.
+   */
   | 'wrong-node'
   | 'wrong-secret'
   | 'wrong-certificate'
-  /** Neither secret nor certificate, and not from this machine. */
+  /** Neither a secret nor a certificate is in use, and the peer is not on loopback. */
   | 'secret-needed'
-  /** As many of this kind as are allowed at once. */
+  /** The connection limit for this purpose has been reached. */
   | 'busy';
 
 export interface Refusal {
@@ -54,25 +56,25 @@ export interface Refusal {
   readonly detail: string;
 }
 
-/** A rule that may refuse who says hello; undefined: no objection. */
+/** Checks a peer's hello. Returns a refusal, or undefined to accept the peer. */
 export type Objection = (peer: Hello) => Refusal | undefined;
 
 export interface HandshakeOptions {
   readonly side: Side;
   readonly own: Hello;
   readonly secret: string | undefined;
-  /** A dialler that knows this one is let in as well. */
+  /** The previous secret during rotation. A dialler that proves this secret is also accepted. */
   readonly formerSecret?: string | undefined;
-  /** Asked as soon as the hello is there. */
+  /** Called when the peer's hello arrives, before the peer is authenticated. */
   readonly onHello: Objection;
 }
 
 export type Step =
   | { readonly kind: 'on'; readonly send: readonly Frame[] }
-  /** The dialler has proved itself: the last moment to refuse it. What is to be sent lets it in. */
+  /** The dialler is authenticated. The caller either sends the frames to accept it, or calls `refuse`. */
   | { readonly kind: 'proved'; readonly send: readonly Frame[]; readonly peer: Hello }
   | { readonly kind: 'known'; readonly send: readonly Frame[]; readonly peer: Hello }
-  /** By this side: the frame says so to the other. */
+  /** This side rejected the peer. `send` carries the reason to the peer. */
   | {
       readonly kind: 'refused';
       readonly send: Frame;
@@ -80,7 +82,7 @@ export type Step =
       readonly reason: string;
     }
   | { readonly kind: 'refused-there'; readonly reason: string }
-  /** Not this protocol, or not in this order: nothing is answered. */
+  /** The peer sent an invalid or out-of-order frame. No reply is sent. */
   | { readonly kind: 'garbage' };
 
 interface Heard {
@@ -114,12 +116,12 @@ export class Handshake {
     this.#own = encodeHello(options.own);
   }
 
-  /** What is said unasked. */
+  /** Returns the hello frame, which each side sends first. */
   begin(): Frame {
     return frameOf(KIND.hello, this.#own);
   }
 
-  /** Refuses whoever is there, before or instead of listening. */
+  /** Rejects the peer and ends the handshake. May be called before any frame has been received. */
   refuse(refusal: Refusal): Step {
     this.#state = { kind: 'over' };
     const { code, detail } = refusal;
@@ -127,7 +129,7 @@ export class Handshake {
     return { kind: 'refused', send: frameOf(KIND.refusal, Buffer.from(reason)), code, reason };
   }
 
-  /** Takes the next payload. Never throws, whatever the bytes are. */
+  /** Processes the next payload. Never throws, even on malformed input. */
   hear(payload: Buffer): Step {
     const body = payload.subarray(1);
     if (this.#state.kind === 'over') return GARBAGE;
@@ -206,7 +208,7 @@ function lengthOf(bytes: Buffer): Buffer {
   return length;
 }
 
-/** What a peer says ends up in the log of this node: nothing in it may move a terminal's cursor. */
+/** Replaces control characters, so that text from a peer cannot inject terminal escapes into this node's log output. */
 function printable(bytes: Buffer): string {
   return bytes.toString().replace(/\p{Cc}/gu, ' ');
 }

@@ -1,5 +1,5 @@
 /**
- * A hello: who speaks, what for, and a number drawn for this connection alone.
+ * The hello message, which carries the sender's identity, the purpose of the connection and a per-connection nonce.
  *
  * ```
  *  0        4      5      6       7              39             47
@@ -8,21 +8,21 @@
  *  └────────┴──────┴──────┴───────┴──────────────┴──────────────┴─────────┴──────────┴────────────┴─ ─ ─
  * ```
  *
- * `v` is the version spoken, `least` the oldest one understood. `instance` is drawn when the process
- * starts: it tells a peer that began anew from one that dialled again. Ids are one byte of length and
- * UTF-8; the cluster id is empty in a store that has none yet. What follows belongs to later versions: it
- * is ignored here, and proved like the rest, because proofs are made over the bytes of both hellos.
+ * `v` is the sender's protocol version, and `least` is the oldest version it supports. `instance` is generated at
+ * process start and distinguishes a restarted peer from one that reconnected. Each id is a length byte followed by
+ * UTF-8. The cluster id is empty if the store has none yet. Trailing bytes are reserved for later versions. They are
+ * ignored but still authenticated, because the proofs cover the raw bytes of both hellos.
  */
 import assert from 'node:assert/strict';
 import type { PeerIdentity } from './network.ts';
 
 export const PROTOCOL_VERSION = 1;
-/** The oldest version this build still speaks. */
+/** The oldest protocol version that this build supports. */
 export const PROTOCOL_VERSION_LEAST = 1;
 
 export const NONCE_BYTES = 32;
 export const INSTANCE_BYTES = 8;
-/** The longest id, in bytes; longer ones are refused by the configuration, and have no place here. */
+/** The maximum length of an id in bytes. Configuration validation rejects longer ids, which cannot be encoded. */
 export const ID_BYTES_MAX = 255;
 
 const MAGIC = Buffer.from('QRTE');
@@ -33,10 +33,10 @@ const NONCE_AT = 7;
 const INSTANCE_AT = NONCE_AT + NONCE_BYTES;
 const IDS_AT = INSTANCE_AT + INSTANCE_BYTES;
 
-/** Node, store and cluster. */
+/** The number of ids in a hello: node, store and cluster. */
 const IDS = 3;
 
-/** What a connection is for. The place in the list is the byte: it is only ever extended. */
+/** The purposes of a connection. The list index is the wire value, so new purposes must be appended. */
 export const PURPOSES = ['messages', 'transfer', 'ask'] as const;
 export type Purpose = (typeof PURPOSES)[number];
 
@@ -62,7 +62,7 @@ function encodeId(id: string): readonly Buffer[] {
   return [Buffer.from([bytes.length]), bytes];
 }
 
-/** Never throws. @returns nothing where the bytes are no hello of any version. */
+/** Returns undefined if the bytes are not a valid hello of any version. Never throws. */
 export function decodeHello(bytes: Buffer): Hello | undefined {
   const purpose = PURPOSES[bytes[PURPOSE_AT] ?? PURPOSES.length];
   const identity = decodeIdentity(bytes);
@@ -77,7 +77,7 @@ export function decodeHello(bytes: Buffer): Hello | undefined {
   };
 }
 
-/** A node and its store always have names; a cluster may not have one yet. */
+/** Decodes the identity. The node id and store id must be non-empty, but the cluster id may be empty. */
 function decodeIdentity(bytes: Buffer): PeerIdentity | undefined {
   if (!MAGIC.equals(bytes.subarray(0, VERSION_AT))) return undefined;
   const ids = decodeIds(bytes);
@@ -90,7 +90,7 @@ function known(id: string): string | undefined {
   return id === '' ? undefined : id;
 }
 
-/** The three ids, or as many of them as lie whole in the bytes. */
+/** Returns the three ids, or fewer if the bytes are truncated. */
 function decodeIds(bytes: Buffer): readonly string[] {
   const ids: string[] = [];
   let at = IDS_AT;

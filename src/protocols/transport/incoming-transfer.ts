@@ -1,4 +1,4 @@
-/** The receiving end of a transfer; see `transfer.ts`. */
+/** The receiving end of a transfer. `transfer.ts` describes the protocol. */
 import type { Duplex } from 'node:stream';
 import { Deque } from '../../base/deque.ts';
 import { Channel, type Ending } from './channel.ts';
@@ -7,7 +7,7 @@ import type { Introduced } from './connection-handshake.ts';
 import { LinkLost, type PeerIdentity } from './network.ts';
 import { TRANSFER_KIND as KIND } from './transfer.ts';
 
-/** Bytes read ahead of the consumer; beyond it the socket is not read, and TCP holds the sender back. */
+/** The read-ahead limit in bytes. Above it the socket is paused, so TCP applies backpressure to the sender. */
 const AHEAD_BYTES_MAX = 1024 * 1024;
 
 export interface IncomingOptions {
@@ -18,7 +18,7 @@ export interface IncomingOptions {
     chunks: AsyncIterable<Buffer>,
   ) => Promise<Uint8Array>;
   readonly onError: (error: unknown) => void;
-  /** At least once: its place is free again. */
+  /** Called at least once when the transfer ends, to release its slot. */
   readonly over: () => void;
 }
 
@@ -56,7 +56,7 @@ export class IncomingTransfer {
   }
 
   beat(): void {
-    // The sender waits for the verdict, however long the consumer thinks: it is told that someone is here.
+    // Ping on every beat, so that the sender does not time out while a slow consumer produces the verdict.
     if (!this.#channel.isOver) this.#channel.ping();
     this.#channel.beat();
   }
@@ -108,7 +108,10 @@ export class IncomingTransfer {
     return chunk;
   }
 
-  /** @throws LinkLost where nothing more will come */
+  /**
+   * Waits for the next chunk or the end of the transfer.
+   * @throws LinkLost if the transfer was interrupted
+   */
   async #more(): Promise<void> {
     if (this.#progress.kind === 'broken')
       throw new LinkLost(`the transfer broke off: ${this.#progress.reason}`);
@@ -118,7 +121,8 @@ export class IncomingTransfer {
   }
 
   #failed(error: unknown): void {
-    // What broke off is told by the sender's side too; anything else is a fault of the receiver.
+    // The sender also reports an interrupted transfer. Any other error is a failure of the receiver and is reported
+    // here.
     if (!(error instanceof LinkLost)) this.#options.onError(error);
     this.#finish(frameOf(KIND.failed, Buffer.from('receiving failed')));
   }

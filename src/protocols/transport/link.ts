@@ -1,18 +1,20 @@
 /**
- * The link to one peer: one connection for messages, whoever dialled it, kept up while it is wanted.
+ * The link to one peer. It maintains a single message connection, dialled by either side, for as long as the link is
+ * needed.
  *
  * ```
- *              ┌───────────── lost: at once the first time ─────────────┐
- *   resting ─▶ waiting ── due ─▶ connecting ── met ─▶ up ───────────────┤
- *                 ▲                  │                ▲                 │ not wanted
- *                 └─ nobody there ───┘     the peer dialled             ▼
- *                                                                    resting
+ *                 ┌────────── lost: the first retry is immediate ──────────┐
+ *                 ▼                                                        │
+ *   resting ─▶ waiting ── timer ─▶ connecting ── handshake ─▶ up ──────────┤
+ *                 ▲                    │                      ▲            │ no longer needed
+ *                 └──── dial failed ───┘           the peer dialled        ▼
+ *                                                                       resting
  * ```
  *
- * Both may dial. Where both did and two connections are there, the one dialled by the smaller node id goes
- * on, on both sides, and nothing is told of it; a peer that began anew, or that dials again because it lost
- * what this side still holds, comes in the place of its old self: `down`, then `up`. Another process may only
- * claim the name of the peer, by a mistake in its settings: it is refused as long as the one that is here answers.
+ * If both sides dial at the same time, both keep the connection dialled by the smaller node id, and no event is emitted
+ * for the switch. If the peer restarts, or redials because it lost a connection that is still open on this side, the
+ * new connection replaces the old one and the link emits `down` and then `up`. A misconfigured second process may use
+ * the peer's node id. That process is rejected as long as the connected peer still responds.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MultiAddressDial } from './multi-address-dial.ts';
@@ -24,9 +26,9 @@ import type { Hello } from './hello.ts';
 import { type Introduced, HANDSHAKE_MS_MAX } from './connection-handshake.ts';
 import { type LinkStatus, NotSent, type PeerIdentity } from './network.ts';
 
-/** The greater of two ids lets the smaller one dial first, so that two connections are rare. */
+/** The dial delay of the node with the larger id. It makes simultaneous connections rare. */
 const HEAD_START_MS: Milliseconds = 50;
-/** A link that was up for so long is dialled at once when it is lost; below, failures add up. */
+/** A connection that lasted this long resets the backoff when it is lost. A shorter connection counts as a failure. */
 const STEADY_MS: Milliseconds = 1_000;
 
 export interface LinkOptions {
@@ -48,7 +50,7 @@ interface Up {
   readonly since: Milliseconds;
 }
 
-/** What there is to say of a connection. */
+/** The address and send queue statistics of the current connection. */
 interface Presence {
   readonly address: string | undefined;
   readonly queued: number;
@@ -66,14 +68,16 @@ type State =
 export class Link {
   readonly #options: LinkOptions;
   #state: State = { kind: 'resting' };
-  /** Best first; undefined: not wanted, and there only while the peer keeps it. */
+  /**
+   * The peer's addresses, best first. If undefined, this node does not need the link and only the peer keeps it open.
+   */
   #addresses: readonly string[] | undefined;
-  /** The address that worked last. */
+  /** The address of the last successful dial. */
   #proven: string | undefined;
   #failures = 0;
   #dropped = 0;
   #lastError: string | undefined;
-  /** The process that `up` was told of, and not yet `down`. */
+  /** The instance id of the peer process for which `up` has been emitted without a matching `down`. */
   #announced: Buffer | undefined;
   #cancelTimeout: () => void = () => undefined;
 
@@ -81,13 +85,13 @@ export class Link {
     this.#options = options;
   }
 
-  /** Nothing is left of it: nobody wants it, and nobody is there. */
+  /** Whether the link can be discarded, because it is neither needed nor connected. */
   get isIdle(): boolean {
     if (this.#addresses !== undefined) return false;
     return this.#state.kind === 'resting' && this.#announced === undefined;
   }
 
-  /** Addresses of the peer, what worked last first. Empty: only the peer can dial. */
+  /** The peer's addresses, with the last successful one first. If the list is empty, only the peer can dial. */
   get addresses(): readonly string[] {
     const known = this.#addresses ?? [];
     const proven = known.filter((address) => address === this.#proven);
@@ -95,8 +99,8 @@ export class Link {
   }
 
   /**
-   * Where the peer may be found; none: it is wanted, and must dial. Undefined: it is no longer wanted,
-   * and ends here if this side dialled it, else when the peer lets go of it.
+   * Sets the peer's addresses. An empty list keeps the link but waits for the peer to dial. Undefined releases the
+   * link, which closes immediately if this node dialled it and otherwise stays open until the peer closes it.
    */
   want(addresses: readonly string[] | undefined): void {
     this.#addresses = addresses;
@@ -110,7 +114,7 @@ export class Link {
     if (state.met.dialledBy === this.#options.own) this.close(reason);
   }
 
-  /** Tells the peer why, and ends it. */
+  /** Sends the reason to the peer and closes the link. */
   close(reason: string): void {
     this.#addresses = undefined;
     const state = this.#state;
@@ -137,7 +141,7 @@ export class Link {
     if (this.#state.kind === 'up') this.#state.conversation.beat();
   }
 
-  /** Why a process that says it is this peer may not come: the one that is here answers. */
+  /** Returns a refusal if the hello comes from a different process while the connected process still responds. */
   async objection({ instance }: Hello): Promise<Refusal | undefined> {
     const state = this.#state;
     if (state.kind !== 'up' || state.met.peer.instance.equals(instance)) return undefined;
@@ -147,7 +151,7 @@ export class Link {
     return { code: 'wrong-node', detail };
   }
 
-  /** Takes in a connection that either side has dialled. */
+  /** Attaches a new connection, dialled by either side, and resolves any conflict with the current connection. */
   join(met: Introduced): void {
     const state = this.#state;
     if (state.kind !== 'up') return this.#adopt(met);
@@ -202,7 +206,7 @@ export class Link {
     else met.stream.destroy();
   }
 
-  /** Whether it is still wanted. */
+  /** Reports whether `approach` is still the link's current dial. */
   #isBy(approach: MultiAddressDial): boolean {
     return this.#state.kind === 'connecting' && this.#state.approach === approach;
   }
@@ -215,7 +219,7 @@ export class Link {
     this.#dialSoon(0);
   }
 
-  /** Stops dialling. */
+  /** Cancels any scheduled or running dial and enters the `resting` state. */
   #rest(): void {
     if (this.#state.kind === 'waiting') this.#state.cancel();
     if (this.#state.kind === 'connecting')
@@ -223,9 +227,9 @@ export class Link {
     this.#state = { kind: 'resting' };
   }
 
-  // Joining.
+  // Attaching connections.
 
-  /** Both dialled at once, and both are who they were. */
+  /** Reports whether the two connections result from the same two processes dialling each other simultaneously. */
   #isCrossing(one: Introduced, other: Introduced): boolean {
     return one.dialledBy !== other.dialledBy && one.peer.instance.equals(other.peer.instance);
   }
@@ -260,7 +264,10 @@ export class Link {
     state.conversation.replaced();
   }
 
-  /** The other side prefers the same one, if it still has it: a byte on a lost connection comes back as a reset. */
+  /**
+   * Closes the new connection and keeps the current one, as the peer does if it still has both. The ping triggers a TCP
+   * reset if the peer has already lost the current connection.
+   */
   #decline(state: Up, met: Introduced): void {
     state.conversation.ping();
     const { conversation } = this.#options;
@@ -288,7 +295,7 @@ export class Link {
     this.#options.down(reason);
   }
 
-  // Losing.
+  // Handling lost connections.
 
   #over(conversation: Conversation, ending: Ending): void {
     const state = this.#state;
@@ -299,7 +306,9 @@ export class Link {
     else this.#lost(state, ending.reason);
   }
 
-  /** The connection that goes on may be known to the peer a little earlier than here. */
+  /**
+   * Waits for the replacement connection, whose handshake may complete on the peer slightly earlier than on this node.
+   */
   #awaitOther(): void {
     const reason = 'the replacement connection did not arrive';
     this.#cancelTimeout = this.#options.clock.after(HANDSHAKE_MS_MAX, () => {

@@ -1,7 +1,7 @@
 /**
- * Takes connections in, shakes hands, and passes on those whose other end is known. Strangers are bounded
- * in number, time and bytes: of too many the oldest goes, since a peer is known within milliseconds and
- * only who has no secret stays a stranger for long.
+ * Accepts connections, performs the handshake and passes on the authenticated ones. Unauthenticated connections are
+ * limited in number, duration and bytes. On overflow the oldest is closed, because a legitimate peer authenticates
+ * within milliseconds.
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
@@ -22,7 +22,7 @@ import {
 import type { Sockets } from './sockets.ts';
 import { type Websocket, WebsocketStream } from './websocket-stream.ts';
 
-/** Connections that have not proved who they are; beyond it the oldest is cut. */
+/** The maximum number of unauthenticated connections. On overflow the oldest is closed. */
 export const STRANGERS_MAX = 256;
 
 export interface ListenerOptions {
@@ -34,10 +34,10 @@ export interface ListenerOptions {
   readonly formerSecret: string | undefined;
   readonly certificates: Certificates | undefined;
   readonly hello: () => Hello;
-  /** Why a node that has proved itself may not come all the same; undefined: it may. */
+  /** Returns a refusal for an authenticated peer that must still be rejected, or undefined to accept it. */
   readonly objection: (peer: Hello) => Promise<Refusal | undefined>;
   readonly met: (met: Introduced) => void;
-  /** `about`: what the other end cannot choose, or it could fill a log. */
+  /** Reports an error. The peer must not control the deduplication key `about`, or it could flood the log. */
   readonly complain: (about: string, line: string) => void;
 }
 
@@ -49,7 +49,9 @@ interface Stranger {
 export class Listener {
   readonly #options: ListenerOptions;
   readonly #server: Server;
-  /** By address and port, oldest first: with TLS a connection is two streams with one address. */
+  /**
+   * The unauthenticated connections, oldest first. Keyed by address and port, because a TLS connection has two streams.
+   */
   readonly #strangers = new Map<string, Stranger>();
   #websockets = 0;
   #port = 0;
@@ -60,7 +62,7 @@ export class Listener {
     this.#server = certificates === undefined ? this.#plain() : this.#encrypted(certificates);
   }
 
-  /** @throws when the port cannot be had */
+  /** @throws if the port cannot be bound */
   static async start(options: ListenerOptions): Promise<Listener> {
     const listener = new Listener(options);
     const { host, port } = options;
@@ -72,7 +74,7 @@ export class Listener {
     return listener;
   }
 
-  /** The port in use, also where any was asked for. */
+  /** The bound port, which the operating system chooses if port 0 was requested. */
   get port(): number {
     return this.#port;
   }
@@ -81,7 +83,7 @@ export class Listener {
     return this.#strangers.size;
   }
 
-  /** Takes in a websocket that an HTTP server has accepted from `remoteAddress`. */
+  /** Starts the handshake on a websocket that an HTTP server has accepted from `remoteAddress`. */
   accept(websocket: Websocket, remoteAddress: string): void {
     this.#websockets += 1;
     const stream = new WebsocketStream(websocket);
@@ -91,7 +93,7 @@ export class Listener {
     this.#meet(name, stream, origin);
   }
 
-  /** Takes no more in; what is open belongs to `Sockets`. */
+  /** Stops accepting connections. `SocketRegistry` closes the existing ones. */
   async stop(): Promise<void> {
     if (!this.#server.listening) return;
     const closed = once(this.#server, 'close');
@@ -108,7 +110,7 @@ export class Listener {
   }
 
   #encrypted(certificates: Certificates): Server {
-    // Whether the certificate is trusted is looked at by `proofOf`, so that a refusal can be told.
+    // `tlsStatusOf` verifies the certificate later, so that the handshake can send the reason for a rejection.
     const asking = { requestCert: true, rejectUnauthorized: false, noDelay: true };
     const server = createTlsServer({ ...certificates.current, ...asking }, (socket) => {
       const name = nameOf(socket);
@@ -124,13 +126,13 @@ export class Listener {
   }
 
   #notEncrypted(error: NodeJS.ErrnoException, socket: Socket): void {
-    // Who hangs up is a peer that was reached otherwise meanwhile.
+    // A peer resets a pending connection when another of its attempts succeeds, so this is not an error.
     if (error.code === 'ECONNRESET') return;
     const name = nameOf(socket);
     this.#options.complain(`${hostOf(name)} TLS`, `from ${name}: TLS failed: ${error.message}`);
   }
 
-  /** From here on it has a moment to say who it is. */
+  /** Tracks a new unauthenticated connection and starts its handshake timeout. */
   #arrived(name: string, stream: Duplex): void {
     const { sockets, clock } = this.#options;
     sockets.add(stream);
@@ -174,7 +176,7 @@ export class Listener {
       .catch(() => undefined);
   }
 
-  /** A peer that changes its mind is no news; one that may not come, or cannot, is. */
+  /** Reports a rejected or timed-out handshake. A peer that merely disconnects is not reported. */
   #failed(name: string, error: Error): void {
     if (error instanceof HandshakeRefused)
       this.#options.complain(`${hostOf(name)} ${error.code}`, `from ${name}: ${error.message}`);
@@ -185,7 +187,7 @@ function nameOf(socket: Socket): string {
   return endpoint(socket.remoteAddress, socket.remotePort);
 }
 
-/** Without what is another with every connection. */
+/** Strips the port or websocket number, which differs for every connection. */
 function hostOf(name: string): string {
   return name.replace(/(?::| websocket )\d+$/, '');
 }

@@ -1,19 +1,22 @@
 /**
- * Finding one node at one of several addresses: the best is tried first, the next after a moment or as
- * soon as one has failed, and the first that leads to a finished handshake is taken (after RFC 8305,
- * "Happy Eyeballs", with the handshake in the place of the connection: an address may lead elsewhere).
+ * Connects to a node that has several addresses. The best address is tried first. The next attempt starts after a short
+ * delay or as soon as an attempt fails, and the first to complete the handshake wins. This follows RFC 8305 (Happy
+ * Eyeballs), except that success requires the handshake, because an address may lead to a different node.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Introduced } from './connection-handshake.ts';
 
-/** The head start of each address before the next one is tried. */
+/** The delay before the next address is tried. */
 export const STAGGER_MS: Milliseconds = 250;
 
-/** Tries one address until the signal aborts. */
+/** Connects to one address. The signal cancels the attempt. */
 export type Attempt = (address: string, signal: AbortSignal) => Promise<Introduced>;
 
 export class MultiAddressDial {
-  /** The first connection with the peer behind it. Rejects with what every address said, or with the reason of `abort` */
+  /**
+   * Resolves with the first authenticated connection. Rejects with the errors of all addresses, or the reason passed to
+   * `abort`.
+   */
   readonly met: Promise<Introduced>;
   readonly #clock: Clock;
   readonly #attempt: Attempt;
@@ -36,7 +39,7 @@ export class MultiAddressDial {
     this.#next();
   }
 
-  /** Cuts what is under way. Harmless once it is over. */
+  /** Cancels all running attempts. Has no effect once the dial has settled. */
   abort(reason: Error): void {
     this.#over();
     this.#reject(reason);

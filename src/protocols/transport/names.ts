@@ -1,18 +1,18 @@
 /**
- * The addresses behind the names of hosts. The system answers few questions about names at a time and none can
- * be called off, so one that is slow would hold up all others: there is one question about each name at most,
- * and where a name was known before, nobody waits longer than a moment for news of it.
+ * Resolves host names and caches the results. The system resolver runs few lookups at a time and cannot cancel them, so
+ * slow lookups would block all others. At most one lookup per name is therefore in flight, and a cached result is used
+ * if the lookup does not finish quickly.
  */
 import { ADDRCONFIG, type LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { isIP, type LookupFunction } from 'node:net';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
-/** After so long the addresses of before are taken. */
+/** How long to wait for a lookup before falling back to the cached addresses. */
 const TIMEOUT_MS: Milliseconds = 1_000;
-/** Node moves on to the next address of a name after 250 ms, which is too soon for a long route. */
+/** The connect timeout per resolved address. The Node.js default of 250 ms is too short for high-latency routes. */
 const ADDRESS_MS: Milliseconds = 1_000;
-/** Names that are asked about at once, and names that are remembered: the oldest is forgotten. */
+/** The limit on both concurrent lookups and cached names. When the cache is full, the oldest name is evicted. */
 const NAMES_MAX = 1_024;
 
 type Addresses = readonly LookupAddress[];
@@ -20,7 +20,7 @@ export type Lookup = (name: string) => Promise<Addresses>;
 
 export const systemLookup: Lookup = (name) => lookup(name, { all: true, hints: ADDRCONFIG });
 
-/** What `connect` has to be told besides host and port. */
+/** The options to pass to `connect` in addition to host and port. */
 export interface Route {
   readonly lookup: LookupFunction;
   readonly autoSelectFamily: true;
@@ -43,7 +43,7 @@ export class Names {
     this.#lookup = lookup;
   }
 
-  /** @throws where the name leads nowhere */
+  /** @throws if the host name cannot be resolved */
   async routeTo(host: string): Promise<Route> {
     const addresses = isIP(host) === 0 ? await this.#find(host) : [];
     return {
@@ -53,7 +53,7 @@ export class Names {
     };
   }
 
-  /** Leaves no timer. */
+  /** Cancels the timers of all pending lookups. */
   stop(): void {
     for (const question of this.#questions.values()) question.stopWaiting();
   }
@@ -96,7 +96,7 @@ export class Names {
   }
 }
 
-/** Who could not be asked has not said that the name is gone. */
+/** Returns the cached addresses after a temporary DNS failure, and rethrows any other error. */
 function knownUnlessGone(known: Addresses, error: unknown): Addresses {
   if ((error as NodeJS.ErrnoException).code === 'EAI_AGAIN') return known;
   throw error;

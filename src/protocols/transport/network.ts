@@ -1,42 +1,50 @@
 /**
- * The port between a node and its peers. What travels is opaque here; who speaks is proved before
- * anything is said.
+ * The interface between a node and its peers. Payloads are opaque at this layer, and peers are authenticated before any
+ * payload is exchanged.
  *
  * ```
- *   send      one way, in order while the link lives; dropped when it is down or full (the protocol repeats)
- *   ask       a question and its answer; fails at once when the link drops
- *   transfer  a long stream on a connection of its own, so that it delays nobody
+ *   send      one-way, ordered per connection; dropped if the link is down or full (the protocol retransmits)
+ *   ask       a request and its response; fails immediately if the link drops
+ *   transfer  a long stream on a dedicated connection, so that it does not delay other traffic
  * ```
  */
 import type { Milliseconds } from '../../base/time.ts';
 
-/** Who is at the other end, as the handshake proved. */
+/** The identity of a peer, as authenticated by the handshake. */
 export interface PeerIdentity {
   readonly nodeId: string;
   readonly storeId: string;
-  /** Undefined: an empty store that has not learned its cluster yet. */
+  /** The peer's cluster id, or undefined if its store is empty and has no cluster yet. */
   readonly clusterId: string | undefined;
 }
 
 export interface Peer {
   readonly nodeId: string;
-  /** `host:port` or `ws://host:port`, best first. None: it is waited for, and has to dial. */
+  /** Addresses as `host:port` or `ws://host:port`, best first. If the list is empty, the peer must dial this node. */
   readonly addresses: readonly string[];
 }
 
 export interface Network {
-  /** Whom to keep a link to; links to others live only as long as the others keep them. */
+  /** Sets the peers to keep links to. A link to any other node lasts only as long as that node keeps it open. */
   connect(peers: readonly Peer[]): void;
   send(to: string, message: Uint8Array): void;
-  /** What was sent leaves now: the turn is over, and nothing more will share its way. */
+  /** Writes the queued messages now, instead of at the end of this event-loop turn. */
   flush(): void;
-  /** @throws NotSent at once when there is no link, LinkLost when it drops, AskTimeout after `within`, PeerRefused */
+  /**
+   * Sends a request to a peer and returns the response.
+   * @throws NotSent immediately if there is no link
+   * @throws LinkLost if the link drops
+   * @throws RequestTimeout if `within` expires
+   * @throws PeerRefused if the peer rejects the request
+   */
   ask(to: string, question: Uint8Array, within: Milliseconds): Promise<Uint8Array>;
-  /** The same to an address whose node is not known yet: to join a cluster. */
+  /** Like `ask`, but sends to an address whose node id is not yet known. Used to join a cluster. */
   askAddress(address: string, question: Uint8Array, within: Milliseconds): Promise<Uint8Array>;
   /**
-   * The receiver dialled anew: needs an address.
-   * @returns the receiver's verdict. @throws LinkLost where the connection ended before it came, PeerRefused, or what `chunks` throws
+   * Streams the chunks to a peer over a new connection, which requires a known address for the peer.
+   * @returns the receiver's verdict
+   * @throws LinkLost if the connection closes before the verdict arrives
+   * @throws PeerRefused, or any error thrown by `chunks`
    */
   transfer(to: string, header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array>;
   links(): readonly LinkStatus[];
@@ -44,13 +52,13 @@ export interface Network {
   stop(): Promise<void>;
 }
 
-/** What a node does with what comes in. Must not throw. */
+/** The callbacks for incoming traffic and link changes. They must not throw. */
 export interface NetworkEvents {
   message(from: PeerIdentity, message: Buffer): void;
   question(from: PeerIdentity, question: Buffer): Promise<Uint8Array>;
   transfer(from: PeerIdentity, header: Buffer, chunks: AsyncIterable<Buffer>): Promise<Uint8Array>;
   up(peer: PeerIdentity): void;
-  /** The link is gone: reset, closed, or silent for too long. */
+  /** Called when a link is reset, is closed or times out. */
   down(nodeId: string, reason: string): void;
 }
 
@@ -63,17 +71,17 @@ export interface LinkStatus {
   readonly last_error: string | undefined;
 }
 
-/** There is no link, or it dropped before the answer came. */
+/** There is no link to the peer, or the link dropped before the response arrived. */
 export class LinkLost extends Error {}
 
-/** There was no link: the question never left. */
+/** The request was never sent, because there was no link or its send queue was full. */
 export class NotSent extends LinkLost {}
 
-/** What needs a connection of its own found no way to the peer, which may have come by itself. */
+/** A dedicated connection to the peer could not be opened. A link that the peer dialled may still be up. */
 export class Undialled extends LinkLost {}
 
-/** The peer was there, and did not answer in time. */
+/** The peer did not respond in time. */
 export class AskTimeout extends Error {}
 
-/** The peer was there, and would not: too much at once, or its own answering failed. */
+/** The request was rejected because a concurrency limit was reached or the peer's handler failed. */
 export class PeerRefused extends Error {}

@@ -1,24 +1,23 @@
 /**
- * What waits to leave on one connection. Frames of one turn of the event loop leave in one write; when
- * the socket takes no more, they wait here.
+ * The send queue of one connection. Frames queued during one event-loop turn are sent in one write. They stay in the
+ * queue while the socket applies backpressure.
  *
  * ```
  *   offer ─▶ [ queue ≤ 16 MiB ] ── end of the turn, or drained ──▶ socket (≤ 1 MiB at a time)
  * ```
  *
- * At the bound the newest is dropped, not the oldest: what waits is then still a run without gaps that the
- * peer can use from its beginning, while dropping the oldest would spoil everything behind it. Protocols
- * repeat what they miss.
+ * When the queue is full, the newest frame is dropped. This keeps the queued frames contiguous and usable by the peer,
+ * whereas dropping the oldest frame would invalidate all later ones. The protocols above retransmit lost messages.
  */
 import type { Writable } from 'node:stream';
 import { Deque } from '../../base/deque.ts';
 import { bytesOf, type Frame, pack } from './frames.ts';
 
-/** Bytes that may wait, in the socket's own buffer included; what is offered beyond it is dropped. */
+/** The maximum number of queued bytes, including the socket's write buffer. Frames that do not fit are dropped. */
 export const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
-/** Room that only short frames of the connection itself may use: pings and refusals pass a full queue. */
+/** Extra capacity for small control frames, so that pings and refusals can be sent when the queue is full. */
 const RESERVE_BYTES = 64 * 1024;
-/** Handed to the socket in one go. */
+/** The number of bytes at which a write batch is considered full. */
 const WRITE_BYTES_MAX = 1024 * 1024;
 
 export class Outbox {
@@ -34,27 +33,30 @@ export class Outbox {
     stream.on('drain', this.#drained);
   }
 
-  /** Bytes that have not left. */
+  /** The number of unsent bytes, including the socket's write buffer. */
   get bytes(): number {
     return this.#queuedBytes + this.#stream.writableLength;
   }
 
-  /** The socket has not taken what it was given before. */
+  /** Whether writing is paused until the socket drains. */
   get isStalled(): boolean {
     return this.#isStalled;
   }
 
-  /** @returns false where it was dropped */
+  /** Queues a frame. Returns false if the frame was dropped because the queue is full. */
   offer(frame: Frame): boolean {
     return this.#take(frame, QUEUE_BYTES_MAX);
   }
 
-  /** For the short frames without which the connection itself would not be understood. */
+  /** Queues a small control frame, using the reserved capacity if necessary. */
   insist(frame: Frame): boolean {
     return this.#take(frame, QUEUE_BYTES_MAX + RESERVE_BYTES);
   }
 
-  /** Resolves when the socket has taken what waits, or when the connection is over. */
+  /**
+   * Resolves immediately if less than `WRITE_BYTES_MAX` is unsent, otherwise when the socket drains or the outbox
+   * closes.
+   */
   async room(): Promise<void> {
     if (this.bytes < WRITE_BYTES_MAX) return;
     await new Promise<void>((resolve) => {
@@ -62,7 +64,7 @@ export class Outbox {
     });
   }
 
-  /** Lets go of everything that waits. */
+  /** Discards all queued frames and resolves pending `room` calls. */
   close(): void {
     clearImmediate(this.#turn);
     this.#stream.off('drain', this.#drained);
@@ -71,7 +73,7 @@ export class Outbox {
     this.#release();
   }
 
-  /** Writes what waits now, as far as the socket takes it: before a last frame. */
+  /** Writes queued frames immediately, until the queue is empty or the socket applies backpressure. */
   flush(): void {
     clearImmediate(this.#turn);
     this.#turn = undefined;
@@ -83,7 +85,7 @@ export class Outbox {
     if (this.bytes + bytes > limit) return false;
     this.#queue.push(frame);
     this.#queuedBytes += bytes;
-    // A turn is everything that was read and decided before the event loop goes round.
+    // Defer the write, so that all frames produced in this event-loop turn are batched.
     if (!this.#isStalled) this.#turn ??= setImmediate(() => this.flush());
     return true;
   }

@@ -1,4 +1,4 @@
-/** The sending end of a transfer; see `transfer.ts`. */
+/** The sending end of a transfer. `transfer.ts` describes the protocol. */
 import type { Duplex } from 'node:stream';
 import { Channel, type Ending } from './channel.ts';
 import { assertFits, type Frame, FrameFault, frameOf } from './frames.ts';
@@ -7,7 +7,7 @@ import { LinkLost, PeerRefused } from './network.ts';
 import { PIECE_BYTES_MAX, TRANSFER_KIND as KIND } from './transfer.ts';
 
 export class OutgoingTransfer {
-  /** What the receiver says. Rejects with LinkLost, PeerRefused, or what the source threw */
+  /** Resolves with the receiver's verdict. Rejects with `LinkLost`, `PeerRefused` or an error thrown by the source. */
   readonly verdict: Promise<Buffer>;
   readonly #channel: Channel;
   #resolve: (verdict: Buffer) => void = () => undefined;
@@ -35,7 +35,7 @@ export class OutgoingTransfer {
     this.#channel.cut(reason);
   }
 
-  /** Sends everything. Ends early, without an error, when the receiver has said enough. */
+  /** Sends the header and all chunks. Stops early without an error if the receiver has already responded. */
   async send(header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     try {
       assertFits(header);
@@ -74,7 +74,7 @@ export class OutgoingTransfer {
     this.#isOver = true;
   }
 
-  /** The source failed: the receiver is told, and does not take what it has for the whole. */
+  /** Aborts the transfer after a source error, so that the receiver does not treat the partial data as complete. */
   #abandon(error: unknown): void {
     this.#reject(error instanceof Error ? error : new Error(String(error)));
     this.#isOver = true;

@@ -1,18 +1,17 @@
 /**
- * The one place where questions between nodes find their answer. A question names its topic first. Topics of the
- * node itself are registered here; any other question goes on with a group, which answers it.
+ * Routes requests between nodes to their handlers. The first field of a request is its topic. Node-level topics are
+ * registered with the router. Any other request names a group next and is passed to that group's participant.
  *
  * ```
- *  question  [topic, …]                       ─▶ the handler of the topic
+ *  request   [topic, …]                       ─▶ the handler of the topic
  *            [topic, group, incarnation, …]   ─▶ the participant of the group on this node
- *  transfer  [group, incarnation, …] + chunks ─▶ the same
+ *  transfer  [group, incarnation, …] + chunks ─▶ the participant of the group on this node
  *
- *  answer    […] | ["unknown-group"] | ["not-understood"]
+ *  response  […] | ["unknown-group"] | ["not-understood"]
  * ```
  *
- * A node of an older version answers a topic that it does not know with one of the last two, so a caller has to
- * expect them. How many questions of a peer are answered at once is bounded by its connection
- * (`conversation.ts`).
+ * A node running an older version returns one of the last two responses for an unknown topic, so callers must handle
+ * both. The number of concurrent requests per peer is limited by the connection (`rpc-channel.ts`).
  */
 import { packr } from '../../log/format/command.ts';
 import type { GroupId } from '../../log/format/group.ts';
@@ -20,14 +19,14 @@ import type { Milliseconds } from '../../base/time.ts';
 import { BadMessage, Fields } from './fields.ts';
 import type { Network, NetworkEvents, PeerIdentity } from './network.ts';
 
-/** @returns the answer, as plain values for MessagePack */
+/** Handles a request and returns the response fields as plain values for MessagePack. */
 export type QuestionHandler = (from: PeerIdentity, question: Fields) => Promise<readonly unknown[]>;
 
-/** What takes part in one group on this node. */
+/** The local member of one group, which receives that group's traffic. */
 export interface Participant<Message = unknown> {
   receive(message: Message): void;
   asked(from: PeerIdentity, topic: string, question: Fields): Promise<readonly unknown[]>;
-  /** A snapshot of the group comes in. @returns the verdict */
+  /** Receives a snapshot of the group and returns the verdict. */
   streamed(
     from: PeerIdentity,
     header: Fields,
@@ -37,42 +36,42 @@ export interface Participant<Message = unknown> {
   linkDown(nodeId: string): void;
 }
 
-/** Something asked of, or sent to, the participant of a group on another node. */
+/** A request to the participant of a group on another node. */
 export interface GroupQuestion {
   readonly group: GroupId;
   readonly topic: string;
-  /** Plain values, read by `Fields` at the other end. */
+  /** The request fields as plain values. The receiver reads them with `Fields`. */
   readonly values: readonly unknown[];
 }
 
 export type NodeOrAddress = { readonly nodeId: string } | { readonly address: string };
 
-/** What services that ask other nodes about themselves need of the router. */
+/** The part of the router used by services that exchange node-level requests. */
 export type NodeQuestions = Pick<Router, 'answer' | 'askNode'>;
 
-/** What hosts of groups need of the router. */
+/** The part of the router used to register and look up the participants of groups. */
 export type GroupDirectory = Pick<Router, 'join' | 'participant'>;
 
-/** How long a node may take to say something about itself. */
+/** The timeout of a node-level request. */
 const NODE_MS: Milliseconds = 2_000;
 
-/** Each topic is a line of source; a node that registers more of them does so in a loop, by mistake. */
+/** The maximum number of topics. The set of topics is static, so exceeding this limit indicates a bug. */
 const TOPICS_MAX = 64;
 
-/** The group is not on the node that was asked. */
+/** The response if the receiving node does not host the group. */
 export const UNKNOWN_GROUP = 'unknown-group';
-/** The question could not be read, its topic is unknown, or answering it failed. */
+/** The response if the request is malformed, its topic is unknown or its handler failed. */
 export const NOT_UNDERSTOOD = 'not-understood';
 
 export interface RouterOptions {
-  /** A peer sent something that could not be read, or answering it failed. */
+  /** Called when a peer sends malformed data or a handler fails. */
   readonly onNoise: (from: string, error: Error) => void;
 }
 
 export abstract class Router<Message = unknown> implements NetworkEvents {
   readonly #onNoise: RouterOptions['onNoise'];
   readonly #handlers = new Map<string, QuestionHandler>();
-  /** As many as the node has groups. */
+  /** One participant for each group on this node. */
   readonly #participants = new Map<string, Participant<Message>>();
   #network: Network | undefined;
 
@@ -80,7 +79,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
     this.#onNoise = onNoise;
   }
 
-  /** The network is made with this object as its listener, so it comes after it. */
+  /** Attaches the network. The network is created after the router, because it takes the router as its listener. */
   use(network: Network): void {
     this.#network = network;
   }
@@ -90,19 +89,19 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
     return this.#network;
   }
 
-  /** Registers the handler of a topic that concerns the node itself: it can be asked before there is any group. */
+  /** Registers the handler of a node-level topic. Such topics are served even before any group exists. */
   answer(topic: string, handler: QuestionHandler): void {
     if (this.#handlers.has(topic)) throw new Error(`the topic "${topic}" has a handler already`);
     if (this.#handlers.size >= TOPICS_MAX) throw new Error(`more than ${TOPICS_MAX} topics`);
     this.#handlers.set(topic, handler);
   }
 
-  /** Registers who takes part in a group here. @returns a function that takes it out again */
+  /** Registers the local participant of a group. Returns a function that unregisters it. */
   join(group: GroupId, participant: Participant<Message>): () => void {
     const name = nameOf(group);
     this.#participants.set(name, participant);
     return () => {
-      // Another participant may have taken its place meanwhile.
+      // Another participant may have replaced this one in the meantime.
       if (this.#participants.get(name) === participant) this.#participants.delete(name);
     };
   }
@@ -111,7 +110,10 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
     return this.#participants.get(nameOf(group));
   }
 
-  /** Asks a node, or the node at an address, about itself. @throws LinkLost, AskTimeout, BadMessage */
+  /**
+   * Sends a node-level request to a node id or an address.
+   * @throws LinkLost, RequestTimeout or BadMessage
+   */
   async askNode(to: NodeOrAddress, topic: string, values: readonly unknown[]): Promise<Fields> {
     const bytes = packr.pack([topic, ...values]);
     const answer =
@@ -121,14 +123,20 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
     return Fields.of(asBuffer(await answer));
   }
 
-  /** Asks the participant of a group on another node. @throws LinkLost, AskTimeout, BadMessage */
+  /**
+   * Sends a request to the participant of a group on another node.
+   * @throws LinkLost, RequestTimeout or BadMessage
+   */
   async ask(to: string, question: GroupQuestion, within: Milliseconds): Promise<Fields> {
     const { group, topic, values } = question;
     const bytes = packr.pack([topic, group.id, group.incarnation, ...values]);
     return Fields.of(asBuffer(await this.network.ask(to, bytes, within)));
   }
 
-  /** Sends long content on a connection of its own. @returns the verdict. @throws LinkLost */
+  /**
+   * Streams large content over a dedicated connection and returns the receiver's verdict.
+   * @throws LinkLost
+   */
   async stream(
     to: string,
     { group, values }: Omit<GroupQuestion, 'topic'>,
@@ -173,12 +181,12 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
     for (const participant of this.#participants.values()) participant.linkDown(nodeId);
   }
 
-  /** A group may act before its node has a network. */
+  /** Flushes the network if one is attached. A group may become active before the network exists. */
   protected flush(): void {
     this.#network?.flush();
   }
 
-  /** Nothing that a peer sends ends the link or the node: it is only reported. */
+  /** Reports an error caused by a peer's message. Such errors never close the link or stop the node. */
   protected noise(from: PeerIdentity, error: unknown): void {
     this.#onNoise(from.nodeId, error as Error);
   }
@@ -198,7 +206,10 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
   }
 }
 
-/** @throws BadMessage, which the router reports, where a newer node asks something that is not known here */
+/**
+ * Returns the handler of a topic.
+ * @throws BadMessage if the topic is unknown, as in a request from a newer node. The router reports the error.
+ */
 export function answerOf(
   topics: ReadonlyMap<string, QuestionHandler>,
   topic: string,

@@ -1,9 +1,9 @@
-/** Every open connection of a node, from birth to close, so that stopping can wait until none is left. */
+/** Tracks every open connection of a node, so that shutdown can wait until all are closed. */
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../base/time.ts';
 import { type Frame, pack } from './frames.ts';
 
-/** How long a last frame may take to be read before the connection is cut. */
+/** How long to wait for the peer to close after the final frame, before the connection is destroyed. */
 export const FAREWELL_MS_MAX = 1_000;
 
 export class Sockets {
@@ -21,7 +21,7 @@ export class Sockets {
 
   add(stream: Duplex): void {
     this.#open.add(stream);
-    // What goes wrong on a stream ends in its close, which is where it is dealt with.
+    // Every stream error is followed by a `close` event, which is handled below.
     stream.on('error', () => undefined);
     stream.once('close', () => {
       this.#open.delete(stream);
@@ -29,7 +29,10 @@ export class Sockets {
     });
   }
 
-  /** Sends a last frame and closes: read on until the other end closes too, or a last word would be lost to a reset. */
+  /**
+   * Sends a final frame and half-closes. Keeps reading until the peer closes, because a TCP reset could discard the
+   * frame.
+   */
   readonly farewell = (stream: Duplex, frame: Frame): void => {
     if (stream.destroyed) return;
     this.#leaving.add(stream);
@@ -39,7 +42,7 @@ export class Sockets {
     stream.end(Buffer.concat(pack([frame])));
   };
 
-  /** Cuts what is not on its way out already. Resolves when nothing is open. */
+  /** Destroys all connections that are not already closing gracefully. Resolves when all connections are closed. */
   async stop(): Promise<void> {
     const closed = [...this.#open].map(closing);
     for (const stream of this.#open)

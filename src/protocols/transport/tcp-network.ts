@@ -1,13 +1,14 @@
 /**
- * The network of a node on TCP, TLS and websockets: one link per peer, questions to addresses, transfers.
+ * The `Network` implementation for TCP, TLS and websockets. It keeps one link per peer, and opens dedicated connections
+ * for transfers and for requests to an address.
  *
  * ```
- *   dialler ──┐  met (they know each other)    messages ─▶ link of that peer ─▶ events
+ *   dialler ──┐  handshake complete            messages ─▶ the link to that peer ─▶ events
  *             ├─────────────────────────────▶  transfer ─▶ a connection that carries one stream
- *   listener ─┘                                ask      ─▶ a connection that carries one question
+ *   listener ─┘                                ask      ─▶ a connection that carries one request
  * ```
  *
- * What the bytes are: `frames.ts`, `handshake.ts`, then `channel.ts`, `conversation.ts`, `transfer.ts`.
+ * The wire format is described in `frames.ts`, `handshake.ts`, `channel.ts`, `rpc-channel.ts` and `transfer.ts`.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -46,36 +47,36 @@ import { Sockets } from './sockets.ts';
 import { TRANSFERS_MAX } from './transfer.ts';
 import type { Websocket } from './websocket-stream.ts';
 
-/** Peers with a link, or wanted; one more is refused with `busy`. */
+/** The maximum number of links, connected or not. Additional peers are rejected with `busy`. */
 const LINKS_MAX = 1_024;
-/** Connections at once that carry one question each; one more is refused with `busy`. */
+/** The maximum number of incoming single-request connections. Additional ones are rejected with `busy`. */
 const ASKERS_MAX = 64;
 
 export interface TcpNetworkOptions {
   readonly nodeId: string;
   readonly storeId: string;
-  /** Undefined until the store has learned it. */
+  /** Returns the cluster id, or undefined if the store has none yet. */
   readonly clusterId: () => string | undefined;
-  /** Port 0: any that is free. */
+  /** The address to listen on. Port 0 selects a free port. */
   readonly listen: { readonly host: string; readonly port: number };
-  /** What every node of the cluster knows. Without it, and without TLS, only this machine is talked to. */
+  /** The shared cluster secret. Without a secret and without TLS, only loopback peers are accepted. */
   readonly secret: string | undefined;
-  /** What some nodes still know in its place, while it is changed. */
+  /** The previous secret, which some nodes still use during rotation. */
   readonly formerSecret?: string | undefined;
   readonly tls?: TlsSource;
-  /** Dials `ws://` addresses; without it they fail. */
+  /** Dials `ws://` addresses. If it is omitted, such dials fail. */
   readonly websocket?: DialWebsocket;
-  /** Finds the addresses of a name; unless said, as the system does. */
+  /** Resolves host names. Defaults to the system resolver. */
   readonly lookup?: Lookup;
   readonly clock: Clock;
-  /** In [0, 1): spreads what would otherwise happen everywhere at once. */
+  /** Returns a random number in [0, 1), used for reconnect jitter. */
   readonly random: () => number;
   readonly events: NetworkEvents;
-  /** Told clear lines about peers that cannot be reached or may not come, and faults of `events`. */
+  /** Called with operator-facing errors about unreachable or rejected peers, and with errors from `events`. */
   readonly onError: (error: Error) => void;
 }
 
-/** What goes on until it is closed. */
+/** A link, request connection or transfer that needs periodic beats and must be closed on shutdown. */
 interface Open {
   beat(): void;
   close(reason: string): void;
@@ -119,7 +120,7 @@ export class TcpNetwork implements Network {
     };
   }
 
-  /** @throws when the port cannot be had, or what `tls` throws */
+  /** @throws if the port cannot be bound or the TLS credentials cannot be read */
   static async start(options: TcpNetworkOptions): Promise<TcpNetwork> {
     const { listen, clock, secret, formerSecret, tls: source, onError: tell } = options;
     assert(![secret, formerSecret].includes(''), 'the cluster secret must not be empty');
@@ -145,7 +146,7 @@ export class TcpNetwork implements Network {
     return this.#listening().port;
   }
 
-  /** Takes in a websocket that the HTTP server accepted at `/v1/peers`. */
+  /** Starts the handshake on a websocket that the HTTP server accepted at `/v1/peers`. */
   accept(websocket: Websocket, remoteAddress: string): void {
     if (this.#isStopping) websocket.terminate();
     else this.#listening().accept(websocket, remoteAddress);
@@ -202,7 +203,7 @@ export class TcpNetwork implements Network {
     const transfer = new OutgoingTransfer(met, this.#sockets.farewell);
     this.#outgoing.add(transfer);
     try {
-      // Runs on behind the verdict where the source is slow to hear of it; never rejects.
+      // Not awaited, because a slow source may still be producing a chunk when the verdict arrives. Never rejects.
       void transfer.send(header, chunks);
       return await transfer.verdict;
     } finally {
@@ -213,7 +214,7 @@ export class TcpNetwork implements Network {
   #addressesOf(to: string): readonly string[] {
     const addresses = this.#links.get(to)?.addresses ?? [];
     if (addresses.length > 0) return addresses;
-    // Its own connection may be there; but a transfer is a second one, and the sender opens it.
+    // Even if the peer has dialled a link, a transfer needs a second connection, which the sender opens.
     throw new Undialled(
       `the address of node ${to} is not known, but a transfer needs it: add the node to PEERS here, or set ADVERTISE_HOST there`,
     );
@@ -252,7 +253,8 @@ export class TcpNetwork implements Network {
       version: PROTOCOL_VERSION,
       least: PROTOCOL_VERSION_LEAST,
       purpose,
-      // Chance that protects is not injected: whoever can foresee it can answer in a node's name.
+      // The nonce must not come from the injected `random`, because a predictable nonce would allow impersonating a
+      // node.
       nonce: randomBytes(NONCE_BYTES),
       instance: this.#instance,
       identity: this.#identity(),
@@ -296,12 +298,12 @@ export class TcpNetwork implements Network {
     });
   }
 
-  /** Who stops knows that its links go. */
+  /** Emits `down`, except during shutdown, when all links are expected to close. */
   #down(nodeId: string, reason: string): void {
     if (!this.#isStopping) this.#options.events.down(nodeId, reason);
   }
 
-  /** Why a node that has proved itself may not come all the same. */
+  /** Returns a refusal if an authenticated peer exceeds a connection limit or has the id of a connected node. */
   async #objection(peer: Hello): Promise<Refusal | undefined> {
     const refusal = this.#tooMany(peer);
     if (refusal !== undefined || peer.purpose !== 'messages') return refusal;

@@ -1,17 +1,17 @@
 /**
- * A transfer: a long stream of bytes on a connection of its own, so that it delays nobody, and the
- * receiver's verdict at its end.
+ * The transfer protocol. A transfer streams a large payload over a dedicated connection, so that it does not delay
+ * other traffic. It ends with the receiver's response, called the verdict.
  *
  * ```
  *  sender    ── header ── chunk ── chunk ─ … ─ end ──▶            receiver
- *            ◀───────────────────────────── verdict | failed ──   also before the end: then the rest is not sent
+ *            ◀───────────────────────────── verdict | failed ──   if sent before `end`, the sender stops early
  *
- *   3 header   4 chunk   5 end   6 verdict   7 failed (why, as text)   8 abandoned (why, as text)
+ *   3 header   4 chunk   5 end   6 verdict   7 failed (reason as text)   8 abandoned (reason as text)
  * ```
  *
- * The sender takes the next chunk from its source when the socket has taken the last; the receiver reads on
- * when its consumer has taken what was read. A transfer that breaks off never looks like one that ended:
- * the consumer's iteration throws.
+ * Both sides apply backpressure. The sender reads the next chunk from its source when the socket has room, and the
+ * receiver resumes reading when its consumer has caught up. If a transfer is interrupted, the consumer's iterator
+ * throws, so partial data is never mistaken for a complete transfer.
  */
 import { USER_KIND } from './channel.ts';
 
@@ -24,7 +24,7 @@ export const TRANSFER_KIND = {
   abandoned: USER_KIND + 5,
 } as const;
 
-/** Longer chunks are cut; what the receiver iterates over are pieces of this size at most. */
+/** The maximum size of a chunk as seen by the receiver. The sender splits larger chunks. */
 export const PIECE_BYTES_MAX = 256 * 1024;
-/** Transfers of a node at once, each way; the next is refused with `busy`, and may be tried again. */
+/** The maximum number of concurrent transfers in each direction. Additional ones are rejected and may be retried. */
 export const TRANSFERS_MAX = 8;

@@ -1,13 +1,13 @@
 /**
- * A websocket as a stream of bytes, so that a tunnel that carries only the HTTP port carries everything:
- * the same frames, in binary messages whose borders mean nothing.
+ * Adapts a websocket to a byte stream, so that all peer traffic can pass through a tunnel that exposes only the HTTP
+ * port. The usual frames are sent in binary messages, and message boundaries have no meaning.
  */
 import { Duplex } from 'node:stream';
 
-/** Bytes of one message; longer writes are cut. No server's limit for messages is smaller. */
+/** The maximum message size. Larger writes are split. No server has a lower message size limit. */
 const MESSAGE_BYTES_MAX = 128 * 1024;
 
-/** A socket of the `ws` package, as far as this needs it. */
+/** The subset of the `ws` package's socket interface that this module uses. */
 export interface Websocket {
   on(event: 'open' | 'close' | 'error' | 'message', listener: (...said: never[]) => void): unknown;
   send(bytes: Uint8Array, sent: (error?: Error | null) => void): void;
@@ -22,7 +22,7 @@ type Done = (error?: Error | null) => void;
 export class WebsocketStream extends Duplex {
   readonly #socket: Websocket;
 
-  /** Emits `connect` when a dialled socket opens; an accepted one is open already. */
+  /** Emits `connect` when a dialled socket opens. An accepted socket is already open. */
   constructor(socket: Websocket) {
     super();
     this.#socket = socket;
@@ -55,7 +55,7 @@ export class WebsocketStream extends Duplex {
     done(error);
   }
 
-  /** The end comes after what was heard before it, however long that takes to be read. */
+  /** Signals the end of the stream without destroying it, so that buffered data can still be read. */
   #closed(): void {
     if (!this.destroyed) this.push(null);
   }
@@ -66,7 +66,7 @@ export class WebsocketStream extends Duplex {
   }
 }
 
-/** A node without others does not have the path, and the status alone does not tell what to do. */
+/** Replaces a 404 error with an actionable message. A standalone node does not serve the peer endpoint. */
 function explained(error: Error): Error {
   if (!error.message.endsWith('response: 404')) return error;
   return new Error(
