@@ -1,13 +1,13 @@
 /**
- * Decides who a request comes from, and whether that is enough for what it asks.
+ * Authenticates requests and authorizes them by role.
  *
  * ```
  *  Authorization: Bearer TOKEN ─▶ listed? ─┐
- *  Cookie: quorate_session=… ────▶ valid? ─┼─▶ caller ─▶ role enough? ─▶ admitted, or 403
+ *  Cookie: quorate_session=… ────▶ valid? ─┼─▶ caller ─▶ has the role? ─▶ admitted, or 403
  *  neither ──────────────▶ HTTP_ANONYMOUS ─┘      └─ none ─▶ 401
  * ```
  *
- * A node without tokens admits everybody, and listens on loopback only.
+ * A node without tokens admits every caller and listens only on loopback.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../../base/time.ts';
@@ -19,10 +19,10 @@ import { Sessions } from './sessions.ts';
 import { type Credential, type Known, TokenTable } from './tokens.ts';
 import { WrongTokens } from './wrong-tokens.ts';
 
-/** What is looked at of a request. */
+/** The parts of a request that access control reads. */
 export interface Asking {
   readonly headers: Pick<IncomingHttpHeaders, 'host' | 'origin' | 'authorization' | 'cookie'>;
-  /** The address it comes from. */
+  /** The client's IP address. */
   readonly address: string;
 }
 
@@ -31,17 +31,17 @@ export type Admission =
   | { readonly kind: 'refused'; readonly problem: Problem };
 
 export interface Access {
-  /** Whether tokens are asked for. */
+  /** Whether this node requires tokens. */
   readonly required: boolean;
-  /** Admits whoever may do what takes the role `needed`; null: it is open to everybody. */
+  /** Admits the request if its caller has at least the role `needed`. A null role admits every request. */
   admit(asking: Asking, needed: Role | null): Admission;
-  /** Says who asks. Refuses wrong tokens, and pages of other sites. */
+  /** Identifies the caller. Rejects invalid tokens and cross-site requests. */
   identify(asking: Asking): Admission;
-  /** Whether the token of a caller is still listed, with the same role. */
+  /** Reports whether the caller's token is still listed with the same role. */
   isCurrent(caller: Caller): boolean;
-  /** Trades a token for the header that sets a cookie; there is none where no token is asked for. */
+  /** Exchanges a token for a Set-Cookie header. A node that requires no tokens returns no cookie. */
   signIn(token: string, asking: Asking): SignedIn;
-  /** @returns the header that removes the cookie */
+  /** Ends the session and returns the Set-Cookie header that clears the cookie. */
   signOut(asking: Asking): string | undefined;
 }
 
@@ -49,7 +49,7 @@ export type SignedIn =
   | { readonly kind: 'signed-in'; readonly caller: Caller; readonly cookie?: string }
   | Extract<Admission, { readonly kind: 'refused' }>;
 
-/** Of a node without tokens: whatever is meant for this machine may do everything. */
+/** Access control for a node without tokens. Every request addressed to localhost has the admin role. */
 export const LOCAL_ACCESS: Access = {
   required: false,
   admit: (asking) => LOCAL_ACCESS.identify(asking),
@@ -66,14 +66,14 @@ export const LOCAL_ACCESS: Access = {
 
 export interface TokenAccessOptions {
   readonly credentials: readonly Credential[];
-  /** Nodes with the same key accept each other's cookies. */
+  /** The HMAC key. Nodes with the same key accept each other's cookies. */
   readonly key: Buffer;
-  /** What callers without a token may do. */
+  /** The role of callers that send no token. */
   readonly anonymous: 'reader' | undefined;
-  /** Tells requests that browsers were tricked into. */
+  /** Detects cross-site and DNS rebinding requests from browsers. */
   readonly judgeHost: JudgeHost;
   readonly clock: Pick<Clock, 'now' | 'monotonic'>;
-  /** Draws a text of up to 32 letters, digits, - and _ that nobody can guess. */
+  /** Generates an unguessable string of up to 32 letters, digits, `-` and `_`. */
   readonly nonce: () => string;
 }
 
@@ -91,7 +91,7 @@ export class TokenAccess implements Access {
     this.#table = new TokenTable(options.credentials, options.key);
   }
 
-  /** From now on only these are accepted. */
+  /** Replaces the set of accepted tokens. */
   replace(credentials: readonly Credential[]): void {
     this.#table = new TokenTable(credentials, this.#options.key);
   }
@@ -128,7 +128,7 @@ export class TokenAccess implements Access {
     return this.#sessions.end(headers.cookie, isSecure(headers));
   }
 
-  /** A caller without the header: a browser with its cookie, or anybody. */
+  /** Identifies a caller that sent no Authorization header, by its session cookie or as anonymous. */
   #browser({ headers }: Asking): Admission {
     const strange = this.#options.judgeHost(headers);
     if (strange !== undefined) return refused(problem('forbidden', strange));
@@ -176,12 +176,14 @@ function slowedDown(wait: number): Problem {
   return problem('rate-limited', detail, { retry_after_seconds: seconds });
 }
 
-/** A browser sends back a cookie that is marked so only where the connection is encrypted, by this node or a proxy. */
+/**
+ * Reports whether the browser uses HTTPS, to this node or to a proxy. Browsers return Secure cookies only over HTTPS.
+ */
 function isSecure({ origin = '' }: Asking['headers']): boolean {
   return origin.startsWith('https:');
 }
 
-/** Says what is missing where a caller may not do what takes `needed`. */
+/** Returns a 401 or 403 problem if the caller lacks the role `needed`, and undefined otherwise. */
 export function authorize(caller: Caller, needed: Role): Problem | undefined {
   if (permits(caller.role, needed)) return undefined;
   return caller.actor === null ? tokenNeeded(needed) : roleNeeded(caller, needed);

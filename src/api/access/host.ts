@@ -1,9 +1,9 @@
 /**
- * Which requests are meant for this node, judged by what browsers say in `Host` and `Origin`.
+ * Checks the `Host` and `Origin` headers to reject requests that are not meant for this node.
  *
- * A page in a browser that can reach us may use a name of its own that resolves to our address (DNS rebinding). Its
- * requests carry that name as Host, or its own Origin; both are refused. An address as Host is harmless: nobody else
- * can make it lead here.
+ * A malicious page can use its own domain name and resolve it to this node's address (DNS rebinding). Its requests then
+ * carry that name in Host, or a foreign Origin, and both are rejected. An IP address in Host is safe, because it cannot
+ * be rebound.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
@@ -13,10 +13,10 @@ const AUTHORITY = /^(\[[0-9a-f:.]+\]|[^:[\]]+)(?::\d{1,5})?$/i;
 
 type Headers = Pick<IncomingHttpHeaders, 'host' | 'origin'>;
 
-/** Says why a request is not for this node; undefined where it is. */
+/** Returns the reason to reject a request, or undefined if the request is addressed to this node. */
 export type JudgeHost = (headers: Headers) => string | undefined;
 
-/** For a node that asks for no tokens: only pages of this machine may use it. */
+/** Accepts only loopback hosts and origins. Used by nodes that require no tokens. */
 export const fromThisMachine: JudgeHost = ({ host, origin }) => {
   if (!LOOPBACK.test(String(host)))
     return `the Host ${shown(host)} is not this machine; use localhost, or set AUTH_TOKENS_FILE to serve other machines`;
@@ -25,7 +25,7 @@ export const fromThisMachine: JudgeHost = ({ host, origin }) => {
     : undefined;
 };
 
-/** For a node that is reached under these names, besides addresses and `localhost`. */
+/** Returns a check that accepts the given host names, IP addresses and `localhost`. */
 export function underNames(names: readonly string[]): JudgeHost {
   const known = new Set(['localhost', ...names.map((name) => name.toLowerCase())]);
   return ({ host, origin }) => {
@@ -42,19 +42,19 @@ function isOurs(authority: string | undefined, known: ReadonlySet<string>): bool
   return name !== undefined && (isNamed(name, known) || isIP(name.replaceAll(/[[\]]/g, '')) !== 0);
 }
 
-/** Certificates may be for `*.quorate.example`. */
+/** Matches a name exactly or by wildcard, because a certificate may be issued for `*.quorate.example`. */
 function isNamed(name: string, known: ReadonlySet<string>): boolean {
   return known.has(name) || known.has(name.replace(/^[^.]+/, '*'));
 }
 
-/** The page was served under the same address, or under a name that was given to us. */
+/** Reports whether the origin equals the request's Host or has one of the configured names. */
 function isSameSite(origin: string, host: string | undefined, known: ReadonlySet<string>): boolean {
   const authority = authorityOf(origin);
   if (authority === undefined) return false;
   return authority === host || (isName(authority) && isNamed(String(hostIn(authority)), known));
 }
 
-/** Any program of a browser's machine may serve pages as `localhost`. */
+/** Excludes `localhost`, because any program on the browser's machine can serve pages under that name. */
 function isName(authority: string): boolean {
   return hostIn(authority) !== 'localhost';
 }
@@ -68,7 +68,7 @@ function hostIn(authority = ''): string | undefined {
   return found === null ? undefined : String(found[1]).toLowerCase();
 }
 
-/** What strangers send is shown in part. */
+/** Truncates an untrusted header value for use in an error message. */
 function shown(text = 'that is missing'): string {
   return text.slice(0, 100);
 }

@@ -1,22 +1,22 @@
-/** Roles, and the callers who have them. Each role may do everything that the ones before it may. */
+/** The roles in ascending order. Each role includes the permissions of the roles before it. */
 import type { Role } from '../../projections/machine/projection.ts';
 
 export const ROLES = ['reader', 'worker', 'operator', 'admin'] as const satisfies readonly Role[];
 
-/** Whoever a request comes from, as far as it says so. */
+/** The identity of the sender of a request. */
 export interface Caller {
-  /** The name that entries of this caller carry; null: it sent no token. */
+  /** The name recorded in the caller's log entries, or null if the caller sent no token. */
   readonly actor: string | null;
-  /** Null: it may only ask for what is open to everybody. */
+  /** The caller's role, or null if the caller may use only public endpoints. */
   readonly role: Role | null;
-  /** Names the token without telling it; left out where there was none. */
+  /** An HMAC that identifies the token without revealing it. Absent if the caller sent no token. */
   readonly mark?: string;
 }
 
-/** A node without tokens listens on loopback only: every process of this machine may do everything. */
+/** The caller on a node without tokens. Such a node listens only on loopback and trusts every local process. */
 export const LOCAL_CALLER = { actor: 'loopback', role: 'admin' } as const satisfies Caller;
 
-/** Actors of entries that the cluster writes itself. No token may have these names. */
+/** Actor names reserved for entries that the cluster itself writes. Tokens cannot use these names. */
 export const OWN_ACTORS: readonly string[] = [
   LOCAL_CALLER.actor,
   'configuration',
@@ -24,12 +24,12 @@ export const OWN_ACTORS: readonly string[] = [
   'engine',
 ];
 
-/** Whether a role is enough for what takes `needed`. */
+/** Reports whether `role` is at least `needed`. */
 export function permits(role: Role | null, needed: Role): boolean {
   return role !== null && ROLES.indexOf(role) >= ROLES.indexOf(needed);
 }
 
-/** The name that entries of a caller carry. */
+/** Returns the name to record in the caller's log entries. Throws if the caller is anonymous. */
 export function actorOf({ actor }: Caller): string {
   if (actor === null) throw new Error('a caller without a token writes nothing');
   return actor;

@@ -1,13 +1,13 @@
 /**
- * Sessions of browsers, which cannot send headers with a websocket: a token is traded for a cookie.
+ * Browser sessions. A browser cannot set headers on a websocket, so it exchanges its token for a cookie.
  *
  * ```
- *  quorate_session = mark . end . nonce . HMAC      mark: of the token; end: seconds since 1970
+ *  quorate_session = mark . end . nonce . HMAC      mark: identifies the token; end: expiry in seconds since 1970
  * ```
  *
- * Nodes with one key understand each other's cookies, so a browser may be served by any of them, and by a node that was
- * started again. A cookie is worth nothing once its token is no longer listed. A node remembers the sessions that were
- * ended at it, up to a limit; at other nodes a stolen cookie is good until its end.
+ * Nodes that share a key accept each other's cookies, so a session works on any node and survives a restart. A cookie
+ * becomes invalid when its token is no longer listed. Each node keeps a bounded set of the sessions that were signed
+ * out on it. On other nodes, a stolen cookie stays valid until it expires.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Clock } from '../../base/time.ts';
@@ -21,7 +21,7 @@ const FORM = /^(?<mark>[\w-]{43})\.(?<end>\d{1,12})\.(?<nonce>[\w-]{1,32})\.(?<s
 interface SessionsOptions {
   readonly key: Buffer;
   readonly clock: Pick<Clock, 'now'>;
-  /** Draws a text of up to 32 letters, digits, - and _ that nobody can guess. */
+  /** Generates an unguessable string of up to 32 letters, digits, `-` and `_`. */
   readonly nonce: () => string;
 }
 
@@ -33,23 +33,23 @@ export class Sessions {
     this.#options = options;
   }
 
-  /** @returns the header that gives a browser its cookie */
+  /** Starts a session and returns its Set-Cookie header. */
   begin(mark: string, isSecure: boolean): string {
     const end = Math.floor(this.#options.clock.now() / 1000) + SESSION_SECONDS;
     const text = `${mark}.${end}.${this.#options.nonce()}`;
     return cookie(`${text}.${this.#seal(text)}`, SESSION_SECONDS, isSecure);
   }
 
-  /** @returns the mark of the token that a cookie stands for, while it does */
+  /** Returns the token mark from a Cookie header, or undefined if the header has no valid session. */
   markIn(header: string | undefined): string | undefined {
     const value = valueIn(header);
     const parts = FORM.exec(value)?.groups;
     return parts !== undefined && this.#isGood(value, parts) ? parts['mark'] : undefined;
   }
 
-  /** @returns the header that takes the cookie away */
+  /** Ends a session and returns the Set-Cookie header that clears the cookie. */
   end(header: string | undefined, isSecure: boolean): string {
-    // Only what is valid, or anybody could fill the place for it.
+    // Record only valid cookies. Otherwise any client could flood the set and evict real entries.
     if (this.markIn(header) !== undefined) this.#ended.set(valueIn(header), true);
     return cookie('', 0, isSecure);
   }
@@ -66,7 +66,7 @@ export class Sessions {
   }
 }
 
-/** Empty where there is no such cookie. */
+/** Returns the value of the session cookie, or an empty string if the cookie is absent. */
 function valueIn(header = ''): string {
   const pairs = header.split(';').map((text) => text.trim());
   const own = pairs.find((text) => text.startsWith(`${COOKIE}=`));

@@ -1,5 +1,5 @@
 /**
- * The tokens that a node accepts, as the file of `AUTH_TOKENS_FILE` lists them:
+ * Parses and looks up the tokens that a node accepts. They are listed in the file named by `AUTH_TOKENS_FILE`:
  *
  * ```
  * [
@@ -8,8 +8,8 @@
  * ]
  * ```
  *
- * Tokens are looked up by an HMAC of their SHA-256 under a key that no client knows. So how long a comparison takes
- * says nothing about any token, and its result, the `mark`, may name the token where the token must not appear.
+ * A token is looked up by its mark, which is the HMAC of its SHA-256 under a server-side key. Lookup timing therefore
+ * reveals nothing about a token, and the mark can identify a token in places where the token must not appear.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
@@ -17,11 +17,11 @@ import type { Role } from '../../projections/machine/projection.ts';
 import { syntaxSlip } from '../../base/json-errors.ts';
 import { OWN_ACTORS, ROLES } from './roles.ts';
 
-/** More would be slow to read each time the file changes. */
+/** The maximum number of tokens. It bounds the time to reload the file after a change. */
 const TOKENS_MAX = 10_000;
 export const TOKEN_LENGTH_MIN = 16;
 
-/** Names fit into logs and URLs as they are; `@` and `+` are for e-mail addresses. */
+/** An actor name. It needs no escaping in logs and URLs. `@` and `+` allow email addresses. */
 export const ACTOR = z
   .string()
   .regex(/^[A-Za-z0-9._:@+-]{1,128}$/, 'takes 1 to 128 letters, digits or . _ : @ + -')
@@ -46,7 +46,7 @@ const ENTRY = z
         .regex(/^[0-9a-fA-F]{64}$/, 'is 64 hexadecimal digits')
         .optional(),
     },
-    // The usual message quotes the name of a member, which may be a misplaced token.
+    // The default message quotes the unknown key, which could be a misplaced token.
     {
       error: ({ code }) => (code === 'unrecognized_keys' ? UNKNOWN_MEMBER : undefined),
     },
@@ -76,7 +76,7 @@ export function digestOf(token: string): Buffer {
   return createHash('sha256').update(token).digest();
 }
 
-/** Reads the text of the file. What is wrong with it is told without any of its values: they may be tokens. */
+/** Parses the tokens file. Error messages never quote values from the file, because they may be tokens. */
 export function readTokens(text: string): TokensRead {
   const value = json(text);
   if (value === undefined) return { kind: 'fault', problem: `is not JSON at ${syntaxSlip(text)}` };
@@ -93,7 +93,7 @@ function json(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    // The message of the parser quotes the text.
+    // Discard the parser's message, because it quotes the input.
     return undefined;
   }
 }
@@ -108,12 +108,12 @@ function problemOf([issue]: readonly z.core.$ZodIssue[]): string {
   return `is wrong at ${placeOf(issue.path)}: ${issue.message}`;
 }
 
-/** `entry 3, role`, counted from 1. */
+/** Formats a path in the file, for example `entry 3, role`. Entries are numbered from 1. */
 function placeOf([place, ...members]: readonly PropertyKey[]): string {
   return [`entry ${Number(place) + 1}`, ...members.map(String)].join(', ');
 }
 
-/** The place of the first token that another one before it equals. */
+/** Returns the index of the first credential that repeats an earlier token. */
 function firstTwice(credentials: readonly Credential[]): number | undefined {
   const seen = new Set<string>();
   for (const [place, { digest }] of credentials.entries()) {
@@ -124,7 +124,7 @@ function firstTwice(credentials: readonly Credential[]): number | undefined {
   return undefined;
 }
 
-/** A credential with the name under which it is known inside this cluster. */
+/** A credential and the mark that identifies it within the cluster. */
 export interface Known extends Credential {
   readonly mark: string;
 }
@@ -133,7 +133,7 @@ export class TokenTable {
   readonly #known: ReadonlyMap<string, Known>;
   readonly #key: Buffer;
 
-  /** @param key shared by nodes that know each other's marks */
+  /** @param key the HMAC key. Nodes that share it compute the same marks. */
   constructor(credentials: readonly Credential[], key: Buffer) {
     this.#key = key;
     this.#known = new Map(
@@ -154,7 +154,7 @@ export class TokenTable {
     return mark === undefined ? undefined : this.#known.get(mark);
   }
 
-  /** A mark of any token, also of one that is not known here. */
+  /** Computes the mark of a token, whether or not the token is in the table. */
   markOf(token: string): string {
     return this.#markOf(digestOf(token));
   }

@@ -1,9 +1,9 @@
 /**
- * Slows down addresses that send wrong tokens. After ten of them an address has to wait before it may try another one:
- * 1 s, then twice as long after each, up to 60 s.
+ * Throttles addresses that send invalid tokens. After ten failures, an address must wait before its next attempt. The
+ * delay starts at 1 s and doubles with each failure, up to 60 s.
  *
- * Tokens that this address used before are accepted all the while: behind a proxy, or a router of a site, all
- * machines have one address, and one worker with an old token must not stop the others.
+ * Tokens that the address has already used successfully are exempt. Machines behind a proxy or NAT share one address,
+ * and one worker with an outdated token must not lock out the others.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { Recent } from '../../base/lru-map.ts';
@@ -11,14 +11,14 @@ import { Recent } from '../../base/lru-map.ts';
 const FREE = 10;
 const WAIT_MS_MIN = 1_000;
 const WAIT_MS_MAX = 60_000;
-/** An address that sent nothing wrong for so long begins anew. */
+/** The failure count of an address is reset after this long without a failure. */
 const FORGOTTEN_MS = 600_000;
 const ADDRESSES_MAX = 10_000;
 const ACCEPTED_MAX = 100_000;
 
 interface Tries {
   readonly wrong: number;
-  /** On the monotonic clock. */
+  /** The time of the last failure, on the monotonic clock. */
   readonly last: Milliseconds;
 }
 
@@ -31,7 +31,7 @@ export class WrongTokens {
     this.#clock = clock;
   }
 
-  /** How long a token from this address is not even looked at; 0: it may be tried now. */
+  /** Returns how long the address must wait before this token is checked, or 0 if it can be checked immediately. */
   waitOf(address: string, mark: string): Milliseconds {
     const tries = this.#recentTries(address);
     if (tries.wrong < FREE || this.#accepted.has(pair(address, mark))) return 0;

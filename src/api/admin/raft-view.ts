@@ -1,7 +1,6 @@
 /**
- * How the nodes of a group agree, as `GET /raft/status` shows it: the fields of the source system, and what
- * a person asks next: who follows how far behind, over which links, why there was an election, how punctual
- * this process is.
+ * Builds the response of `GET /raft/status`. It has the fields of the legacy API and adds diagnostics: follower lag,
+ * link states, the reason for the last election, and timer delays in this process.
  */
 import type { Member } from '../../log/format/members.ts';
 import type { Group } from '../../protocols/group/group.ts';
@@ -11,7 +10,7 @@ import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { partOf, removalOf } from '../state/node-role.ts';
 
-/** What of an engine's report is shown as it is; null where an engine has no such thing. */
+/** Fields copied unchanged from the engine's report. A field that the engine does not report is null. */
 const REPORTED = [
   'role_since',
   'role_why',
@@ -51,13 +50,13 @@ export function raftView(node: ServedNode): object {
   };
 }
 
-/** What a node has to ask others about itself. */
+/** Returns the status fields that depend on other nodes: the clock offset and the last election. */
 function amongOthers({ peering }: ServedNode): object {
   if (peering === undefined) return { clock: null, last_election: null };
   return { clock: peering.clock, last_election: peering.lastElection };
 }
 
-/** One group as the node sees it, whichever it is: who takes part, and of a leader, how far each peer is. */
+/** Returns this node's view of one group, including its members and, on the leader, the progress of each peer. */
 export function groupView({ nodeId, clock }: ServedNode, group: Group): object {
   return {
     node_id: nodeId,
@@ -69,15 +68,15 @@ export function groupView({ nodeId, clock }: ServedNode, group: Group): object {
   };
 }
 
-/** Groups in memory whose agreement is shown; `GET /v1/groups` lists all, and each can be asked for by its name. */
+/** The maximum number of loaded groups in the status. `GET /v1/groups` lists all, and `?group=` selects one. */
 const GROUPS_SHOWN = 100;
 
-/** How many groups there are besides `main`, and how many of them are in memory. */
+/** Returns the number of groups other than `main`, and how many of them are loaded. */
 function countsOf({ hosting }: ServedNode): HostingStatus | null {
   return hosting === undefined ? null : hosting.status();
 }
 
-/** The rows of the source system's status, under its names. */
+/** Returns the status fields of the legacy API under their original names. */
 function ofSourceSystem(node: ServedNode, status: EngineStatus): object {
   const { main, peering } = node;
   const replicated = {
@@ -88,7 +87,7 @@ function ofSourceSystem(node: ServedNode, status: EngineStatus): object {
   return {
     raft_enabled: status.engine === 'raft',
     raft_available: true,
-    // The name of the library it asked for; what it asks is whether Raft can be had here.
+    // The legacy API named this field after its Raft library. It means that Raft is available.
     pysyncobj_available: true,
     raft_initialized: replicated.is_ready,
     consensus_mode: status.engine,
@@ -99,7 +98,7 @@ function ofSourceSystem(node: ServedNode, status: EngineStatus): object {
   };
 }
 
-/** Where other nodes reach the leader; null where nobody leads, or no other node reaches it. */
+/** Returns the leader's peer address, or null if there is no leader or the leader has no address. */
 export function leaderAddress(group: Group): string | null {
   const leader = group.members().voters.find(({ id }) => id === group.leader);
   return addressesOf(leader)[0] ?? null;

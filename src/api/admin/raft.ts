@@ -1,6 +1,6 @@
 /**
- * Agreement over HTTP: how it stands, and the operator's hand on it. Changes are carried to the leader,
- * whichever node is asked; a snapshot is taken by the node that is asked.
+ * HTTP endpoints for Raft status and administration. Any node accepts a change and forwards it to the leader. A
+ * snapshot is taken on the node that receives the request.
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
@@ -51,7 +51,7 @@ const VOTERS = z.strictObject({
 
 const NOTHING = z.strictObject({});
 
-/** How each refusal of an engine is told. */
+/** Maps the engine's rejection codes to problem codes. */
 const CODES: Readonly<Record<Exclude<ChangeRefusal, 'invalid'>, ProblemCode>> = {
   'no-leader': 'no-leader',
   busy: 'conflict',
@@ -62,13 +62,13 @@ const CODES: Readonly<Record<Exclude<ChangeRefusal, 'invalid'>, ProblemCode>> = 
   unknown: 'commit-unknown',
 };
 
-/** What an operator asks for, once the request is read. */
+/** A parsed administrative request. */
 interface Act<Body> {
   readonly serving: Serving;
   readonly incoming: Incoming;
   readonly group: Group;
   readonly body: Body;
-  /** How long it may take. */
+  /** The remaining timeout in milliseconds. */
   readonly within: number;
 }
 
@@ -124,7 +124,7 @@ function groupOf({ node }: Serving, name: string | undefined): Promise<Group | u
 const FIXED =
   'only the members of main can be changed; in other groups, a member that lost its disk rejoins by itself';
 
-/** Changes the members; answers with how things stand after it. */
+/** Changes the membership and responds with the resulting configuration. */
 async function changeMembers(act: Act<z.output<typeof VOTERS>>): Promise<Reply> {
   const { group, body } = act;
   const obstacle = await obstacleTo(act);
@@ -134,7 +134,7 @@ async function changeMembers(act: Act<z.output<typeof VOTERS>>): Promise<Reply> 
   return ok({ index: answer.index, ...leadershipOf(group) });
 }
 
-/** Hands over; answers when a leader of a later term speaks. Who was told to lead may have lost. */
+/** Transfers leadership and responds once a later term has a leader. The target may have lost that election. */
 async function transfer(act: Act<z.output<typeof TRANSFER>>): Promise<Reply> {
   const { group, body } = act;
   const before = group.status();
@@ -163,7 +163,7 @@ function handedTo(to: string | undefined, leader: string | undefined, group: Gro
   );
 }
 
-/** How often it is looked who leads now. */
+/** The interval for polling for the new leader. */
 const LOOK_MS = 10;
 
 async function leaderAfter(
@@ -210,7 +210,7 @@ function obstacleTo(act: Act<z.output<typeof VOTERS>>): Promise<Problem | undefi
   const { serving, incoming, group, body, within } = act;
   if (group !== serving.node.main) return problem('conflict', FIXED, leadershipOf(group));
   if (body.learners !== undefined) return Promise.resolve(undefined);
-  // Learners that are left out stay. A node that has not heard of the newest one would remove it.
+  // If `learners` is omitted, the current learners are kept. A stale node would drop a newly added learner.
   const freshness = { consistency: 'linearizable', timeout: within } as const;
   return staleness(group, freshness, { serving, incoming });
 }

@@ -1,6 +1,7 @@
 /**
- * A node is ready when it takes every command. Two things are not counted: short bursts of backpressure, and the commands
- * that wait for an operator to finish an upgrade, because a rolling upgrade waits for each node to be ready.
+ * A node is ready when it accepts every command. Readiness ignores short bursts of backpressure. It also ignores
+ * commands that are blocked until an operator finishes an upgrade, because a rolling upgrade waits for each node to be
+ * ready.
  */
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
@@ -8,13 +9,13 @@ import type { ServedNode } from '../state/served-node.ts';
 import { removalOf, wordsOfRemoval } from '../state/node-role.ts';
 
 export interface ReadinessOptions {
-  /** Counts a node as ready although a full disk or full memory makes it refuse new work. */
+  /** Whether to report the node as ready even if it rejects new work because its disk or memory is full. */
   readonly ignoresSpace?: boolean;
 }
 
 type Reason = (node: ServedNode, leader: Intake) => string | undefined;
 
-/** A node that runs alone has no leader to ask, and raises its rules before it listens. */
+/** The leader status assumed for a standalone node, which raises its rules version before it starts listening. */
 const ALONE: Intake = { rulesDue: 1, isDiskFull: false };
 
 /** Returns why the node is not ready, or undefined if it is. */
@@ -40,7 +41,7 @@ function firstReason(reasons: readonly Reason[], node: ServedNode, leader: Intak
   return reasons.map((reason) => reason(node, leader)).find((reason) => reason !== undefined);
 }
 
-/** The order matters: a removed node may still know a leader, or none. */
+/** Checks of the node's own state. Removal is checked before the leader, because a removed node may have no leader. */
 const OF_NODE: readonly Reason[] = [
   ({ isStopping }) => (isStopping ? 'it is stopping' : undefined),
   ({ main }) =>

@@ -1,8 +1,8 @@
 /**
- * How the node itself is: for supervisors, balancers, dashboards and people.
+ * Health, readiness and status endpoints for supervisors, load balancers, dashboards and operators.
  *
- * `/health` and `/livez` touch neither the disk nor agreement and answer in constant time, however slow
- * `/status` is: a supervisor that restarts a node must ask only them.
+ * `/health` and `/livez` respond in constant time and use neither the disk nor consensus. `/status` can be slow, so a
+ * supervisor that restarts nodes must use only the first two.
  */
 import { z } from 'zod';
 import { Ready } from '../responses/log.ts';
@@ -42,7 +42,7 @@ const READY_QUERY = z.object({
 });
 
 async function ready({ node }: Serving, { query }: Incoming): Promise<Reply> {
-  // Balancers add parameters of their own, so a query that does not parse is ignored.
+  // Load balancers add their own parameters, so an invalid query is ignored.
   const ignoresSpace = READY_QUERY.safeParse(query).data?.ignore === 'space';
   const reason = await unreadiness(node, { ignoresSpace });
   if (reason !== undefined) return refusal(problem('recovering', `not ready: ${reason}`));

@@ -1,4 +1,4 @@
-/** `/v1/session`: who is asking, and how a browser signs in and out. */
+/** The `/v1/session` endpoints, which identify the caller and sign a browser in and out. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { z } from 'zod';
 import {
@@ -55,7 +55,7 @@ function end({ access }: Serving, incoming: Incoming): Reply {
   const { address, headers } = askingOf(incoming);
   const cookie = access.signOut({ address, headers });
   const { host, origin } = headers;
-  // As it is from now on, without the cookie.
+  // Identify the caller again without credentials, to report its state after signing out.
   const left = access.identify({ address, headers: { host, origin } });
   if (left.kind === 'refused') return refusal(left.problem);
   return ok(sessionOf(access, left.caller), { ...UNCACHED, ...cookieHeader(cookie) });

@@ -1,12 +1,12 @@
 /**
- * The newest snapshot of a group over HTTP, for backups of logs that were trimmed: what the log begins with. In parts, as
- * it may be large:
+ * Serves the newest snapshot of a group over HTTP. A backup of a trimmed log needs the snapshot as its starting point.
+ * A snapshot can be large, so it is sent in parts:
  *
  * ```
- *  [8: index][8: bytes of the content][32: sha-256, as the file ends in it][content from `offset` on, at most 4 MiB]
+ *  [8: index][8: content length][32: SHA-256 from the end of the file][content from `offset`, at most 4 MiB]
  * ```
  *
- * The node does not check the content. After the last part, the reader compares the whole with the sha-256.
+ * The node does not verify the content. The client checks the SHA-256 after it has received the last part.
  */
 import { z } from 'zod';
 import { writeUint64 } from '../../log/format/integer.ts';
@@ -46,7 +46,7 @@ async function part(asked: Asked<typeof WHOSE, typeof PART>): Promise<Reply> {
   }
 }
 
-/** One that stands on the log as it is now. */
+/** Returns the index of the newest snapshot. Takes a snapshot if there is none. */
 function newestOf({ snapshots }: Group): Promise<number> {
   const { last_index } = snapshots.status;
   return last_index === 0 ? snapshots.take() : Promise.resolve(last_index);

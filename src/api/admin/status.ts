@@ -1,6 +1,6 @@
 /**
- * What `/status` shows: everything a person asks first. It may be slow, and parts of it may fail; each part
- * is gathered by itself, and a part that throws or takes too long says so in its own place.
+ * Builds the response of `/status`. Its sections can be slow or fail, so each is collected independently. A section
+ * that throws or times out is replaced by an error object.
  */
 import type { Identity } from '../../log/store/identity.ts';
 import type { RecoveryReport } from '../../log/recovery/open.ts';
@@ -12,7 +12,7 @@ import { swimRaftOf } from './swim-raft.ts';
 import { answeredWithin } from '../../base/deadline.ts';
 import { partOf, removalOf } from '../state/node-role.ts';
 
-/** How long one part is waited for. */
+/** The timeout for one section. */
 const PART_MS_MAX = 2000;
 const LATE: unique symbol = Symbol('late');
 
@@ -75,7 +75,7 @@ export function uptimeSeconds({ clock, startedAt }: ServedNode): number {
   return Math.floor((clock.monotonic() - startedAt) / 1000);
 }
 
-/** Gathers every part, this node's own and what others added. */
+/** Collects the built-in sections and the sections that other components have registered. */
 export async function gatherStatus(node: ServedNode): Promise<Readonly<Record<string, unknown>>> {
   const parts = { ...PARTS, ...node.sections };
   const gathered = Object.entries(parts).map(async ([name, part]) => [

@@ -1,4 +1,4 @@
-/** The member `swim_raft` of `/status`: how nodes find each other and how they agree. */
+/** Returns the `swim_raft` section of `/status`, which summarizes membership and consensus. */
 import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
 import { workStats } from '../../projections/work-queue/queries.ts';
 import { byNode } from '../../protocols/fleet/gossip-detector.ts';
@@ -37,11 +37,11 @@ export interface SeenNode extends Pick<
   NodeRow,
   'node_id' | 'state' | 'incarnation' | 'addresses' | 'state_since'
 > {
-  /** The node that relays for it. */
+  /** The id of the node that relays gossip for this node. */
   readonly via?: string | undefined;
 }
 
-/** The fleet as this node sees it by gossip. Without gossip, as the log has it. */
+/** Returns the nodes of the fleet from gossip, or from the log if gossip is not running. */
 export function seenNodes({ swim, main, clock }: ServedNode): readonly SeenNode[] {
   if (swim.gossip === undefined) return [...main.machine.tables.of(NODES).rows()];
   const members = swim.gossip.members();
@@ -59,7 +59,7 @@ interface MemberCounts {
   readonly failed_count: number;
 }
 
-/** A node that has left on purpose has not failed. */
+/** Counts nodes by state. A node that left gracefully does not count as failed. */
 export function memberCounts(nodes: readonly SeenNode[]): MemberCounts {
   const count = (wanted: SeenNode['state']): number =>
     nodes.filter(({ state }) => state === wanted).length;

@@ -1,4 +1,4 @@
-/** Which rules version is in force, which versions the nodes can decide by, and finishing an upgrade. */
+/** Endpoints that report the active and the supported rules versions, and that finish an upgrade. */
 import { z } from 'zod';
 import {
   type Finished,
@@ -20,7 +20,7 @@ import {
 import { WRITE } from '../endpoint/fields.ts';
 import { readPart, together } from '../endpoint/request.ts';
 
-/** A node alone has nobody to ask. */
+/** Returns the cluster's upgrade controller, or a local one on a standalone node. */
 function upgradeOf({ peering, nodeId, version, clock, main }: ServedNode): Upgrading {
   return peering?.upgrade ?? upgradeAlone({ nodeId, build: version, clock, group: main });
 }

@@ -1,4 +1,4 @@
-/** Answers of the source systems' routes, under their names and in their units. */
+/** Response schemas of the legacy routes, with the original field names and units. */
 import { z } from 'zod';
 import { COUNT, OBJECT, TOKEN } from '../responses/parts.ts';
 
@@ -42,7 +42,7 @@ export const OldWork = z
   .meta({ id: 'SourceWork', description: 'An item of work, as the source systems show it.' });
 
 const WORK_ID = { work_id: z.string() };
-/** The answer of a request that changes one item. */
+/** Returns the response schema for a request that changes one item. */
 export function done<const Status extends string>(status: Status) {
   return z.object({ status: z.literal(status).describe('It was done.'), ...WORK_ID });
 }

@@ -1,6 +1,6 @@
 /**
- * `/api/jobs…` and `/raft/jobs`. A job that is submitted becomes an item of work: whichever worker claims it
- * runs it. `/raft/jobs` counts the jobs that were assigned to nodes by name.
+ * The legacy routes `/api/jobs…` and `/raft/jobs`. A submitted job becomes a work item, which the claiming worker runs.
+ * `/raft/jobs` counts the jobs that were assigned to specific nodes.
  */
 import { z } from 'zod';
 import { assignmentStatistics } from '../../projections/assignments/assignment-queries.ts';
@@ -96,7 +96,7 @@ interface Filter {
   readonly limit: number;
 }
 
-/** Items of each status that stands for the wanted one; of these, the wanted type. */
+/** Lists the items that match the legacy status and the job type, oldest first. */
 function jobsOf({ main }: ServedNode, { type, status, limit }: Filter): readonly object[] {
   const wanted = STATUSES.filter((one) => status === undefined || oldStatus(one) === status);
   const found = wanted.flatMap(

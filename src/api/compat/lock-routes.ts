@@ -1,4 +1,4 @@
-/** `/raft/lock/{name}`: locks of the source systems, which belong to the node that is asked. */
+/** The legacy routes `/raft/lock/{name}`. By default, the owner of a lock is the node that receives the request. */
 import { z } from 'zod';
 import { lockView } from '../../projections/locks/lock-queries.ts';
 import { ok, type Reply } from '../endpoint/endpoint.ts';
@@ -40,7 +40,7 @@ function words({ serving, sent }: Asked, said: Fields): object {
   return { ...said, lock_name: sent.name, timestamp: seconds(serving.node.clock.now()) };
 }
 
-/** That somebody else holds the lock is an answer here, not an error. */
+/** Converts the rejection for a lock held by another owner into a successful response, as the legacy API does. */
 function unlessHeld(reply: Reply, answer: (found: Problem) => object): Reply {
   const isHeld = reply.kind === 'refusal' && HELD_BY_ANOTHER.has(reply.problem.code);
   return isHeld ? ok(answer(reply.problem)) : reply;
@@ -48,7 +48,7 @@ function unlessHeld(reply: Reply, answer: (found: Problem) => object): Reply {
 
 const HELD_BY_ANOTHER: ReadonlySet<string> = new Set(['already-claimed', 'stale-token']);
 
-/** A repeated request gets the first outcome again, and the lock may have been lost since. */
+/** Checks the lock's current state, because a retry replays the first outcome and the lock may have been lost since. */
 function acquisition(asked: Asked, token: unknown): Fields {
   const { main } = asked.serving.node;
   const view = lockView(main.machine.tables, now(main), asked.sent.name);
@@ -72,7 +72,7 @@ function release(asked: Sent<typeof RELEASING>): Promise<Reply> {
     holder: owner,
     findToken: (tables, moment) => {
       const view = lockView(tables, moment, name);
-      // Without a token, a lock that nobody holds is `not-found`.
+      // A null token makes the release of a free lock fail with `not-found`.
       return view?.state === 'held' ? view.token : null;
     },
   });

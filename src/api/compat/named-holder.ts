@@ -1,4 +1,4 @@
-/** Scripts of the source systems name a holder instead of sending its fencing token. This module finds that token. */
+/** Looks up fencing tokens for legacy clients, which send the holder's name instead of its token. */
 import type { Reading, ReadonlyTables } from '../../projections/machine/projection.ts';
 import { type Endpoint, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { WRITE } from '../endpoint/fields.ts';
@@ -17,8 +17,8 @@ interface NamedRequest {
 }
 
 /**
- * Relays a request with the token of the named holder. The lookup is linearizable, because the grant may have come from
- * another node. If the holder changes after the lookup, the log refuses the token.
+ * Relays a request with the token of the named holder. The lookup is linearizable, because the token may have been
+ * granted through another node. If the holder changes after the lookup, the command is rejected.
  */
 export async function relayAsHolder(
   asked: Parameters<typeof relay>[0],
@@ -29,6 +29,6 @@ export async function relayAsHolder(
   const stale = await staleness(main, CURRENT, asked);
   if (stale !== undefined) return refusal(stale);
   const token = findToken(main.machine.tables, now(main));
-  // A retry may find another token, so its idempotency key covers the name instead.
+  // A retry may find a different token, so the idempotency fingerprint covers the holder's name instead.
   return relay(asked, endpoint, { params, body: { ...body, token }, keyed: { ...body, holder } });
 }

@@ -1,14 +1,14 @@
 /**
- * The items of work that were over last, the newest first.
+ * Lists the most recently ended work items, newest first.
  *
- * Their index rises with time and is walked upwards only. So it is entered a second before now, then four
- * seconds, then sixteen, until enough items lie behind the entrance.
+ * The index is ordered by end time and can only be scanned forwards. The scan therefore starts 1 s in the past, then 4
+ * s, then 16 s and so on, until the range holds enough items.
  */
 import type { IndexKey } from '../../projections/tables/ordered-index.ts';
 import type { ReadonlyTable } from '../../projections/tables/table.ts';
 import type { Status, WorkRow } from '../../projections/work-queue/work-table.ts';
 
-/** Items that are looked at for a status; older ones are not found. */
+/** The maximum number of items to examine. Older items are not returned. */
 const SCANNED_MAX = 10_000;
 const FIRST_LOOK_MS = 1000;
 const WIDER = 4;
@@ -16,11 +16,11 @@ const WIDER = 4;
 interface Wanted {
   readonly limit: number;
   readonly wanted: (status: Status) => boolean;
-  /** Now, in ms since the epoch. */
+  /** The current time in milliseconds since the epoch. */
   readonly at: number;
 }
 
-/** One by one: a thousand rows may be a gigabyte. */
+/** Yields the rows lazily, because a thousand rows can take a gigabyte. */
 export function* newestEnded(
   work: ReadonlyTable<WorkRow>,
   { limit, wanted, at }: Wanted,

@@ -1,4 +1,4 @@
-/** Routes about nodes: GPUs, background loops, the health of the cluster, metrics. */
+/** Legacy routes for GPU rankings, background loops, cluster health and metrics. */
 import { gpuPower, gpuPowers } from '../../projections/placement/gpu-power.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { listNodes } from '../../projections/nodes/node-queries.ts';
@@ -10,11 +10,11 @@ import { alivePeers } from '../state/alive.ts';
 import { ClusterHealthOld, GpuRankingsOld, LoopHealthOld, LoopsOld } from './answers.ts';
 import { seconds, sourceRoute, type SourceRoute } from './source-route.ts';
 
-/** Models that the source systems rank. Operators may add others. */
+/** The GPU models that the legacy API ranks. Operators can add others. */
 const MODELS = ['GH200', 'H100', 'A100', 'RTX_5090', 'RTX_4090', 'A10', 'CPU'];
-/** How many of the strongest nodes the source systems train on. */
+/** The number of top-ranked nodes that the legacy API selects for training. */
 const TRAINERS_MAX = 5;
-/** From this share of a disk on, in percent, the source systems warn. */
+/** The disk usage at which the legacy API reports a warning. */
 const DISK_WARNING_PERCENT = 85;
 
 function rankedModels(tables: ReadonlyTables): readonly object[] {
@@ -29,11 +29,11 @@ interface RankedNode {
   readonly gpu_name: string;
   readonly gpu_count: number;
   readonly gpu_power: number;
-  /** It is alive and takes new work. */
+  /** Whether the node is alive and accepts new work. */
   readonly can_train: boolean;
 }
 
-/** Nodes with GPUs, the strongest first; of equals, by name. */
+/** Returns the nodes that have GPUs, by descending GPU power. Ties are ordered by name. */
 function rankedNodes(tables: ReadonlyTables): readonly RankedNode[] {
   const { rows } = listNodes(tables, { limit: NODES_MAX, after: undefined });
   return rows

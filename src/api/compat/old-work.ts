@@ -1,4 +1,4 @@
-/** An item of work as the source systems know it. */
+/** Converts work items to the format of the legacy API. */
 import type { WorkView } from '../../projections/work-queue/queries.ts';
 import type { Status } from '../../projections/work-queue/work-table.ts';
 import type { OldStatus } from './answers.ts';
@@ -13,7 +13,7 @@ export function oldStatus(status: Status): OldStatus {
   return OLD_STATUS[status] ?? (status as OldStatus);
 }
 
-/** An item under the names of the source systems. */
+/** Returns an item with the legacy field names and units. */
 export function oldWork(view: WorkView): object {
   const { work_id, work_type, priority, config, attempts, max_attempts, timeout_seconds } = view;
   return {

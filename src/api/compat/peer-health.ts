@@ -1,10 +1,11 @@
 /**
- * The health of the other nodes: members of the cluster by their links, nodes of the fleet by what the log says of them.
+ * Reports the health of other nodes. Cluster members are rated by their links, and fleet nodes by their state in the
+ * log.
  *
  * ```
- *  critical   a member without a connection, a node that is dead
- *  degraded   a node that is suspect, or whose load or health is not normal
- *  healthy    the others
+ *  critical   a disconnected member, or a dead node
+ *  degraded   a suspect node, or a node whose load or health is not normal
+ *  healthy    all other nodes
  * ```
  */
 import { listNodes } from '../../projections/nodes/node-queries.ts';
@@ -13,10 +14,10 @@ import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { seconds } from './source-route.ts';
 
-/** Nodes of the fleet that are shown; `GET /v1/nodes` lists all. */
+/** The maximum number of fleet nodes in the response. `GET /v1/nodes` lists all of them. */
 const NODES_SHOWN = 1000;
 
-/** A link is like a circuit breaker: after a failure it waits, then tries, then works. */
+/** Maps link states to the circuit breaker states of the legacy API. */
 const BREAKERS = { up: 'closed', connecting: 'half-open', waiting: 'open' } as const;
 
 type Health = 'healthy' | 'degraded' | 'critical';

@@ -1,6 +1,6 @@
 /**
- * The routes of the source systems, for scripts that use them. This table is what is served, described in
- * OpenAPI and listed in docs/source-endpoints.md; a test makes the request of each row.
+ * The routes of the legacy API, which keep scripts for the Python systems that Quorate replaces working. This table
+ * drives routing and OpenAPI, and docs/source-endpoints.md lists it. A contract test sends a request to each route.
  */
 import { JOB_ROUTES } from './job-routes.ts';
 import { LOCK_ROUTES } from './lock-routes.ts';

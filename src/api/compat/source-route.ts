@@ -1,15 +1,15 @@
 /**
- * A route of a source system: a row of the table that `source-endpoints.ts` puts together.
+ * Helpers that define the legacy routes listed in `legacy-endpoints.ts`.
  *
- * Most of them are views: they ask an endpoint of `/v1` with the fields that they were sent, and give its
- * answer the names and units of the source system. So both doors lead to the same commands.
+ * Most legacy routes are adapters. They call a `/v1` endpoint and convert its response to the legacy names and units,
+ * so both APIs propose the same commands.
  *
  * ```
  *  POST /work/complete {work_id, result} ─▶ POST /v1/work/{work_id}/complete ─▶ {status, work_id}
  * ```
  *
- * Unknown fields are ignored here, as the source systems ignore them. Refusals are those of `/v1`, with the
- * members `error` and `timestamp` of the source systems beside them.
+ * Unknown fields are ignored, as in the legacy API. Errors are the problems of `/v1` with the legacy fields `error` and
+ * `timestamp` added.
  */
 import { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
@@ -27,18 +27,18 @@ import { readBody, readPart, type Read, together } from '../endpoint/request.ts'
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** A row of the table. The contract test makes its request and holds the answer against its schema. */
+/** A legacy route. The contract test sends its sample request and validates the response against its schema. */
 export interface SourceRoute extends Endpoint {
   readonly operation: string;
-  /** Left out where the answer is text. */
+  /** The response schema. Absent if the response is plain text. */
   readonly response?: z.ZodType;
-  /** A request that succeeds after those of the rows above it: fields of the path, the query or the body. */
+  /** The path, query and body fields of a request that succeeds after the samples of the preceding routes. */
   readonly sample: Fields;
-  /** Fields that stay empty until nodes tell each other about themselves. */
+  /** Response fields that are always empty, because nodes do not exchange the data for them. */
   readonly awaitsMembership: readonly string[];
 }
 
-/** A request, as the route was sent it. */
+/** A legacy request with its parsed fields. */
 export interface Sent<Shape extends z.ZodRawShape> {
   readonly serving: Serving;
   readonly incoming: Incoming;
@@ -51,15 +51,17 @@ interface RouteSpec<Shape extends z.ZodRawShape> {
   readonly operation: string;
   readonly summary: string;
   readonly role: Role;
-  /** Its fields: those that the path names stand there, the others in the body of a POST, else in the query. */
+  /**
+   * The request fields. Fields not named in the path are read from the body of a POST, and otherwise from the query.
+   */
   readonly fields?: Shape;
-  /** A POST that has its fields in the query. */
+  /** Whether a POST takes its fields from the query instead of the body. */
   readonly isQueried?: boolean;
   readonly response?: z.ZodType;
   readonly sample?: Fields;
   readonly awaitsMembership?: readonly string[];
   readonly problems?: readonly ProblemCode[];
-  /** A GET that changes something: browsers and proxies must not repeat it by themselves. */
+  /** Marks a GET that changes state. Browsers and proxies must not send such a request automatically. */
   readonly writes?: boolean;
   readonly reply: (asked: Sent<Shape>) => Promise<Reply> | Reply;
 }
@@ -87,7 +89,7 @@ export function sourceRoute<const Shape extends z.ZodRawShape = Record<string, z
       if (obstacle !== undefined) return inOldWords(serving, obstacle);
       const sent = readSent(parts, incoming);
       if (sent.kind === 'problem') return inOldWords(serving, refusal(sent.problem));
-      // The parts have the fields of the spec between them.
+      // The cast is safe because the parsed parts together contain exactly the fields of the spec.
       const asked = { serving, incoming, sent: sent.values } as unknown as Sent<Shape>;
       return inOldWords(serving, await reply(asked));
     },
@@ -127,20 +129,20 @@ function readSent({ params, query, body }: Parts, incoming: Incoming): AllRead {
 
 const NO_FIELDS = z.object({});
 
-/** Reads the body; what the schema does not name is ignored. */
+/** Parses the body and ignores unknown fields. */
 function readLenient(schema: z.ZodObject = NO_FIELDS, { body }: Incoming): Read<Fields> {
   const read = readBody(schema, body);
   if (read.kind === 'faults') return read;
-  // The endpoint of `/v1` gets another text, in which the digits are lost already.
+  // Check for lost digits here. The `/v1` endpoint receives re-serialized JSON, in which the loss is undetectable.
   const inexact = inexactNumbers(() => String(body?.bytes));
   const faults = misreadIn(schema, read.value, { inexact });
   return faults.length === 0 ? read : { kind: 'faults', faults };
 }
 
-/** Where a browser says that a request comes from, if it comes from the user or from a page of ours. */
+/** The accepted values of `Sec-Fetch-Site`: absent, user-initiated or same-origin. */
 const OWN_SITES: ReadonlySet<unknown> = new Set([undefined, 'none', 'same-origin']);
 
-/** Whether a GET that changes something comes from somebody who did not mean it. */
+/** Rejects HEAD and cross-site requests to a GET route that changes state. */
 function unasked({ method, headers }: Incoming): Reply | undefined {
   if (method !== 'GET')
     return refusal(
@@ -156,19 +158,21 @@ function unasked({ method, headers }: Incoming): Reply | undefined {
       );
 }
 
-/** A refusal with the members that scripts of the source systems read. */
+/** Adds the fields `error` and `timestamp`, which legacy clients read, to an error response. */
 function inOldWords({ node }: Serving, reply: Reply): Reply {
   if (reply.kind === 'content') return reply;
   const { problem: found, headers } = reply;
   return refusal({ ...found, error: found.detail, timestamp: seconds(node.clock.now()) }, headers);
 }
 
-/** Times of the source systems are seconds; 0 says that it has not happened. */
+/**
+ * Converts milliseconds to the seconds of the legacy API. Null becomes 0, which means that the event has not happened.
+ */
 export function seconds(milliseconds: number | null): number {
   return (milliseconds ?? 0) / 1000;
 }
 
-/** What an endpoint of `/v1` is to be asked in place of the caller. */
+/** A request to a `/v1` endpoint on behalf of the caller. */
 interface Question {
   readonly params?: Fields;
   readonly query?: Fields;
@@ -179,7 +183,7 @@ interface Question {
 
 const EMPTY_QUESTION = { params: {}, query: {}, body: {} } as const;
 
-/** Asks an endpoint in place of the caller. An idempotency key counts for the request as it came. */
+/** Calls an endpoint on behalf of the caller. An idempotency key is bound to the path of the original request. */
 export async function relay(
   { serving, incoming }: Pick<Sent<z.ZodRawShape>, 'serving' | 'incoming'>,
   endpoint: Endpoint,
@@ -199,7 +203,7 @@ export async function relay(
   });
 }
 
-/** The first items that fit into so many bytes; one at least. These routes have no cursor, so a list ends there. */
+/** Returns the leading items that fit into `bytes`, and at least one. Legacy routes have no cursor to the rest. */
 export function fitting(items: Iterable<object>, bytes: number): readonly object[] {
   const taken: object[] = [];
   let room = bytes;
@@ -211,14 +215,14 @@ export function fitting(items: Iterable<object>, bytes: number): readonly object
   return taken;
 }
 
-/** Gives a successful answer other words. */
+/** Transforms the JSON body of a successful reply. Returns an error reply unchanged. */
 export function saying(reply: Reply, words: (body: Fields) => object): Reply {
   return reply.kind === 'refusal'
     ? reply
     : ok(words(JSON.parse(String(reply.body)) as Fields), reply.headers);
 }
 
-/** One endpoint of a table. */
+/** Finds an endpoint by its method and path, such as `POST /v1/work`. Throws if there is none. */
 export function among(endpoints: readonly Endpoint[], name: string): Endpoint {
   const found = endpoints.find(({ method, path }) => `${method} ${path}` === name);
   if (found === undefined) throw new Error(`there is no endpoint ${name}`);

@@ -1,4 +1,4 @@
-/** Routes about gossip, with the fields of the source systems. They show one node's view; `/v1/nodes` shows what is agreed. */
+/** Legacy routes for gossip. They return one node's view, whereas `/v1/nodes` returns the committed state. */
 import { z } from 'zod';
 import { MEMBERSHIP_MODES, SWIM_PORT } from '../../config/membership.ts';
 import type { NodeState } from '../../projections/nodes/node-table.ts';
@@ -46,7 +46,7 @@ const SwimStatusOld = ANSWER.extend({
     .describe('Packets that this node has dropped, by reason.'),
 });
 
-/** States in the words of the source systems. */
+/** Maps node states to their legacy names. */
 const OLD_STATES = {
   alive: 'alive',
   suspect: 'suspected',

@@ -1,4 +1,4 @@
-/** Answers of the routes for stuck work and missing nodes. */
+/** Response schemas of the legacy troubleshooting routes. */
 import { z } from 'zod';
 import { COUNT } from '../responses/parts.ts';
 import { CLOCK, COUNTS } from './answers.ts';

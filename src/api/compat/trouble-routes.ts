@@ -1,4 +1,4 @@
-/** Routes that operators of the source systems use when work is stuck or a node is missing. */
+/** Legacy routes for troubleshooting stuck work and missing nodes. */
 import { z } from 'zod';
 import { WORK as WORK_TABLE } from '../../projections/work-queue/work-table.ts';
 import { workStats } from '../../projections/work-queue/queries.ts';
@@ -30,7 +30,7 @@ const PURGE = among(QUEUES, 'POST /v1/queues/{queue}/purge');
 const BATCH = among(COMMANDS, 'POST /v1/commands/batch');
 const FLUSHED = { queue: 'default', statuses: ['failed', 'dead', 'timeout'] } as const;
 
-/** Removing items of every type in place of one would lose results that somebody wants to keep. */
+/** The error for an unsupported `work_type` filter. Ignoring the filter would delete results that the caller needs. */
 const ONE_TYPE = invalid([
   {
     pointer: '/query/work_type',
@@ -51,7 +51,7 @@ function dispatchStats({ main }: ServedNode): object {
   };
 }
 
-/** A flag in a query, as the source systems read it. */
+/** A boolean query parameter of the legacy API. Only `true`, in any letter case, enables it. */
 const FLAG = z
   .string()
   .optional()

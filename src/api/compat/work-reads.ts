@@ -1,4 +1,4 @@
-/** The routes that show the work queue of the source systems, which is the queue `default` here. */
+/** Legacy routes that read the work queue. The legacy queue is the queue `default`. */
 import { z } from 'zod';
 import type { Reading, ReadonlyTables } from '../../projections/machine/projection.ts';
 import {
@@ -42,7 +42,7 @@ const LIST_MAX = 1000;
 
 type Counts = Readonly<Record<Status, number>>;
 
-/** Items by the statuses that the source systems know. */
+/** Sums the item counts by legacy status. */
 export function oldCounts(by_status: Counts): Readonly<Record<OldStatus, number>> {
   const counts = OLD_STATUSES.map((old) => [
     old,
@@ -55,7 +55,7 @@ function sum(by_status: Counts, counts: (status: Status) => boolean): number {
   return STATUSES.filter(counts).reduce((total, status) => total + by_status[status], 0);
 }
 
-/** The status has two lists, and counts by type. */
+/** The size limit of each list in the status, which must fit two lists and the counts by type. */
 const SHOWN_BYTES_MAX = ITEMS_BYTES_MAX / 4;
 
 function firstIn(
@@ -112,7 +112,7 @@ function pressureOn(tables: ReadonlyTables): object {
   };
 }
 
-/** The head of `/raft/work` and `/raft/jobs`. */
+/** Returns the fields that `/raft/work` and `/raft/jobs` share. */
 export function replicated({ nodeId, main, clock }: ServedNode): object {
   return {
     node_id: nodeId,

@@ -1,4 +1,4 @@
-/** The routes below `/work` that change the queue: add, claim, start, complete, fail, cancel. */
+/** Legacy routes under `/work` that change the queue: add, claim, start, complete, fail and cancel. */
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { parseList } from '../../base/quantities.ts';
@@ -20,7 +20,7 @@ import {
   type SourceRoute,
 } from './source-route.ts';
 
-/** An item is held until its own time is over: workers of the source systems never extend a lease. */
+/** Legacy workers never extend a lease, so the lease is long and the item's own timeout ends the claim. */
 const LEASE_SECONDS = 24 * 60 * 60;
 
 const ADD = among(WORK, 'POST /v1/work');
@@ -76,7 +76,7 @@ const ADDING: readonly SourceRoute[] = [
   }),
 ];
 
-/** The id of the item that the first fact speaks of. */
+/** Returns the `work_id` of the first fact. */
 function idIn(facts: unknown): unknown {
   return (facts as readonly Fields[])[0]?.['work_id'];
 }
@@ -171,12 +171,12 @@ const HOLDER = {
     .describe('The node that claimed the item; stands for the token if that is left out.'),
 };
 
-/** No entry has this token, so the log refuses it and names the real holder. */
+/** A token that is never granted. A command that carries it is rejected with an error that names the real holder. */
 const NEVER_GRANTED = 0;
 
 /**
- * Relays a report about an item. A `node_id` without a token stands for the token of that node. A report with neither
- * is accepted only while the item was claimed once.
+ * Relays a worker's report about an item. If the report has a `node_id` but no token, the token of that node is used. A
+ * report with neither is accepted only if the item has been claimed exactly once.
  */
 function report({ sent, ...asked }: Sent<typeof HOLDER>, endpoint: Endpoint): Promise<Reply> {
   const { work_id, node_id, ...body } = sent;
@@ -203,7 +203,7 @@ interface Change<Shape extends z.ZodRawShape> {
   readonly sample: Fields;
 }
 
-/** A word of the holder about its item. */
+/** Defines a route by which the holder of an item starts, completes or fails it. */
 function holding<const Shape extends z.ZodRawShape>(change: Change<Shape>): SourceRoute {
   const { verb, status, summary, fields, sample } = change;
   const endpoint = among(WORK, `POST /v1/work/{work_id}/${verb}`);
