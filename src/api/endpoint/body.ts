@@ -1,11 +1,11 @@
-/** The body of a request: from the bytes that came to the JSON that they say. */
+/** Decompresses request bodies and parses them as JSON. */
 import { isUtf8 } from 'node:buffer';
 import { gunzipSync } from 'node:zlib';
 import { type JsonRead, readJson } from '../../base/json.ts';
 import { invalid, problem, type Problem } from '../wire/problem.ts';
 import { type Body, BODY_BYTES_MAX } from './endpoint.ts';
 
-/** A body that cannot be decompressed. */
+/** The error for a body that cannot be decompressed. */
 export class UnreadableBody extends Error {
   readonly problem: Problem;
 
@@ -15,10 +15,10 @@ export class UnreadableBody extends Error {
   }
 }
 
-/** The bytes are kept, too: their fingerprint tells retries apart. */
+/** Parses a body, or returns undefined if it is empty. The raw bytes are kept for the idempotency fingerprint. */
 export function bodyOf(bytes: Buffer): Body | undefined {
   if (bytes.length === 0) return undefined;
-  // UTF-16 without a byte order mark passes for UTF-8, but JSON has no zero bytes.
+  // UTF-16 without a byte order mark can be valid UTF-8, but JSON never contains zero bytes.
   const isText = isUtf8(bytes) && !bytes.subarray(0, 2).includes(0);
   const json: JsonRead = isText
     ? readJson(bytes.toString())
@@ -41,15 +41,16 @@ const unchanged = (bytes: Buffer): Buffer => bytes;
 const DECODERS: ReadonlyMap<string, (bytes: Buffer) => Buffer> = new Map([
   ['', unchanged],
   ['identity', unchanged],
-  // Some HTTP libraries name the character set here.
+  // Some HTTP libraries send the character set as the Content-Encoding.
   ['utf-8', unchanged],
   ['gzip', gunzipped],
   ['x-gzip', gunzipped],
 ]);
 
 /**
- * @param encoding the header `Content-Encoding`
- * @throws UnreadableBody
+ * Decompresses a body.
+ * @param encoding the value of the `Content-Encoding` header
+ * @throws UnreadableBodyError if the encoding is unsupported, or the body is corrupt or too large.
  */
 export function decoded(bytes: Buffer, encoding = ''): Buffer {
   const decode = DECODERS.get(encoding.toLowerCase());
@@ -58,7 +59,7 @@ export function decoded(bytes: Buffer, encoding = ''): Buffer {
   throw new UnreadableBody(problem('unsupported-media-type', detail));
 }
 
-/** Synchronous, because it ends at the limit of a body: that takes less time than parsing it. */
+/** Decompresses synchronously. The output is capped at the body limit, so this takes less time than parsing it. */
 function gunzipped(bytes: Buffer): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: BODY_BYTES_MAX });

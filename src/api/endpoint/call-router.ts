@@ -1,12 +1,12 @@
 /**
- * Requests that change something and come over a websocket: they go to the endpoints of HTTP, and get the same answers.
+ * Routes write requests from a websocket to the HTTP endpoints, so both transports return the same responses.
  *
  * ```
- *  call ─▶ stopping? ─▶ endpoint of this method and path? ─▶ role enough? ─▶ endpoint ─▶ status, headers, body
- *             503                    404                        401, 403
+ *  call ─▶ stopping? ─▶ endpoint for method and path? ─▶ has the role? ─▶ endpoint ─▶ status, headers, body
+ *             503                    404                    401, 403
  * ```
  *
- * Reads have a way of their own (`query-router.ts`), by which large answers wait until the client can take them.
+ * Reads use `query-router.ts`, which defers large responses until the client can receive them.
  */
 import createRouter from 'find-my-way';
 import { authorize } from '../access/access.ts';
@@ -27,18 +27,18 @@ import { answerAt } from './sending.ts';
 
 export const CALL_METHODS = ['POST', 'PUT', 'DELETE'] as const;
 
-/** A request as a websocket brings it. */
+/** An HTTP-style request received over a websocket. */
 export interface Called {
   readonly method: (typeof CALL_METHODS)[number];
-  /** With its query. */
+  /** The path, including the query string. */
   readonly path: string;
-  /** By their names in lower case. */
+  /** The headers, keyed by lower-case name. */
   readonly headers: Readonly<Record<string, string>>;
-  /** The bytes that HTTP would carry, as text. */
+  /** The HTTP body as a string. */
   readonly body?: string | undefined;
 }
 
-/** Answers calls of one client. `gone` returns a signal that is aborted when nobody waits for the answer any more. */
+/** Handles the calls of one client. `gone` returns a signal that aborts when the client stops waiting. */
 export type AnswerCall = (
   called: Called,
   gone: () => AbortSignal,
@@ -88,7 +88,7 @@ export function callRouter(
   };
 }
 
-/** What is open to everybody is about the connection itself, as signing in is. */
+/** Builds the router. Public endpoints such as sign-in are excluded, because they concern the connection itself. */
 function routerOf(endpoints: readonly Endpoint[]): Router {
   const router = createRouter({
     maxParamLength: PARAM_LENGTH_MAX,
@@ -103,12 +103,12 @@ function routerOf(endpoints: readonly Endpoint[]): Router {
   return router;
 }
 
-/** Undefined where the router found no endpoint, but a path that is not valid, or a part of it too long. */
+/** Returns the matched route, or undefined if no route matched, the path is invalid, or a segment is too long. */
 function routeIn(found: Found | null): Route | undefined {
   return (found?.store ?? undefined) as Route | undefined;
 }
 
-/** As the metrics of HTTP name it. */
+/** Returns the route label for the HTTP metrics. */
 function routeOf(found: Found | null): string {
   return routeIn(found)?.pattern ?? 'unknown';
 }
@@ -144,7 +144,7 @@ function obstacleTo({ role }: Endpoint, { node, caller }: Serving): Problem | un
   return role === null ? undefined : authorize(caller, role);
 }
 
-/** A path without its query. */
+/** Strips the query string from a path. */
 function bare(path: string): string {
   return path.replace(/\?.*$/s, '');
 }

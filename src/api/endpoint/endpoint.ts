@@ -1,6 +1,6 @@
 /**
- * An endpoint: one method of one path, as data. Routing, validation, OpenAPI and the documentation page
- * all read the same tables of these.
+ * Defines an endpoint, which describes one method and path as data. Routing, validation, OpenAPI and the documentation
+ * page all read the same endpoint tables.
  */
 import type { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
@@ -14,31 +14,31 @@ import type { ServedNode } from '../state/served-node.ts';
 import type { JsonRead } from '../../base/json.ts';
 import type { Problem, ProblemCode } from '../wire/problem.ts';
 
-/** The largest body; beyond it 413 `too-large`, whatever the route. */
+/** The maximum body size on every route. A larger body gets 413 `too-large`. */
 export const BODY_BYTES_MAX = 1024 * 1024;
 
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 
-/** A body as it came: the bytes for the fingerprint of a retry, and what they say. */
+/** A request body, as parsed JSON and as raw bytes for the idempotency fingerprint. */
 export interface Body {
   readonly bytes: Buffer;
   readonly json: JsonRead;
 }
 
-/** A request as endpoints see it. */
+/** A request, independent of its transport. */
 export interface Incoming {
   readonly method: string;
   readonly path: string;
   readonly params: unknown;
   readonly query: unknown;
   readonly headers: Readonly<Record<string, unknown>>;
-  /** Undefined where nothing was sent. */
+  /** The body, or undefined if the request has none. */
   readonly body: Body | undefined;
-  /** Aborted when the caller has gone away before it was answered. */
+  /** Returns a signal that aborts if the caller disconnects before the response is sent. */
   readonly gone: () => AbortSignal;
-  /** Left out where one endpoint asks another, or a websocket asks for a read: `Serving` says who the caller is. */
+  /** The caller. May be absent in internal calls and websocket reads, which use the caller in `RequestContext`. */
   readonly caller?: Caller | undefined;
-  /** The address it comes from; left out there as well. */
+  /** The client's IP address. Absent in internal calls and websocket requests. */
   readonly address?: string;
 }
 
@@ -55,36 +55,36 @@ export type Reply =
       readonly headers: Readonly<Record<string, string>>;
     };
 
-/** What endpoints work with. */
+/** The dependencies of an endpoint handler, and the caller. */
 export interface Serving {
   readonly node: ServedNode;
   readonly applied: (group: Group) => AppliedIndex;
   readonly claims: ParkedClaims;
   readonly metrics: Metrics;
   readonly access: Access;
-  /** Whoever asks, as far as it was admitted. */
+  /** The caller that access control admitted. */
   readonly caller: Caller;
 }
 
-/** The same for all requests. */
+/** The part of the context that all requests share. */
 export type Shared = Omit<Serving, 'caller'>;
 
 export interface Endpoint {
   readonly method: Method;
-  /** As OpenAPI writes it: `/v1/work/{work_id}`. */
+  /** The path in OpenAPI syntax, such as `/v1/work/{work_id}`. */
   readonly path: string;
   readonly summary: string;
-  /** The least role; null: open to everybody, even where tokens are asked for. */
+  /** The minimum role. Null makes the endpoint public, even if the node requires tokens. */
   readonly role: Role | null;
   readonly params?: z.ZodObject | undefined;
   readonly query?: z.ZodObject | undefined;
   readonly headers?: z.ZodObject | undefined;
   readonly body?: z.ZodType | undefined;
-  /** The JSON of an answer with status 200; left out where the answer is not JSON. */
+  /** The schema of a 200 response. Absent if the response is not JSON. */
   readonly response?: z.ZodType;
-  /** The operation id in OpenAPI; left out, it is made from method and path. */
+  /** The OpenAPI operation id. By default it is derived from the method and path. */
   readonly operation?: string;
-  /** Problems it may answer with, besides those any request can meet. */
+  /** The problem codes that the endpoint can return in addition to those common to all requests. */
   readonly problems?: readonly ProblemCode[];
   readonly reply: (serving: Serving, incoming: Incoming) => Promise<Reply> | Reply;
 }
@@ -95,7 +95,7 @@ export function ok(body: unknown, headers: Readonly<Record<string, string>> = {}
   return content(JSON.stringify(body), { 'content-type': JSON_TYPE, ...headers });
 }
 
-/** A reply of any media type; its headers say which. */
+/** Returns a 200 reply with any media type. `headers` must include the content type. */
 export function content(body: string | Buffer, headers: Readonly<Record<string, string>>): Reply {
   return { kind: 'content', status: 200, headers, body };
 }
@@ -104,17 +104,17 @@ export function refusal(found: Problem, headers: Readonly<Record<string, string>
   return { kind: 'refusal', problem: found, headers };
 }
 
-/** The longest value in a path, characters. */
+/** The maximum length of a path parameter, in characters. */
 export const PARAM_LENGTH_MAX = 512;
 
-/** A path as the router writes it. */
+/** Converts an OpenAPI path to the router's syntax: `{id}` becomes `:id`. */
 export function routePattern(path: string): string {
   return path.replaceAll(/\{(\w+)\}/g, ':$1');
 }
 
 /**
- * The values of a path. A `~` before one is dropped: clients take `.` and `..` out of a path, and `stats` is a path of its own.
- * No id has this character.
+ * Strips a leading `~` from each path parameter. The prefix escapes the ids `.` and `..`, which clients normalize away,
+ * and ids such as `stats` that collide with a route. No id contains a `~`.
  */
 export function unescaped(params: unknown): Readonly<Record<string, string>> {
   const values = params as Readonly<Record<string, string>>;

@@ -1,13 +1,13 @@
 /**
- * An entry as JSON text that fits where it is sent: a client's websocket takes frames of 1 MiB, as most do.
+ * Serializes a log entry as JSON within a size limit. Most websocket clients accept frames of at most 1 MiB.
  *
  * ```
- *  fits            {index, …, data: {result}, facts: [{type, result}]}     as it is
- *  too long        {index, …, data: {result}, facts: [{type}]}             `data` has what the fact repeats
+ *  fits            {index, …, data: {result}, facts: [{type, result}]}     unchanged
+ *  too long        {index, …, data: {result}, facts: [{type}]}             facts omit the fields that `data` has
  *  still too long  {index, …, data: {}, facts: [{type}], left_out: {members: ['/data/result'], path: '/v1/log/17'}}
  * ```
  *
- * `path` answers the whole entry. Members go from the largest on, until the rest fits.
+ * Fields are dropped, largest first, until the entry fits. A GET of `path` returns the complete entry.
  */
 import { decodeEntry, type Entry } from '../../log/format/command.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
@@ -17,51 +17,51 @@ import { pointerTo } from '../validation/field-errors.ts';
 import { type EntryJson, entryJson, type LeftOut } from '../wire/entry.ts';
 import { FRAME_BYTES_MAX } from '../../base/json.ts';
 
-/** Bytes of an entry in a stream: a frame names its place besides. */
+/** The maximum size of an entry in a stream. It leaves room for the frame's own fields. */
 export const ENTRY_BYTES_MAX = FRAME_BYTES_MAX - 1024;
 
-/** What facts repeat of their command. */
+/** Command fields that facts duplicate. */
 const REPEATED = ['config', 'result'] as const;
 
-/** An entry with what it led to. */
+/** An entry and its outcome. */
 interface Led {
   readonly entry: Entry;
   readonly outcome: Outcome;
 }
 
 export interface Sent extends Led {
-  /** The group whose log it is of. */
+  /** The name of the group that the entry belongs to. */
   readonly group: string;
 }
 
-/** The entry as text of so many bytes at most. */
+/** Serializes an entry to at most `bytes` bytes. */
 export function entryText(sent: Sent, bytes = ENTRY_BYTES_MAX): string {
   const whole = entryJson(sent.entry, sent.outcome);
   const text = JSON.stringify(whole);
   return fits(text, bytes) ? text : shorterText(withoutRepetition(whole), sent.group, bytes);
 }
 
-/** An entry from its stored bytes. */
+/** Decodes an entry and its outcome from their stored bytes. */
 export function ledOf({ frame, outcome }: Pick<RecordedEntry, 'frame' | 'outcome'>): Led {
   const entry = decodeEntry(frame);
   return { entry, outcome: decodeOutcome(outcome, entry.data) };
 }
 
-/** All of the entry; what facts repeat of a long one is left to `data`. */
+/** Serializes a complete entry. If the entry is long, its facts omit the fields that `data` already has. */
 export function wholeText({ entry, outcome }: Led): string {
   const whole = entryJson(entry, outcome);
   const text = JSON.stringify(whole);
   return fits(text, ENTRY_BYTES_MAX) ? text : JSON.stringify(withoutRepetition(whole));
 }
 
-/** Where a group's entry is read by itself. */
+/** Returns the API path of a single entry. */
 function pathOf(group: string, index: number): string {
   return group === 'main'
     ? `/v1/log/${index}`
     : `/v1/groups/${encodeURIComponent(group)}/log/${index}`;
 }
 
-/** Characters take three bytes at most: most texts need not be counted. */
+/** Skips the byte count for most strings, since a UTF-16 code unit takes at most three bytes in UTF-8. */
 function fits(text: string, bytes: number): boolean {
   return text.length * 3 <= bytes || Buffer.byteLength(text) <= bytes;
 }
@@ -82,7 +82,7 @@ function shorterText(entry: EntryJson, group: string, bytes: number): string {
     : JSON.stringify(shortened(entry, group, Buffer.byteLength(text) - bytes));
 }
 
-/** @param excess by how many bytes it is too long */
+/** Drops the largest fields of an entry that is `excess` bytes too long. */
 function shortened(entry: EntryJson, group: string, excess: number): EntryJson {
   const members: string[] = [];
   let left = excess + NOTE_BYTES;
@@ -94,7 +94,7 @@ function shortened(entry: EntryJson, group: string, excess: number): EntryJson {
   return lacking(entry, { members, path: pathOf(group, entry.index) });
 }
 
-/** What is said of what was left out: names of members, and where they are read. */
+/** The space reserved for the `left_out` field. */
 const NOTE_BYTES = 4096;
 
 interface Part {
@@ -102,7 +102,7 @@ interface Part {
   readonly bytes: number;
 }
 
-/** What can be left out of an entry: the fields of its command, and what they led to. */
+/** Returns the parts of an entry that can be dropped: each command field, the facts and the results. */
 function partsOf({ data, facts, results = [] }: EntryJson): readonly Part[] {
   const fields = Object.entries(data).map(([name, value]) =>
     part(pointerTo(['data', name]), value),

@@ -1,4 +1,7 @@
-/** Requests that would be misread are refused with the cause: a part that nothing reads, or a body with a loss (`lossy-input.ts`). */
+/**
+ * Rejects requests that would be misread, because a part would be ignored or the body would lose data
+ * (`lossy-input.ts`).
+ */
 import { z } from 'zod';
 import { below, shown } from '../validation/field-errors.ts';
 import { inexactNumbers, misreadIn } from '../validation/lossy-input.ts';
@@ -14,10 +17,10 @@ type Check = (incoming: Incoming, endpoint: Endpoint) => Faults;
 const NONE: Faults = [];
 const NO_FIELDS = z.object({});
 const NO_PARAMETERS = z.strictObject({});
-/** Replies that check their requests already. */
+/** Handlers that are already wrapped with the checks. */
 const CHECKING = new WeakSet<Endpoint['reply']>();
 
-/** The same endpoint, but it refuses requests that it would misread. */
+/** Wraps an endpoint so that it rejects requests that it would misread. */
 export function exact(endpoint: Endpoint): Endpoint {
   const { reply } = endpoint;
   if (CHECKING.has(reply)) return endpoint;
@@ -30,7 +33,7 @@ export function exact(endpoint: Endpoint): Endpoint {
   return { ...endpoint, reply: checking };
 }
 
-/** Health checks come with whatever a balancer adds. */
+/** Selects the checks. Paths outside `/v1` get none, because load balancers add parameters to health checks. */
 function checksOf({ method, path }: Endpoint): readonly Check[] {
   if (!path.startsWith('/v1/')) return [];
   return method === 'GET'
@@ -38,14 +41,14 @@ function checksOf({ method, path }: Endpoint): readonly Check[] {
     : [unreadQuery, unreadConditions, lostBody, misreadBody, saidTwice];
 }
 
-/** An endpoint that has parameters refuses the others itself. */
+/** Rejects query parameters on an endpoint that has none. Other endpoints validate their own query. */
 function unreadQuery(incoming: Incoming, { query }: Endpoint): Faults {
   if (query !== undefined) return NONE;
   const read = readPart('query', NO_PARAMETERS, incoming);
   return read.kind === 'faults' ? read.faults : NONE;
 }
 
-/** Some clients send `{}` or `null` with every request. */
+/** The longest body tolerated on a GET. Some clients send `{}` or `null` with every request. */
 const BLANK_BYTES = 4;
 
 function unreadBody({ headers }: Incoming): Faults {
@@ -75,22 +78,22 @@ export const EMPTY_BODY: RequestFault = {
   detail: 'the body is empty; send a JSON object, at least {}',
 };
 
-/** Requests with only these fields are usually sent without a body, and many clients name the content type in every request. */
+/** Requests with only these fields are usually sent without a body, although many clients still set Content-Type. */
 const DISPENSABLE: ReadonlySet<string> = new Set(['token', 'reason', 'excluded_nodes', 'to']);
 
-/** JSON is announced and does not come: its file was empty, or its variable not set. */
+/** Detects a Content-Type without a body. The usual cause is an empty file or an unset variable in a script. */
 function lostBody({ body, headers }: Incoming, endpoint: Endpoint): Faults {
   const isLost = body === undefined && headers['content-type'] !== undefined;
   return isLost && takesData(endpoint) ? [EMPTY_BODY] : NONE;
 }
 
-/** Some clients drop the body of a DELETE, so its fields may be in the query. */
+/** Reports whether the endpoint expects a body. A DELETE does not, because its fields may be in the query. */
 function takesData({ method, body = NO_FIELDS }: Endpoint): boolean {
   const { fields = [] } = outlineOf(body);
   return method !== 'DELETE' && [...fields].some(([name]) => !DISPENSABLE.has(name));
 }
 
-/** Refuses a request without a body, even if it announces none. */
+/** Wraps an endpoint so that it rejects a request without a body, even if the request has no Content-Type. */
 export function needingBody(endpoint: Endpoint): Endpoint {
   return {
     ...endpoint,
@@ -101,7 +104,7 @@ export function needingBody(endpoint: Endpoint): Endpoint {
   };
 }
 
-/** What is no JSON is refused by the endpoint. */
+/** Returns the parsed body, or undefined if it is missing or malformed. The endpoint reports malformed JSON. */
 function jsonIn({ body }: Incoming): unknown {
   return body?.json.kind === 'json' ? body.json.value : undefined;
 }
@@ -111,7 +114,7 @@ function misreadBody(incoming: Incoming, { body: schema = NO_FIELDS }: Endpoint)
   return misreadIn(schema, jsonIn(incoming), { inPath: incoming.params as Fields, inexact });
 }
 
-/** A field of a DELETE may be in the query or in the body. */
+/** Detects fields of a DELETE that have different values in the query and in the body. */
 function saidTwice(incoming: Incoming): Faults {
   const [query, body] = [incoming.query as Fields, jsonIn(incoming)];
   if (incoming.method !== 'DELETE' || !isObject(body)) return NONE;

@@ -1,17 +1,17 @@
-/** Schemas of what stands in queries and headers, where everything is text. */
+/** Schemas for query parameters and headers, whose values are all strings. */
 import { z } from 'zod';
 import { parseDuration } from '../../base/quantities.ts';
 
-/** The group that every node has. */
+/** The name of the group that every node hosts. */
 export const MAIN = 'main';
 
-/** The longest a request may wait for anything. */
+/** The maximum wait or timeout that a request can specify. */
 export const WAIT_MS_MAX = 60_000;
-/** The most items of a list. */
+/** The maximum page size of a list. */
 const LIMIT_MAX = 1000;
 const TIMEOUT_DEFAULT_MS = 5000;
 
-/** `30s`, `500ms`, or seconds as a bare number; becomes milliseconds. */
+/** Parses `30s`, `500ms` or a bare number of seconds into milliseconds. */
 const DURATION = z
   .string()
   .refine((text) => parseDuration(text) !== undefined, 'send a duration such as 30s, 500ms or 2.5')
@@ -22,13 +22,13 @@ const DURATION = z
   );
 
 const DIGITS = /^\d{1,16}$/;
-/** What is no number is told so; a number out of range gets the reason of zod. */
+/** An integer with a custom message for non-integers. Range errors keep the default message. */
 const WHOLE = z.int({
   error: ({ code }) =>
     code === 'invalid_type' ? 'send a whole number from 0 up, such as 100' : undefined,
 });
 
-/** A whole number as text. An empty one is none, where `Number` would say 0. */
+/** Parses a string of digits as an integer. An empty string is rejected, although `Number` would return 0. */
 function fromText<Schema extends z.ZodType>(schema: Schema): z.ZodPreprocess<Schema> {
   return z.preprocess(
     (text) => (typeof text === 'string' && DIGITS.test(text) ? Number(text) : text),
@@ -43,7 +43,7 @@ const FLAG = z
   .enum(['true', 'false'])
   .default('false')
   .transform((flag) => flag === 'true');
-/** On unless it is switched off. */
+/** A boolean parameter that defaults to true. */
 const UNLESS_OFF = z
   .enum(['true', 'false'])
   .default('true')
@@ -55,7 +55,7 @@ const TIMEOUT = DURATION.default(TIMEOUT_DEFAULT_MS).describe(
   'The longest time to wait for the answer; 5s by default.',
 );
 
-/** Query options of reads. */
+/** The query parameters common to all reads. */
 export const READ = {
   consistency: z.enum(['linearizable', 'local']).optional(),
   min_index: INDEX.optional().describe(
@@ -64,7 +64,7 @@ export const READ = {
   timeout: TIMEOUT,
 };
 
-/** Query options of writes. */
+/** The query parameters common to all writes. */
 export const WRITE = {
   dry_run: FLAG.describe('Decide without writing anything.'),
   forward: UNLESS_OFF.describe(
@@ -73,7 +73,7 @@ export const WRITE = {
   timeout: TIMEOUT,
 };
 
-/** Shells take the quotes off. */
+/** Parses an ETag. The quotes are optional, because shells strip them. */
 const IF_MATCH = z
   .string()
   .regex(/^(?:(?:W\/)?"\d{1,16}"|\d{1,16})$/, 'send an ETag of this service, such as "42"')
@@ -82,7 +82,7 @@ const IF_MATCH = z
 const VISIBLE = /^[\x21-\x7e]{1,128}$/;
 const TRACEPARENT = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/;
 
-/** Headers of writes. Others are none of our business. */
+/** The headers that writes read. Other headers are ignored. */
 export const WRITE_HEADERS = z.object({
   'idempotency-key': z
     .string()
@@ -91,14 +91,14 @@ export const WRITE_HEADERS = z.object({
     .describe('A retry with the same key gets the outcome of the first attempt. A UUIDv7 is best.'),
   'if-match': IF_MATCH.optional().describe('Write only if nothing changed since this ETag.'),
   'if-none-match': z.literal('*').optional().describe('Write only if it does not exist.'),
-  // A malformed traceparent is to be ignored (W3C Trace Context §4.3).
+  // A malformed traceparent must be ignored (W3C Trace Context §4.3).
   traceparent: z.string().regex(TRACEPARENT).optional().catch(undefined),
 });
 
 const CURSOR_PARTS_MAX = 16;
 const TUPLE = z.array(z.union([z.string(), z.number()])).max(CURSOR_PARTS_MAX);
 
-/** An opaque place in a list: the tuple of the last row given. */
+/** An opaque list cursor, which encodes the index tuple of the last row returned. */
 export const CURSOR = z
   .string()
   .max(4096)

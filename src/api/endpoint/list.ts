@@ -1,19 +1,20 @@
 /**
- * Lists: pages of at most `limit` items, and of LIST_BYTES_MAX, with a cursor to go on from; null when there is no more.
+ * Pagination. A page holds at most `limit` items and LIST_BYTES_MAX bytes. Its cursor points to the next page, and is
+ * null on the last page.
  */
 import type { Page, PageRequest } from '../../projections/tables/page.ts';
 import { content, JSON_TYPE, ok, type Reply } from './endpoint.ts';
 import { CURSOR, cursorOf, LIMIT } from './fields.ts';
 
-/** Query options of lists. */
+/** The query parameters common to all lists. */
 export const LIST = {
   limit: LIMIT.default(100),
   cursor: CURSOR.optional().describe('The `cursor` of the page before.'),
 };
 
-/** Of an answer; one that holds a single item may be as long as that is. */
+/** The maximum size of a list response. A page with a single item may exceed it. */
 export const LIST_BYTES_MAX = 4 * 1024 * 1024;
-/** What stands around the items. */
+/** The space reserved for the JSON around the items. */
 const FRAME_BYTES = 4096;
 export const ITEMS_BYTES_MAX = LIST_BYTES_MAX - FRAME_BYTES;
 
@@ -29,14 +30,14 @@ export function list<Item>(
   const { rows, next } = page({ limit, after: cursor });
   const texts = rows.map((row) => JSON.stringify(row));
   const fitting = countOfFitting(texts);
-  // Asked again for fewer, it says where those end.
+  // Query again with a lower limit to get the cursor for the shorter page.
   if (fitting < rows.length) return list({ limit: fitting, cursor }, page);
   return content(`{"items":[${texts.join(',')}],"cursor":${JSON.stringify(cursorOf(next))}}`, {
     'content-type': JSON_TYPE,
   });
 }
 
-/** How many of the first texts an answer takes, one at least. */
+/** Returns how many of the leading items fit into a response, and at least one. */
 function countOfFitting(texts: readonly string[]): number {
   let room = ITEMS_BYTES_MAX;
   const beyond = texts.findIndex((text) => {
@@ -46,7 +47,7 @@ function countOfFitting(texts: readonly string[]): number {
   return beyond === -1 ? texts.length : Math.max(1, beyond);
 }
 
-/** The list of one item, if it is there and has the wanted fields. */
+/** Returns a page that contains `item` if the item exists and matches `wanted`, and an empty page otherwise. */
 export function only<Item extends object>(
   item: Item | undefined,
   wanted: { readonly [Name in keyof Item]?: Item[Name] | undefined },

@@ -1,4 +1,4 @@
-/** Reads on a websocket, each held against the role of the client whose connection it is. */
+/** Returns the read handler for a websocket client. Each read is authorized against the client's role. */
 import type { Role } from '../../projections/machine/projection.ts';
 import { type Endpoint, refusal, type Shared } from './endpoint.ts';
 import type { Query } from './query.ts';
@@ -8,13 +8,13 @@ import type { Caller } from '../access/roles.ts';
 
 export type ReadsOf = (caller: Caller) => AskPath;
 
-/** One router for each role, made when the first client with it comes. */
+/** Creates one router per role, on first use. */
 export function permittedReads(endpoints: readonly Endpoint[], shared: Shared): ReadsOf {
   const routers = new Map<Role | null, AskPath>();
   return ({ role }) => {
     const known = routers.get(role);
     if (known !== undefined) return known;
-    // Shared by all clients with this role, so its refusals name none of them.
+    // All clients with this role share the router, so its errors must not name a specific actor.
     const caller = { actor: 'this client', role };
     const made = queryRouter(
       endpoints.map((endpoint) => permitted(endpoint, caller)),

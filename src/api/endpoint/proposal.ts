@@ -1,6 +1,8 @@
 /**
- * The door every command of a client goes through, whatever it came in by: known here, meant for clients,
- * valid. And the way back: an answer becomes an object on the wire, or a problem.
+ * Validates client commands from every transport and converts their outcomes to responses or problems. A command must
+ * be known to this node, be open to clients and match its schema.
+ *
+ * This module also encrypts webhook secrets before they are proposed, and computes idempotency fingerprints.
  */
 import type { Fact, Outcome } from '../../projections/machine/outcome.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
@@ -37,15 +39,15 @@ export interface Proposal {
   readonly data: unknown;
 }
 
-/** Where the parts of a proposal lie in the request, for pointers. */
+/** The locations of a proposal's parts in the request, for the JSON pointers in errors. */
 export interface Places {
   readonly type: string;
   readonly data: Locate;
-  /** How closely the data is searched for faults; left out, thoroughly. */
+  /** Limits on the search for validation errors. The default is a thorough search. */
   readonly bounds?: Bounds | undefined;
 }
 
-/** Parses the data with the command's schema, and refuses what no client, or not this one, may propose. */
+/** Parses the data with the command's schema. Rejects internal commands and commands above the caller's role. */
 export function prepare(
   group: Group,
   { type, data }: Proposal,
@@ -60,13 +62,13 @@ export function prepare(
     : refused(forbidden);
 }
 
-/** Where the parts of a command by name lie, and which numbers of the request have lost digits. */
+/** The locations of a command that is proposed by name, and the numbers in the request that lost precision. */
 export interface NamedPlaces extends Places {
-  /** Left out where the request was checked for them as a whole. */
+  /** Absent if the whole request has already been checked for lost precision. */
   readonly inexact?: () => ReadonlySet<number>;
 }
 
-/** The same for a command by its name: its data is as the caller wrote it, so what would be misread is refused, too. */
+/** Prepares a command that is proposed by name. Unlike `prepare`, it also rejects data that would be misread. */
 export function prepareNamed(
   group: Group,
   proposal: Proposal,
@@ -123,15 +125,15 @@ function tooNew(group: Group, reason: string): Problem {
   return problem('upgrade-required', `${reason}; ${remedy}`, { rules, behind });
 }
 
-/** What a write led to, as its caller sees it. */
+/** The response body of a successful write. */
 export interface Written extends OutcomeJson {
   readonly index: number;
   readonly term: number;
-  /** The fencing token of what was granted, where something was. */
+  /** The fencing token, if the command granted one. */
   readonly token?: number | undefined;
-  /** What was claimed, as it is now. */
+  /** The current state of the claimed items. */
   readonly claimed?: readonly object[];
-  /** Decided, and not written. */
+  /** True if the command was evaluated but not written. */
   readonly dry_run?: boolean;
 }
 
@@ -139,7 +141,7 @@ export type Answered =
   | { readonly kind: 'written'; readonly written: Written; readonly replayed: boolean }
   | { readonly kind: 'problem'; readonly problem: Problem; readonly replayed: boolean };
 
-/** Of the command that is answered. */
+/** The fields of the proposed command. */
 type Data = Readonly<Record<string, unknown>>;
 
 type Said<Kind extends Answer['kind']> = Extract<Answer, { readonly kind: Kind }>;
@@ -154,7 +156,7 @@ const ANSWERS: {
   unknown: () => failed(commitUnknown()),
 };
 
-/** Turns an answer into what its caller sees. */
+/** Converts the group's response to a proposal into a write result or a problem. */
 export function answered<Kind extends Answer['kind']>(answer: Said<Kind>, data?: Data): Answered {
   const form: (answer: Said<Kind>, data?: Data) => Answered = ANSWERS[answer.kind];
   return form(answer, data);
@@ -192,7 +194,7 @@ interface Place {
   readonly data?: Data | undefined;
   readonly index: number;
   readonly term: number;
-  /** True when that is where the command had been applied before. */
+  /** True if the outcome is from an earlier application of the same command. */
   readonly replayed: boolean;
 }
 
@@ -218,7 +220,7 @@ const LEADING: { readonly [Kind in Outcome['kind']]: Leading<Kind> } = {
   },
   refused: (refusal, { index, replayed, data }) => {
     const { code, about } = refusal;
-    // Clients take a refusal with an index as final, and wait after one without.
+    // Clients treat a rejection with an index as final, and retry a rejection without an index after a delay.
     const members = isKeysFull(refusal) ? { reason: 'keys-full' } : { index };
     const found = problem(code, explained(refusal, data), { ...members, ...about });
     return { kind: 'problem', problem: found, replayed };
@@ -235,7 +237,7 @@ const LEADING: { readonly [Kind in Outcome['kind']]: Leading<Kind> } = {
   },
 };
 
-/** An outcome at a place in the log, as its caller sees it. */
+/** Converts the outcome at a log position into a write result or a problem. */
 export function ledTo<Kind extends Outcome['kind']>(
   outcome: Extract<Outcome, { readonly kind: Kind }>,
   place: Place,
@@ -244,7 +246,7 @@ export function ledTo<Kind extends Outcome['kind']>(
   return leading(outcome, place);
 }
 
-/** The highest: a claim may first tell of the end of the one before it, by its old token. */
+/** Returns the highest token in the facts. A claim may first emit a fact with the token of the claim that it ends. */
 function grantedToken(facts: readonly Fact[]): number | undefined {
   let highest: number | undefined;
   for (const fact of facts) if (isGrant(fact)) highest = Math.max(highest ?? 0, fact.token);
@@ -255,22 +257,20 @@ function isGrant(fact: Fact): fact is Fact & { readonly token: number } {
   return 'token' in fact && typeof fact.token === 'number';
 }
 
-/*
- * Takes the secrets out of a command before it is proposed. `prepare` calls it, so it holds for every way in.
- *
- * ```
- *  put_webhook {url, secret, former_secret}  ─▶  put_webhook {url: its origin, secret: all three, encrypted}
- * ```
- *
- * No fault quotes what the caller sent.
- */
+// Webhook secrets are encrypted before the command is proposed. `prepare` does this, so it applies to every transport.
+//
+// ```
+//  put_webhook {url, secret, former_secret}  ─▶  put_webhook {url: its origin, secret: all three, encrypted}
+// ```
+//
+// Validation errors never quote these fields.
 
 export interface Sealing {
   readonly keyring: Keyring;
   readonly allow: AllowList;
 }
 
-/** A group that is not here refuses commands with secrets. */
+/** The encryption settings of each group. A group without settings rejects commands that contain secrets. */
 const SEALINGS = new WeakMap<Group, Sealing>();
 
 export function sealFor(group: Group, sealing: Sealing): void {
@@ -284,7 +284,7 @@ const NO_KEY = problem(
 const NO_SECRET =
   'must be whsec_ and 24 to 64 bytes in base64; make one with `echo whsec_$(openssl rand -base64 32)`';
 
-/** The command as it may be logged. */
+/** Returns the command with its secrets encrypted, so that it can be written to the log. */
 export function sealed(group: Group, type: string, prepared: Prepared, locate: Locate): Prepared {
   if (type !== PUT_WEBHOOK || prepared.kind === 'problem') return prepared;
   const sealing = SEALINGS.get(group);
@@ -326,7 +326,7 @@ function faultOfUrl(allow: AllowList, text: string): string | undefined {
 
 function isHttpUrl(text: string): boolean {
   try {
-    // As a request reads it: that also decodes the user and the password.
+    // Parse the URL as an HTTP request would, which also decodes the user name and password.
     return /^https?:$/.test(String(urlToHttpOptions(new URL(text)).protocol));
   } catch {
     return false;
@@ -340,11 +340,11 @@ function faultOfSecret(
   return isSigningSecret(secret) || (isOptional && secret === '') ? undefined : NO_SECRET;
 }
 
-/* What tells two requests apart that carry the same idempotency key. */
+// A fingerprint distinguishes different requests that carry the same idempotency key.
 
 const LENGTH = 32;
 
-/** The first half of a SHA-256, as hex, over the parts one after another. */
+/** Returns the first half of the SHA-256 of the concatenated parts, in hex. */
 export function fingerprint(...parts: readonly (string | Buffer)[]): string {
   const hash = createHash('sha256');
   for (const part of parts) hash.update(part);

@@ -1,6 +1,6 @@
 /**
- * Reads by their path, for who asks without a request of HTTP: the endpoints that answer from memory, behind the router
- * that fastify has, too. So the same path with the same query means the same, wherever it is asked.
+ * Routes reads that do not arrive over HTTP to the endpoints that are served from memory. It uses the same router
+ * library as Fastify, so a path and query have the same meaning on every transport.
  */
 import createRouter from 'find-my-way';
 import { problem } from '../wire/problem.ts';
@@ -16,12 +16,15 @@ import {
 } from './endpoint.ts';
 import type { Query } from './query.ts';
 
-/** Waits until what a path asks for may be answered, or its caller is gone. @returns the answer, of the moment in which it is called */
+/**
+ * Waits until the read may be served or the caller disconnects.
+ * @returns a function that builds the reply from the state at the time it is called
+ */
 export type AskPath = (path: string, gone: AbortSignal) => Promise<() => Reply>;
 
 const GET = 'GET';
 
-/** A request that says nothing but what it asks for. */
+/** The fields of a GET request without headers or body. */
 const BARE = {
   method: GET,
   headers: {},
@@ -47,7 +50,7 @@ export function queryRouter(endpoints: readonly Endpoint[], serving: Serving): A
           ),
         );
     const { params, searchParams: query } = found;
-    // Found, but none of ours: this is how the router says that a path is not valid, or a part of it too long.
+    // The router returns a match with a null store if the path is invalid or a segment is too long.
     if (found.store === null) return () => refusal(UNREADABLE);
     return (found.store as Query).fresh(serving, {
       path,

@@ -1,14 +1,14 @@
 /**
- * Endpoints that read: where the answer may be taken from, and when.
+ * Defines read endpoints and enforces their consistency level.
  *
  * ```
- *  linearizable ─▶ the leader names an index ─┐
- *  min_index ─────────────────────────────────┼─▶ wait until it is applied here ─▶ answer, or `behind`
- *  local ─────────────────────────────────────┘
+ *  linearizable ─▶ read index from the leader ─┐
+ *  min_index ──────────────────────────────────┼─▶ wait until it is applied locally ─▶ response, or `behind`
+ *  local ──────────────────────────────────────┘
  * ```
  *
- * A local answer says in `Quorate-Age` how many seconds ago a leader was certainly heard: whatever was
- * agreed since may be missing from it.
+ * The `Quorate-Age` header of a local read is the number of seconds since the last confirmed contact with a leader.
+ * Entries committed since then may be missing from the response.
  */
 import { z } from 'zod';
 import type { Reading, Role } from '../../projections/machine/projection.ts';
@@ -24,7 +24,7 @@ import { readPart, together } from './request.ts';
 type Shape = z.ZodRawShape;
 type Values<Fields extends Shape> = z.output<z.ZodObject<Fields>>;
 
-/** What a read is given. */
+/** The arguments of a read handler. */
 export interface Asked<Params extends Shape, Query extends Shape> {
   readonly serving: Serving;
   readonly group: Group;
@@ -39,25 +39,28 @@ interface QuerySpec<Params extends Shape, Query extends Shape, Answer> {
   /** The operation id in OpenAPI. */
   readonly operation?: string;
   readonly role?: Role;
-  /** The JSON of its answer. */
+  /** The schema of the JSON response. */
   readonly response?: z.ZodType;
   readonly params?: Params;
   readonly query?: Query;
   readonly problems?: readonly ProblemCode[];
-  /** Where it is answered from unless the caller says otherwise. */
+  /** The default consistency level. The caller can override it. */
   readonly consistency: Consistency;
   readonly reply: (asked: Asked<Params, Query>) => Answer;
 }
 
-/** Waits until this node may answer. @returns the answer, of the moment in which it is called */
+/**
+ * Waits until this node is fresh enough to serve the read.
+ * @returns a function that builds the reply from the state at the time it is called
+ */
 type Fresh = (serving: Serving, incoming: Incoming) => Promise<() => Reply>;
 
-/** A read that is answered from memory. */
+/** A read endpoint that is served from memory. */
 export interface Query extends Endpoint {
   readonly fresh: Fresh;
 }
 
-/** Declares a read of the group `main`, or of the group its path or query names as `group`, that is answered from memory. */
+/** Defines a read that is served from memory. It reads `main` unless the path or query has a `group` parameter. */
 export function query<
   const Params extends Shape = Record<string, z.ZodNever>,
   const Fields extends Shape = Record<string, z.ZodNever>,
@@ -79,11 +82,11 @@ interface LongSpec<Params extends Shape, Fields extends Shape> extends QuerySpec
   Fields,
   Promise<Reply>
 > {
-  /** Waits until there is something to tell. @returns what stands in the way, if so */
+  /** Waits until there is data to return. Resolves to a problem if the read cannot proceed. */
   readonly arrived?: (asked: Asked<Params, Fields>) => Promise<Problem | undefined>;
 }
 
-/** The same, of a read that takes a while: it goes to the disk, or waits for news. */
+/** Defines an asynchronous read, such as a disk read or a long poll. It selects the group as `query` does. */
 export function longQuery<
   const Params extends Shape = Record<string, z.ZodNever>,
   const Fields extends Shape = Record<string, z.ZodNever>,
@@ -97,7 +100,7 @@ export function longQuery<
     reply: async (serving, incoming) => {
       const answer = await freshly(reader, { serving, incoming }, async (asked, position) => {
         const obstacle = await arrived(asked);
-        // Of before it is read: what is applied meanwhile may be missing from the answer.
+        // Capture the position first, because entries applied during the read may be missing from the response.
         const before = position();
         return from(before, obstacle === undefined ? await reader.reply(asked) : refusal(obstacle));
       });
@@ -122,7 +125,7 @@ function readerOf<Params extends Shape, Fields extends Shape, Answer>(
     consistency: spec.consistency,
     params: z.object(spec.params ?? {}),
     query: z.strictObject({ ...READ, ...spec.query }),
-    // The schemas above are those of the spec, so what they parse is what its reply takes.
+    // The cast is safe because the schemas above come from the same spec as the handler.
     reply: spec.reply as unknown as Reader<Answer>['reply'],
   };
 }
@@ -158,7 +161,7 @@ interface Question {
   readonly incoming: Incoming;
 }
 
-/** @returns how to answer, from that very moment on; or with what stands in the way */
+/** Parses a read and waits until it may be served. Returns a function that builds the reply or the error. */
 async function freshly<Answer>(
   reader: Reader<unknown>,
   { serving, incoming }: Question,
@@ -193,7 +196,7 @@ function from(position: Headers, reply: Reply): Reply {
 
 type Consistency = 'linearizable' | 'local';
 
-/** Headers that tell where an answer is from. More may be applied before it leaves. */
+/** Headers with the log position that a read was served from. More entries may be applied before the reply is sent. */
 const POSITION_HEADERS: Readonly<Record<Consistency, (group: Group) => Headers>> = {
   linearizable: (group) => ({ 'quorate-index': indexOf(group), ...historyHeader(group) }),
   local: (group) => ({
@@ -207,7 +210,7 @@ function indexOf({ machine }: Group): string {
   return String(machine.position.index);
 }
 
-/** In seconds. */
+/** Returns the value of the `Quorate-Age` header, in seconds. */
 function ageOf(group: Group): string {
   const seconds = group.status().age_ms / 1000;
   return Number.isFinite(seconds) ? seconds.toFixed(3) : 'unknown';
@@ -235,7 +238,7 @@ interface Freshness {
   readonly timeout: number;
 }
 
-/** What a wait for an entry that ended otherwise is called. */
+/** The problem code and remedy for each way in which a wait for an entry can fail. */
 const WAITS: Readonly<Record<Exclude<Waited, 'reached'>, readonly [ProblemCode, string]>> = {
   late: ['behind', 'check the index, allow a longer timeout'],
   crowded: ['backpressure', 'too many reads wait already, so try again later'],
@@ -248,7 +251,7 @@ export function notApplied(waited: keyof typeof WAITS, entry: string, members = 
   return problem(code, `${entry} is not applied here; ${remedy}, or ask another node`, members);
 }
 
-/** Waits until the answer is fresh enough. @returns why it is not, if so */
+/** Waits until the group's local state is fresh enough for the read. Returns a problem if the wait fails. */
 export async function staleness(
   group: Group,
   freshness: Freshness,
@@ -279,10 +282,10 @@ export async function staleness(
 
 type Point = Awaited<ReturnType<Group['read']>>;
 
-/** The leader was asked, and nothing came: it is gone, or a majority is. */
+/** The result of a read index request that times out because the leader or the quorum is unreachable. */
 const UNANSWERED: Point = { kind: 'refused', code: 'no-leader' };
 
-/** As a write does, a read waits for the next leader for half of its time. */
+/** Returns the index that must be applied before the read. Like a write, it waits half of its timeout for a leader. */
 async function readPoint(
   group: Group,
   { consistency, min_index, timeout }: Freshness,
@@ -297,7 +300,7 @@ function leaderIn(point: Point): Readonly<Record<string, unknown>> {
   return 'leader_id' in point ? { leader_id: point.leader_id } : {};
 }
 
-/** One resource, with the index of its last change as its ETag; a caller that has it gets 304. */
+/** Returns a resource with the index of its last change as the ETag, or 304 if If-None-Match equals that ETag. */
 function resource(
   body: object,
   { changed, incoming }: { readonly changed: number; readonly incoming: Incoming },
@@ -312,7 +315,7 @@ export function notFound(what: string, remedy = 'check the id, or list those tha
   return refusal(problem('not-found', `there is no ${what}; ${remedy}`));
 }
 
-/** The resource, or that there is none. Rows say in `changed_index` when they last changed. */
+/** Returns the resource with its `changed_index` as the ETag, or 404 if it does not exist. */
 export function resourceOr404(
   what: string,
   view: { readonly changed_index: number } | undefined,
@@ -322,7 +325,7 @@ export function resourceOr404(
   return resource(view, { changed: view.changed_index, incoming });
 }
 
-/** The moment a question is asked in. */
+/** Returns the read context for the group's current time. */
 export function now(group: Group): Reading {
   return group.machine.readingAt(group.now());
 }

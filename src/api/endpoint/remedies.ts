@@ -1,13 +1,13 @@
 /**
- * Completes the refusal of a rule for its caller: the fields that it is about, its limit, and what to do.
+ * Extends a rule's rejection message with the relevant fields, the exceeded limit and a remedy.
  *
  * ```
  *  recorded   ann holds the lock
- *  answered   ann holds the lock (name "gate", owner "bob"); wait until the holder releases it or its lease ends
+ *  returned   ann holds the lock (name "gate", owner "bob"); wait until the holder releases it or its lease ends
  * ```
  *
- * The recorded text is part of the digest of the log, so it can change only with a rules version. These texts can change at
- * any time.
+ * The recorded text is part of the log's digest, so it can change only with a new rules version. The texts in this file
+ * can change at any time.
  */
 import type { Command } from '../../log/format/command.ts';
 import type { Outcome, Refusal, RefusalCode } from '../../projections/machine/outcome.ts';
@@ -15,7 +15,7 @@ import type { Outcome, Refusal, RefusalCode } from '../../projections/machine/ou
 type Fields = Readonly<Record<string, unknown>>;
 type Refused = Pick<Refusal, 'code' | 'detail' | 'about'>;
 
-/** The fields that say what a command is about. Each is short, and none is a secret. */
+/** Matches the fields that identify the subject of a command. They are all short, and none is a secret. */
 const SUBJECT =
   /^(?:(?:work|job|dc|workflow|worker)_id|id|owner|model|queue|unique_key|through|(?:\w+_)?token)$/;
 
@@ -41,7 +41,7 @@ const BY_CODE: Readonly<Record<RefusalCode, string>> = {
   'upgrade-required': 'finish the upgrade with `quorate upgrade finish`',
 };
 
-/** Words of a recorded text, and a remedy that fits it better than that of its code. The first match counts. */
+/** Remedies selected by a substring of the recorded text. The first match overrides the remedy for the code. */
 export const BY_CAUSE: readonly (readonly [words: string, remedy: string])[] = [
   [' is full', 'let workers empty it, or raise its limits with PUT /v1/queues/{queue}'],
   [' is paused', 'resume it with `quorate queues resume`'],
@@ -89,24 +89,24 @@ export const BY_CAUSE: readonly (readonly [words: string, remedy: string])[] = [
   ['no longer has its outcome', 'do not repeat it; read the current state instead'],
 ];
 
-/** Refusals that are about a header. */
+/** The request header that each of these rejection codes refers to. */
 const HEADERS: Readonly<Partial<Record<RefusalCode, string>>> = {
   'precondition-failed': 'If-Match',
   'idempotency-expired': 'Idempotency-Key',
   'idempotency-mismatch': 'Idempotency-Key',
 };
 
-/** The data of a command, with the headers that a refusal may be about. */
+/** Returns the data of a command together with the headers that a rejection may refer to. */
 export function fieldsOf({ data, if_index, once }: Command): Fields {
   if (if_index === undefined && once === undefined) return data;
   const { key } = { ...once } as Fields;
-  // Index 0 stands for If-None-Match.
+  // An index of 0 encodes `If-None-Match: *`.
   return { ...data, 'If-Match': if_index === 0 ? undefined : if_index, 'Idempotency-Key': key };
 }
 
 /**
- * The fields that a refusal may name. A retry can carry an id that the node generated for this attempt only, so its refusal
- * names the fields of the first attempt, or none.
+ * Returns the fields that a rejection may quote. A retry can carry an id that the node generated for that attempt only,
+ * so the rejection of a retry quotes the fields of the first attempt, or no fields.
  */
 export function namedFields(outcome: Outcome, data?: Fields, first?: Fields): Fields | undefined {
   if (first === undefined && !isAboutKey(outcome)) return data;
@@ -117,11 +117,14 @@ function isAboutKey(outcome: Outcome): boolean {
   return outcome.kind === 'refused' && HEADERS[outcome.code] === 'Idempotency-Key';
 }
 
-/** @param data of the refused command */
+/**
+ * Returns the rejection message with the relevant fields and a remedy.
+ * @param data the fields of the rejected command
+ */
 export function explained(refusal: Refused, data: Fields = {}): string {
   const { detail } = refusal;
   const { limit } = { ...refusal.about };
-  // These recorded texts have their limit and their remedy.
+  // These recorded texts already include the limit and the remedy.
   if (detail.endsWith('; delete one first')) return detail;
   const named = [...subjectOf(data, refusal), ['limit', limit] as const]
     .filter(([, value]) => isNews(value, detail))
@@ -130,7 +133,7 @@ export function explained(refusal: Refused, data: Fields = {}): string {
   return `${detail}${fields}; ${remedyOf(refusal)}`;
 }
 
-/** The results of a command over several items, with each refused item explained. */
+/** Adds fields and a remedy to each rejected item in the results of a batch command. */
 export function explainedResults(
   results: readonly unknown[] | undefined,
 ): readonly unknown[] | undefined {
@@ -145,14 +148,16 @@ function isRefused(result: unknown): result is Refused {
   return ok === false && typeof detail === 'string';
 }
 
-/** `name` is the id of a lock, which has an owner; elsewhere it is free text. */
+/** Returns the fields that identify the subject. `name` is an id only in lock commands, which also have an `owner`. */
 function subjectOf(data: Fields, { code }: Refused): readonly (readonly [string, unknown])[] {
   return Object.entries(data).filter(([name]) =>
     name === 'name' ? 'owner' in data : name === HEADERS[code] || SUBJECT.test(name),
   );
 }
 
-/** Whether a field has a value that the text does not name already. */
+/**
+ * Reports whether a value is worth quoting: a number, or a string that is neither `default` nor already in the text.
+ */
 function isNews(value: unknown, detail: string): boolean {
   if (typeof value === 'number') return true;
   return typeof value === 'string' && value !== 'default' && !detail.split(' ').includes(value);

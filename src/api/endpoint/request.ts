@@ -1,6 +1,4 @@
-/**
- * Reads a request with the schemas of its endpoint: everything it got wrong is told at once.
- */
+/** Parses a request with the schemas of its endpoint and reports all validation errors together. */
 import type { z } from 'zod';
 import { below, malformed } from '../validation/field-errors.ts';
 import { parse, parseQuery, type Read } from '../validation/parse.ts';
@@ -11,7 +9,7 @@ export type { Read };
 
 type Readings = Readonly<Record<string, Read<unknown>>>;
 
-/** The values of all parts, once every part is right. */
+/** The parsed values of all parts of a valid request. */
 type ValuesOf<Parts extends Readings> = {
   readonly [Name in keyof Parts]: Extract<Parts[Name], { readonly kind: 'read' }>['value'];
 };
@@ -20,10 +18,10 @@ type Request<Parts extends Readings> =
   | { readonly kind: 'request'; readonly values: ValuesOf<Parts> }
   | { readonly kind: 'problem'; readonly problem: Problem };
 
-/** Where each part of a request lies, for pointers. */
+/** The JSON pointer prefix for each part of a request. */
 const PLACES = { params: '/path', query: '/query', headers: '/headers' } as const;
 
-/** Puts the parts together: all of them, or all faults of all of them. */
+/** Combines the parsed parts. Returns all their values, or one problem with the errors of all parts. */
 export function together<Parts extends Readings>(parts: Parts): Request<Parts> {
   const values: Record<string, unknown> = {};
   const faults: RequestFault[] = [];
@@ -33,11 +31,11 @@ export function together<Parts extends Readings>(parts: Parts): Request<Parts> {
     else faults.push(...read.faults);
   }
   if (faults.length > 0) return { kind: 'problem', problem: invalid(faults) };
-  // Every reading has a value here, each of the type of its part.
+  // The cast is safe because every part was parsed successfully.
   return { kind: 'request', values: values as ValuesOf<Parts> };
 }
 
-/** Reads the path, the query or the headers. */
+/** Parses the path parameters, the query or the headers. */
 export function readPart<Schema extends z.ZodObject>(
   part: keyof typeof PLACES,
   schema: Schema,
@@ -58,13 +56,13 @@ function parsedPart<Schema extends z.ZodObject>(
   return part === 'query' ? parseQuery(schema, given) : parse(schema, given, below(PLACES[part]));
 }
 
-/** What a schema reads where nothing is said, and how to tell that nothing is. */
+/** The result of parsing empty input with a schema, and a test for empty input. */
 interface Nothing {
   readonly read: Read<unknown>;
   readonly isAll: (given: Fields) => boolean;
 }
 
-/** Most requests have no query and none of our headers: their schemas are asked once, not each time. */
+/** Caches the result for empty input per schema. Most requests have no query and none of the relevant headers. */
 const NOTHINGS = new WeakMap<z.ZodObject, Nothing>();
 
 function nothingIn(part: keyof typeof PLACES, schema: z.ZodObject): Nothing {
@@ -73,7 +71,7 @@ function nothingIn(part: keyof typeof PLACES, schema: z.ZodObject): Nothing {
   const names = Object.keys(schema.shape);
   const nothing: Nothing = {
     read: parsedPart(part, schema, {}),
-    // Headers that are not in the schema are none of our business; in a query every member counts.
+    // Headers outside the schema are ignored, but every query parameter must be validated.
     isAll:
       part === 'headers'
         ? (given) => names.every((name) => given[name] === undefined)
@@ -88,7 +86,7 @@ function isEmpty(given: Fields): boolean {
   return true;
 }
 
-/** Reads the body; one that is missing counts as an empty object, so that its fields are named. */
+/** Parses the body. A missing body is treated as `{}`, so that the errors name the missing fields. */
 export function readBody<Schema extends z.ZodType>(
   schema: Schema,
   body: Body | undefined,
@@ -100,7 +98,7 @@ export function readBody<Schema extends z.ZodType>(
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The members of a body that must be an object. */
+/** Returns the fields of the body, or an error if the body is not a JSON object. */
 export function objectIn(body: Body | undefined): Read<Fields> {
   if (body === undefined) return { kind: 'read', value: {} };
   if (body.json.kind === 'malformed') return { kind: 'faults', faults: [malformed(body.json)] };

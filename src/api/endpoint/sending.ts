@@ -1,4 +1,7 @@
-/** How a reply leaves: with the headers every reply has, and problems naming the request they answer. */
+/**
+ * Adapts Fastify requests and replies to endpoints. Adds the common headers to every reply, serializes problems, and
+ * limits the memory held by unsent responses.
+ */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { type ByteBudget, inMib } from '../../base/byte-budget.ts';
 import type { ServedNode } from '../state/served-node.ts';
@@ -8,7 +11,7 @@ import { type Body, type Incoming, refusal, type Reply, unescaped } from './endp
 import { historyHeader } from '../wire/history.ts';
 import type { Caller } from '../access/roles.ts';
 
-/** The path of a request, without its query. */
+/** Returns the path of a request without its query string. */
 export function pathOf({ url }: FastifyRequest): string {
   const [path] = url.split('?', 1);
   return path as string;
@@ -20,7 +23,7 @@ export function send(node: ServedNode, reply: Reply, to: FastifyReply): FastifyR
   const { status, headers, body } = answerAt(pathOf(to.request), reply, node);
   if (body.length < LONG_LENGTH) return to.code(status).headers(headers).send(body);
   const { answers } = node.main.memory;
-  // The answer to a write is owed; a read can be asked again.
+  // Only reads are rejected under memory pressure. A read can be retried, but a write's result must be delivered.
   const refused = to.request.method === 'GET' ? refusalOfRead(body.length, answers) : undefined;
   if (refused !== undefined) return send(node, refusal(refused), to);
   const bytes = offHeap(body);
@@ -28,7 +31,10 @@ export function send(node: ServedNode, reply: Reply, to: FastifyReply): FastifyR
   return to.code(status).headers(headers).send(bytes);
 }
 
-/** Until the client has taken it, or is gone. An answer behind another on its connection gets no `close` of its own then. */
+/**
+ * Charges a response to the budget until it is sent or the socket closes. A pipelined response that is queued behind
+ * another emits no `close` event when the socket closes, so the socket is watched too.
+ */
 function count(bytes: number, answers: ByteBudget, { raw, request }: FastifyReply): void {
   const { socket } = request.raw;
   if (socket.destroyed) return;
@@ -42,7 +48,7 @@ function count(bytes: number, answers: ByteBudget, { raw, request }: FastifyRepl
   socket.setMaxListeners(0).once('close', release);
 }
 
-/** A reply as it leaves. It says from which state of `main` it was answered, and who leads. */
+/** Renders a reply and adds the common headers, which identify the position of `main` and its leader. */
 export function answerAt(path: string, reply: Reply, { main, nodeId }: ServedNode): Content {
   const { term, leader_id = '' } = main.status();
   const { status, headers, body } = rendered(reply, path);
@@ -53,11 +59,11 @@ export function answerAt(path: string, reply: Reply, { main, nodeId }: ServedNod
     'quorate-node': nodeId,
     ...historyHeader(main),
   };
-  // A read knows better which state it was answered from.
+  // The reply's own headers take precedence, because a read sets the exact index that it was served from.
   return { kind: 'content', status, headers: Object.assign(common, headers), body };
 }
 
-/** A problem becomes content that names the request it answers. */
+/** Serializes a problem with the request path as its `instance`. Returns other replies unchanged. */
 function rendered(reply: Reply, instance: string): Content {
   if (reply.kind === 'content') return reply;
   const found = { ...reply.problem, instance };
@@ -70,7 +76,7 @@ function rendered(reply: Reply, instance: string): Content {
   return { kind: 'content', status: found.status, headers, body: JSON.stringify(found) };
 }
 
-/** RFC 9110 asks for it with every 401. */
+/** Returns the WWW-Authenticate header, which RFC 9110 requires on every 401. */
 function challenge({ code }: Problem): Readonly<Record<string, string>> {
   return code === 'unauthenticated' ? { 'www-authenticate': 'Bearer realm="quorate"' } : {};
 }
@@ -79,12 +85,12 @@ function retryAfter({ retry_after_seconds: wait }: Problem): Readonly<Record<str
   return wait === undefined ? {} : { 'retry-after': String(wait) };
 }
 
-/* Long answers to reads are refused, over HTTP and on websockets, while the clients of a node leave too much untaken. */
+// Large read responses are rejected, over HTTP and websockets, while the node's budget for unsent data is exhausted.
 
-/** Metrics and status must get through while other clients hold the node up. */
+/** Responses up to this length are always sent, so that metrics and status stay available under backpressure. */
 const ALWAYS_SENT_LENGTH = 256 * 1024;
 
-/** @returns undefined if an answer of this length may be sent */
+/** Returns a backpressure problem, or undefined if a response of this length may be sent. */
 export function refusalOfRead(length: number, { isFull, limit }: ByteBudget): Problem | undefined {
   if (length <= ALWAYS_SENT_LENGTH || !isFull) return undefined;
   return problem(
@@ -94,7 +100,7 @@ export function refusalOfRead(length: number, { isFull, limit }: ByteBudget): Pr
   );
 }
 
-/* A request of fastify as endpoints see it: what they do not ask for is not looked up. */
+// `FastifyEndpointRequest` adapts the request of an exchange for endpoints, and reads each property lazily.
 
 export interface Exchange {
   readonly request: FastifyRequest;

@@ -1,10 +1,10 @@
 /**
- * Which group a request means: `main`, unless `group` in its body or query names another.
+ * Resolves the group that a request targets. The default is `main`, and `group` in the body or query selects another.
  *
- * A group that rests is brought into memory. The name of a group that is over may be used again, and a node that is
- * behind in `main` may still know the old group. So a client may say which one it means:
+ * An unloaded group is loaded on demand. The name of an ended group can be reused, and a node that lags in `main` may
+ * still resolve the name to the old group. A client can therefore also specify the incarnation:
  *
- *   {"group": "job/7", "incarnation": 41, …}     41: the entry of `main` that created it
+ *   {"group": "job/7", "incarnation": 41, …}     41 is the entry of `main` that created the group
  */
 import { z } from 'zod';
 import { liveGroup, liveGroupNamed } from '../../projections/groups/group-table.ts';
@@ -15,7 +15,7 @@ import { type Incoming, refusal, type Reply, type Serving } from './endpoint.ts'
 import { COUNT, MAIN } from './fields.ts';
 import { staleness, unknownGroup, notApplied } from './query.ts';
 
-/** Fields of a body that is written to a group. */
+/** The body fields that select the target group of a write. */
 export const MEANT = {
   group: z.string().min(1).max(255).default(MAIN),
   incarnation: z
@@ -27,7 +27,7 @@ export const MEANT = {
     ),
 };
 
-/** The query of a read that any group can answer. */
+/** The query parameter that selects the group of a read. */
 export const IN_GROUP = {
   group: z
     .string()
@@ -37,7 +37,7 @@ export const IN_GROUP = {
     .describe('The group that has the job, such as `job/7`; by default, `main`.'),
 };
 
-/** The same of a typed write. */
+/** The query parameters that select the group of a write to a resource endpoint. */
 export const MEANT_IN_QUERY = {
   ...IN_GROUP,
   incarnation: COUNT.optional().describe(
@@ -47,7 +47,7 @@ export const MEANT_IN_QUERY = {
 
 const NAMES = /\{(\w+)\}/g;
 
-/** The names in braces of a path. */
+/** Returns the parameter names in a path template. */
 export function namesIn(template: string): readonly string[] {
   return [...template.matchAll(NAMES)].map(([, name]) => name as string);
 }
@@ -66,7 +66,7 @@ interface Wait {
   readonly incoming: Incoming;
 }
 
-/** Runs `write` on the group. For `main` it runs at once, so that the commands of a frame are proposed in their order. */
+/** Runs `write` on the target group. For `main` it runs synchronously, so a frame's commands are proposed in order. */
 export async function inMeantGroup(
   serving: Serving,
   meant: Meant,
@@ -90,7 +90,9 @@ async function named(serving: Serving, name: string, wait: Wait): Promise<Found>
   return group === undefined ? refused(unknownGroup(name)) : { kind: 'found', group };
 }
 
-/** A write often follows the creation of its group at once, and may come to a node that has not applied that yet. */
+/**
+ * Loads a group other than `main`. Waits briefly for a new group, whose creation this node may not have applied yet.
+ */
 async function other(
   serving: Serving,
   name: string,
@@ -110,19 +112,21 @@ async function other(
   return node.wake(name);
 }
 
-/** How often it is looked whether a new group has its members. */
+/** The interval for polling whether a new group has its members. */
 const FOUNDING_MS = 10;
 
-/** Waits until this node knows the entry of `main`: before, the name may be that of an older group. */
+/**
+ * Resolves a group by incarnation. Waits for the entry that created it, because the name may refer to an older group.
+ */
 async function createdBy(
   serving: Serving,
   { name, incarnation }: { readonly name: string; readonly incarnation: number },
   { timeout, incoming }: Wait,
 ): Promise<Found> {
   const { main } = serving.node;
-  // An incarnation is a token: after a restore it is above the index of its entry.
+  // An incarnation is a fencing token. After a restore, it is greater than the index of its entry.
   const index = incarnation - tokenOffset(main.machine.tables);
-  // The other half is for the answer.
+  // Leave half of the timeout for the write itself.
   const wait = { index, within: timeout / 2, signal: incoming.gone() };
   const waited = await serving.applied(main).reaches(wait);
   if (waited !== 'reached') return refused(notApplied(waited, `entry ${index} of main`));

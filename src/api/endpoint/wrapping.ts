@@ -1,6 +1,6 @@
 /**
- * How the fields of a request lie in the data of its command: as they are, or as the only item of a
- * command over several. A request for one item is answered as that item.
+ * Maps request fields to command data, either directly or as the only item of a batch command. In the second case, a
+ * rejection of that item becomes the error of the request.
  */
 import type { z } from 'zod';
 import type { ItemResult } from '../../projections/work-queue/adding.ts';
@@ -10,9 +10,9 @@ import { problem } from '../wire/problem.ts';
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface Wrapping {
-  /** Levels between the data of the command and the fields of the request. */
+  /** The nesting depth of the request fields within the command data. */
   readonly depth: number;
-  /** The fields that a request brings. */
+  /** Extracts the schemas of the request fields from the command's schema. */
   readonly shape: (schema: z.ZodObject) => z.ZodRawShape;
   readonly data: (fields: Fields) => Fields;
   readonly answer: (whole: Answered) => Answered;
@@ -25,7 +25,7 @@ export const UNWRAPPED: Wrapping = {
   answer: (whole) => whole,
 };
 
-/** For commands that take a list of objects by this name. */
+/** Returns a wrapping for a batch command whose items are in the field `list`. */
 export function onlyItemOf(list: string): Wrapping {
   return {
     depth: 2,
@@ -37,7 +37,7 @@ export function onlyItemOf(list: string): Wrapping {
 
 function onlyAnswer(whole: Answered): Answered {
   if (whole.kind === 'problem') return whole;
-  // Commands over several items answer each of them.
+  // Batch commands return one result per item.
   const [item] = whole.written.results as readonly ItemResult[];
   if (item === undefined || item.ok) return whole;
   const { code, detail, about } = item;

@@ -1,16 +1,16 @@
 /**
- * Endpoints that write: a request becomes a command, the command's outcome becomes the reply.
+ * Defines write endpoints, which convert a request to a command and the command's outcome to a reply.
  *
  * ```
- *  path + query + body ─▶ fields of the command ─▶ dry run ─────────────────▶ what it would lead to
- *                                                  └▶ propose ─▶ applied ───▶ {index, term, outcome, facts, …}
- *                                                         ├────▶ refused ───▶ problem
- *                                                         └────▶ too late ──▶ 504 commit-unknown
+ *  path + query + body ─▶ command fields ─▶ dry run ─────────────────▶ predicted outcome
+ *                                           └▶ propose ─▶ applied ───▶ {index, term, outcome, facts, …}
+ *                                                  ├────▶ rejected ──▶ problem
+ *                                                  └────▶ timeout ───▶ 504 commit-unknown
  * ```
  *
- * `Idempotency-Key` makes a retry answer what the first attempt led to; the request it belongs to is told
- * by a fingerprint of method, path, the command's fields in the query, and the raw body. `If-Match` and `If-None-Match: *` make the command
- * conditional on the index of the last change of what it names.
+ * A retry with the same `Idempotency-Key` returns the outcome of the first attempt. The key is bound to a fingerprint
+ * of the method, the path, the command fields in the query, and the raw body. `If-Match` and `If-None-Match: *` make
+ * the command conditional on the index at which its subject last changed.
  */
 import { z } from 'zod';
 import type { Command, RetryMark } from '../../log/format/command.ts';
@@ -44,12 +44,12 @@ import { type Fields, UNWRAPPED, type Wrapping } from './wrapping.ts';
 type WriteHeaders = z.output<typeof WRITE_HEADERS>;
 export interface WriteOptions {
   readonly dry_run: boolean;
-  /** Whether a node that does not lead carries it to the one that does. */
+  /** Whether a follower forwards the command to the leader. */
   readonly forward: boolean;
   readonly timeout: number;
 }
 
-/** A command as a request carries it, and how the caller wants it treated. */
+/** A parsed command with the headers and options of its request. */
 export interface Write {
   readonly rule: CommandRule;
   readonly type: string;
@@ -61,23 +61,23 @@ export interface Write {
 
 interface CommandSpec {
   readonly method: Method;
-  /** Names in braces are fields of the command. */
+  /** The path template. Its parameters are fields of the command. */
   readonly path: string;
   readonly type: string;
-  /** Whether `?group=` may send it to another group than `main`. */
+  /** Whether `?group=` can select a group other than `main`. */
   readonly inAnyGroup?: boolean;
-  /** Fields that may stand in the query instead of the body: for DELETE, whose body some clients drop. */
+  /** Fields that may be sent in the query instead of the body, because some clients drop the body of a DELETE. */
   readonly query?: z.ZodRawShape;
-  /** Fields the caller may leave to us. */
+  /** Generators for fields that the caller may omit. */
   readonly fills?: Readonly<Record<string, () => unknown>>;
-  /** How the fields of the request lie in the command. */
+  /** The mapping from request fields to command data. */
   readonly wrapping?: Wrapping;
-  /** What is done to the fields once they are valid. */
+  /** Transforms the fields after validation. */
   readonly revise?: (data: Fields) => Fields;
   readonly problems?: readonly ProblemCode[];
 }
 
-/** The rule of a command, for the tables of endpoints. */
+/** Returns the rule for a command type. Throws if no projection defines the command. */
 export function ruleOf(type: string): CommandRule {
   const rule = MAIN_PROJECTIONS.map(({ commands }) => commands[type]).find(Boolean);
   if (rule === undefined) throw new Error(`no projection has the command ${type}`);
@@ -93,7 +93,7 @@ const PLAIN = {
   problems: [],
 } as const;
 
-/** What any write can meet. */
+/** The problem codes that any write can return. */
 export const WRITE_PROBLEMS = [
   'commit-unknown',
   'backpressure',
@@ -101,14 +101,14 @@ export const WRITE_PROBLEMS = [
   'no-leader',
 ] as const satisfies readonly ProblemCode[];
 
-/** Declares a write: one command whose fields are the path's names, the body's members, the query's. */
+/** Defines a write endpoint for one command, whose fields come from the path, the body and the query. */
 export function command(spec: CommandSpec): Endpoint {
   const whole = { ...PLAIN, ...spec };
   const { method, path, type, inAnyGroup, problems, wrapping, query, fills, revise } = whole;
   const rule = ruleOf(type);
   const ofGroup = inAnyGroup ? OF_GROUP : NOTHING_OF_GROUP;
   const options = z.strictObject({ ...WRITE, ...ofGroup.query, ...query });
-  // Commands take objects; so their fields can be told apart by where they stand.
+  // Every command schema is an object, so its fields can be split between the path and the body.
   const shape = wrapping.shape(rule.schema as unknown as z.ZodObject);
   const declared: Declared = {
     type,
@@ -132,14 +132,14 @@ export function command(spec: CommandSpec): Endpoint {
   };
 }
 
-/** What a write to another group than `main` takes besides, and can meet. */
+/** The additional query parameters and problem codes of a write that can target any group. */
 const OF_GROUP = {
   query: MEANT_IN_QUERY,
   problems: ['unknown-group', 'sealed', 'behind'],
 } as const;
 const NOTHING_OF_GROUP = { query: {}, problems: [] } as const;
 
-/** The fields of a path. */
+/** Returns the schema of the path parameters. */
 function paramsSchema(path: string, shape: z.ZodRawShape): z.ZodObject {
   return z.object(
     Object.fromEntries(namesIn(path).map((name) => [name, shape[name] as z.ZodType])),
@@ -149,7 +149,7 @@ function paramsSchema(path: string, shape: z.ZodRawShape): z.ZodObject {
 interface Declared {
   readonly type: string;
   readonly wrapping: Wrapping;
-  /** Fields of the command that stand in the path. */
+  /** The command fields that come from the path. */
   readonly named: readonly string[];
   readonly options: z.ZodObject;
   readonly fills: readonly (readonly [name: string, draw: () => unknown])[];
@@ -190,11 +190,11 @@ function written(declared: Declared, serving: Serving, incoming: Incoming): Repl
 interface QueryParts {
   readonly options: WriteOptions;
   readonly named: Meant;
-  /** Fields of the command. */
+  /** The command fields that were sent in the query. */
   readonly inQuery: Fields;
 }
 
-/** All requests without a query share one parsed query, which is split only once. */
+/** Caches split queries. All requests to an endpoint without a query share one parsed object, which is split once. */
 const QUERY_PARTS = new WeakMap<Fields, QueryParts>();
 
 function partsOf(query: Fields): QueryParts {
@@ -207,7 +207,7 @@ function partsOf(query: Fields): QueryParts {
   return parts;
 }
 
-/** Adds the fields of the path. */
+/** Copies the path parameters into `fields`. */
 function inPath(
   { named }: Declared,
   { params }: Incoming,
@@ -223,7 +223,7 @@ function filled({ fills }: Declared): Record<string, unknown> {
   return fields;
 }
 
-/** Fields of the command stand in the path, in the query, or else in the body. */
+/** Returns a function that maps a command field to its JSON pointer in the path, the query or the body. */
 function locate({ named, wrapping }: Declared, inQuery: readonly string[]): Locate {
   return (path) => {
     const own = path.slice(wrapping.depth);
@@ -233,7 +233,7 @@ function locate({ named, wrapping }: Declared, inQuery: readonly string[]): Loca
   };
 }
 
-/** Proposes a prepared command, or decides it without writing. */
+/** Proposes a prepared command, or evaluates it without writing if the request is a dry run. */
 export function propose(serving: Serving, group: Group, write: Write): Promise<Answered> {
   const asked = signed(commandOf(write), serving.caller);
   return write.options.dry_run
@@ -241,7 +241,7 @@ export function propose(serving: Serving, group: Group, write: Write): Promise<A
     : settled(serving, group, asked, write);
 }
 
-/** Proposes and waits within the limit. */
+/** Proposes a command and waits for its outcome until the timeout. */
 export async function settled(
   { node, metrics, caller }: Serving,
   group: Group,
@@ -261,7 +261,7 @@ export async function settled(
   return { kind: 'problem', problem: commitUnknown(), replayed: false };
 }
 
-/** Only a refusal names the fields of its command. */
+/** Returns the command's fields if it was rejected. Only rejection messages quote them. */
 function fieldsIfRefused(answer: Answer, asked: Command): Fields | undefined {
   return answer.kind === 'answered' && answer.outcome.kind === 'refused'
     ? fieldsOf(asked)
@@ -269,14 +269,15 @@ function fieldsIfRefused(answer: Answer, asked: Command): Fields | undefined {
 }
 
 /**
- * How long a change of leaders is waited out: for half of the time a caller has, so that who finds no leader
- * is told so, and whoever finds one late still hears what became of it. Who asks leaders only, asks himself.
+ * Returns how long a proposal waits for a leader. The wait is half of the timeout, so the caller gets `no-leader` in
+ * time, and a leader that is found late still has time to commit. With `forward=false` there is no wait, because the
+ * caller finds the leader itself.
  */
 function leaderWaitOf({ forward, timeout }: WriteOptions): Milliseconds {
   return forward ? timeout / 2 : 0;
 }
 
-/** For callers who would rather ask the leader themselves. */
+/** Returns `not-leader` with the leader's id, or `no-leader`, for a caller that disabled forwarding. */
 function elsewhere(group: Group): Answered {
   const { leader: leader_id } = group;
   const found =
@@ -311,12 +312,12 @@ function dryRun(group: Group, asked: Command): Answered {
     : { kind: 'problem', problem: { ...led.problem, dry_run: true }, replayed: false };
 }
 
-/** An entry always says who wrote it, also where one endpoint asked another. */
+/** Sets the actor if it is missing, so that entries record their author even when one endpoint calls another. */
 function signed(asked: Command, caller: Caller): Command {
   return asked.actor === undefined ? Object.assign({}, asked, { actor: actorOf(caller) }) : asked;
 }
 
-/** The command as it goes into the log. */
+/** Builds the command that is written to the log. */
 export function commandOf({ type, data, headers, incoming }: Omit<Write, 'options'>): Command {
   return {
     type,
@@ -338,7 +339,7 @@ function printOf({ method, path, query, body }: Incoming): string {
   return fingerprint(`${method} ${path}${fieldsIn(query as Fields)}\n`, bytesOf(body));
 }
 
-/** Fields of the command may stand in the query; how long a caller waits makes no other request of it. */
+/** Serializes the command fields in the query. Options such as `timeout` do not identify a request and are excluded. */
 function fieldsIn(query: Fields): string {
   const fields = Object.entries(query).filter(([name]) => !(name in WRITE));
   return fields.length === 0 ? '' : `?${JSON.stringify(fields)}`;

@@ -1,4 +1,4 @@
-/** Answers about job assignments. */
+/** Response schemas for job assignments. */
 import { z } from 'zod';
 import { STATUSES } from '../../projections/assignments/assignment-table.ts';
 import { COUNT, INDEX, OBJECT, pageOf, TIME, TOKEN } from './parts.ts';

@@ -1,4 +1,4 @@
-/** What the API answers about jobs inside a datacenter. */
+/** Response schemas for jobs inside a datacenter. */
 import { z } from 'zod';
 import { WORKFLOW_STATUSES } from '../../projections/dc-jobs/dc-job-states.ts';
 import { JOB_STATUSES } from '../../projections/jobs/job-states.ts';

@@ -1,4 +1,4 @@
-/** What the API answers about jobs across datacenters. */
+/** Response schemas for jobs across datacenters. */
 import { z } from 'zod';
 import { JOB_STATUSES } from '../../projections/jobs/job-states.ts';
 import { DC_STATUSES } from '../../projections/jobs/result-table.ts';

@@ -1,4 +1,4 @@
-/** Answers about locks. */
+/** Response schemas for locks. */
 import { z } from 'zod';
 import { COUNT, INDEX, pageOf, TIME, TOKEN } from './parts.ts';
 

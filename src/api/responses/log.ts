@@ -1,4 +1,4 @@
-/** Answers about the log, its groups and the commands that it takes. */
+/** Response schemas for the log, groups and commands. */
 import { z } from 'zod';
 import { COUNT, Fact, INDEX, OBJECT, Problem, TIME, Written } from './parts.ts';
 import { History, Role } from './raft.ts';

@@ -1,24 +1,24 @@
 /**
- * The parts that answers share. The schemas of this folder say what the API answers: OpenAPI, the
- * documentation page and the client's types come from them, and tests hold real answers against them.
+ * Building blocks shared by the response schemas. The schemas in this folder define the API's responses. OpenAPI, the
+ * documentation page and the client's types are derived from them, and tests validate real responses against them.
  *
- * A schema and its type have one name: `WorkItem` validates, `WorkItem` is the type. Import only the type and
- * nothing of this folder is in your bundle.
+ * Each schema has a type of the same name, such as `WorkItem`. A type-only import adds nothing from this folder to a
+ * bundle.
  */
 import { z } from 'zod';
 import { PROBLEMS, type ProblemCode } from '../wire/problem.ts';
 
-/** The index of an entry; 0 is the place before the first. */
+/** A log index. 0 is the position before the first entry. */
 export const INDEX = z.int().min(0);
 /** Milliseconds since 1970. */
 export const TIME = z.number();
 export const COUNT = z.int().min(0);
-/** Below 2^53: exact in every JSON parser. */
+/** A fencing token. It is below 2^53, so every JSON parser reads it exactly. */
 export const TOKEN = z.int().min(0);
-/** An object whose members are the caller's own. */
+/** A JSON object with user-defined fields. */
 export const OBJECT = z.record(z.string(), z.unknown());
 
-/** The answer of a list. */
+/** Returns the schema for one page of a list. */
 export function pageOf<Item extends z.ZodType>(
   item: Item,
 ): z.ZodObject<{ items: z.ZodArray<Item>; cursor: z.ZodNullable<z.ZodString> }> {
@@ -87,12 +87,12 @@ export const Written = z
   .meta({ id: 'Written', description: 'The outcome of a command.' });
 export type Written = z.output<typeof Written>;
 
-/** The outcome of a command over several items, with what each of them is answered. */
+/** Returns the response schema for a batch command, given the schema of one item's result. */
 export function writtenWith<Result extends z.ZodType>(result: Result) {
   return Written.extend({ results: z.array(result) });
 }
 
-/** Why one item of several was refused. */
+/** The result of a rejected item in a batch. */
 export const ItemRefusal = z
   .object({
     work_id: z.string(),

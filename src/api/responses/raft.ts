@@ -1,4 +1,4 @@
-/** Answers about consensus: roles, members, peers and links. */
+/** Response schemas for consensus: roles, members, peers and links. */
 import { z } from 'zod';
 import { COUNT, INDEX, TIME } from './parts.ts';
 

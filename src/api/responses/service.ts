@@ -1,4 +1,4 @@
-/** Answers about the node itself. */
+/** Response schemas for the health and status of a node. */
 import { z } from 'zod';
 import { LEVELS, TRAFFIC } from '../../log/format/traffic.ts';
 import { Snapshots } from './log.ts';

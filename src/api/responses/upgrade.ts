@@ -1,4 +1,4 @@
-/** The way of a cluster to the next rules version. */
+/** The response schema for the progress of a rules version upgrade. */
 import { z } from 'zod';
 
 const VERSION = z.int().min(1);

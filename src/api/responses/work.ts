@@ -1,4 +1,4 @@
-/** Answers about work and its queues. */
+/** Response schemas for work items and queues. */
 import { z } from 'zod';
 import { TOTALS as TOTAL_NAMES } from '../../projections/work-queue/queues.ts';
 import { ON_DEPENDENCY_FAILURE } from '../../projections/work-queue/work-item.ts';
@@ -145,7 +145,7 @@ export const WorkPurged = writtenWith(
 ).meta({ id: 'WorkPurged', description: 'The outcome of a purge.' });
 export type WorkPurged = z.output<typeof WorkPurged>;
 
-/** A number for each name, with a description of its own. */
+/** Returns an object schema with one count for each name. */
 function countsOf<const Names extends readonly string[]>(names: Names) {
   const counts = Object.fromEntries(names.map((name) => [name, COUNT])) as Record<
     Names[number],

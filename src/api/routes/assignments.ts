@@ -1,6 +1,6 @@
 /**
- * Job assignments over HTTP. A new job names its node, or sends candidates and is placed on the best of
- * those that may take it.
+ * HTTP endpoints for job assignments. A request for a new job either names a node or lists candidates, in which case
+ * the job is placed on the best eligible candidate.
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
@@ -38,7 +38,7 @@ const placing = exact(
     ...NEW,
     type: 'place_job',
     problems: ['exists', 'conflict'],
-    // Ranked before it is proposed: the log records the order the choice was made in.
+    // Rank the candidates before proposing, so that the log records the order used for the choice.
     revise: (data) => ({ ...data, candidates: rankCandidates(data['candidates'] as Candidate[]) }),
   }),
 );
@@ -57,7 +57,7 @@ const ASSIGN_OR_PLACE: Endpoint = {
     (bringsCandidates(incoming) ? placing : assigning).reply(serving, incoming),
 };
 
-/** The command of each verb. */
+/** Maps each action in the path to its command type. */
 const VERBS: Readonly<Record<string, string>> = {
   start: 'start_job',
   complete: 'complete_job_assignment',

@@ -1,12 +1,14 @@
 /**
- * `POST /v1/work/claim`: claims by filter or by name, and waits for work if asked to.
+ * `POST /v1/work/claim` claims items by filter or by id, and optionally waits for work.
  *
  * ```
- *  something to give? ─ yes ─▶ propose ─▶ claimed, or another was faster ─┐
- *        ▲ │ no                                                           │
- *        │ └─▶ time left? ─ yes ─▶ park ─▶ offered ──┐     ◀──────────────┘
- *        └───────────────────────────────────────────┘
- *                └─ no ─▶ {claimed: []}, and nothing was proposed
+ *  claimable item? ─ yes ─▶ propose ─▶ claimed, or lost the race
+ *    ▲     │ no                                        │
+ *    │     ▼                                           │
+ *    │  time left? ◀───────────────────────────────────┘
+ *    │     ├─ no ──▶ {claimed: []}, without a proposal
+ *    │     └─ yes ─▶ park ─▶ offered ─┐
+ *    └────────────────────────────────┘
  * ```
  */
 import { z } from 'zod';
@@ -68,14 +70,14 @@ async function claim(serving: Serving, incoming: Incoming): Promise<Reply> {
   const { wait_seconds, ...data } = body;
   const write: Write = { rule: RULE, type: 'claim_work', data, headers, options, incoming };
   if (options.dry_run) return replyWith(NO_ITEMS, await propose(serving, serving.node.main, write));
-  // BODY is the command's own schema and one field more.
+  // The cast is safe because BODY is the command's schema plus `wait_seconds`.
   const claiming = new Claiming(serving, write, data as unknown as ClaimRequest);
   return claiming.within(wait_seconds * 1000);
 }
 
-/** What a wait comes to that ended without an offer. */
+/** The reply for each way in which a wait can end without an offer. */
 const UNPARKED: { readonly [Kind in Exclude<Parked, 'offered'>]: (serving: Serving) => Reply } = {
-  // Where nobody leads there may be work that this node does not know of.
+  // Without a leader, there may be work that this node has not applied.
   late: ({ node }) =>
     leaderOf(node.main) === undefined
       ? refusal(
@@ -106,7 +108,7 @@ function replyWith(claimed: readonly object[], result: Answered): Reply {
   return replyTo({ ...result, written: { ...result.written, claimed } });
 }
 
-/** One caller's claim, from the first try to the answer. */
+/** Runs one claim request, from the first attempt to the reply. */
 class Claiming {
   readonly #serving: Serving;
   readonly #write: Write;
@@ -124,7 +126,7 @@ class Claiming {
     return this.#write.incoming.body?.bytes.length ?? 0;
   }
 
-  /** Tries until there is an answer or the wait is over. */
+  /** Retries the claim until it has a result or `wait` milliseconds have passed. */
   async within(wait: number): Promise<Reply> {
     const { clock } = this.#serving.node;
     const until = clock.monotonic() + wait;
@@ -143,14 +145,16 @@ class Claiming {
     }
   }
 
-  /** The answer, unless there was nothing to give. */
+  /** Makes one attempt. Returns the reply, or undefined if there was nothing to claim. */
   async #tried(): Promise<Reply | undefined> {
     if (!this.#isWorthProposing()) return undefined;
     const result = await this.#proposed();
     return this.#isFinal(result) ? this.#reply(result) : undefined;
   }
 
-  /** A named item has its own answer; a retry has one already; else there must be something to give. */
+  /**
+   * Reports whether to propose. Claims by id and retries are always proposed, and other claims only if an item matches.
+   */
   #isWorthProposing(): boolean {
     const { main } = this.#serving.node;
     if (this.#request.work_id !== null) return true;
@@ -166,12 +170,12 @@ class Claiming {
       this.#command,
       this.#write,
     );
-    // Woken for an item and not given it: refused, or an answer of before.
+    // A rejected or replayed claim took no item, so wake the next waiter.
     if (result.kind === 'problem' || result.replayed) this.#serving.claims.passOn(this.#claimer());
     return result;
   }
 
-  /** With a key the first answer is the only one; without, who was too late may try again. */
+  /** Reports whether the result is final. Only an empty result without an idempotency key allows another attempt. */
   #isFinal(result: Answered): boolean {
     if (result.kind === 'problem' || this.#command.once !== undefined) return true;
     return claimsIn(result).length > 0;
@@ -190,7 +194,7 @@ class Claiming {
 }
 
 function claimsIn(result: Extract<Answered, { readonly kind: 'written' }>): readonly Claim[] {
-  // The results of claim_work are claims.
+  // The cast is safe because claim_work returns one claim per result.
   return (result.written.results ?? []) as readonly Claim[];
 }
 

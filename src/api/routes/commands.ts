@@ -1,6 +1,4 @@
-/**
- * The generic door: every command that clients may propose, by its name. `GET /v1/commands` lists them.
- */
+/** Generic endpoints that propose any client command by name. `GET /v1/commands` lists the commands. */
 import { z } from 'zod';
 import type { Command } from '../../log/format/command.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
@@ -40,7 +38,7 @@ import {
   type WriteOptions,
 } from '../endpoint/write.ts';
 
-/** Commands in one batch; the body's 1 MiB is the other bound. */
+/** The maximum number of commands in a batch. The 1 MiB body limit also applies. */
 export const BATCH_MAX = 1000;
 
 const TYPE_LENGTH_MAX = 128;
@@ -54,7 +52,7 @@ const MANY = z.strictObject({ ...MEANT, commands: z.array(PROPOSAL).min(1).max(B
 const OPTIONS = z.strictObject(WRITE);
 const BATCH_OPTIONS = z.strictObject({ forward: WRITE.forward, timeout: WRITE.timeout });
 
-/** A slot holds one command, so all but the first of a batch would count as its retries. */
+/** Rejects session keys. A session slot holds one command, so the rest of a batch would be treated as its retries. */
 const BATCH_HEADERS = WRITE_HEADERS.refine(
   ({ 'idempotency-key': key = '' }) => parseSessionKey(key) === undefined,
   {
@@ -65,7 +63,7 @@ const BATCH_HEADERS = WRITE_HEADERS.refine(
 
 type Proposal = z.output<typeof PROPOSAL>;
 
-/** What a plain request for one command is. Whatever does not pass here is for the schema to judge. */
+/** Fast-path checks for a simple single-command request. A body that fails them is parsed with the full schema. */
 const PLAIN: readonly ((body: Readonly<Record<string, unknown>>) => boolean)[] = [
   ({ type }) => typeof type === 'string' && type.length > 0 && type.length <= TYPE_LENGTH_MAX,
   ({ data }) => isObject(data),
@@ -119,7 +117,7 @@ async function many(serving: Serving, incoming: Incoming): Promise<Reply> {
   });
 }
 
-/** Each command of a batch has a key of its own, so that a retry of the batch finds each of them. */
+/** Derives a separate idempotency key for each command of a batch, so that a retry deduplicates each command. */
 function numbered(asked: Command, place: number): Command {
   if (asked.once === undefined || !('key' in asked.once)) return asked;
   return { ...asked, once: { ...asked.once, key: `${asked.once.key}/${place}` } };
@@ -133,7 +131,7 @@ type Batch =
   | { readonly kind: 'batch'; readonly commands: readonly PreparedCommand[] }
   | { readonly kind: 'problem'; readonly problem: Problem };
 
-/** All of them, or the faults of all of them: a batch with a fault is not begun. */
+/** Validates all commands of a batch. If any is invalid, returns the collected errors and no commands. */
 function preparedBatch(group: Group, proposals: readonly Proposal[], caller: Caller): Batch {
   const commands: PreparedCommand[] = [];
   const faults: RequestFault[] = [];
@@ -165,7 +163,7 @@ interface ProposedBatch {
   readonly options: WriteOptions;
 }
 
-/** Proposed in order and together: they share fsyncs. One result each, in the order of the batch. */
+/** Proposes the commands together and in order, so that they share fsyncs. Returns the results in the same order. */
 async function proposed(
   serving: Serving,
   group: Group,
@@ -191,7 +189,7 @@ interface CommandLine {
   readonly schema: unknown;
 }
 
-/** They stay what they are while a node runs, and their schemas take a while. */
+/** The cached command list. It is constant at run time, and its JSON schemas are slow to generate. */
 let lines: readonly CommandLine[] | undefined;
 
 function commandLines(): readonly CommandLine[] {

@@ -1,4 +1,4 @@
-/** Jobs inside a datacenter over HTTP. Managers write them with `POST /v1/commands`. */
+/** HTTP endpoints that read jobs inside a datacenter. Managers write them through `POST /v1/commands`. */
 import { dcJobView, listDcJobs, listWorkflows } from '../../projections/dc-jobs/dc-job-queries.ts';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { DcJob, DcJobPage, WorkflowPage } from '../responses/dc-jobs.ts';

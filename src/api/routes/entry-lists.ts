@@ -1,9 +1,9 @@
 /**
- * Entries for one answer: as many as fit into it, as JSON or as stored bytes.
+ * Collects as many log entries as fit into one response, as JSON or as stored bytes.
  *
  * ```
- *  a range   entry entry entry │ the next would be too much: `covered` says where to go on
- *  a page    all 256 of them: whole ones, then what can be said in short of those that do not fit
+ *  range   ends before the first entry that does not fit; `covered` is the index to resume after
+ *  page    has all 256 entries; once the size budget is spent, long entries are shortened
  * ```
  */
 import { setImmediate as turn } from 'node:timers/promises';
@@ -14,17 +14,17 @@ import type { RecordedEntry } from '../../protocols/group/history.ts';
 import type { Matches } from '../validation/glob.ts';
 import { entryText, ledOf, wholeText } from '../endpoint/entry-text.ts';
 
-/** Bytes at which an answer ends, whatever its limit; it always holds one entry. */
+/** The maximum size of a response, regardless of `limit`. The first entry is included even if it is larger. */
 export const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
-/** Of a page: half of its bytes are for whole entries, the others for those in short. */
+/** Half of a page's size is for complete entries. The other half is reserved for shortened entries. */
 const WHOLE_BYTES_MAX = ANSWER_BYTES_MAX / 2;
 const SHORT_BYTES_MAX = WHOLE_BYTES_MAX / PAGE_ENTRIES;
-/** Entries looked at for a filter before the answer says how far it came. */
+/** The maximum number of entries that one request scans for matches. */
 const SCANNED_MAX = 10_000;
-/** Recent entries come from memory without a pause. A leader has to send its heartbeats between so many bytes of them. */
+/** Bytes to process per event-loop turn. Cached entries are read without I/O, and would otherwise delay heartbeats. */
 const SLICE_BYTES = 64 * 1024;
 
-/** An entry as an answer holds it. */
+/** Encodes an entry for the response. */
 type Form = (entry: RecordedEntry) => string | Buffer;
 
 export function textOf(recorded: RecordedEntry): string {
@@ -47,7 +47,7 @@ interface Scan {
   readonly type?: Matches | undefined;
 }
 
-/** What a scan found, and how far it came. */
+/** The entries that a scan matched, and the last index that it covered. */
 export interface Found {
   readonly entries: readonly Buffer[];
   readonly covered: number;
@@ -67,9 +67,9 @@ interface BasketOptions extends Pick<Scan, 'limit' | 'type'> {
   readonly form: Form;
 }
 
-/** Gathers what matches, until it is full. */
+/** Collects matching entries up to the count and size limits. */
 class Basket {
-  /** Outside the heap: many readers gather at once. */
+  /** The encoded entries. Buffers keep them off the heap, because many scans can run at once. */
   readonly entries: Buffer[] = [];
   covered = 0;
   readonly #options: BasketOptions;
@@ -79,7 +79,7 @@ class Basket {
     this.#options = options;
   }
 
-  /** @returns whether there is room for more */
+  /** Adds the entry if it matches. Returns whether there is room for more entries. */
   take(entry: RecordedEntry): boolean {
     if (this.#wants(entry) && !this.#keep(this.#options.form(entry))) return false;
     this.covered = entry.index;
@@ -99,7 +99,7 @@ class Basket {
   }
 }
 
-/** The entries of a page, as texts. */
+/** Returns the entries of a page as JSON. */
 export async function pageTexts(group: Group, first: number): Promise<readonly Buffer[]> {
   const texts: Buffer[] = [];
   let room = WHOLE_BYTES_MAX;

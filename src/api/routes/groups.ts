@@ -1,4 +1,4 @@
-/** What `main` knows of other groups: the summaries of their jobs, and the sealed logs that are kept. */
+/** HTTP endpoints for the records that `main` keeps about other groups: job summaries and retained sealed logs. */
 import { z } from 'zod';
 import { SEALED_LOGS } from '../../projections/groups/sealed-logs.ts';
 import { GROUP_SUMMARIES, SUMMARY } from '../../projections/groups/summaries.ts';

@@ -1,4 +1,4 @@
-/** `POST /v1/nodes/{node_id}/heartbeat`: how nodes without a log say that they are there, and how loaded they are. */
+/** `POST /v1/nodes/{node_id}/heartbeat` receives liveness and load reports from nodes that have no log. */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import type { Heard } from '../../protocols/fleet/fleet.ts';

@@ -1,4 +1,4 @@
-/** Jobs across datacenters over HTTP, and who manages them where. */
+/** HTTP endpoints for jobs across datacenters and for their managers. */
 import { z } from 'zod';
 import {
   dcManager,
@@ -115,7 +115,7 @@ const READS: readonly Endpoint[] = [
   }),
 ];
 
-/** Method and path of each command, behind `/v1/jobs/{job_id}`. */
+/** The method and path of each command. Paths are relative to `/v1/jobs/{job_id}`. */
 const WRITES: Readonly<Record<string, readonly [method: Method, path: string]>> = {
   set_job: ['PUT', ''],
   delete_job: ['DELETE', ''],

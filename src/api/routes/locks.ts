@@ -1,4 +1,4 @@
-/** Locks over HTTP. `PUT` takes, `DELETE` gives back; the answer of a `PUT` holds the fencing token. */
+/** HTTP endpoints for locks. `PUT` acquires a lock and returns its fencing token. `DELETE` releases the lock. */
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { listLocks, lockView } from '../../projections/locks/lock-queries.ts';
 import { Lock, LockPage } from '../responses/locks.ts';

@@ -1,11 +1,11 @@
 /**
- * The log over HTTP: entries with what they led to, from any index that is kept; as JSON, or as the
- * stored bytes for audits that trust nobody.
+ * HTTP endpoints that read log entries and their outcomes from any retained index. Entries are returned as JSON, or as
+ * the stored bytes for independent audits.
  *
- * `Accept: application/octet-stream` gets, per entry:
+ * With `Accept: application/octet-stream`, each entry has this format:
  *
  * ```
- * [4: bytes of the frame][frame as stored][4: bytes of the outcome][outcome as stored] …
+ * [4: frame length][frame as stored][4: outcome length][outcome as stored] …
  * ```
  */
 import { z } from 'zod';
@@ -29,10 +29,10 @@ import { type Asked, longQuery, notFound, query } from '../endpoint/query.ts';
 const ITEMS = Buffer.from('{"items":[');
 const COMMA = Buffer.from(',');
 const OCTETS = 'application/octet-stream';
-/** An entry never changes, but after a restore or in a new group of the same name, its index is that of another entry. */
+/** Entries are immutable, but caches must revalidate them. A restore or a recreated group reuses indexes. */
 const REVALIDATED = { 'cache-control': 'no-cache' };
 
-/** The ETag of an entry: with the incarnation of a group, or how often `main` was restored. */
+/** Returns the ETag of an entry. It includes the group's incarnation or, for `main`, the number of restores. */
 function etagOf({ id, machine }: Group, index: number): string {
   const life = id.id === MAIN ? machine.position.epoch : id.incarnation;
   return life === 0 ? `"${index}"` : `"${life}-${index}"`;
@@ -63,7 +63,7 @@ async function entries({ group, query: range, incoming }: Range): Promise<Reply>
     : json(group, await scan(group, range, textOf));
 }
 
-/** A long poll: waits until there is something behind `after`, or long enough. */
+/** Checks the client's cursor, then long-polls until an entry follows `after` or the wait expires. */
 async function arrived(asked: Range): Promise<Problem | undefined> {
   const { serving, group, query: range } = asked;
   const { clock } = serving.node;
@@ -100,7 +100,7 @@ function json(group: Group, { entries: found, covered }: Found): Reply {
   return listed(found, `"covered":${covered},"head":${head}`);
 }
 
-/** Entries are text already: an object of them would be made only to be written again. */
+/** Builds the response from the already serialized entries, to avoid parsing and serializing them again. */
 function listed(items: Found['entries'], members: string, headers = {}): Reply {
   const separated = items.flatMap((item) => [COMMA, item]).slice(1);
   return content(Buffer.concat([ITEMS, ...separated, Buffer.from(`],${members}}`)]), {
@@ -156,7 +156,7 @@ function stats({ group, serving }: Asked<z.ZodRawShape, z.ZodRawShape>): Reply {
   });
 }
 
-/** The same four reads for `main` and for a group by name; `suffix` tells their operation ids apart. */
+/** Defines the four log endpoints for `main` or for a named group. `suffix` makes their operation ids unique. */
 function logOf(
   base: string,
   whose: { readonly group?: z.ZodString },
@@ -231,10 +231,10 @@ export const LOG: readonly Endpoint[] = [
   ...logOf('/v1/groups/{group}/log', { group: GROUP_ID }, 'OfGroup'),
 ];
 
-/** Those in memory say how they stand; those that rest, what `main` knows of them. */
+/** Lists the groups of this node. Loaded groups report their live status, and unloaded groups their row in `main`. */
 function groupLines(node: ServedNode): readonly object[] {
   const awake = node.groups();
-  // No two groups have the same, also where one was created anew under the name of another.
+  // Incarnations are unique, even if a group name is reused.
   const incarnations = new Set(awake.map(({ id }) => id.incarnation));
   const resting = rowsOf(node).filter(({ incarnation }) => !incarnations.has(incarnation));
   return [...awake.map(groupLine), ...resting.map(restingLine)];

@@ -1,6 +1,6 @@
 /**
- * The history of one node, newest first, read from the log. Each fact about a node names the entry that changed it
- * before, so a page costs as many reads as it has entries, however long the log is.
+ * Reads the history of one node from the log, newest first. Each fact about a node links to the entry of the previous
+ * change, so a page costs one read per entry, regardless of the length of the log.
  *
  * ```
  *  row.entry_index ─▶ entry 90: dead ─ before: 41 ─▶ entry 41: drained ─ before: 7 ─▶ entry 7: registered ─ before: 0
@@ -45,7 +45,7 @@ export const NodeHistory = pageOf(NodeEvent).meta({
     'The changes of a node, newest first. Changes in trimmed parts of the log are missing.',
 });
 
-/** Each event is a read of the disk, so pages are short. */
+/** The maximum page size. It is small because each event costs a disk read. */
 const EVENTS_MAX = 100;
 export const HISTORY_QUERY = {
   limit: LIMIT.default(20).describe(`The number of changes, at most ${EVENTS_MAX}.`),
@@ -82,13 +82,13 @@ async function changesFrom(
 
 function firstOf({ entry_index }: NodeRow, { cursor = [entry_index] }: Wanted): number {
   const [index] = cursor;
-  // A cursor of another list names no entry; nor does one from beyond the newest change.
+  // A cursor from another list, or beyond the newest change, yields an empty page.
   return Number.isSafeInteger(index) && Number(index) <= entry_index ? Number(index) : 0;
 }
 
 interface Change {
   readonly events: readonly NodeEvent[];
-  /** 0: this is where the history begins, or where the log does. */
+  /** The index of the previous change, or 0 at the start of the history or of the retained log. */
   readonly before: number;
 }
 
@@ -100,7 +100,7 @@ async function changeAt(group: Group, node_id: string, index: number): Promise<C
   return changeIn(decodeEntry(recorded.frame), recorded.outcome, node_id);
 }
 
-/** @returns undefined where the log is not kept so long */
+/** Reads one entry. Returns undefined if the entry has been compacted. */
 async function entryAt({ history }: Group, index: number): Promise<RecordedEntry | undefined> {
   const found: RecordedEntry[] = [];
   try {
@@ -112,7 +112,7 @@ async function entryAt({ history }: Group, index: number): Promise<RecordedEntry
 }
 
 function changeIn(entry: Entry, outcome: Uint8Array, node_id: string): Change {
-  // Outcomes are written by the machine, and their page's checksum was verified.
+  // The cast is safe because the state machine wrote the outcome and the page's checksum was verified.
   const facts = factsOf(packr.unpack(outcome) as Outcome, node_id);
   const [first] = facts;
   if (first === undefined) return BEGINNING;
@@ -149,7 +149,7 @@ const WORDS: {
 };
 
 function whatOf(fact: NodeFacts): NodeEvent['what'] {
-  // Its type selects the function that takes it.
+  // The cast is safe because the function is selected by the fact's type.
   const word = WORDS[fact.type] as (fact: NodeFacts) => NodeEvent['what'];
   return word(fact);
 }

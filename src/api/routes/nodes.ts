@@ -1,4 +1,4 @@
-/** The nodes of the fleet over HTTP. `POST /v1/commands` registers and drains them. */
+/** HTTP endpoints for fleet nodes. Nodes are registered and drained through `POST /v1/commands`. */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import type { Page } from '../../projections/tables/page.ts';
@@ -50,7 +50,7 @@ const FleetNode = z
   })
   .meta({ id: 'FleetNode', description: 'A node of the fleet.' });
 
-/** Reports change no row, so the ETag of a single node does not cover its load: only lists have it. */
+/** A node with its load. Only lists include the load, because heartbeats do not change the ETag of a single node. */
 export interface ListedNode extends NodeView {
   readonly load: Load | null;
 }

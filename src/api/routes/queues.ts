@@ -1,4 +1,4 @@
-/** Queues over HTTP: their limits and levels, and the operator's hand on them. */
+/** HTTP endpoints that read, configure, pause, resume and purge queues. */
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { Queue, QueuePage, WorkPurged } from '../responses/work.ts';
 import { listQueues, queueView } from '../../projections/work-queue/queries.ts';
@@ -29,7 +29,7 @@ const ENDPOINTS: readonly Endpoint[] = [
     problems: ['not-found'],
     reply: ({ group, params }) => {
       const view = queueView(group.machine.tables, params.queue);
-      // What an operator may change has the ETag; what is in the queue changes without it, so there is no 304.
+      // The ETag covers only the settings. The contents change independently, so this endpoint never returns 304.
       return view === undefined
         ? notFound(`queue ${params.queue}`)
         : ok(view, { etag: `"${view.changed_index}"` });

@@ -1,4 +1,4 @@
-/** Measurements of jobs over HTTP. */
+/** The HTTP endpoint for job statistics. */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { MERGED_MAX, statsSteps } from '../../projections/stats/stat-queries.ts';
@@ -89,7 +89,7 @@ export const STATS: readonly Endpoint[] = [
     consistency: 'local',
     reply: ({ group, query: asked }) => {
       if (isBackwards(asked)) return backwards(asked);
-      // Windows carry the wall clock of their senders, and log time can be hours behind that.
+      // Windows carry the sender's wall-clock time, and log time can lag that by hours.
       const range = rangeOf(asked, group.wallClock());
       const items = statsSteps(group.machine.tables, {
         ...range,

@@ -1,4 +1,4 @@
-/** Training over HTTP: workers report games, operators describe the runs. */
+/** HTTP endpoints for training. Workers report games, and operators configure the runs. */
 import { z } from 'zod';
 import { listTraining, trainingView } from '../../projections/training/training-queries.ts';
 import { CONFIG, THRESHOLDS } from '../../projections/training/training-table.ts';
@@ -72,7 +72,7 @@ const ENDPOINTS: readonly Endpoint[] = [
     problems: ['not-found'],
     reply: ({ group, params: { config } }) => {
       const view = trainingView(present(group), config);
-      // Reports and runs do not change the ETag, so there is no 304.
+      // Reports and runs do not change the ETag, so this endpoint never returns 304.
       return view === undefined
         ? notFound(`training configuration ${config}`)
         : ok(view, { etag: `"${view.changed_index}"` });

@@ -1,4 +1,4 @@
-/** Webhooks over HTTP. No answer has a secret, or more of a URL than its origin. */
+/** HTTP endpoints for webhooks. Responses never include a secret, and include only the origin of a URL. */
 import { z } from 'zod';
 import { EVENT_TYPES } from '../../projections/webhooks/events.ts';
 import { listWebhooks, webhookView } from '../../projections/webhooks/webhook-queries.ts';
@@ -53,7 +53,7 @@ const ENDPOINTS: readonly Endpoint[] = [
     problems: ['not-found'],
     reply: ({ group, params: { id } }) => {
       const view = webhookView(group.machine.tables, id);
-      // Deliveries do not change the ETag, so there is no 304.
+      // Deliveries do not change the ETag, so this endpoint never returns 304.
       return view === undefined
         ? notFound(`webhook ${id}`)
         : ok(view, { etag: `"${view.changed_index}"` });

@@ -1,4 +1,4 @@
-/** Work over HTTP: adding it, claiming it, saying how it went. */
+/** HTTP endpoints that add, list and claim work items and report their results. */
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
@@ -23,7 +23,7 @@ const ADDED = ['exists', 'unique-conflict', 'unknown-dependency', 'dependency-cy
 const HELD = ['not-found', 'stale-token', 'illegal-transition'] as const;
 const NAMED = ['not-found', 'illegal-transition'] as const;
 
-/** What is said of one item, and what stands in the way of saying it. */
+/** The actions on a single item, with the problem codes that each can return. */
 const VERBS: Readonly<Record<string, readonly ProblemCode[]>> = {
   start: HELD,
   complete: HELD,
@@ -33,7 +33,7 @@ const VERBS: Readonly<Record<string, readonly ProblemCode[]>> = {
   retry: NAMED,
 };
 
-/** An item that is over still names the node that held it last. */
+/** Returns the item only if it is currently held. An ended item still has its last holder in `claimed_by`. */
 function ifHeld(view: WorkView | undefined): WorkView | undefined {
   return view?.expires_in === null ? undefined : view;
 }
@@ -96,7 +96,7 @@ const ENDPOINTS: readonly Endpoint[] = [
         method: 'POST',
         path: '/v1/work',
         type: 'add_work',
-        // An id is part of the command, so it is drawn before anything is proposed.
+        // The id is part of the command, so it is generated before the command is proposed.
         fills: { work_id: () => randomUUID() },
         problems: ADDED,
       }),

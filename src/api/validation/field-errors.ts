@@ -1,6 +1,6 @@
 /**
- * What schemas find wrong with a request, as faults with JSON pointers (RFC 6901). All of them at once, so
- * that a caller fixes a request in one round.
+ * Converts schema issues to field errors with JSON pointers (RFC 6901). All errors are reported together, so that a
+ * caller can fix a request in one round trip.
  */
 import type { z } from 'zod';
 import { memberOf, type Outline, outlineOf } from './outline.ts';
@@ -8,23 +8,23 @@ import { isParent, type Malformed } from '../../base/json.ts';
 import { nearest } from '../../base/nearest.ts';
 import type { RequestFault } from '../wire/problem.ts';
 
-/** The most faults told; a batch of a thousand bad items would repeat itself. */
+/** The maximum number of errors in a response. The errors of a large invalid batch are mostly repetitive. */
 export const FAULTS_MAX = 100;
-/** So many unknown names are compared with those that are known: it takes a while. */
+/** The maximum number of unknown fields that get a spelling suggestion, which is slow to compute. */
 const COMPARED_MAX = 3;
-/** Longer names are compared with nothing, and longer values are cut. */
+/** Longer field names get no suggestion, and longer values are truncated. */
 const TEXT_LENGTH_MAX = 64;
-/** Longer names are cut in pointers: each of a hundred faults below a name repeats it. */
+/** Longer field names are truncated in pointers, because every error below a field repeats its name. */
 const NAME_LENGTH_MAX = 128;
-/** Fields whose values are not repeated: refusals end up in logs. */
+/** Matches fields whose values are never echoed, because error responses end up in logs. */
 const SECRET = /secret|token|password|url/i;
 
 type Issue = z.core.$ZodIssue;
 
-/** Where a value's member with this path lies in the request. */
+/** Maps a path within a value to a JSON pointer into the request. */
 export type Locate = (path: readonly PropertyKey[]) => string;
 
-/** Locates members below a fixed place: `/query`, `/path`, or nothing for the body itself. */
+/** Returns a `Locate` that prepends a fixed prefix: `/query`, `/path`, or an empty string for the body. */
 export function below(place: string): Locate {
   return (path) => place + pointerTo(path);
 }
@@ -42,7 +42,7 @@ export function malformed({ path, detail }: Malformed): RequestFault {
   return { pointer: pointerTo(path), code: 'malformed', detail };
 }
 
-/** A value and the schema that refused it. */
+/** A value and the schema that rejected it. */
 interface Sent {
   readonly schema: z.ZodType;
   readonly value: unknown;
@@ -79,14 +79,14 @@ function inside(value: unknown, name: PropertyKey): unknown {
   return isParent(value) ? Reflect.get(value, name) : undefined;
 }
 
-/** The value as a fault repeats it. */
+/** Returns the `value` field of an error. Objects, arrays and secrets are omitted, and long strings are truncated. */
 export function shown(pointer: string, value: unknown): Pick<RequestFault, 'value'> {
   return value === undefined || isParent(value) || SECRET.test(pointer)
     ? {}
     : { value: shortened(value) };
 }
 
-/** A caller's text as a sentence repeats it. */
+/** Truncates and quotes client input for use in an error message. */
 export function quoted(text: string): string {
   return JSON.stringify(shortened(text));
 }
@@ -97,13 +97,13 @@ function shortened(value: unknown): unknown {
 
 function cut(whole: string, length: number): string {
   const text = whole.length > length ? `${whole.slice(0, length)}…` : whole;
-  // Half a character becomes U+FFFD: strict readers of JSON refuse it.
+  // Replace lone surrogates with U+FFFD, because strict JSON parsers reject them.
   return Buffer.from(text).toString();
 }
 
 /**
- * The detail for an unknown field, with the one that may be meant.
- * @param place how many were reported before it
+ * Returns the message for an unknown field, with a suggestion if a known field has a similar name.
+ * @param place the number of errors reported before this one
  */
 export function noSuchField(name: string, outline: Outline, place: number): string {
   const meant = place < COMPARED_MAX ? fieldMeant(name, outline) : undefined;
@@ -118,7 +118,7 @@ function fieldMeant(name: string, { fields }: Outline): string | undefined {
     : nearest(name, [...fields.keys()]);
 }
 
-/** zod's codes in our spelling. */
+/** Converts a zod issue code to kebab case. */
 function codeOf({ code }: Issue): string {
   return code.replaceAll('_', '-');
 }

@@ -1,6 +1,6 @@
 /**
- * Filters by name: `*` stands for any characters, everything else for itself. No regular expressions from
- * callers, so no pattern can be made to take long.
+ * Glob filters for names. `*` matches any sequence of characters, and all other characters match themselves. Callers
+ * cannot supply regular expressions, so no pattern can cause slow matching.
  */
 import { parseList } from '../../base/quantities.ts';
 
@@ -9,7 +9,7 @@ const GLOB_LENGTH_MAX = 128;
 
 export type Matches = (name: string) => boolean;
 
-/** Reads a comma-separated list of globs; undefined where it is not one. */
+/** Parses a comma-separated list of globs. Returns undefined if the list is invalid. */
 export function readGlobs(list: string): Matches | undefined {
   const globs = parseList(list.toLowerCase());
   if (globs.length === 0 || globs.length > GLOBS_MAX || !globs.every(isGlob)) return undefined;
@@ -28,7 +28,7 @@ function matching(glob: string): Matches {
   return (name) => name.startsWith(start) && endsIn(name, start.length, [...rest, end]);
 }
 
-/** Each part as early as it comes, the last one at the very end: linear in the name. */
+/** Matches each part at its earliest position and the last part at the end of the name, without backtracking. */
 function endsIn(name: string, from: number, parts: readonly string[]): boolean {
   let place = from;
   for (const part of parts.slice(0, -1)) {

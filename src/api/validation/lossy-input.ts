@@ -1,9 +1,9 @@
 /**
- * Finds parts of a request that would be lost or misread: unknown fields, half a character, numbers that lose digits,
- * seconds in place of milliseconds, one amount in two units.
+ * Finds parts of a request that would be lost or misread: unknown fields, lone surrogates, numbers that lose precision,
+ * seconds instead of milliseconds, and conflicting values for one quantity in two units.
  *
- * Command schemas ignore unknown fields, because a command in the log may come from a newer build. A caller's
- * request is another matter: what it says and we do not know would be lost without a word.
+ * Command schemas ignore unknown fields, because a command in the log may come from a newer build. In a client request,
+ * such fields would be dropped silently, so they are rejected here.
  */
 import type { z } from 'zod';
 import { FAULTS_MAX, type Locate, noSuchField, pointerTo, shown } from './field-errors.ts';
@@ -12,22 +12,22 @@ import { type Fault, faultOfTime } from './times.ts';
 import { isParent } from '../../base/json.ts';
 import type { RequestFault } from '../wire/problem.ts';
 
-/** Integers that are written out, not as 1e20. */
+/** Matches integer literals of 16 or more digits, but not exponent notation such as 1e20. */
 const LONG_INTEGERS = /(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 const STRINGS = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 const WELL_FORMED = /^[^\ud800-\udfff]*$/u;
 type Fields = Readonly<Record<string, unknown>>;
 
-/** What is known of the request that a value came in. */
+/** Context about the request that contains the value. */
 interface Request {
-  /** Fields of the path. */
+  /** The path parameters. */
   readonly inPath?: Fields;
-  /** Numbers of it that have lost digits. */
+  /** Returns the numbers in the request that lost precision during parsing. */
   readonly inexact?: (() => ReadonlySet<number>) | undefined;
   readonly locate?: Locate;
 }
 
-/** What would be lost or taken for something else, though the schema accepts it. */
+/** Returns errors for input that the schema accepts but that would be lost or misread. */
 export function misreadIn(
   schema: z.ZodType,
   value: unknown,
@@ -40,16 +40,16 @@ export function misreadIn(
 
 const NONE: ReadonlySet<number> = new Set();
 
-/** The numbers of a JSON text that lose digits when they are read, worked out when one is suspected. */
+/** Returns a function that lazily finds the integers in a JSON text that lose precision when parsed. */
 export function inexactNumbers(text: () => string): () => ReadonlySet<number> {
   let found: ReadonlySet<number> | undefined;
   return () => (found ??= inexactIn(text()));
 }
 
-/** Walks a value beside its schema. */
+/** Walks a value together with its schema and collects errors. */
 class Looking {
   readonly faults: RequestFault[] = [];
-  /** Where the walk stands. */
+  /** The path of the value being visited. */
   readonly #path: PropertyKey[] = [];
   readonly #inPath: Fields;
   readonly #inexact: () => ReadonlySet<number>;
@@ -100,7 +100,10 @@ class Looking {
     if (fault !== undefined) this.#fault(fault.code, fault.detail, value);
   }
 
-  /** Strict schemas refuse unknown fields themselves. Fields of the path may be repeated, as long as both say the same. */
+  /**
+   * Reports an unknown field, unless the schema is strict and does so itself. A path parameter may be repeated
+   * unchanged.
+   */
   #unknown(outline: Outline, name: string, said: unknown): void {
     if (!outline.dropsUnknown) return;
     if (!this.#isInPath(name))
@@ -124,7 +127,10 @@ class Looking {
   }
 }
 
-/** The command would take `min_gpu_power` and drop the other. 0 thousandths are the default, and say nothing. */
+/**
+ * Detects a `min_gpu_power_milli` that conflicts with `min_gpu_power`, which would override it. The default, 0, is
+ * ignored.
+ */
 function faultOfPower(name: string, fields: Fields): Fault | undefined {
   if (name !== 'min_gpu_power_milli') return undefined;
   const power = fields['min_gpu_power'];
@@ -142,13 +148,15 @@ function isLong(value: unknown): value is number {
   return Number.isInteger(value) && !Number.isSafeInteger(value);
 }
 
-/** What long integers of a text became, where that is written with other digits: all numbers are doubles. */
+/** Returns the parsed values of the long integers in a JSON text that do not survive conversion to a double. */
 function inexactIn(text: string): ReadonlySet<number> {
   const integers = text.replaceAll(STRINGS, '""').match(LONG_INTEGERS) ?? [];
   return new Set(integers.filter((digits) => !comesBack(digits)).map(Number));
 }
 
-/** Answers have the shortest digits of a double: 2^63 is one, but comes back as 9223372036854776000. */
+/**
+ * Reports whether an integer serializes to the same digits. 2^63 is an exact double, but prints as 9223372036854776000.
+ */
 function comesBack(digits: string): boolean {
   const shortest = Number(digits)
     .toExponential()

@@ -1,23 +1,23 @@
-/** The structure of a schema, for walking a value beside it. Asking zod at every step cost more than parsing the value. */
+/** The cached structure of a schema, for walking a value with it. Querying zod at each step costs more than parsing. */
 import { z } from 'zod';
 
 export interface Outline {
   readonly schema: z.ZodType;
-  /** Of an object. */
+  /** The fields of an object schema. */
   readonly fields: ReadonlyMap<string, Outline> | undefined;
-  /** Whether the schema drops unknown fields without a word. */
+  /** Whether the schema silently drops unknown fields. */
   readonly dropsUnknown: boolean;
   /** The items of a list, or the values of a record. */
   readonly element: Outline | undefined;
-  /** The names in a record. */
+  /** The keys of a record. */
   readonly key: Outline | undefined;
-  /** The most items of a list. */
+  /** The maximum length of a list. */
   readonly lengthMax: number;
-  /** The words that an enumeration takes. */
+  /** The values of an enum. */
   readonly words: readonly string[];
 }
 
-/** Of a value about which the schema says nothing. */
+/** The outline of a value that the schema does not constrain. */
 export const ANYTHING: Outline = {
   schema: z.unknown(),
   fields: undefined,
@@ -43,7 +43,7 @@ export function memberOf({ fields, element }: Outline, name: string): Outline {
 }
 
 function partsOf(schema: z.ZodType): Partial<Outline> | undefined {
-  // Each entry of the table takes the schemas of its type.
+  // The cast is safe because the function is selected by the schema's type.
   return PARTS[schema.def.type]?.(schema as never);
 }
 

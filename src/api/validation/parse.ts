@@ -1,8 +1,10 @@
 /**
- * Parses what a caller sent with a schema, so that a refusal costs no more than an acceptance.
+ * Parses client input with a schema, so that rejecting a value costs no more than accepting it. Also rewrites zod's
+ * error messages.
  *
- * zod describes every fault of a value, and a body of 1 MiB can hold half a million: that takes seconds, and hundreds of
- * megabytes. So a large value is first checked piece by piece, which ends when enough faults are found.
+ * zod reports every error in a value. A 1 MiB body can contain half a million errors, which takes seconds and hundreds
+ * of megabytes. A large value is therefore first checked in pieces, and the check stops once it has found enough
+ * errors.
  */
 import { z } from 'zod';
 import { below, FAULTS_MAX, faultsOf, type Locate } from './field-errors.ts';
@@ -17,14 +19,14 @@ export type Read<Value> =
 type Fields = Readonly<Record<string, unknown>>;
 
 export interface Bounds {
-  /** A value with fewer members than this, at any depth, is parsed at once. */
+  /** A value with fewer members than this, counted at all depths, is parsed in one step. */
   readonly members: number;
-  /** Of a larger value, no more faults are looked for. */
+  /** The number of errors at which the check of a larger value stops. */
   readonly faults: number;
 }
 
 const THOROUGHLY: Bounds = { members: 2000, faults: FAULTS_MAX };
-/** For a value that may come with a thousand others like it. */
+/** Tighter limits for a value that may be one of a thousand in a frame. */
 export const BRIEFLY: Bounds = { members: 32, faults: 3 };
 const WORDING = { error: issueText };
 
@@ -42,7 +44,7 @@ export function parse<Schema extends z.ZodType>(
     : { kind: 'faults', faults: pieces.faults.slice(0, bounds.faults) };
 }
 
-/** People type queries, so a word of an enumeration counts in any letter case. */
+/** Parses a query string. Enum values are case-insensitive, because users type queries by hand. */
 export function parseQuery<Schema extends z.ZodType>(
   schema: Schema,
   query: Fields,
@@ -68,8 +70,8 @@ const REPEATED = {
 const EMPTY = { code: 'empty', detail: 'the parameter is empty; leave it out, or give it a value' };
 
 /**
- * An empty parameter is mostly a variable of a script that was not set: as a filter it would mean something else. The routes
- * that ignore unknown parameters have their own rules for empty ones.
+ * Rejects a repeated or empty parameter. An empty parameter usually comes from an unset script variable and would
+ * change the meaning of a filter. Routes that ignore unknown parameters handle empty ones themselves.
  */
 function slipsIn([name, text]: readonly [string, unknown], outline: Outline): RequestFault[] {
   if (memberOf(outline, name) === ANYTHING) return [];
@@ -95,13 +97,13 @@ function parseWhole<Schema extends z.ZodType>(
 
 const COMPILED = new WeakMap<z.ZodType, z.ZodType>();
 
-/** Compiled at its first use: most nodes use few of their schemas. */
+/** Compiles a schema on first use, because most nodes use only a few schemas. */
 function compiled<Schema extends z.ZodType>(schema: Schema): Schema {
   if (!COMPILED.has(schema)) COMPILED.set(schema, z.compile(schema));
   return COMPILED.get(schema) as Schema;
 }
 
-/** What is left of `room` when the value and each of its members have taken one place. */
+/** Subtracts one from `room` for the value and for each nested member. Stops counting when `room` is used up. */
 function roomAfter(value: unknown, room: number): number {
   if (!isParent(value)) return room - 1;
   return Array.isArray(value)
@@ -121,7 +123,7 @@ function roomAfterAll(members: readonly unknown[], room: number): number {
   return left;
 }
 
-/** Finds the first faults in the members of a large value. */
+/** Validates a large value member by member and stops at the error limit. */
 class Pieces {
   readonly faults: RequestFault[] = [];
   readonly #path: PropertyKey[] = [];
@@ -167,7 +169,7 @@ class Pieces {
   }
 }
 
-/* The findings of zod in plain words, each with what to send instead. A text that a schema gives itself comes first. */
+// Messages for zod's issues, each with a hint on what to send instead. A schema's own message takes precedence.
 
 type Issue = z.core.$ZodRawIssue;
 type Of<Code extends Issue['code']> = Extract<Issue, { readonly code: Code }>;
@@ -209,7 +211,7 @@ const TEXTS: {
   invalid_union: () => 'it has none of the allowed forms; GET /docs lists them',
 };
 
-/** @returns undefined where the text of zod stays */
+/** Returns the message for an issue, or undefined to keep zod's default message. */
 function issueText(issue: Issue): string | undefined {
   return TEXTS[issue.code]?.(issue as never);
 }

@@ -1,16 +1,22 @@
-/** Times are milliseconds since 1970. Another unit, or a date as text, is refused: it would mean another year. */
+/**
+ * Checks that timestamps are in milliseconds since 1970. Other units and date strings would be misread and are
+ * rejected.
+ */
 import type { RequestFault } from '../wire/problem.ts';
 
 export type Fault = Pick<RequestFault, 'code' | 'detail'>;
 
-/** The year 1973 in milliseconds, and 5138 in seconds. */
+/** The smallest plausible timestamp. It is the year 1973 in milliseconds, and 5138 in seconds. */
 const MILLISECONDS_MIN = 1e11;
-/** The year 5138 in milliseconds, and 1973 in microseconds. */
+/** The upper bound of plausible timestamps. It is the year 5138 in milliseconds, and 1973 in microseconds. */
 const MILLISECONDS_MAX = 1e14;
 /** The year 2001 in seconds. */
 const RECENT_SECONDS = 1e9;
 
-/** The fields that hold a time, each with the least number that is taken for seconds. A small `not_before` is a delay. */
+/**
+ * The timestamp fields, each with the smallest value that is rejected as seconds. A small `not_before` is likely a
+ * delay.
+ */
 const TIMES: ReadonlyMap<string, number> = new Map([
   ['not_before', 1],
   ['at', RECENT_SECONDS],
@@ -18,7 +24,10 @@ const TIMES: ReadonlyMap<string, number> = new Map([
 
 const NO_TIME = 'send milliseconds since 1970, such as 1900000000000';
 
-/** @returns undefined where the field holds no time, or a plausible one */
+/**
+ * Returns an error for an implausible timestamp, or undefined if the value is plausible or the field is not a
+ * timestamp.
+ */
 export function faultOfTime(field: string, value: unknown): Fault | undefined {
   const secondsMin = TIMES.get(field);
   if (secondsMin === undefined) return undefined;

@@ -1,13 +1,13 @@
-/** Filters of entries by the types of their commands, for the log, the stream and the command line alike. */
+/** Filters entries by command type. Shared by the log endpoints, the stream and the CLI. */
 import { z } from 'zod';
 import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../projections/registry.ts';
 import { type Matches, readGlobs } from './glob.ts';
 import { parseList } from '../../base/quantities.ts';
 
-/** Every command that an entry can hold, as far as this build knows. */
+/** All command types known to this build. */
 const KNOWN_TYPES = [
   ...new Set([
-    // Those of the engines.
+    // The consensus engines write these two types.
     'no_op',
     'configuration',
     ...[MAIN_PROJECTIONS, ...Object.values(GROUP_PROJECTIONS)]
@@ -16,7 +16,10 @@ const KNOWN_TYPES = [
   ]),
 ].sort();
 
-/** Names of commands begin with a verb, but the manual of the first release wrote these. */
+/**
+ * Aliases for patterns from the first release's manual. They would match nothing, since command names begin with a
+ * verb.
+ */
 const SUBJECTS: ReadonlyMap<string, string> = new Map([
   ['work_*', '*_work,*_work_*'],
   ['lock_*', '*_lock*'],
@@ -26,7 +29,7 @@ function patternsIn(list: string): readonly string[] {
   return parseList(list.toLowerCase()).map((pattern) => SUBJECTS.get(pattern) ?? pattern);
 }
 
-/** The filter, or why it would miss what its author means. */
+/** Parses a filter. Returns an error message if the list is invalid or a pattern matches no command. */
 function readFilter(list: string): Matches | string {
   const patterns = patternsIn(list);
   const matches = readGlobs(patterns.join(','));

@@ -1,19 +1,20 @@
 /**
- * An entry with its outcome as JSON: the items of streams and of `/v1/log`.
+ * The JSON form of an entry and its outcome, as used in streams and in `/v1/log`.
  *
  * ```
  * {index, term, at, type, subject?, data, outcome, facts, results?, of?, refusal?, key?, actor?, trace?, left_out?}
  * ```
  *
- * `outcome` is `applied`, `refused`, `replayed` or `skipped`; `refusal` says why, `of` where it was applied
- * before. `key` is the idempotency key, `subject` what the command names, when it names one thing.
+ * `outcome` is `applied`, `refused`, `replayed` or `skipped`. `refusal` is the reason for a rejection, and `of` is the
+ * index at which a replayed command was first applied. `key` is the idempotency key. `subject` is the id of the
+ * command's target, if it has exactly one.
  */
 import type { Entry } from '../../log/format/command.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
 import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
 import { sessionKey } from '../../base/session-key.ts';
 
-/** An outcome as members of an object on the wire. */
+/** The JSON fields that represent an outcome. */
 export interface OutcomeJson {
   readonly outcome: Outcome['kind'];
   readonly facts: readonly object[];
@@ -22,11 +23,11 @@ export interface OutcomeJson {
   readonly refusal?: { readonly code: string; readonly detail: string; readonly about?: unknown };
 }
 
-/** What a long entry lacks where it is one of many (`entry-text.ts`). */
+/** The fields omitted from a long entry in a stream or page (see `entry-text.ts`). */
 export interface LeftOut {
   /** JSON pointers into the entry. */
   readonly members: readonly string[];
-  /** Answers the whole entry. */
+  /** The API path that returns the complete entry. */
   readonly path: string;
 }
 
@@ -43,7 +44,7 @@ export interface EntryJson extends OutcomeJson {
   readonly left_out?: LeftOut;
 }
 
-/** Fields that name what a command is about; the first that is there counts. */
+/** Fields that identify the subject of a command. The first one present is used. */
 const SUBJECTS = ['work_id', 'job_id', 'name', 'queue', 'model', 'node_id'] as const;
 
 const NO_FACTS: readonly object[] = [];
@@ -82,7 +83,7 @@ export function entryJson(entry: Entry, outcome: Outcome): EntryJson {
   };
 }
 
-/** The same from the outcome's stored bytes. */
+/** Builds the JSON form of an entry from its stored outcome bytes. */
 export function recordedEntryJson(entry: Entry, outcome: Uint8Array): EntryJson {
   return entryJson(entry, decodeOutcome(outcome, entry.data));
 }
@@ -97,11 +98,11 @@ function keyOf({ once }: Entry): string | undefined {
   return 'key' in once ? once.key : sessionKey(once);
 }
 
-/** Absent rather than undefined, as JSON would have it. */
+/** Returns an object with one property, or an empty object if the value is undefined. */
 function member<Name extends string, Value>(
   name: Name,
   value: Value | undefined,
 ): { readonly [Key in Name]?: Value } {
-  // A computed name widens to string; the record has exactly this one.
+  // TypeScript widens a computed key to `string`, so the cast restores the exact key.
   return (value === undefined ? {} : { [name]: value }) as { readonly [Key in Name]?: Value };
 }

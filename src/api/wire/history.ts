@@ -1,4 +1,4 @@
-/** How clients hear which history an answer is of, and that a cursor of theirs is of another. */
+/** Reports to clients which history a response belongs to, and detects cursors from a different history. */
 import type { Parting } from '../../projections/machine/histories.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Cursor } from '../../protocols/group/lineage.ts';
@@ -10,20 +10,20 @@ export function historyHeader({ lineage }: Group): Readonly<Record<string, strin
   return history === undefined ? {} : { [HISTORY_HEADER]: history };
 }
 
-/** Entries that a client has, and this log does not. */
+/** Describes a client cursor that covers entries which this log does not have. */
 export interface Divergence {
   readonly requested: number;
   readonly head: number;
-  /** The history here. */
+  /** The history of this log. */
   readonly history?: string | undefined;
-  /** That of the client, where it names one. */
+  /** The client's history, if the client sent one. */
   readonly requested_history?: string | undefined;
-  /** The last entry that both have; left out where nothing is known of the client's history. */
+  /** The last index common to both histories. Absent if the client's history is unknown. */
   readonly parted?: number | undefined;
   readonly detail: string;
 }
 
-/** @returns undefined where the log holds everything up to the cursor */
+/** Returns the divergence of a cursor from this log, or undefined if the log contains all entries up to the cursor. */
 export function divergence(group: Group, cursor: Cursor): Divergence | undefined {
   const parting = group.lineage.partingFrom(cursor);
   if (parting !== undefined) return partedFrom(group, cursor, parting);

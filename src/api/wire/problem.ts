@@ -1,7 +1,7 @@
 /**
- * Problems: what every refusal looks like on the wire (RFC 9457, `application/problem+json`), and the one
- * table of their codes. Programs read `code`, people read `detail`; what a refusal is about (holder,
- * token, limit, …) stands beside them as members of its own.
+ * The wire format of errors (RFC 9457, `application/problem+json`) and the table of all problem codes. `code` is
+ * machine-readable and `detail` is human-readable. Specifics such as `holder`, `token` or `limit` are extension
+ * members.
  */
 
 export const PROBLEM_TYPE = 'application/problem+json';
@@ -9,11 +9,11 @@ export const PROBLEM_TYPE = 'application/problem+json';
 interface ProblemKind {
   readonly status: number;
   readonly title: string;
-  /** Seconds after which the same request may succeed, where no better number is known. */
+  /** The default retry delay in seconds. */
   readonly retryAfter?: number;
 }
 
-/** Every code a caller can meet. */
+/** All problem codes that the API can return. */
 export const PROBLEMS = {
   'validation-failed': { status: 400, title: 'The request is not valid' },
   unauthenticated: { status: 401, title: 'A valid token is needed' },
@@ -63,13 +63,13 @@ export const PROBLEMS = {
 
 export type ProblemCode = keyof typeof PROBLEMS;
 
-/** One fault of a request: where, what kind, and what would be right. */
+/** One validation error in a request. */
 export interface RequestFault {
-  /** A JSON pointer into the body; `/query/…`, `/path/…` and `/headers/…` for what is not in it. */
+  /** A JSON pointer into the body. Other parts of the request use the prefixes `/query`, `/path` and `/headers`. */
   readonly pointer: string;
   readonly code: string;
   readonly detail: string;
-  /** What was sent there, unless it is an object, a list or a secret. Long text is cut. */
+  /** The offending value, unless it is an object, an array or a secret. Long strings are truncated. */
   readonly value?: unknown;
 }
 
@@ -84,17 +84,17 @@ export interface Problem {
   readonly leader_id?: string;
   readonly retry_after_seconds?: number;
   readonly errors?: readonly RequestFault[];
-  /** What the refusal is about. */
+  /** Extension members with the specifics of the error. */
   readonly [member: string]: unknown;
 }
 
-/** Members that are the problem's own: what a refusal is about cannot overwrite them. */
+/** The standard members of a problem, which extension members cannot overwrite. */
 const OWN = ['type', 'title', 'status', 'code', 'detail'] as const;
 
-/** The status of what a refusal is about: `status` is that of the response. */
+/** The member that holds the status of the affected resource, because `status` is the HTTP status. */
 const STATUS_OF_ITS_SUBJECT = 'current_status';
 
-/** Builds a problem; `members` are added as they are. */
+/** Builds a problem with `members` as its extension members. */
 export function problem(
   code: ProblemCode,
   detail: string,
@@ -106,7 +106,7 @@ export function problem(
   return { ...own, ...wait, ...statusOfSubject(members), ...without(members, OWN) };
 }
 
-/** A problem with one or more faults of the request. */
+/** Builds a `validation-failed` problem from one or more field errors. */
 export function invalid(errors: readonly RequestFault[]): Problem {
   const many = errors.length === 1 ? '1 fault' : `${errors.length} faults`;
   return problem('validation-failed', `the request has ${many}`, { errors });
@@ -123,7 +123,7 @@ function without(
   return Object.fromEntries(Object.entries(members).filter(([name]) => !names.includes(name)));
 }
 
-/** Where faults of this side are told: what a caller did wrong is in their answer, and nowhere else. */
+/** The logger for server-side errors. Client errors are reported only in the response. */
 export interface FaultLog {
   error(what: object, name: string): void;
 }
