@@ -1,4 +1,4 @@
-/** Metrics of training and webhooks. Every node reports the same numbers: take their `max`, not their `sum`. */
+/** Training and webhook metrics. Every node reports the same values, so aggregate with `max`, not `sum`. */
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { TRAINING } from '../../projections/training/training-table.ts';
 import { newGames, stateOf, TRAINING_STATES } from '../../projections/training/trigger.ts';

@@ -1,10 +1,10 @@
-/** Metrics of the nodes of the fleet, and of gossip. */
+/** Metrics for fleet nodes and gossip. */
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { NODE_LEVELS, NODE_STATES, NODES } from '../../projections/nodes/node-table.ts';
 import type { Gossip } from '../../protocols/swim/gossip.ts';
 import type { ServedNode, ServedSwim } from '../state/served-node.ts';
 
-/** Every node of the cluster counts the same nodes: take the `max`, not the `sum`. */
+/** Registers the fleet metrics. Every node reports the same node counts, so aggregate with `max`, not `sum`. */
 export function measureFleet(registry: Registry, { main, swim }: ServedNode): void {
   measureGossip(registry, swim);
   const registers = [registry];
@@ -34,7 +34,7 @@ interface GossipMetric {
   readonly name: string;
   readonly help: string;
   readonly label?: string;
-  /** By the value of the label. */
+  /** Returns the metric's values, keyed by label value. */
   readonly read: (gossip: Gossip) => Readonly<Record<string, number>>;
 }
 

@@ -1,5 +1,5 @@
 /**
- * How long things took, as histograms in the text format of Prometheus (version 0.0.4):
+ * Duration histograms in the Prometheus text format (version 0.0.4):
  *
  * ```
  *  quorate_commit_duration_seconds_bucket{le="0.001"} 17
@@ -7,16 +7,16 @@
  *  quorate_commit_duration_seconds_count 20
  * ```
  *
- * Every request and every commit is observed: it costs a look-up and a few additions, and nothing is
- * written out before somebody asks.
+ * Every request and commit is recorded, so an observation costs only a map lookup and a few additions. The text is
+ * generated on scrape.
  */
 
-/** Upper bounds of the buckets, seconds; what is longer counts in the last one. */
+/** The upper bounds of the buckets, in seconds. Longer durations fall into the `+Inf` bucket. */
 const BOUNDS = [
   0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5,
 ] as const;
 
-/** Durations with the same labels. */
+/** The histogram for one set of labels. */
 class Series {
   readonly #counts: number[] = [...BOUNDS, 0].fill(0);
   #sum = 0;
@@ -28,7 +28,7 @@ class Series {
     this.#sum += seconds;
   }
 
-  /** @param labels like `method="GET",status="200"`, or nothing */
+  /** @param labels a string such as `method="GET",status="200"`, or an empty string */
   lines(name: string, labels: string): readonly string[] {
     const before = labels === '' ? '' : `${labels},`;
     const all = labels === '' ? '' : `{${labels}}`;
@@ -44,7 +44,7 @@ class Series {
 export class Durations {
   readonly #name: string;
   readonly #help: string;
-  /** By their labels; as many as there are, so labels come from what this service knows, not from callers. */
+  /** The series by label string. The map is unbounded, so labels must never come from client input. */
   readonly #series = new Map<string, Series>();
 
   constructor(name: string, help: string) {

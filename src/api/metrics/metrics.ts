@@ -1,6 +1,6 @@
 /**
- * Metrics for Prometheus, under `quorate_`, in base units. Most are read when they are asked for; only
- * durations are observed as they happen.
+ * Prometheus metrics, with the prefix `quorate_` and in base units. Most values are read on scrape. Only histograms are
+ * updated as events happen.
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
@@ -13,19 +13,19 @@ import type { ServedNode } from '../state/served-node.ts';
 import { quorumOf } from '../state/alive.ts';
 import { measureWork } from './work-metrics.ts';
 
-/** How often the delay of the event loop is sampled: rarely, so that an idle node stays idle. */
+/** The sampling interval for event-loop delay. It is long, so that an idle node uses little CPU. */
 const LOOP_DELAY_MS = 100;
 const NANOSECONDS = 1e9;
 
 const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
 const BATCH = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
 
-/** A number that is read when it is asked for. A name that ends in `_total` is a counter: it only rises. */
+/** A metric that is read on scrape. It is a counter if its name ends in `_total`, and a gauge otherwise. */
 interface Reading {
   readonly name: string;
   readonly help: string;
   readonly read: (node: ServedNode) => number;
-  /** For a name that ends in `_total` though its number can fall. */
+  /** Forces a gauge for a metric that can decrease although its name ends in `_total`. */
   readonly isGauge?: boolean;
 }
 
@@ -196,7 +196,7 @@ export class Metrics {
     });
   }
 
-  /** Adds a number that is read when it is asked for. */
+  /** Registers a metric that is read on scrape. */
   gauge(reading: Reading): void {
     const isCounter = reading.name.endsWith('_total') && reading.isGauge !== true;
     if (isCounter) this.#counter(reading);
@@ -238,7 +238,7 @@ export class Metrics {
     return this.#registry.contentType;
   }
 
-  /** All of it, as Prometheus reads it. */
+  /** Returns all metrics in the Prometheus text format. */
   async text(): Promise<string> {
     const parts = [await this.#registry.metrics(), this.#requests.text(), this.#commits.text()];
     return parts.join('\n');
@@ -272,8 +272,8 @@ export class Metrics {
 }
 
 /**
- * The delay in a sample of the event loop, in seconds. Node measures from one sample to the next, so that the
- * interval between them is part of it.
+ * Converts an event-loop sample to a delay in seconds. Node.js measures the time between two samples, so the sampling
+ * interval is subtracted.
  */
 export function delayIn(nanoseconds: number): number {
   return Math.max(0, nanoseconds / NANOSECONDS - LOOP_DELAY_MS / 1000);

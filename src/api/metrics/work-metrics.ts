@@ -1,9 +1,8 @@
 /**
- * Metrics of work, queue by queue.
+ * Per-queue work metrics.
  *
- * Every node knows all queues and reports the same numbers, so take the `max` over nodes, not the `sum`.
- * At most QUEUES_SHOWN queues have series of their own. The others are added up under one name, which no
- * queue can have.
+ * Every node reports the same values for all queues, so aggregate over nodes with `max`, not `sum`. At most
+ * QUEUES_SHOWN queues have their own series. The rest are summed under one label that is not a valid queue name.
  */
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { listQueues, type QueueView } from '../../projections/work-queue/queries.ts';
@@ -64,7 +63,7 @@ export function measureWork(registry: Registry, { main }: ServedNode): void {
   });
 }
 
-/** The queues by their names, with the label of each. */
+/** Pairs each queue with its metric label. The queues are ordered by name. */
 function labelled(queues: readonly QueueView[]): readonly (readonly [string, QueueView])[] {
   return queues.map((view, place) => [place < QUEUES_SHOWN ? view.queue : OTHERS, view]);
 }
@@ -73,13 +72,15 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, one) => total + one, 0);
 }
 
-/** In seconds; 0 where nothing can be claimed. An item that was to wait until a time counts from then on. */
+/**
+ * Returns the age of the oldest pending item in seconds, or 0 if there is none. A delayed item ages from its due time.
+ */
 function ageOfOldest(main: Group, queue: string): number {
   const work = main.machine.tables.of(WORK);
   const first = work.index('by_status').first(['pending', queue]);
   if (first === undefined) return 0;
   const row = work.at(first);
-  // One is a log time and the other a time of the wall clock. They differ after a machine slept.
+  // `added_at` is in log time and the due time is in wall-clock time. The clocks differ after a system suspend.
   const age = Math.min(main.now() - row.added_at, main.wallClock() - ripeAt(row));
   return Math.max(0, age) / 1000;
 }

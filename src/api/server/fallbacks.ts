@@ -1,6 +1,6 @@
 /**
- * What no endpoint answers: other methods of its path, unknown paths, what fastify refuses before an
- * endpoint sees it, and what an endpoint throws. All of it as problems.
+ * Returns problems for requests that no endpoint handles: unsupported methods, unknown paths, requests that Fastify
+ * rejects, exceptions from endpoints, and input that is not valid HTTP.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { Compacted, faultOf } from '../../log/format/fault.ts';
@@ -27,7 +27,7 @@ import type { Duplex } from 'node:stream';
 
 const METHODS: readonly Method[] = ['GET', 'PUT', 'POST', 'DELETE'];
 
-/** Methods that a path does not have are refused, and the others named. */
+/** Adds routes that respond to unsupported methods with 405 and an Allow header. */
 export function refuseOtherMethods(
   server: FastifyInstance,
   node: ServedNode,
@@ -52,7 +52,9 @@ export function refuseOtherMethods(
   }
 }
 
-/** `GET /v1/work/claim` reads the item with the id `claim`. */
+/**
+ * Reports whether a GET endpoint takes the path's last segment as an id. `GET /v1/work/claim` reads the item `claim`.
+ */
 function readsLastWord(endpoint: Endpoint, path: string): boolean {
   return (
     endpoint.method === 'GET' &&
@@ -67,7 +69,7 @@ function methodsByPath(endpoints: readonly Endpoint[]): ReadonlyMap<string, read
   return methods;
 }
 
-/** What fastify refuses before an endpoint sees it. */
+/** The problems for errors that Fastify raises before an endpoint runs. */
 const REFUSED_BY_FASTIFY: Readonly<Record<string, readonly [ProblemCode, string]>> = {
   FST_ERR_CTP_BODY_TOO_LARGE: [
     'too-large',
@@ -84,7 +86,7 @@ const REFUSED_BY_FASTIFY: Readonly<Record<string, readonly [ProblemCode, string]
   ],
 };
 
-/** Everything else that goes wrong is a problem, too. */
+/** Installs the handlers that convert exceptions and unknown paths to problems. */
 export function answerFaults(server: FastifyInstance, node: ServedNode, log: FaultLog): void {
   server.setErrorHandler(faultAnswer(node, log));
   server.setNotFoundHandler((request, reply) => send(node, refusal(unknownPath(request)), reply));
@@ -104,7 +106,7 @@ function unknownMediaType({ headers }: FastifyRequest): Problem {
   return problem('unsupported-media-type', `Content-Type is ${sent}; send application/json`);
 }
 
-/** Answers what was thrown. */
+/** Returns a handler that converts an exception to a problem and logs internal errors. */
 export function faultAnswer(
   node: ServedNode,
   log: FaultLog,
@@ -114,14 +116,14 @@ export function faultAnswer(
     const found = problemOfRequest(error as Fault, request);
     if (found.code === 'internal' && !hungUp(request))
       log.error({ err: error, method, url }, 'request_failed');
-    // Fastify would hang up on a caller who is still sending, who then never reads why. What comes is
-    // read and thrown away instead, until the time for a request is over.
+    // Fastify would close the connection while the client is still sending, and the client would never read the error.
+    // Keep the connection open and discard the rest of the body until the request times out.
     reply.removeHeader('connection');
     void send(node, refusal(found), reply);
   };
 }
 
-/** Whether the caller left before its request was whole: that is no fault of this node. */
+/** Reports whether the client disconnected before its request was complete, which is not a server error. */
 function hungUp({ raw }: FastifyRequest): boolean {
   return raw.destroyed && !raw.complete;
 }
@@ -150,23 +152,23 @@ function problemOf(error: Fault): Problem {
   return known === undefined ? problem('internal', causeOf(error)) : problem(...known);
 }
 
-/** Other causes may hold paths and values that are not for callers. */
+/**
+ * Returns the detail of an internal error. Only a full disk is named, because other errors may leak paths and values.
+ */
 function causeOf(error: Fault): string {
   return faultOf(error).code === 'no-space'
     ? 'the disk of this node is full; free space or enlarge it, then try again'
     : 'the cause is in the log of this node';
 }
 
-/*
- * What never becomes a request: bytes that are no HTTP, headers without end, a request that does not arrive.
- * Answered on the bare socket with a problem, and hung up on.
- */
+// Errors from the HTTP parser, such as invalid HTTP, oversized headers and timeouts, occur before a request exists. The
+// problem is written directly to the socket, which is then closed.
 
 interface ParserFault extends Error {
   readonly code?: string;
 }
 
-/** How long a caller has to read the answer. To destroy the socket while they still send would reset it. */
+/** The time that a client gets to read the response. Destroying the socket while it still sends would cause a reset. */
 const LINGER_MS = 1_000;
 
 const NO_HTTP = problem(
@@ -174,7 +176,7 @@ const NO_HTTP = problem(
   'the request is not valid HTTP/1.1; check the port, and whether the address begins with http or https',
 );
 
-/** By the code that Node gives; everything else is no HTTP. */
+/** The problems by Node.js error code. All other codes are reported as invalid HTTP. */
 const PROBLEMS: Readonly<Record<string, Problem>> = {
   HPE_HEADER_OVERFLOW: problem(
     'too-large',
@@ -187,7 +189,7 @@ const PROBLEMS: Readonly<Record<string, Problem>> = {
 };
 
 export function hangUp({ code = '' }: ParserFault, socket: Duplex): void {
-  // More of the same after the answer, or nobody there to read it.
+  // The socket is not writable if the response was already sent or the client disconnected.
   if (!socket.writable) return;
   socket.end(answerOf(PROBLEMS[code] ?? NO_HTTP));
   const cut = setTimeout(() => socket.destroy(), LINGER_MS);

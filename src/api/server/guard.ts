@@ -1,7 +1,4 @@
-/**
- * Stands before every route: a request that may not pass is answered before its body is read. Routes say in their
- * configuration which role they take.
- */
+/** Authorizes every request before its body is read. Each route declares the required role in its configuration. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Role } from '../../projections/machine/projection.ts';
 import type { Problem } from '../wire/problem.ts';
@@ -10,30 +7,30 @@ import type { Caller } from '../access/roles.ts';
 
 declare module 'fastify' {
   interface FastifyRequest {
-    /** Set once the request was admitted. */
+    /** The caller. Set once the request is admitted. */
     caller: Caller;
   }
   interface FastifyContextConfig {
-    /** The least role; null: open to everybody. */
+    /** The minimum role, or null for a public route. */
     role?: Role | null;
   }
 }
 
-/** What a route takes that says nothing: whoever forgot it is told by a refusal, not by an open door. */
+/** The role required by a route that declares none, so that an omission fails closed. */
 const UNSAID: Role = 'admin';
 
 export class Guard {
   readonly #access: Access;
   readonly #open: readonly string[];
 
-  /** @param open paths whose clients prove by other means who they are */
+  /** @param open paths whose clients authenticate by other means */
   constructor(server: FastifyInstance, access: Access, open: readonly string[]) {
     this.#access = access;
     this.#open = open;
     server.decorateRequest('caller');
   }
 
-  /** Lets a request pass, or says why not. */
+  /** Admits a request and sets its caller, or returns the problem to reject it with. */
   check(request: FastifyRequest): Problem | undefined {
     const { headers, ip: address } = request;
     const admission = this.#access.admit({ headers, address }, this.#roleFor(request));

@@ -1,6 +1,6 @@
 /**
- * The requests that have no answer yet. A node that stops waits for them, but not for the connections by
- * which other nodes came: those it needs to hand over, and closes last.
+ * Tracks in-flight HTTP requests. A stopping node waits for these requests, but not for peer connections. It needs the
+ * peer connections to transfer leadership, and closes them last.
  */
 import type { ServerResponse } from 'node:http';
 import type { FastifyInstance } from 'fastify';
@@ -9,16 +9,16 @@ export class Unanswered {
   readonly #replies = new Set<ServerResponse>();
   #isClosing = false;
   #settle: () => void = () => undefined;
-  /** Resolves when the server closes, every stream has been left and every request was answered. */
+  /** Resolves once the server is closing, all streams have ended and all requests have completed. */
   readonly over: Promise<void> = new Promise((resolve) => {
     this.#settle = resolve;
   });
 
-  /** To be made behind everything else that has to be closed first. */
+  /** Must be constructed after all components that have to close first. */
   constructor(server: FastifyInstance) {
-    // An upgrade is no such request: its connection goes on.
+    // Upgrades emit no `request` event, so long-lived connections are not counted.
     server.server.on('request', (_request, reply: ServerResponse) => this.#came(reply));
-    // Hooks of a scope come behind those of the whole server.
+    // The hooks of a scope run after the hooks of the root server.
     void server.register((scope, _options, done) => {
       scope.addHook('preClose', (closed) => {
         this.#isClosing = true;

@@ -1,15 +1,15 @@
 /**
- * `GET /v1/peers`: the websocket by which another node comes in where only the HTTP port can be reached.
- * What is said on it, and who may come, is the business of the transport between nodes.
+ * `GET /v1/peers` is a websocket for peers that can reach only the HTTP port. The peer transport defines its protocol
+ * and authenticates the peer.
  *
  * ```
- *  node ── upgrade ─▶ meant for us? ─▶ handed to the network, which asks for the secret
+ *  peer ── upgrade ─▶ addressed to this node? ─▶ passed to the transport, which checks the secret
  * ```
  *
- * A node without others does not have this path.
+ * A standalone node does not serve this path.
  *
- * A node with certificates but without a `CLUSTER_SECRET` does not have it either: a websocket on the HTTP port shows no
- * client certificate, and behind a tunnel every caller seems to be local.
+ * A node with certificates but without a `CLUSTER_SECRET` does not serve it either. A websocket on the HTTP port
+ * presents no client certificate, and behind a tunnel every caller appears to be local.
  */
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { ServedNode } from '../state/served-node.ts';
@@ -18,7 +18,7 @@ import type { Problem } from '../wire/problem.ts';
 
 export const PEERS_PATH = '/v1/peers';
 
-/** Adds the route, behind the plugin that upgrades. Connections are closed by the network. */
+/** Adds the route. Must be called after the websocket plugin is registered. The transport closes the connections. */
 export function servePeers(
   server: FastifyInstance,
   { peering }: ServedNode,

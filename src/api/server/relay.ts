@@ -1,6 +1,7 @@
 /**
- * `GET /v1/relay`: the websocket by which a machine that can only dial out takes part in gossip. Each message is one sealed packet.
- * The seal proves that the machine belongs to the fleet, so the route asks for no token. A node in the mode `http` does not have it.
+ * `GET /v1/relay` is a websocket that carries gossip for machines that can only make outbound connections. Each message
+ * is one encrypted packet. The encryption proves that the machine belongs to the fleet, so the route requires no token.
+ * A node in `http` mode does not serve the route.
  */
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { WebSocket } from 'ws';
@@ -10,7 +11,10 @@ import type { ServedNode } from '../state/served-node.ts';
 
 export const RELAY_ROUTE = '/v1/relay';
 
-/** Adds the route, behind the plugin that upgrades. @param refuse answers a request that is no upgrade */
+/**
+ * Adds the route. Must be called after the websocket plugin is registered.
+ * @param refuse responds to a request that is not a websocket upgrade
+ */
 export function serveRelay(
   server: FastifyInstance,
   { swim }: ServedNode,
@@ -32,9 +36,9 @@ export function serveRelay(
   });
 }
 
-/** Either end of the websocket. Like UDP, it drops packets that the other side does not take in time. */
+/** Wraps either end of the websocket as a relay link. Like UDP, the link drops packets if the receiver is too slow. */
 export function relayLink(socket: WebSocket): RelayLink {
-  // `close` follows every error.
+  // Errors can be ignored because a `close` event follows each of them.
   socket.on('error', () => undefined);
   return {
     listen: (onPacket, onClose) => void socket.on('message', onPacket).on('close', onClose),

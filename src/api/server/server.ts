@@ -1,9 +1,10 @@
 /**
- * The HTTP server of a node: the tables of endpoints on fastify, and what holds for every request.
+ * The HTTP server of a node. It registers the endpoint tables with Fastify and applies the checks common to all
+ * requests.
  *
  * ```
- *  request ─▶ stopping? ─▶ may the caller? ─▶ body within 1 MiB ─▶ endpoint ─▶ reply + Quorate-* headers
- *               503           401, 403            413                           or problem+json, always
+ *  request ─▶ stopping? ─▶ authorized? ─▶ body within 1 MiB? ─▶ endpoint ─▶ reply + Quorate-* headers
+ *               503         401, 403             413                        errors are always problem+json
  * ```
  */
 import { Server as HttpsServer } from 'node:https';
@@ -65,21 +66,21 @@ import { WEBHOOKS } from '../routes/webhooks.ts';
 import { WORK } from '../routes/work.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
-/** A request that has not fully arrived by then is cut off: no one holds a connection by being slow. */
+/** Timeouts for receiving the headers and the whole request, so that a slow client cannot hold a connection. */
 const HEADERS_MS_MAX = 10_000;
 const REQUEST_MS_MAX = 30_000;
-/** A client that neither sends nor takes anything for so long is cut off. Long polls answer sooner; websockets have their own. */
+/** The idle timeout of a connection. Long polls respond sooner, and websockets have their own timeout. */
 const IDLE_MS_MAX = 120_000;
-/** Beyond it a connection is closed at once: 10 000 websockets, and others. */
+/** The connection limit, which leaves room for 10 000 websockets. Further connections are closed immediately. */
 const SOCKETS_MAX = 12_000;
-/** How often connections are looked at for what is slow. */
+/** The interval at which connections are checked for timeouts. */
 const SLOW_CHECK_MS = 2_000;
 
 interface ServerOptions {
   readonly logger?: FaultLog;
-  /** Who may do what; left out, everybody on this machine everything. */
+  /** Access control. By default, every local caller has full access. */
   readonly access?: Access;
-  /** A certificate and its key, PEM; left out, requests are not encrypted. */
+  /** The TLS certificate and key in PEM format. Without them, the server uses plain HTTP. */
   readonly tls?: Certificate | undefined;
 }
 
@@ -93,7 +94,7 @@ const DEFAULTS = {
   access: LOCAL_ACCESS,
 } satisfies ServerOptions;
 
-/** As it is described; `Streams` serves it. */
+/** Describes the stream endpoint for the documentation. `Streams` serves the actual route. */
 const STREAM: Endpoint = {
   method: 'GET',
   path: STREAM_PATH,
@@ -124,14 +125,14 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
   ...SESSION_ENDPOINTS,
 ];
 
-/** Every endpoint that is served, in the order of the documentation. Those of the source systems ignore unknown fields. */
+/** All endpoints, in documentation order. The legacy endpoints ignore unknown fields. */
 export const ENDPOINTS: readonly Endpoint[] = [
   ...OWN_ENDPOINTS.map(exact),
   ...SOURCE_ENDPOINTS,
   ...PAGE,
 ];
 
-/** Builds the server of a node; `listen`, or `inject`, is the caller's. */
+/** Builds the HTTP server of a node. The caller must call `listen` or `inject`. */
 export function buildServer(node: ServedNode, options: ServerOptions = {}): FastifyInstance {
   const { logger: log, access } = { ...DEFAULTS, ...options };
   const server = listener(node, log, options.tls);
@@ -173,7 +174,7 @@ function listener(node: ServedNode, log: FaultLog, tls: ServerOptions['tls']): F
     maxHeaderSize: HEADER_BYTES_MAX,
     connectionsCheckingInterval: SLOW_CHECK_MS,
   };
-  // Fastify is given no logger: it would make one for every request, and faults are all that is told.
+  // Fastify gets no logger, because it would create a child logger per request and only errors are logged.
   const options = {
     bodyLimit: BODY_BYTES_MAX,
     requestTimeout: REQUEST_MS_MAX,
@@ -191,7 +192,7 @@ function listener(node: ServedNode, log: FaultLog, tls: ServerOptions['tls']): F
   });
 }
 
-/** From now on connections to a server with TLS are encrypted with another certificate. */
+/** Replaces the TLS certificate for new connections. Does nothing on a plain HTTP server. */
 export function useCertificate({ server }: FastifyInstance, { cert, key }: Certificate): void {
   if (server instanceof HttpsServer) server.setSecureContext({ cert, key });
 }
@@ -202,7 +203,7 @@ function servingOf(
   contacts: Contacts,
 ): Shared {
   const { node } = parts;
-  // A group that left memory takes its waiters' place with it: it does not leave while anybody waits.
+  // The entry of an unloaded group is garbage collected. A group is never unloaded while it has waiters.
   const waiting = new WeakMap<Group, AppliedIndex>();
   const claims = new ParkedClaims(node.main, node.clock, contacts.of(node.main));
   server.server.once('listening', () => contacts.start());
@@ -225,7 +226,7 @@ function servingOf(
 
 function acceptJson(server: FastifyInstance): void {
   server.removeAllContentTypeParsers();
-  // `curl -d ''`, Python's urllib and PowerShell call an empty body a form.
+  // `curl -d ''`, Python's urllib and PowerShell send a form content type with an empty body.
   server.addHook('onRequest', ({ headers }, _reply, done) => {
     if (headers['content-length'] === '0' && !/json/i.test(String(headers['content-type'])))
       delete headers['content-type'];
@@ -246,7 +247,7 @@ function acceptJson(server: FastifyInstance): void {
 
 function guard(server: FastifyInstance, node: ServedNode, access: Access): void {
   const callers = new Guard(server, access, [PEERS_PATH]);
-  // After every onRequest hook, so that an upgrade that is refused here is let go of; before any body.
+  // Runs before the body is read, but after all onRequest hooks, so that a rejected upgrade is cleaned up.
   server.addHook('preParsing', (request, reply, _payload, done) => {
     const found = node.isStopping ? STOPPING : callers.check(request);
     if (found === undefined) done();
@@ -292,7 +293,7 @@ async function answer(serving: Serving, endpoint: Endpoint, exchange: Exchange):
     const answered = await endpoint.reply(serving, new Received(exchange));
     void send(serving.node, answered, exchange.reply);
   } catch (fault) {
-    // To the handler of faults.
+    // Sending an error invokes Fastify's error handler.
     void exchange.reply.send(fault);
   }
 }

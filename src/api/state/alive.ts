@@ -1,8 +1,8 @@
-/** Who is there, as far as a node can tell from its links; and whether that is enough to decide. */
+/** Derives peer liveness and quorum status from this node's links. */
 import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { ServedNode } from './served-node.ts';
 
-/** The other nodes that answer, by their ids. */
+/** Returns the ids of the other members that this node is connected to. */
 export function alivePeers({ nodeId, main, peering }: ServedNode): readonly string[] {
   if (peering === undefined) return [];
   const { voters, learners } = main.status();
@@ -21,7 +21,7 @@ function isUp({ state }: LinkStatus): boolean {
 
 export interface Quorum {
   readonly alive: number;
-  /** More than half of the voters. */
+  /** The quorum size, which is a majority of the voters. */
   readonly size: number;
 }
 

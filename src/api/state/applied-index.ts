@@ -1,18 +1,21 @@
 /**
- * Waiting for a group to have applied an index: read-your-writes, linearizable reads and long polls.
+ * Waits until a group has applied an index. Used for read-your-writes, linearizable reads and long polls.
  *
- * Costs nothing while nobody waits, and one comparison per entry while somebody does.
+ * It costs nothing without waiters, and one comparison per applied entry otherwise.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { type Contact, SELF_SUFFICIENT } from './group-contact.ts';
 
-/** Callers that may wait at once per group; beyond it a caller is told so at once. */
+/** The maximum number of waiters per group. Further waits are rejected immediately. */
 export const WAITERS_MAX = 10_000;
-/** The memory of a request that waits, with its connection. */
+/** The estimated memory of a waiting request, including its connection. */
 export const WAITER_BYTES = 12 * 1024;
 
-/** `crowded`: too many wait already. `stopped`: the node is going away. `cut-off`: it has lost the majority. */
+/**
+ * The result of a wait. `crowded` means too many waiters, `stopped` that the node is shutting down, and `cut-off` that
+ * the node has lost contact with the quorum.
+ */
 export type Waited = 'reached' | 'late' | 'crowded' | 'stopped' | 'cut-off';
 
 interface Waiter {
@@ -23,7 +26,7 @@ interface Waiter {
 interface Wait {
   readonly index: number;
   readonly within: Milliseconds;
-  /** Aborted when the caller is gone: the wait ends as `late` and is forgotten. */
+  /** Aborts when the caller disconnects. The wait then ends as `late` and the waiter is removed. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -43,14 +46,14 @@ export class AppliedIndex {
     this.#contact = contact;
   }
 
-  /** Resolves when the index has been applied, or when there is no use in waiting any longer. */
+  /** Resolves when the index has been applied or the wait has failed. */
   reaches(wait: Wait): Promise<Waited> {
     if (this.#group.machine.position.index >= wait.index) return Promise.resolve('reached');
     const hopeless = this.#hopeless(wait);
     return hopeless === undefined ? this.#wait(wait) : Promise.resolve(hopeless);
   }
 
-  /** Everyone who waits is told to stop; nobody may wait afterwards. */
+  /** Ends all current and future waits with `stopped`. */
   stop(): void {
     this.#stopped = true;
     this.#settleAll('stopped');
@@ -100,7 +103,7 @@ export class AppliedIndex {
   }
 
   #listen(): void {
-    // An index is also reached where a snapshot leaps over it.
+    // Installing a snapshot can also advance the applied index.
     this.#unlisten = this.#group.onApplied(
       ({ entry }) => this.#applied(entry.index),
       (index) => this.#applied(index),

@@ -1,4 +1,4 @@
-/** What the background loops of a node say of themselves, for `/status` and `/metrics`. */
+/** The status of a background loop, for `/status` and `/metrics`. */
 import type { LoopStatus } from '../../base/loop.ts';
 import type { LoopSource, ServedNode } from './served-node.ts';
 
@@ -9,7 +9,7 @@ export function loopsOf({ loops }: ServedNode): readonly LoopLine[] {
   return loops.flatMap(statusesOf);
 }
 
-/** How many fail more often than not, or cannot be asked. */
+/** Counts the loops that fail in most runs or whose status cannot be read. */
 export function troubledLoops(node: ServedNode): number {
   return loopsOf(node).filter(isTroubled).length;
 }
@@ -20,7 +20,9 @@ export function isTroubled({ status }: LoopLine): boolean {
 
 const WELL: ReadonlySet<LoopLine['status']> = new Set(['running', 'stopped']);
 
-/** Loops of one place; a place that cannot tell does not hide the others. */
+/**
+ * Returns the loops of one source. An exception becomes an `unknown` status, so that other sources are still reported.
+ */
 function statusesOf(source: LoopSource): readonly LoopLine[] {
   try {
     return source.loops();

@@ -1,4 +1,6 @@
-/** Checks contact with the majority on one timer: always in `main`, and in other groups while a client waits on them. */
+/**
+ * Runs the quorum contact checks on one timer. `main` is always checked, and other groups while a client waits on them.
+ */
 import type { Clock } from '../../base/time.ts';
 import {
   CHECK_MS,
@@ -12,7 +14,7 @@ export class Contacts {
   readonly #main: CheckedGroup;
   readonly #clock: Clock;
   readonly #byGroup = new WeakMap<CheckedGroup, GroupContact>();
-  /** At most one for each group in memory. */
+  /** The contacts to check. There is at most one per loaded group. */
   readonly #inUse = new Set<GroupContact>();
   #cancelCheck: () => void = () => undefined;
 

@@ -1,6 +1,6 @@
 /**
- * Decides whether this node is cut off from the majority of a group. A node that is cut off applies no entries, and to a
- * waiting client that looks like an idle log.
+ * Detects whether this node is cut off from the quorum of a group. A node that is cut off applies no entries, which a
+ * waiting client cannot distinguish from an idle log.
  *
  * ```
  *  in contact ── no evidence ─▶ in doubt ── 3 s without a leader, or 10 s in all ─▶ cut off
@@ -8,18 +8,18 @@
  *      └── an entry is applied, a heartbeat arrives, or the leader confirms a read ◀───┘
  * ```
  *
- * The limits count checks, not time, so a stall of this process ends no wait.
+ * The limits count checks instead of elapsed time, so a pause of this process does not end any wait.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { problem } from '../wire/problem.ts';
 
 export const CHECK_MS: Milliseconds = 500;
-/** Longer than an election. */
+/** The number of checks without a leader before the node is cut off. It spans more than one election. */
 const LEADERLESS_CHECKS_MAX = 7;
-/** The limit while a leader is still known: a learner never gives up its leader, and an election timeout may be long. */
+/** The limit while a leader is still known. A learner never forgets its leader, and an election timeout can be long. */
 const SILENT_CHECKS_MAX = 20;
-/** An idle group besides `main` sends no heartbeats. Its leader is asked to confirm a read at this interval. */
+/** The interval for probing the leader with a read. Idle groups other than `main` send no heartbeats. */
 const PROBE_MS: Milliseconds = 5_000;
 
 export const CUT_OFF = problem(
@@ -27,14 +27,14 @@ export const CUT_OFF = problem(
   'this node has lost contact with the majority and may miss entries; ask another node, or check the network and that a majority of the voters is running',
 );
 
-/** The contact of this node with the majority of one group, as waiting requests use it. */
+/** Reports to waiting requests whether this node is in contact with the quorum of one group. */
 export interface Contact {
   isCutOff(): boolean;
-  /** Calls `listener` at each check that finds the node cut off. @returns a function that removes the listener */
+  /** Calls `listener` on each check that finds the node cut off. Returns a function that removes the listener. */
   onCutOff(listener: () => void): () => void;
 }
 
-/** The contact of a group that needs no other node. */
+/** The contact of an unreplicated group, which is never cut off. */
 export const SELF_SUFFICIENT: Contact = { isCutOff: () => false, onCutOff: () => () => undefined };
 
 export type CheckedGroup = Pick<Group, 'id' | 'leader' | 'machine' | 'read' | 'status'>;
@@ -42,7 +42,7 @@ export type CheckedGroup = Pick<Group, 'id' | 'leader' | 'machine' | 'read' | 's
 interface GroupContactOptions {
   readonly group: CheckedGroup;
   readonly clock: Clock;
-  /** Requests calls of `check`, until `isNeeded` is false. */
+  /** Schedules periodic calls to `check` until `isNeeded` is false. */
   readonly onUse: (contact: GroupContact) => void;
 }
 
@@ -70,14 +70,16 @@ export class GroupContact implements Contact {
     return this.#silentChecks > 0;
   }
 
-  /** A doubt outlasts its listeners. Otherwise a series of short polls would never reach a limit. */
+  /**
+   * Checks continue while contact is in doubt, even without listeners. Otherwise short polls would never reach a limit.
+   */
   get isNeeded(): boolean {
     return this.#listeners.size > 0 || this.isInDoubt;
   }
 
   isCutOff(): boolean {
     this.#onUse(this);
-    // Contact may have returned since the last check.
+    // Contact may have been restored since the last check.
     return this.#isOverLimit && !this.#hasHeartbeat;
   }
 
@@ -87,7 +89,7 @@ export class GroupContact implements Contact {
     return () => this.#listeners.delete(listener);
   }
 
-  /** @param isNodeInDoubt whether `main` is in doubt; an idle group is probed at once then */
+  /** @param isNodeInDoubt whether contact in `main` is in doubt. If so, an idle group is probed immediately. */
   check(isNodeInDoubt: boolean): void {
     if (this.#hasEvidence) this.#confirm();
     else if (isNodeInDoubt || !this.#mayBeIdle) this.#doubt();
@@ -110,7 +112,7 @@ export class GroupContact implements Contact {
 
   get #hasEvidence(): boolean {
     if (this.#group.machine.position.index > this.#applied) return true;
-    // The clock of an idle leader stands still, so the age counts only in `main`. A stopped group misses nothing.
+    // An idle leader's clock does not tick, so the age is valid only in `main`. A stopped group cannot miss entries.
     return this.#isMain ? this.#hasHeartbeat : this.#group.status().role === 'stopped';
   }
 
@@ -136,7 +138,10 @@ export class GroupContact implements Contact {
     for (const listener of this.#listeners) listener();
   }
 
-  /** A read needs a majority. It also wakes an idle group, which then notices a lost leader or majority. */
+  /**
+   * Probes with a read, which needs a quorum. The read also wakes an idle group, which then detects a lost leader or
+   * quorum.
+   */
   async #probe(): Promise<void> {
     if (this.#isProbing) return;
     this.#isProbing = true;

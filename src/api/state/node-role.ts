@@ -1,18 +1,18 @@
-/** Which part a node takes in `main`, and what to do where it takes none any more. */
+/** Reports the role of a node in `main`, including its removal from the membership. */
 import type { EngineRole, Removal } from '../../protocols/engine.ts';
 import type { ServedNode } from './served-node.ts';
 
-/** Null: it takes part, or nobody has said otherwise. */
+/** Returns the removal of this node, or null if the node is a member or has not been notified of its removal. */
 export function removalOf({ peering }: ServedNode): Removal | null {
   return peering?.removal ?? null;
 }
 
-/** A node that was removed goes on as the follower of nobody, which is not what it is. */
+/** Returns the node's role, or `removed`. The engine itself reports a removed node as a follower without a leader. */
 export function partOf(node: ServedNode): EngineRole | 'removed' {
   return removalOf(node) === null ? node.main.status().role : 'removed';
 }
 
-/** For whoever looks after the node. */
+/** Returns the message for the operator of a removed node. */
 export function wordsOfRemoval({ index }: Removal): string {
   return (
     `it was removed from the members by entry ${index}; stop it, ` +

@@ -1,16 +1,16 @@
 /**
- * Claims that found nothing and wait at the node until there is something.
+ * Parks claims that found no work until an item becomes available.
  *
  * ```
- *            ┌─ an item it may have became pending, or its queue was resumed ─▶ offered
- *  parked ───┼─ its time is up, or its caller is gone ─────────────────────────▶ late
- *            ├─ the node is cut off from the majority ─────────────────────────▶ cut-off
- *            └─ the node stops ────────────────────────────────────────────────▶ stopped
+ *            ┌─ a matching item became pending, or its queue was resumed ─▶ offered
+ *  parked ───┼─ the wait expired, or the caller disconnected ─────────────▶ late
+ *            ├─ the node is cut off from the quorum ──────────────────────▶ cut-off
+ *            └─ the node is stopping ─────────────────────────────────────▶ stopped
  * ```
  *
- * Each item wakes one waiter at most: of the items that an entry made pending, whoever waits longest is woken for the first
- * that it may have. A waiter that is woken claims again, and waits again if another was faster. Costs nothing while
- * nobody waits.
+ * Each item wakes at most one waiter. When an entry makes items pending, the waiters are visited in arrival order, and
+ * each is woken for the first remaining item that it can claim. A woken waiter retries its claim and parks again if it
+ * loses the race. There is no cost while no claim is parked.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Kept } from '../../projections/tables/row-store.ts';
@@ -25,16 +25,16 @@ import type { Group } from '../../protocols/group/group.ts';
 import { WAITER_BYTES } from './applied-index.ts';
 import { type Contact, SELF_SUFFICIENT } from './group-contact.ts';
 
-/** Claims that may be parked at once; beyond it a claim is answered at once, with `backpressure`. */
+/** The maximum number of parked claims. Further claims are rejected immediately with `backpressure`. */
 export const PARKED_MAX = 10_000;
-/** A body is kept as it came, parsed, and as the sets of a search. */
+/** The estimated memory per byte of request body, which is held raw, parsed, and as the sets of a search. */
 const BODY_COPIES = 8;
 
 export type Parked = 'offered' | 'late' | 'crowded' | 'stopped' | 'cut-off';
 
 interface Parking {
   readonly claimer: Claimer;
-  /** The length of its body. */
+  /** The size of the request body in bytes. */
   readonly sent: number;
   readonly within: Milliseconds;
   readonly signal: AbortSignal;
@@ -53,7 +53,7 @@ export class ParkedClaims {
   readonly #group: Group;
   readonly #clock: Clock;
   readonly #contact: Contact;
-  /** In the order of their coming. */
+  /** The waiters in arrival order. */
   readonly #waiters = new Set<Waiter>();
   #unlisten: () => void = () => undefined;
   #unwatch: () => void = () => undefined;
@@ -74,12 +74,12 @@ export class ParkedClaims {
     return hopeless === undefined ? this.#wait(parking) : Promise.resolve(hopeless);
   }
 
-  /** Somebody who was woken could not claim after all: the next in line may. */
+  /** Wakes the next waiter on each of the claimer's queues. Called when a woken claim did not take an item. */
   passOn({ queues }: Claimer): void {
     for (const queue of queues) this.#wakeOneOf(queue);
   }
 
-  /** Everyone who is parked is told so; nobody can park afterwards. */
+  /** Ends all current and future waits with `stopped`. */
   stop(): void {
     this.#stopped = true;
     this.#settleAll('stopped');
@@ -120,7 +120,7 @@ export class ParkedClaims {
       };
       this.#enter(waiter);
       signal.addEventListener('abort', late);
-      // One that went away before it was parked is not heard of again.
+      // A signal that is already aborted emits no `abort` event.
       if (signal.aborted) late();
     });
   }
@@ -132,7 +132,7 @@ export class ParkedClaims {
   }
 
   #listen(): void {
-    // A snapshot may bring any item. A waiter that finds nothing parks again.
+    // A snapshot can contain any item, so it wakes all waiters. Waiters that find nothing park again.
     this.#unlisten = this.#group.onApplied(
       (applied) => this.#applied(applied),
       () => this.#settleAll('offered'),
@@ -173,7 +173,7 @@ export class ParkedClaims {
   }
 }
 
-/** Wakes the waiter if it may have one of the items; that one is for nobody else then. */
+/** Wakes the waiter if it can claim one of the items, and removes that item from `items`. */
 function wakeFor(items: Items, { search, settle }: Waiter): void {
   const row = items.first(search);
   if (row === undefined) return;
@@ -181,7 +181,7 @@ function wakeFor(items: Items, { search, settle }: Waiter): void {
   settle('offered');
 }
 
-/** The item that a change made pending, or open to more nodes, if it did. */
+/** Returns the changed item if the change made it pending or available to more nodes. */
 function offeredBy({ table, before, after }: Change): readonly WorkRow[] {
   if (!isOf(table, WORK)) return [];
   const [was, is] = [before as Kept<WorkRow> | undefined, after as WorkRow | undefined];
@@ -192,12 +192,12 @@ function isNews(was: Kept<WorkRow> | undefined, is: WorkRow): boolean {
   return !isPending(was) || is.excluded_nodes.length < was.excluded_nodes.length;
 }
 
-/** What is kept as text is over. */
+/** Reports whether a row is pending. Only ended items are stored as packed strings. */
 function isPending(row: Kept<WorkRow> | undefined): row is WorkRow {
   return typeof row === 'object' && row.status === 'pending';
 }
 
-/** The queue that a change opened again, if it did. */
+/** Returns the name of the changed queue if the change resumed it. */
 function resumedBy({ table, before, after }: Change): readonly string[] {
   if (!isOf(table, QUEUES)) return [];
   const [was, is] = [before as QueueRow | undefined, after as QueueRow | undefined];
@@ -208,7 +208,7 @@ function isPaused(row: QueueRow | undefined): row is QueueRow {
   return row?.paused === true;
 }
 
-/** A definition is the key to its table, and says of what type its rows are. */
+/** Reports whether the table has the given definition, which determines the type of its rows. */
 function isOf(table: Change['table'], definition: unknown): boolean {
   return table.definition === definition;
 }

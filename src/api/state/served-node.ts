@@ -1,6 +1,4 @@
-/**
- * What the API needs to know of the node it serves, and nothing more.
- */
+/** The interface through which the API accesses its node. */
 import type { SwimConfig } from '../../config/membership.ts';
 import type { Log } from '../../log/log.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -19,80 +17,82 @@ import type { Upgrade } from '../../protocols/upgrade/upgrade.ts';
 import type { VoterConfig } from '../../protocols/membership/voter-list.ts';
 import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
 
-/** One place where background loops live. If it throws, `/status` says so and shows the others. */
+/**
+ * A component that runs background loops. If `loops` throws, `/status` reports the error and lists the other sources.
+ */
 export interface LoopSource {
   readonly name: string;
   loops(): readonly LoopStatus[];
 }
 
-/** The way of a cluster to the next rules version. */
+/** Reports and finishes the cluster's upgrade to the next rules version. */
 export type Upgrading = Pick<Upgrade, 'status' | 'finish'>;
 
-/** The way of a node to others. */
+/** The node's connections to its peers, and the state derived from them. */
 export interface Peering {
-  /** Where it listens for them. */
+  /** The port on which the node listens for peers. */
   readonly port: number;
   links(): readonly LinkStatus[];
-  /** Where this node was taken out of the members of `main`, and somebody has said so. */
+  /** Set once this node has been notified of its removal from `main`. */
   readonly removal: Removal | undefined;
   readonly clock: ClockReport;
-  /** For which this node, or its leader, asked last. */
+  /** The last election that this node or its leader started. */
   readonly lastElection: ElectionReport | null;
-  /** The voters of the settings beside those of the log; undefined where either names none. */
+  /** The configured voters compared with the committed voters. Undefined if either list is empty. */
   readonly voterConfig: VoterConfig | undefined;
   readonly upgrade: Upgrading;
-  /** Asks the leader of `main` whether it takes commands. Undefined: no leader answers. */
+  /** Queries whether the leader of `main` accepts commands. Resolves to undefined if no leader responds. */
   leaderIntake(): Promise<Intake | undefined>;
-  /** Takes in a node that comes by a websocket; undefined: none may. */
+  /** Accepts a peer connection over a websocket. Undefined if such connections are disabled. */
   readonly accept: ((websocket: Websocket, remoteAddress: string) => void) | undefined;
 }
 
-/** The many groups of a node, in memory or not. */
+/** The groups that a node hosts, loaded or unloaded. */
 export interface Hosting {
   rows(): readonly GroupRow[];
   status(): HostingStatus;
 }
 
-/** The part of a node in gossip. */
+/** The gossip state of a node. */
 export interface ServedSwim {
   readonly config: SwimConfig;
-  /** These three are undefined while the node does not gossip. */
+  /** `gossip`, `port` and `invitation` are undefined while gossip is not running. */
   readonly gossip: Gossip | undefined;
   readonly port: number | undefined;
   readonly invitation: Invitation | undefined;
-  /** Why gossip could not start. */
+  /** The error that prevented gossip from starting. */
   readonly trouble: string | undefined;
 }
 
 export interface ServedNode {
   readonly nodeId: string;
   readonly version: string;
-  /** When the process started, on the monotonic clock. */
+  /** The start time of the process, on the monotonic clock. */
   readonly startedAt: Milliseconds;
   readonly clock: Clock;
   readonly log: Pick<Log, 'usage' | 'recovery' | 'identity' | 'bounds' | 'snapshots'>;
   readonly main: Group;
-  /** Every group that is in memory, `main` first. */
+  /** Returns all loaded groups, with `main` first. */
   groups(): readonly Group[];
-  /** A group in memory. */
+  /** Returns a group if it is loaded. */
   group(id: string): Group | undefined;
-  /** A group by its name: one that rests comes into memory, and stays while it is asked for. */
+  /** Returns a group by name and loads it if necessary. The group stays loaded while it is in use. */
   wake(id: string): Promise<Group | undefined>;
-  /** The groups besides `main`; undefined where they are not hosted. */
+  /** The groups other than `main`. Undefined if this node does not host other groups. */
   readonly hosting: Hosting | undefined;
   readonly loops: readonly LoopSource[];
-  /** Where nodes report. */
+  /** Receives the heartbeats of fleet nodes. */
   readonly fleet: Pick<Fleet, 'report' | 'intervalMs' | 'loadOf'>;
   readonly swim: ServedSwim;
-  /** Undefined: no other node reaches this one. */
+  /** Undefined on a standalone node. */
   readonly peering: Peering | undefined;
   /**
-   * What other parts add to `/status`, by name. May be slow, may fail: each is waited for within a limit,
-   * and a failure shows in its place.
+   * Additional sections of `/status`, by name. Each runs with a timeout, and a section that fails is replaced by its
+   * error.
    */
   readonly sections: Readonly<Record<string, () => unknown>>;
-  /** From the moment on when the node is told to stop. */
+  /** True once shutdown has been requested. */
   readonly isStopping: boolean;
-  /** Calls `listener` for every batch that reached the disk. @returns the way to stop listening */
+  /** Calls `listener` for every batch written to disk. Returns a function that removes the listener. */
   onBatch(listener: (batch: BatchReport) => void): () => void;
 }

@@ -1,12 +1,14 @@
 /**
- * A client may have heard from another node what this one has not applied yet, when it comes here to go on.
- * Its cursor is not wrong then: it waits until this node is there.
+ * Handles a client that resumes with a cursor ahead of this node, for example after reading from another node. The
+ * cursor is still valid, so the request waits until this node has caught up.
  *
  * ```
- *  cursor ≤ applied here ─▶ go on        ≤ committed ─▶ wait, go on        beyond ─▶ of another history: the stream says so
+ *  cursor ≤ applied   ─▶ proceed
+ *  cursor ≤ committed ─▶ wait, then proceed
+ *  cursor > committed ─▶ the cursor is from another history, and the stream reports the divergence
  * ```
  *
- * It may also name a history that this node does not know yet.
+ * The cursor may also name a history that this node has not applied yet.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Group } from '../../protocols/group/group.ts';
@@ -15,7 +17,9 @@ import type { AppliedIndex } from '../state/applied-index.ts';
 import { answeredWithin } from '../../base/deadline.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 
-/** For each of the two: asking how far the group is, and being there. Beyond it the client is told to come again. */
+/**
+ * The timeout for each of the two steps, getting the read index and applying it. After it, the client must reconnect.
+ */
 const WAIT_MS_MAX: Milliseconds = 5_000;
 
 interface Here {
@@ -24,7 +28,7 @@ interface Here {
   readonly applied: AppliedIndex;
 }
 
-/** Waits until this node has what the client has. @returns why it is not there, if so */
+/** Waits until this node has applied the client's cursor. Returns a problem if the wait fails. */
 export async function behind(here: Here, cursor: Cursor): Promise<Problem | undefined> {
   const { group, clock } = here;
   if (isKnown(group, cursor)) return undefined;
@@ -43,7 +47,7 @@ export async function behind(here: Here, cursor: Cursor): Promise<Problem | unde
     : arrival(here, wantedFor(cursor, point.index, group));
 }
 
-/** A history that is not known here may begin anywhere up to the newest entry. */
+/** Returns the index to wait for. An unknown history can begin at any entry up to the newest one. */
 function wantedFor(cursor: Cursor, newest: number, { lineage }: Group): number {
   return lineage.partingFrom(cursor) === undefined ? cursor.index : newest;
 }

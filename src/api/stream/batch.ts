@@ -1,17 +1,17 @@
 /**
- * A batch: consecutive entries that match a filter, as JSON, encoded once however many subscribers get it.
+ * A batch holds consecutive entries that match a filter. It is encoded as JSON once and shared by all its subscribers.
  */
 import type { Matches } from '../validation/glob.ts';
 import { ENTRY_BYTES_MAX } from '../endpoint/entry-text.ts';
 
-/** Bounds of one frame; a larger entry is a frame of its own where both would be too long for a client. */
+/** The limits of one frame. An entry that would push a frame over the client's size limit starts a new frame. */
 export const BATCH_ENTRIES_MAX = 256;
 export const BATCH_BYTES_MAX = 256 * 1024;
 
-/** Which entries a subscriber wants. Equal texts mean equal filters. */
+/** Selects the entries for a subscriber. Filters with the same `text` are equivalent. */
 export interface Filter {
   readonly text: string;
-  /** Undefined: all of them. */
+  /** The predicate on the entry type, or undefined to match all entries. */
   readonly matches: Matches | undefined;
 }
 
@@ -20,14 +20,14 @@ export interface Item {
   readonly index: number;
   readonly at: number;
   readonly type: string;
-  /** The entry as JSON, of ENTRY_BYTES_MAX at most. */
+  /** Returns the entry as JSON of at most ENTRY_BYTES_MAX bytes. */
   json(): string;
 }
 
 export interface Batch {
-  /** The last index looked at, whether it matched or not. */
+  /** The last index examined, whether or not it matched. */
   readonly covered: number;
-  /** When that one was stamped. */
+  /** The timestamp of the entry at `covered`. */
   readonly at: number;
   readonly count: number;
   /** The matching entries, separated by commas. */
@@ -36,7 +36,7 @@ export interface Batch {
 
 const NO_ITEMS = Buffer.alloc(0);
 
-/** Gathers entries until a frame is full. */
+/** Collects entries until a frame is full. */
 export class Gathering {
   readonly #matches: Matches | undefined;
   #texts: string[] = [];
@@ -48,7 +48,10 @@ export class Gathering {
     this.#matches = matches;
   }
 
-  /** @returns whether there was room; else the entry belongs into the next frame. An empty one takes any. */
+  /**
+   * Adds the entry if it matches. Returns false if the entry belongs in the next frame. An empty batch accepts any
+   * entry.
+   */
   look(item: Item): boolean {
     if (this.#isFull || (this.#wants(item) && !this.#keep(item.json()))) return false;
     this.#covered = item.index;

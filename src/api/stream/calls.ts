@@ -1,11 +1,12 @@
 /**
- * Calls of one connection: requests as over HTTP, answered by the same endpoints, in the order they are decided.
+ * Handles the calls of one connection. A call is an HTTP-style request that the HTTP endpoints serve. Responses are
+ * sent in completion order.
  *
  * ```
- *  call {ref, method, path, …} ─▶ a place (≤ 1 000) ─▶ endpoint ─▶ answered {ref, status, headers, body}
+ *  call {ref, method, path, …} ─▶ a slot (≤ 1 000) ─▶ endpoint ─▶ answered {ref, status, headers, body}
  *                                     │                    ▲
- *                                     │                    └── abandon {ref}, or the connection closes: it waits no longer
- *                                     └─ none left, or its ref is taken ─▶ refused {ref, problem}
+ *                                     │                    └── abandon {ref} or a closed connection cancels the wait
+ *                                     └─ no free slot, or the ref is in use ─▶ refused {ref, problem}
  * ```
  */
 import type { AnswerCall } from '../endpoint/call-router.ts';
@@ -13,13 +14,15 @@ import { invalid, problem } from '../wire/problem.ts';
 import type { Call, Ref } from './messages.ts';
 import { FAILED, type Replies } from './replies.ts';
 
-/** They may carry and wait for more than other messages, so there are fewer of them. */
+/**
+ * The maximum number of calls in flight. It is lower than for other messages, because calls are larger and wait longer.
+ */
 const CALLS_MAX = 1000;
 
 interface CallsOptions {
   readonly answerCall: AnswerCall;
   readonly replies: Replies;
-  /** A fault of this side, for the log. */
+  /** Called with an internal error, for logging. */
   readonly onFault: (error: unknown) => void;
 }
 
@@ -38,7 +41,7 @@ export class Calls {
     else void this.#answer(call);
   }
 
-  /** Nobody waits for the answer. It is given all the same, as soon as nothing has to be waited for. */
+  /** Cancels any wait of the call. The response is still sent when the call completes. */
   abandon(ref: Ref): void {
     this.#underWay.get(ref)?.abort();
   }
@@ -54,7 +57,7 @@ export class Calls {
     this.#underWay.set(ref, gone);
     try {
       const { status, headers, body } = await answerCall(call, () => gone.signal);
-      // Whatever changes something is answered with JSON.
+      // Write endpoints always respond with JSON, so the body can be embedded as is.
       const text = `{"status":${status},"headers":${JSON.stringify(headers)},"body":${String(body)}}`;
       replies.answer('answered', ref, text);
     } catch (error) {

@@ -1,12 +1,14 @@
 /**
- * One websocket: a subscription to a group, unless it wants none, and a door for proposals, reads and calls.
+ * One websocket connection. It carries an optional subscription to a group, and proposals, reads and calls.
  *
  * ```
- *  open ─▶ leaving: what is under way is answered ─▶ closed
- *    └── bad frame 4400 · token gone 4401 · no progress 4408 · compacted 4410 · cut off 4503 · the client ──▲
+ *  open ─▶ draining: in-flight messages complete ─▶ closed
+ *    │                                                ▲
+ *    └────────────────────────────────────────────────┘
+ *      bad frame 4400 · token revoked 4401 · no progress 4408 · compacted 4410 · cut off 4503 · closed by the client
  * ```
  *
- * While the client takes nothing, nothing more is read from it either, so answers cannot pile up.
+ * While the client is not reading, the node stops reading from the client, so responses cannot accumulate.
  */
 import { setMaxListeners } from 'node:events';
 import { WebSocket } from 'ws';
@@ -35,7 +37,7 @@ import type { Slices } from './slices.ts';
 import { Subscription, type SubscriptionEnd, type SubscriptionOptions } from './subscription.ts';
 import { type Following, Unsubscribed } from './unsubscribed.ts';
 
-/** Why this side closes; clients tell by the number what to do next. */
+/** The close codes that the server sends. Clients choose their next action by the code. */
 export const CLOSE = {
   internal: 1011,
   badFrame: 4400,
@@ -48,33 +50,33 @@ export const CLOSE = {
   cutOff: 4503,
 } as const;
 
-/** After this a connection that does not close is cut. */
+/** The timeout for a graceful close, after which the socket is terminated. */
 const CLOSE_MS_MAX = 1000;
 
 interface ConnectionOptions extends Pick<
   SubscriptionOptions,
   'memory' | 'hub' | 'filter' | 'oldest'
 > {
-  /** The index to go on behind; none: there is no subscription. */
+  /** The index to resume after, or `none` for no subscription. */
   readonly after: number | 'none';
-  /** The history that the index is of, where the client says so. */
+  /** The history that `after` belongs to, if the client sent one. */
   readonly history: string | undefined;
   readonly answers: Answers;
   readonly group: Group;
   readonly contact: Contact;
   readonly caller: Caller;
-  /** Whether the token that the client came with is still accepted, with the same role. */
+  /** Reports whether the client's token is still valid with the same role. */
   readonly isAdmitted: () => boolean;
-  /** Answers reads, by their paths. */
+  /** Serves reads by path. */
   readonly askPath: AskPath;
   readonly answerCall: AnswerCall;
   readonly slices: Slices;
-  /** Whether this is still the group of its name here: it may have ended, or left memory. */
+  /** Reports whether the group's name still resolves to this group. The group may have ended or been unloaded. */
   readonly isServed: () => boolean;
   readonly clock: Clock;
-  /** How long the first proposal of a frame took; one stands for all of them. */
+  /** Called with the commit latency of the first proposal of each frame, which is a sample for the whole frame. */
   readonly onCommitted: (milliseconds: number) => void;
-  /** A fault of this side, for the log. */
+  /** Called with an internal error, for logging. */
   readonly onFault: (error: unknown) => void;
   readonly onClose: (connection: Connection) => void;
 }
@@ -105,7 +107,7 @@ export class Connection {
     this.#replies = new Replies(this.#outlet);
     const answering = { ...options, outlet: this.#outlet, replies: this.#replies };
     this.#proposals = new Proposals(answering);
-    // As many may wait as messages may be under way.
+    // Each in-flight message can add a listener, so disable the listener limit.
     setMaxListeners(0, this.#closing.signal);
     this.#reads = new Reads({ ...answering, untaken, closed: this.#closing.signal });
     this.#calls = new Calls(answering);
@@ -114,7 +116,7 @@ export class Connection {
       socket.once('close', () => resolve(this.#gone()));
     });
     socket.on('message', (data, isBinary) => this.#heard(data as Buffer, isBinary));
-    // What goes wrong on a socket ends in its close, which is where it is dealt with.
+    // Every socket error is followed by a `close` event, which is handled above.
     socket.on('error', () => undefined);
   }
 
@@ -126,7 +128,10 @@ export class Connection {
     else this.#diverged(obstacle);
   }
 
-  /** The heartbeat: says how far the client is, or gives up on one that takes nothing, or whose group or token is gone. */
+  /**
+   * Runs on each heartbeat. Sends progress, or closes the connection if the client stalled or its group or token is
+   * gone.
+   */
   beat(): void {
     this.#proposals.beat();
     this.#checkLiveness();
@@ -136,9 +141,9 @@ export class Connection {
 
   #checkLiveness(): void {
     this.#liveness.beat();
-    // A waiting claim would be granted an item that nobody receives.
+    // Otherwise a waiting claim could be granted an item that the client never receives.
     if (this.#liveness.isSilent) this.#calls.abandonAll();
-    // Pongs may not be read while the outlet is full. Its own limit applies then.
+    // Pongs may go unread while the send buffer is full. The stall timeout applies in that case.
     if (this.#liveness.isDead && this.#outlet.hasRoom) this.#sendAway(STALL_MS_MAX);
   }
 
@@ -146,11 +151,11 @@ export class Connection {
     if (!this.#options.isServed()) void this.leave();
     else if (this.#outlet.isStalled) this.#sendAway(this.#outlet.patience);
     else if (this.#outlet.hasRoom) this.#subscription.progress();
-    // Wakes a replay that waits for its client, so that it frees its memory if other replays need it.
+    // Wake a replay that is blocked on its client, so that it releases its memory if other replays need it.
     else this.#subscription.pump();
   }
 
-  /** Answers what is under way, says goodbye, and is gone after CLOSE_MS_MAX at the latest. */
+  /** Completes the in-flight messages, sends `goaway` and closes the connection within CLOSE_MS_MAX. */
   async leave(): Promise<void> {
     this.#cutSoon();
     this.#replies.refuseAll(LEAVING);
@@ -185,13 +190,13 @@ export class Connection {
   #hasRoom(): void {
     this.#liveness.reset();
     if (this.#socket.isPaused) this.#socket.resume();
-    // First, or entries take the room again.
+    // Serve reads first, or the subscription would fill the buffer again.
     this.#reads.pump();
     this.#subscription.pump();
   }
 
   #heard(data: Buffer, isBinary: boolean): void {
-    // Who was told goodbye can be answered nothing any more, so nothing more is done for it.
+    // Ignore messages once the socket is closing, because no response can be sent.
     if (this.#socket.readyState !== WebSocket.OPEN) return;
     const read = isBinary ? NOT_TEXT : readFrameText(data.toString());
     if (read.kind === 'bad') this.#fail(invalid(read.faults), CLOSE.badFrame);
@@ -235,7 +240,7 @@ export class Connection {
     this.#fail(problem('internal', 'the cause is in the log of this node'), CLOSE.internal);
   }
 
-  /** The client hears of the new history when it comes again. */
+  /** Closes the connection because a new history began. The client receives the new history when it reconnects. */
   #sendOn(covered: number): void {
     this.#outlet.message({ kind: 'goaway', reason: 'new_history', resume_after: covered });
     this.#socket.close(CLOSE.newHistory, `a new history begins; resume after ${covered}`);
@@ -264,7 +269,7 @@ export class Connection {
       CLOSE.noProgress,
       `the client read nothing for ${waited} ms; resume after ${covered}`,
     );
-    // The farewell waits behind everything else that was not taken.
+    // The close frame is queued behind the unread data, so the client may never receive it.
     this.#cutSoon();
   }
 }

@@ -1,14 +1,14 @@
 /**
- * The hub of one group: the newest entries, as subscribers get them, shared by all of them.
+ * Caches the newest entries of one group in encoded form and shares them among its subscribers.
  *
  * ```
  *  applied ─▶ ring (8 192 entries, 16 MiB) ─▶ batches ─▶ subscriber, subscriber, …
- *                    │ slides on                           each with a cursor of its own
- *                    └─▶ whoever is behind it reads the log
+ *                    │ evicts the oldest                   each has its own cursor
+ *                    └─▶ subscribers behind the ring read the log
  * ```
  *
- * There is no queue per subscriber: a slow one costs a cursor. Nothing is kept, or encoded, while nobody
- * subscribes.
+ * There are no per-subscriber queues, so a slow subscriber costs only a cursor. Nothing is cached or encoded while
+ * there are no subscribers.
  */
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
 import { memoryOf } from '../../projections/tables/row-bytes.ts';
@@ -17,13 +17,13 @@ import { entryText } from '../endpoint/entry-text.ts';
 import { type Batch, type Filter, Gathering, type Item } from './batch.ts';
 
 const RING_ENTRIES = 8192;
-/** The estimated memory of the entries of `main`, and of another group: a node has thousands of those. */
+/** The memory limits of the ring for `main` and for other groups, of which a node can have thousands. */
 const RING_BYTES_MAX = 16 * 1024 * 1024;
 export const GROUP_RING_BYTES_MAX = 256 * 1024;
-/** Batches that subscribers who go abreast share; they are forgotten at the next wake-up. */
+/** The maximum number of batches cached for subscribers at the same cursor. The cache is cleared on each wake-up. */
 const SHARED_MAX = 256;
 
-/** Runs a task once what is under way in this turn is done. @returns the way to call it off */
+/** Schedules a task for the end of this event-loop turn. Returns a function that cancels the task. */
 export type Soon = (task: () => void) => () => void;
 
 const nextTurn: Soon = (task) => {
@@ -31,7 +31,7 @@ const nextTurn: Soon = (task) => {
   return () => clearImmediate(immediate);
 };
 
-/** A recent entry, encoded when the first subscriber wants it. */
+/** A cached entry, encoded on first use. */
 class RecentEntry implements Item {
   readonly index: number;
   readonly at: number;
@@ -47,7 +47,7 @@ class RecentEntry implements Item {
     this.at = applied.entry.at;
     this.type = applied.entry.type;
     this.bytes = bytes;
-    // Without its changes, which would keep deleted rows in memory.
+    // Drop `changes`, which would keep deleted rows in memory.
     this.#applied = { entry: applied.entry, outcome: applied.outcome };
   }
 
@@ -71,7 +71,7 @@ export class Hub {
   #last = 0;
   #bytes = 0;
   #unlisten: () => void = () => undefined;
-  /** Undefined: nobody is to be woken. */
+  /** Cancels the scheduled wake-up. Undefined if none is scheduled. */
   #callOff: (() => void) | undefined;
 
   constructor(group: Group, soon: Soon = nextTurn) {
@@ -84,19 +84,19 @@ export class Hub {
     return this.#wakes.size;
   }
 
-  /** Calls `wake` soon after entries were applied. @returns the way to leave */
+  /** Subscribes `wake`, which is called soon after entries are applied. Returns a function that unsubscribes. */
   join(wake: () => void): () => void {
     if (this.#wakes.size === 0) this.#open();
     this.#wakes.add(wake);
     return () => this.#leave(wake);
   }
 
-  /** Whether the entries behind this index are here, as far as there are any. */
+  /** Reports whether the ring holds all applied entries after this index. */
   reaches(after: number): boolean {
     return after >= this.#first - 1;
   }
 
-  /** The entries behind an index that the hub reaches; undefined where there are none yet. */
+  /** Returns the next batch after an index within the ring, or undefined if there are no newer entries. */
   batch(after: number, filter: Filter): Batch | undefined {
     if (after >= this.#last) return undefined;
     const name = `${after} ${filter.text}`;
@@ -115,7 +115,7 @@ export class Hub {
   }
 
   #at(index: number): RecentEntry {
-    // Every index from #first to #last has its slot.
+    // The cast is safe because every index from #first to #last has a filled slot.
     return this.#ring[index % RING_ENTRIES] as RecentEntry;
   }
 
@@ -151,7 +151,10 @@ export class Hub {
     this.#wakeSoon();
   }
 
-  /** A snapshot leapt there, and no entry may follow for long: whoever wants what lies between looks for it now. */
+  /**
+   * Resets the ring after a snapshot is installed. Wakes the subscribers, because the next entry may be a long time
+   * away.
+   */
   #leap(index: number): void {
     this.#jump(index + 1);
     this.#wakeSoon();
@@ -166,7 +169,9 @@ export class Hub {
     if (this.#last - this.#first + 1 === RING_ENTRIES) this.#drop();
   }
 
-  /** A snapshot from a peer took the place of entries nobody here has seen: who wants them is told. */
+  /**
+   * Empties the ring and restarts it at `to`, because a peer's snapshot replaced entries that were never applied here.
+   */
   #jump(to: number): void {
     this.#ring = [];
     this.#bytes = 0;
@@ -180,7 +185,7 @@ export class Hub {
     this.#first += 1;
   }
 
-  /** Once per turn, however many entries it applied. */
+  /** Wakes all subscribers. Runs once per event-loop turn, regardless of the number of entries applied. */
   #wake(): void {
     this.#callOff = undefined;
     this.#shared.clear();

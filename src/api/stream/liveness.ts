@@ -1,24 +1,24 @@
 /**
- * Notices a client that vanished without closing its websocket. Each heartbeat sends a ping, and a pong or a message
- * is a sign of life.
+ * Detects a client that disappeared without closing its websocket. Each heartbeat sends a ping, and any pong or message
+ * marks the client as alive.
  *
  * ```
- *  alive ── a ping unanswered for 10 s ─▶ silent: its calls wait no longer ── for 60 s ─▶ dead: it is closed
+ *  alive ── no pong for 10 s ─▶ silent: its calls stop waiting ── for 60 s ─▶ dead: the connection is closed
  * ```
  *
- * A client that is busy or has paused its socket sends no pong either, so silence alone does not close a connection.
- * The limits count heartbeats, not time, so a stall of this process closes nothing.
+ * A client that is busy or has paused its socket also sends no pongs, so a short silence does not close the connection.
+ * The limits count heartbeats instead of elapsed time, so a pause of this process closes no connections.
  */
 import type { WebSocket } from 'ws';
 
 const SILENT_AFTER_PINGS = 2;
 const DEAD_AFTER_PINGS = 12;
-/** Socket buffers hold megabytes. Pings between the data let a slow reader answer long before it has read them all. */
+/** Socket buffers hold megabytes. Interleaved pings let a slow reader respond long before it has drained them. */
 const PING_EVERY_BYTES = 64 * 1024;
 
 export class Liveness {
   readonly #socket: WebSocket;
-  /** Heartbeats since the last sign of life. */
+  /** The number of heartbeats since the last frame from the client. */
   #beats = 0;
   #bytesSincePing = 0;
 

@@ -1,12 +1,12 @@
 /**
- * What a client says on the stream: a frame of text holds one message or an array of them.
+ * Parses the messages that a client sends on the stream. A text frame holds one message or an array of messages.
  *
  * ```
- * {"kind":"propose","ref":7,"type":"add_work","data":{…},"key":"…"}          a retry mark is one of
- * {"kind":"propose","ref":8,"type":"add_work","data":{…},"session":3,"seq":1}   key, or session and seq
- * {"kind":"get","ref":9,"path":"/v1/locks/a?consistency=local"}              as over HTTP
+ * {"kind":"propose","ref":7,"type":"add_work","data":{…},"key":"…"}              deduplicated by key
+ * {"kind":"propose","ref":8,"type":"add_work","data":{…},"session":3,"seq":1}    deduplicated by session and seq
+ * {"kind":"get","ref":9,"path":"/v1/locks/a?consistency=local"}                  the same path as over HTTP
  * {"kind":"call","ref":10,"method":"POST","path":"/v1/work/claim","headers":{…},"body":"…"}
- * {"kind":"abandon","ref":10}                                                nobody waits for this call any more
+ * {"kind":"abandon","ref":10}                                                    the client stops waiting for this call
  * ```
  */
 import { z } from 'zod';
@@ -27,10 +27,10 @@ const WELL_FORMED = /^[^\ud800-\udfff]*$/u;
 
 const PATH_LENGTH_MAX = 4096;
 
-/** The caller's name for a message; its answer carries it. */
+/** The client's id for a message, which is echoed in the response. */
 const REF = z.union([z.string().max(REF_LENGTH_MAX), z.int()]);
 
-/** Other members are kept, so that only their message is refused, not the frame. */
+/** Unknown fields pass this schema, so that they fail only their own message and not the whole frame. */
 const PROPOSE = z.looseObject({
   kind: z.literal('propose'),
   ref: REF,
@@ -41,7 +41,7 @@ const PROPOSE = z.looseObject({
   seq: z.int().min(1).optional(),
 });
 
-/** Half a mark would be none: a retry would be done twice. */
+/** Requires `session` and `seq` together, and not with `key`. With only one of them, a retry would be applied twice. */
 const MARKED = PROPOSE.refine(
   ({ key, session, seq }) =>
     (session === undefined) === (seq === undefined) && (key === undefined || session === undefined),
@@ -51,7 +51,7 @@ const MARKED = PROPOSE.refine(
 const GET = z.looseObject({
   kind: z.literal('get'),
   ref: REF,
-  /** With its query. */
+  /** The path, including the query string. */
   path: z.string().max(PATH_LENGTH_MAX),
 });
 
@@ -59,11 +59,11 @@ const CALL = z.looseObject({
   kind: z.literal('call'),
   ref: REF,
   method: z.enum(CALL_METHODS),
-  /** With its query. */
+  /** The path, including the query string. */
   path: z.string().max(PATH_LENGTH_MAX),
-  /** Their names are in lower case, so that no header can be there twice. */
+  /** Header names must be lower case, so that a header cannot appear twice. */
   headers: z.record(z.string().regex(HEADER_NAME), z.string()).default({}),
-  /** As text: a key is recognised by these bytes, whichever way its command comes. */
+  /** The body as a string, so that the idempotency fingerprint covers the same bytes as over HTTP. */
   body: z
     .string()
     .regex(WELL_FORMED, 'the text holds half a character; cut it between characters')
@@ -80,12 +80,12 @@ export type Get = z.output<typeof GET>;
 export type Call = z.output<typeof CALL>;
 export type Message = Propose | Get | Call | z.output<typeof ABANDON>;
 
-/** A message that is answered. */
+/** A message that gets a response. */
 export type Asking = Propose | Get | Call;
 
 const OUTLINES = { propose: outlineOf(PROPOSE), get: outlineOf(GET), call: outlineOf(CALL) };
 
-/** The first member that means nothing, such as another name for `key`. */
+/** Returns an error for the first unknown field of a message, such as a misspelled `key`. */
 export function unknownMember(message: Asking): RequestFault | undefined {
   const outline = OUTLINES[message.kind];
   for (const name in message)
@@ -102,7 +102,7 @@ export interface MessagesRead {
 
 type FrameRead = MessagesRead | { readonly kind: 'bad'; readonly faults: readonly RequestFault[] };
 
-/** Reads a frame of text. Never throws. */
+/** Parses a text frame. Never throws. */
 export function readFrameText(text: string): FrameRead {
   const read = readJson(text);
   if (read.kind === 'malformed') return { kind: 'bad', faults: [malformed(read)] };
@@ -127,7 +127,7 @@ const hasPath: Passes = ({ path }) => typeof path === 'string' && path.length <=
 const areHeaders: Passes = (headers) =>
   Object.keys(headers).every((name) => HEADER_NAME.test(name) && typeof headers[name] === 'string');
 
-/** Fields of plain messages. Whatever does not pass here is for the schema to judge. */
+/** Fast-path checks for each kind of message. A message that fails them is parsed with the full schema. */
 const PLAIN: Readonly<Record<Asking['kind'], readonly Passes[]>> = {
   propose: [
     hasRef,
@@ -146,7 +146,7 @@ const PLAIN: Readonly<Record<Asking['kind'], readonly Passes[]>> = {
   ],
 };
 
-/** Tells by a few comparisons what the schema would take ten times as long for. */
+/** Reports whether a message passes the fast-path checks, which are about ten times faster than the schema. */
 function isPlain(value: unknown): value is Asking {
   return (
     isObject(value) &&
@@ -169,7 +169,7 @@ function readMessages(values: readonly unknown[], isArray: boolean): FrameRead {
     : judged(values, isArray);
 }
 
-/** What the schema makes of them. */
+/** Parses the messages with the full schema. */
 function judged(values: readonly unknown[], isArray: boolean): FrameRead {
   const messages: Message[] = [];
   for (const [place, value] of values.entries()) {

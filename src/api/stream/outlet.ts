@@ -1,5 +1,5 @@
 /**
- * What leaves on one websocket, and how much of it waits for the client.
+ * Sends frames on one websocket and tracks its send buffer.
  *
  * ```
  *           buffered ≥ 1 MiB
@@ -8,11 +8,11 @@
  *    └───── buffered ≤ 256 KiB ──┘
  * ```
  *
- * Whoever sends much asks `hasRoom` first and goes on when told of room; what is small and owed (answers,
- * heartbeats) is sent regardless, and whoever owes it stops taking on more.
+ * Bulk senders check `hasRoom` first and resume on `onRoom`. Small mandatory messages, such as responses and
+ * heartbeats, are always sent, and their senders stop accepting new work instead.
  *
- * The node limits the unsent bytes of all its clients together. At that limit an outlet takes one frame at a time, and
- * its connection is closed if the client reads nothing for 5 s.
+ * The node also limits the total unsent bytes of all clients. At that limit, each connection buffers one frame at a
+ * time and is closed if its client reads nothing for 5 s.
  */
 import { WebSocket } from 'ws';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -21,23 +21,23 @@ import { offHeap } from '../wire/off-heap.ts';
 
 const BUFFERED_HIGH = 1024 * 1024;
 const BUFFERED_LOW = 256 * 1024;
-/** A client that takes nothing for so long is sent away; it knows where to resume. */
+/** A client that reads nothing for this long is disconnected. It can resume from its cursor. */
 export const STALL_MS_MAX: Milliseconds = 60_000;
 const CROWDED_STALL_MS_MAX: Milliseconds = 5_000;
 
 const TEXT = { binary: false } as const;
 
-/** What is needed of a websocket. */
+/** The subset of the WebSocket interface that this module uses. */
 export interface Socket {
   readonly readyState: number;
-  /** Bytes that the client has not taken yet. */
+  /** The number of bytes queued but not yet sent. */
   readonly bufferedAmount: number;
   send(data: string | Buffer, how: typeof TEXT, sent: (error?: Error | null) => void): void;
 }
 
 interface OutletOptions {
   readonly clock: Clock;
-  /** Of all that the clients of this node have not taken. */
+  /** The budget for the unsent bytes of all clients of this node. */
   readonly untaken: ByteBudget;
   readonly onRoom: () => void;
   /** Called after each frame, with its length. */
@@ -52,10 +52,10 @@ export class Outlet {
   readonly #onFrame: (length: number) => void;
   readonly #sent = (error?: Error | null): void => {
     this.#count();
-    // What a socket lets go of when it fails was taken by nobody.
+    // A failed write does not count as progress, because the client did not receive the data.
     if (!(error instanceof Error)) this.#drained();
   };
-  /** When something last drained, while it is full. */
+  /** The time at which the buffer filled or last drained. Undefined while the buffer has room. */
   #drainedAt: Milliseconds | undefined;
   #counted = 0;
   #isGone = false;
@@ -71,7 +71,7 @@ export class Outlet {
     this.#onFrame = onFrame;
   }
 
-  /** Whether anybody is there to take it. */
+  /** Whether the socket is open for sending. */
   get isOpen(): boolean {
     return this.#socket.readyState === WebSocket.OPEN;
   }
@@ -89,12 +89,12 @@ export class Outlet {
     return this.#clock.monotonic() - this.#drainedAt >= this.patience;
   }
 
-  /** Sends one message; nothing once the socket is closing. */
+  /** Sends one message as JSON. Does nothing if the socket is closing. */
   message(message: object): void {
     this.frame(JSON.stringify(message));
   }
 
-  /** Sends a whole frame of text. */
+  /** Sends one text frame. */
   frame(text: string | Buffer): void {
     if (!this.isOpen) return;
     this.#socket.send(offHeap(text), TEXT, this.#sent);
@@ -103,7 +103,7 @@ export class Outlet {
     if (this.#holdsEnough) this.#drainedAt ??= this.#clock.monotonic();
   }
 
-  /** The socket is closed, and what waited in it is dropped. */
+  /** Releases the buffered bytes from the budget after the socket has closed. */
   gone(): void {
     this.#isGone = true;
     this.#count();

@@ -1,13 +1,14 @@
 /**
- * Pipelined proposals of one connection: proposed in the order they came, answered as they are applied.
+ * Handles the pipelined proposals of one connection. They are proposed in arrival order, and each response is sent when
+ * its entry is applied.
  *
  * ```
- *  propose {ref, …} ─▶ prepared? ─▶ under way ─▶ proposed {ref, index, term, outcome, facts}
- *                         └─────────────┴──────▶ refused {ref, problem}
+ *  propose {ref, …} ─▶ valid? ─▶ in flight ─▶ proposed {ref, index, term, outcome, facts}
+ *                        └───────────┴──────▶ refused {ref, problem}
  * ```
  *
- * A client that asked for brief answers is not told again what it said itself: no facts. Whatever is not answered within
- * two heartbeats may be applied or not, as where a majority is missing, and its client hears so.
+ * Brief responses omit the facts, which mostly repeat the request. A proposal that has no outcome within two
+ * heartbeats, for example because the quorum is lost, fails with `commit-unknown` and may or may not be applied.
  */
 import type { Command, RetryMark } from '../../log/format/command.ts';
 import type { Clock } from '../../base/time.ts';
@@ -33,7 +34,7 @@ import { FAILED, type Replies } from './replies.ts';
 
 const PLACES = { type: '/type', data: below('/data') };
 
-/** How much a client is told of what its proposals led to. */
+/** The level of detail in responses to proposals. */
 export type Answers = 'full' | 'brief';
 
 const TELLING: { readonly [Kind in Answers]: (written: Written) => object } = {
@@ -50,7 +51,7 @@ interface ProposalsOptions {
   readonly clock: Clock;
   readonly answers: Answers;
   readonly onCommitted: (milliseconds: number) => void;
-  /** A fault of this side, for the log. */
+  /** Called with an internal error, for logging. */
   readonly onFault: (error: unknown) => void;
 }
 
@@ -60,11 +61,11 @@ export class Proposals {
   readonly #replies: Replies;
   readonly #telling: (written: Written) => object;
   readonly #underWay = new Waiters<Ref>();
-  /** The newest that was under way at the last heartbeat. */
+  /** The number of the newest proposal at the last heartbeat. */
   #beaten = 0;
-  /** Told when the first proposal of the frame in hand is answered. */
+  /** Records the latency of the first proposal in the current frame. */
   #timed: (() => void) | undefined;
-  /** Of the frame in hand. */
+  /** The validation context of the current frame. */
   #places: NamedPlaces = PLACES;
 
   constructor(options: ProposalsOptions) {
@@ -74,7 +75,7 @@ export class Proposals {
     this.#telling = TELLING[options.answers];
   }
 
-  /** A frame has come: one proposal of it is timed. */
+  /** Starts processing a frame. The latency of its first proposal is measured. */
   frameCame(frame: Buffer): void {
     this.#places = { ...PLACES, inexact: inexactNumbers(() => frame.toString()) };
     const { clock, onCommitted } = this.#options;
@@ -82,7 +83,7 @@ export class Proposals {
     this.#timed = () => onCommitted(clock.monotonic() - started);
   }
 
-  /** An idle connection keeps no frame in memory. */
+  /** Releases the frame, so that an idle connection does not keep it in memory. */
   frameTaken(): void {
     this.#places = PLACES;
     this.#timed = undefined;
@@ -108,20 +109,22 @@ export class Proposals {
     );
   }
 
-  /** The other proposals of the frame may be as wrong: describing all their faults would stop the node for seconds. */
+  /**
+   * Rejects a proposal and limits error reporting for the rest of the frame, which could otherwise block for seconds.
+   */
   #refuse(ref: Ref, found: Problem): void {
     this.#places = { ...this.#places, bounds: BRIEFLY };
     this.#replies.refuse(ref, found);
   }
 
-  /** What was under way at the last heartbeat, and still is, has waited long enough. */
+  /** Fails the proposals that have been in flight since the last heartbeat with `commit-unknown`. */
   beat(): void {
     for (const ref of this.#underWay.takeUpTo(this.#beaten))
       this.#replies.refuse(ref, commitUnknown());
     this.#beaten = this.#underWay.newest;
   }
 
-  /** The command as it goes into the log. `data` is what the schema made of the message's. */
+  /** Builds the command that is written to the log. `data` is the message's data after schema parsing. */
   #commandOf(message: Propose, data: Command['data']): Command {
     const { type } = message;
     const actor = actorOf(this.#options.caller);

@@ -1,12 +1,13 @@
 /**
- * Reads of one connection: what is asked for at a path, as over HTTP, and many in a frame.
+ * Handles the reads of one connection. A read uses the same path as over HTTP, and a frame can hold many reads.
  *
  * ```
- *  get {ref, path} ─▶ endpoint ─▶ fresh enough? ─▶ looked up ─▶ got {ref, index, body}     and the age of local answers
+ *  get {ref, path} ─▶ endpoint ─▶ fresh enough? ─▶ looked up ─▶ got {ref, index, body}     plus `age` for local reads
  *                        └──────────────┴──────────────┴──────▶ refused {ref, problem}
  * ```
  *
- * They are looked up when the client can take them, and in slices: answers do not pile up, and the node does not stand still.
+ * A read runs only when the send buffer has room, so responses do not accumulate. Reads run in time slices, so they do
+ * not block the event loop.
  */
 import type { ByteBudget } from '../../base/byte-budget.ts';
 import type { Reply } from '../endpoint/endpoint.ts';
@@ -25,11 +26,11 @@ interface ReadsOptions {
   readonly untaken: ByteBudget;
   /** Aborted when the connection is closed. */
   readonly closed: AbortSignal;
-  /** A fault of this side, for the log. */
+  /** Called with an internal error, for logging. */
   readonly onFault: (error: unknown) => void;
 }
 
-/** An answer that may be given, once there is room for it. */
+/** A read that is fresh enough to run as soon as the send buffer has room. */
 interface Ready {
   readonly ref: Ref;
   readonly answer: () => Reply;
@@ -37,7 +38,7 @@ interface Ready {
 
 export class Reads {
   readonly #options: ReadsOptions;
-  /** They have their places among the replies, so there are no more of them than of those. */
+  /** Pending reads. Each holds a reply slot, so the limit on replies bounds them. */
   #waiting: Ready[] = [];
   #goesOn = false;
 
@@ -52,7 +53,7 @@ export class Reads {
     );
   }
 
-  /** There is room again. */
+  /** Retries the pending reads. Called when the send buffer has room or a new time slice begins. */
   pump(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -61,7 +62,7 @@ export class Reads {
 
   #answer(ready: Ready): void {
     const { outlet, slices } = this.#options;
-    // Nobody is left to be told.
+    // Drop the read if the connection is closing.
     if (!outlet.isOpen) return;
     if (!outlet.hasRoom) this.#waiting.push(ready);
     else if (slices.isOver) this.#answerNext(ready);
@@ -101,7 +102,9 @@ export class Reads {
   }
 }
 
-/** What headers say over HTTP. The age is in seconds, null where a leader was never heard. */
+/**
+ * Formats the index and age headers as JSON fields. The age is in seconds, or null if the node has never seen a leader.
+ */
 function standingOf({ headers }: Reply): string {
   const [index, age] = [headers['quorate-index'], headers['quorate-age']];
   return age === undefined

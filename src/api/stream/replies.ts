@@ -1,26 +1,26 @@
 /**
- * What is owed to the client of one websocket: an answer to each message it sent, those of one turn together.
+ * Tracks the in-flight messages of one websocket and batches their responses per event-loop turn.
  *
  * ```
- *  message ─▶ a place (≤ 4 096) ─▶ under way ─▶ its answer, by its ref ─▶ end of the turn: one frame
- *                 └─ none left, or it is over ─▶ refused {ref, problem}
+ *  message ─▶ a slot (≤ 4 096) ─▶ in flight ─▶ response with the same ref ─▶ end of the turn: one frame
+ *                 └─ no free slot, or closing ─▶ refused {ref, problem}
  * ```
  *
- * A client that sends frames as arrays gets its answers as arrays.
+ * A client that sends arrays of messages receives arrays of responses.
  */
 import { problem, type Problem } from '../wire/problem.ts';
 import type { Ref } from './messages.ts';
 import type { Outlet } from './outlet.ts';
 
-/** Messages of one connection that may be under way; one more is refused with `backpressure`. */
+/** The maximum number of in-flight messages per connection. Further messages are rejected with `backpressure`. */
 const UNDER_WAY_MAX = 4096;
-/** Answers are sent before the turn ends once there are so many characters of them. */
+/** The number of buffered characters at which responses are flushed before the end of the turn. */
 const LENGTH_MAX = 256 * 1024;
 
 export class Replies {
   readonly #outlet: Outlet;
   #underWay = 0;
-  /** Why no message gets a place any more. */
+  /** The problem with which all new messages are rejected, if set. */
   #obstacle: Problem | undefined;
   #asArrays = false;
   #texts: string[] = [];
@@ -36,12 +36,12 @@ export class Replies {
     this.#asArrays ||= isArray;
   }
 
-  /** From now on every message is refused; what is under way is still answered. */
+  /** Rejects all further messages. In-flight messages still get their responses. */
   refuseAll(why: Problem): void {
     this.#obstacle = why;
   }
 
-  /** Takes a place for a message; where none is left, it is refused. @returns whether there was one */
+  /** Reserves a slot for a message. If none is available, rejects the message and returns false. */
   begin(ref: Ref): boolean {
     const obstacle = this.#obstacle ?? (this.#underWay < UNDER_WAY_MAX ? undefined : CROWDED);
     if (obstacle === undefined) this.#underWay += 1;
@@ -50,21 +50,21 @@ export class Replies {
   }
 
   /**
-   * Answers a message, which gives its place back.
-   * @param members what comes behind kind and ref, as JSON: nothing is copied into another object first
+   * Sends the response to a message and releases its slot.
+   * @param members the fields that follow `kind` and `ref`, as a serialized JSON object, which avoids a copy
    */
   answer(kind: 'proposed' | 'got' | 'answered', ref: Ref, members: string): void {
     this.#add(kind, ref, members);
     this.#end();
   }
 
-  /** Answers a message with what stands in its way, which gives its place back. */
+  /** Rejects a message with a problem and releases its slot. */
   refuse(ref: Ref, found: Problem): void {
     this.#add('refused', ref, refusing(found));
     this.#end();
   }
 
-  /** Resolves when everything under way has been answered. */
+  /** Waits until no message is in flight, then flushes the responses. */
   async idle(): Promise<void> {
     if (this.#underWay > 0)
       await new Promise<void>((resolve) => {
@@ -73,7 +73,7 @@ export class Replies {
     this.#flush();
   }
 
-  /** Answers what is under way to nobody. */
+  /** Discards the buffered responses. */
   stop(): void {
     this.#texts = [];
   }
@@ -91,7 +91,7 @@ export class Replies {
     if (this.#underWay === 0) this.#idle();
   }
 
-  /** Ticks come when no promise is left that could still be told: what is applied together is answered together. */
+  /** Flushes on the next tick, after pending promise callbacks, so that entries applied together share one frame. */
   #flushSoon(): void {
     if (this.#isFlushing) return;
     this.#isFlushing = true;

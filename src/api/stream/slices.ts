@@ -1,5 +1,6 @@
 /**
- * Much work in slices, shared by all who have some: whoever leads has to be heard, however much is asked of it.
+ * Splits long-running work into time slices that all connections share, so that a leader can send heartbeats under any
+ * load.
  *
  * ```
  *  turn: 5 ms of work │ everything else │ turn: the next 5 ms │ …
@@ -7,7 +8,7 @@
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
-/** A leader is missed after some hundred milliseconds. */
+/** The length of a slice. It must be far below the election timeout of a few hundred milliseconds. */
 const SLICE_MS: Milliseconds = 5;
 
 export class Slices {
@@ -19,14 +20,14 @@ export class Slices {
     this.#clock = clock;
   }
 
-  /** Whether this turn has had its share. */
+  /** Whether the slice of this event-loop turn is used up. The first read starts the slice. */
   get isOver(): boolean {
     const now = this.#clock.monotonic();
     this.#endsAt ??= this.#begin(now);
     return now >= this.#endsAt;
   }
 
-  /** Goes on with a task in the next turn. */
+  /** Schedules a task for the next slice. */
   next(task: () => void): void {
     this.#waiting.push(task);
   }

@@ -1,14 +1,14 @@
 /**
- * `GET /v1/stream`: the websocket on which entries arrive as they are applied, with what they led to.
+ * `GET /v1/stream` is the websocket that delivers entries and their outcomes as they are applied.
  *
  * ```
  *  ?group=main&after=<index>|head|none&history=<id>&type=<globs>&answers=full|brief
  *  ◀ subscribed ◀ progress ◀ entries … ◀ progress (every 5 s)      ▶ propose | get | call … ◀ proposed | got | answered | refused
  * ```
  *
- * With `after=none` there are only answers. A query that is not valid is answered over HTTP, before
- * anything is upgraded, and so is a client that is further than this node comes in time (`ahead.ts`).
- * A node that is cut off from the majority of the group takes no subscriber.
+ * With `after=none`, the stream carries only responses. An invalid query is rejected over HTTP before the upgrade, as
+ * is a cursor that this node cannot reach in time (`cursor-wait.ts`). A node that is cut off from the group's quorum
+ * accepts no subscribers.
  */
 import websocket from '@fastify/websocket';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -40,13 +40,13 @@ import { CLOSE, Connection } from './connection.ts';
 import { GROUP_RING_BYTES_MAX, Hub } from './hub.ts';
 import { Slices } from './slices.ts';
 
-/** Open websockets; beyond it an upgrade is refused with `backpressure`. */
+/** The maximum number of open websockets. Further upgrades are rejected with `backpressure`. */
 const CONNECTIONS_MAX = 10_000;
-/** The memory of an idle websocket. */
+/** The estimated memory of an idle websocket. */
 const CONNECTION_BYTES = 12 * 1024;
 const HEARTBEAT_MS = 5000;
 export const STREAM_PATH = '/v1/stream';
-/** To listen and to read; what a client proposes takes the role of the command. */
+/** The role required to subscribe and read. A proposal requires the role of its command. */
 export const STREAM_ROLE = 'reader';
 
 const EVERYTHING: Filter = { text: '*', matches: undefined };
@@ -71,10 +71,12 @@ export const STREAM_QUERY = z.strictObject({
 
 type Asked = z.output<typeof STREAM_QUERY>;
 
-/** Nodes of the first release refuse the parameter, and pass over the header. */
+/**
+ * Returns the stream options. The history may be sent as a header, because first-release nodes reject the parameter.
+ */
 function askedIn(request: FastifyRequest): Asked {
   const said = HISTORY_ID.optional().safeParse(request.headers[HISTORY_HEADER]);
-  // A query with faults was refused before.
+  // The cast is safe because an invalid query was rejected earlier.
   const { value } = queryIn(request) as Extract<Read<Asked>, { readonly kind: 'read' }>;
   return { history: said.data, ...value };
 }
@@ -136,7 +138,7 @@ export class Streams {
     return this.#opened;
   }
 
-  /** Adds the route; connections end when the server closes. */
+  /** Adds the route. Its connections are closed when the server closes. */
   serve(server: FastifyInstance, refuse: Refuse): void {
     void server.register(websocket, {
       errorHandler: (error, socket) => {
@@ -186,7 +188,10 @@ export class Streams {
     );
   }
 
-  /** The first subscriber of a group besides `main` also pays for its hub, and for the rows of a sealed one. */
+  /**
+   * Estimates the memory of a new connection. The first subscriber outside `main` is also charged for the hub and
+   * sealed rows.
+   */
   #bytesOfNext(group: Group): number {
     if (group === this.#node.main || this.#hubOf(group).subscribers > 0) return CONNECTION_BYTES;
     return (
@@ -204,7 +209,7 @@ export class Streams {
 
   #connect(socket: WebSocket, asked: Asked, caller: Caller): void {
     const group = this.#node.group(asked.group);
-    // It may have been removed while the connection was upgraded.
+    // The group may have been removed during the upgrade.
     if (group === undefined) return socket.close(CLOSE.stopping, 'the group is gone');
     const { clients } = this.#node.main.memory;
     const bytes = this.#bytesOfNext(group);
@@ -260,14 +265,16 @@ export class Streams {
   }
 
   async #stop({ websocketServer }: FastifyInstance): Promise<void> {
-    // Who is still at the door is sent away: nobody would tell it to leave.
+    // Reject upgrades that are still in progress, because the next line would not close them.
     websocketServer.close();
     await Promise.all([...this.#connections].map((connection) => connection.leave()));
     this.#cancelBeat();
   }
 }
 
-/** A frame that is too long, or none: its sender is told by the close. */
+/**
+ * Reports whether the client caused the error with an oversized or invalid frame. The close code informs the client.
+ */
 function isOfClient(error: Error): boolean {
   return 'code' in error && String(error.code).startsWith('WS_ERR_');
 }

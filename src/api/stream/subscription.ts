@@ -1,20 +1,20 @@
 /**
- * One subscriber's way through the log of a group: a cursor, and who moves it.
+ * Tracks one subscriber's cursor in the log of a group and sends it entries, from the hub or from the log.
  *
  * ```
- *                ┌──────── the hub reaches the cursor: caught_up ────────┐
+ *                ┌──────── the cursor is within the hub: caught_up ───────┐
  *  subscribed ─▶ catchup: reads the log at the client's pace              ▼
- *                ▲                                                      live: batches of the hub
- *                └──────── the hub slid past it: fell_behind ────────────┘
+ *                ▲                                                      live: batches from the hub
+ *                └──────── the hub evicted the next entry: fell_behind ───┘
  *                │
- *                └─▶ compacted: the log no longer holds what comes next
+ *                └─▶ compacted: the log no longer holds the next entry
  * ```
  *
- * Every frame of entries names the index the frame before it ended at (`prev`), so a client sees a gap at
- * once. What a filter leaves out is covered by the next frame, or by the next `progress` (I6).
+ * Each frame of entries carries the last index of the previous frame (`prev`), so a client detects a gap immediately.
+ * Entries that the filter excludes are covered by the next frame or the next `progress` message (I6).
  *
- * A node limits how many subscribers read the log at once. At that limit, one whose client is slow stops reading and
- * starts again later.
+ * A node limits the number of subscribers that read the log concurrently. At that limit, a subscriber with a slow
+ * client stops reading and resumes later.
  */
 import { Compacted } from '../../log/format/fault.ts';
 import { decodeEntry } from '../../log/format/command.ts';
@@ -28,19 +28,19 @@ import { type Batch, type Filter, Gathering, type Item } from './batch.ts';
 import type { Hub } from './hub.ts';
 import type { Outlet } from './outlet.ts';
 
-/** The subscription that the address itself asks for. */
+/** The id of the subscription that the URL's query creates. */
 const IMPLICIT = 1;
 const FRAME_END = Buffer.from(']}');
-/** Until the log is asked again that did not have what it will have in a moment. */
+/** The delay before retrying a log read that returned no entries. */
 const LOOK_AGAIN_MS: Milliseconds = 10;
-/** Until a subscriber asks again for a turn to read the log. */
+/** The delay before retrying when the node's replay or response budget is exhausted. */
 const NEXT_TURN_MS: Milliseconds = 100;
-/** An estimate for long entries: a chunk, the page of their outcomes, and what the store has read ahead. */
+/** The estimated memory of a replay of large entries: one chunk, its page of outcomes, and the store's read-ahead. */
 const REPLAY_BYTES = 8 * 1024 * 1024;
 
 export interface SubscriptionOptions {
   readonly group: Group;
-  /** Of the whole node. */
+  /** The memory budgets of the whole node. */
   readonly memory: NodeMemory;
   readonly hub: Hub;
   readonly outlet: Outlet;
@@ -49,7 +49,7 @@ export interface SubscriptionOptions {
   readonly filter: Filter;
   /** The oldest index the log still holds. */
   readonly oldest: number;
-  /** The subscription cannot go on: its client resumes elsewhere, or not at all. */
+  /** Called when the subscription cannot continue. The client must resume on a new connection or give up. */
   readonly onEnd: (end: SubscriptionEnd) => void;
 }
 
@@ -60,7 +60,7 @@ export type SubscriptionEnd =
       readonly oldest: number;
       readonly snapshot?: number;
     }
-  /** Entries that follow are of a newer history than the client was told of. */
+  /** The next entries belong to a newer history than the one announced to the client. */
   | { readonly kind: 'left'; readonly covered: number }
   | { readonly kind: 'failed'; readonly error: unknown };
 
@@ -69,17 +69,17 @@ type State = 'live' | 'catchup' | 'stopped';
 export class Subscription {
   readonly #options: SubscriptionOptions;
   #state: State;
-  /** The last index looked at, and when it was stamped. */
+  /** The last index examined, and its timestamp. */
   #covered: number;
   #coveredAt: number;
-  /** The last index the client was told of. */
+  /** The last index reported to the client. */
   #told: number;
   #frames = 0;
   #reading: Promise<void> | undefined;
   #leave: () => void = () => undefined;
   #room: () => void = () => undefined;
   #cancelLook: () => void = () => undefined;
-  /** The history that the client was told of. */
+  /** The history announced to the client. */
   #history: string | undefined;
 
   constructor(options: SubscriptionOptions) {
@@ -90,7 +90,7 @@ export class Subscription {
     this.#state = 'live';
   }
 
-  /** Where a client resumes. */
+  /** The index after which the client should resume. */
   get covered(): number {
     return this.#told;
   }
@@ -117,7 +117,7 @@ export class Subscription {
     return this.#state === 'stopped';
   }
 
-  /** Says how far it is: the heartbeat. */
+  /** Sends a `progress` message, which also serves as the heartbeat. */
   progress(): void {
     const { group, outlet, clock } = this.#options;
     const head = group.machine.position.index;
@@ -133,7 +133,7 @@ export class Subscription {
     });
   }
 
-  /** Moves on as far as the client has room. Called when there is news, and when there is room. */
+  /** Sends entries while the send buffer has room. Called when entries are applied and when the buffer drains. */
   pump(): void {
     this.#room();
     if (this.#reading !== undefined || this.#state === 'stopped') return;
@@ -141,7 +141,7 @@ export class Subscription {
     else this.#catchUp();
   }
 
-  /** Resolves when nothing of it is under way any more. */
+  /** Stops the subscription. Resolves when its log read, if any, has finished. */
   async stop(): Promise<void> {
     this.#state = 'stopped';
     this.#cancelLook();
@@ -191,8 +191,8 @@ export class Subscription {
       replays.release(REPLAY_BYTES);
       this.#reading = undefined;
     }
-    // The log had nothing, though more is applied: a snapshot of a peer is being taken in, and the log goes on behind it
-    // in a moment. To ask at once, and again, would let nothing else happen, that moment included.
+    // An empty read with more entries applied means that a peer's snapshot is being installed. Retry after a delay,
+    // because an immediate retry loop would starve the event loop and block the installation.
     if (this.#covered === before) this.#lookAgain(LOOK_AGAIN_MS);
     else this.pump();
   }
@@ -210,7 +210,7 @@ export class Subscription {
     this.#options.outlet.message({ kind: 'fell_behind', id: IMPLICIT, at: this.#covered, reason });
   }
 
-  /** Reads until the hub reaches the cursor, or to what was newest when it began. */
+  /** Reads the log until the cursor is within the hub, or up to the entry that was newest when the read began. */
   async #readOn(): Promise<void> {
     const { group, hub } = this.#options;
     for await (const chunk of group.history.read(this.#covered + 1, {})) {
@@ -220,8 +220,8 @@ export class Subscription {
   }
 
   /**
-   * Entries are decoded only when there is room: a client that stops reading keeps none of them in the heap.
-   * @returns whether to read on
+   * Sends a chunk. Entries are decoded only when the send buffer has room, so a stalled client keeps none on the heap.
+   * @returns whether to continue reading
    */
   async #sendAll(chunk: readonly RecordedEntry[]): Promise<boolean> {
     for (let sent = 0; sent < chunk.length;) {
@@ -236,7 +236,7 @@ export class Subscription {
     return this.#options.outlet.hasRoom && !this.#isStopped;
   }
 
-  /** Sends one frame. @returns how many entries it covers, one at least */
+  /** Sends one frame and returns the number of entries that it covers, which is at least one. */
   #sendFirst(entries: readonly RecordedEntry[]): number {
     const { filter, group } = this.#options;
     const gathering = new Gathering(filter);
@@ -281,7 +281,7 @@ export class Subscription {
 function itemOf({ frame, outcome }: RecordedEntry, group: string): Item {
   const entry = decodeEntry(frame);
   const { index, at, type, data } = entry;
-  // Most entries may be of a type that nobody wants.
+  // Encode lazily, because the filter may exclude most entries.
   const json = (): string => entryText({ entry, outcome: decodeOutcome(outcome, data), group });
   return { index, at, type, json };
 }

@@ -1,11 +1,11 @@
 /**
- * What stands in the place of a subscription on a connection that only proposes (`after=none`): it is told
- * of no entries, and the hub keeps none for it. Its group stays in memory all the same: another proposal may come.
+ * A no-op subscription for a connection that only proposes (`after=none`). It sends no entries and does not join the
+ * hub. It keeps the group loaded for further proposals.
  */
 import type { Group } from '../../protocols/group/group.ts';
 import type { Subscription } from './subscription.ts';
 
-/** What a connection asks of either. */
+/** The interface that a connection uses for both real and no-op subscriptions. */
 export type Following = Pick<Subscription, 'covered' | 'start' | 'progress' | 'pump' | 'stop'>;
 
 export class Unsubscribed implements Following {
@@ -16,18 +16,18 @@ export class Unsubscribed implements Following {
     this.#group = group;
   }
 
-  /** Whoever follows nothing has missed nothing. */
+  /** The applied index, because a connection without a subscription cannot fall behind. */
   get covered(): number {
     return this.#group.machine.position.index;
   }
 
   start(): void {
-    // A group that somebody listens to stays in memory.
+    // A listener keeps the group loaded.
     this.#letGo = this.#group.onApplied(() => undefined);
   }
 
   progress(): void {
-    // Nobody asked how far it is.
+    // There is no progress to report.
   }
 
   pump(): void {
