@@ -1,4 +1,4 @@
-/** A leader appends to its own log, and only appends (§5.3, leader append-only). */
+/** Appends an entry to the leader's own log. A leader never overwrites entries (§5.3, Leader Append-Only). */
 import { membersOf, type Configuration, type Member } from './configuration.ts';
 import type { Entry } from './entry.ts';
 import type { Refusal } from './input.ts';
@@ -22,21 +22,21 @@ export function appendOwn(
   return entry;
 }
 
-/** Why a leader takes nothing that must be written. */
+/** Returns the reason why the leader cannot append now, or undefined if it can. */
 export function unfitness({ disk, now, options }: Raft, leader: Leader): Refusal | undefined {
   if (disk.failed || disk.isStalled(now, options.timing.disk_timeout)) return 'disk_failed';
   return leader.transfer === undefined ? undefined : 'transferring';
 }
 
-/** In force from here on, committed or not (§6). */
+/** Makes a configuration take effect. This happens on append, without waiting for the commit (§6). */
 export function putInForce(raft: Raft, index: number, configuration: Configuration): void {
   raft.history.append({ index, configuration });
   raft.outbox.trace({ kind: 'configuration', index, configuration });
 }
 
 /**
- * Everybody in the configuration is sent entries, from `next` on at first; nobody else is. Fewer voters may
- * mean that more is committed.
+ * Updates the leader's progress map to contain exactly the other members. Replication to a new member starts at `next`.
+ * Requests a recount, because a smaller set of voters may commit more entries.
  */
 export function followMembers(raft: Raft, leader: Leader, next: number): void {
   const members = membersOf(configurationOf(raft));

@@ -1,4 +1,4 @@
-/** What clients ask of a core, by way of its host: proposals, changes, reads, transfers. */
+/** Handles the client requests that the host passes to the core: proposals, membership changes, reads and transfers. */
 import { appendOwn, unfitness } from './appending.ts';
 import { toldCommitted } from './commit.ts';
 import type { Input, Proposal, Refusal } from './input.ts';
@@ -9,7 +9,7 @@ import type { Reader } from './read-rounds.ts';
 import { leaderOf, type Leader, type Raft } from './state.ts';
 import { transferTo } from './transfer.ts';
 
-/** Of what may be uncommitted. */
+/** The share of `uncommitted_bytes` that ordinary proposals may use. The rest is reserved for control traffic. */
 const SHARED = 0.9;
 
 type Asked<Kind extends Input['kind']> = Extract<Input, { readonly kind: Kind }>;
@@ -45,7 +45,7 @@ export function transfer(raft: Raft, { id, to, why }: Asked<'transfer'>): void {
   else refuse(raft, id, 'transferring');
 }
 
-/** A follower asks on behalf of its readers. */
+/** Handles a read index request that a follower sends on behalf of its clients. */
 export function readIndex(raft: Raft, { from, round, term }: ReadIndex): void {
   const reader: Reader = { kind: 'remote', from, round };
   const { role } = raft;
@@ -54,14 +54,14 @@ export function readIndex(raft: Raft, { from, round, term }: ReadIndex): void {
   else answerReader(raft, reader, undefined);
 }
 
-/** The leader's answer to the readers here; one for a question of an earlier term is not awaited any more. */
+/** Completes the forwarded reads that wait for this response. No reads wait for a request from an earlier term. */
 export function readIndexResponse(raft: Raft, { round, index, term }: ReadIndexResponse): void {
-  // Reads begin when something of the leader's own term is committed: so that is the term of all it names.
+  // A leader serves reads only after it has committed an entry in its term, so the entry at `index` has that term.
   if (index !== undefined) toldCommitted(raft, { index, term });
   for (const id of raft.forwarded.answered(round)) answerReader(raft, { kind: 'own', id }, index);
 }
 
-/** The questions of one turn leave as one. */
+/** Sends one read index request to the leader for all reads that arrived since the last request. */
 export function forwardReads(raft: Raft): void {
   const leader = leaderOf(raft);
   if (leader === undefined || leader === raft.id) return;
@@ -84,7 +84,10 @@ function readAsLeader(raft: Raft, leader: Leader, id: number): void {
   else refuse(raft, id, refusal);
 }
 
-/** One proposal above the bound is taken when nothing else waits: it would be refused for ever otherwise. */
+/**
+ * Returns a refusal if the proposal would exceed the limit on uncommitted bytes. An oversized proposal is accepted if
+ * nothing is uncommitted, because it could otherwise never be accepted.
+ */
 function fullness(
   { log, commit, options }: Raft,
   { frame, isControl }: Proposal,

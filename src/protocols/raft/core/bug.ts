@@ -6,7 +6,7 @@ export class RaftBug extends Error {
   override readonly name = 'RaftBug';
 }
 
-/** @throws RaftBug unless it holds */
+/** @throws RaftBug if `holds` is false */
 export function invariant(holds: boolean, what: string): asserts holds {
   if (!holds) throw new RaftBug(what);
 }

@@ -1,4 +1,4 @@
-/** Advances the commit index, and answers the requests that waited for it. */
+/** Advances the commit index, and settles the requests that waited for it. */
 import type { Place } from './entry.ts';
 import type { Settled } from './input.ts';
 import { invariant } from './bug.ts';
@@ -18,15 +18,18 @@ export function commitTo(raft: Raft, index: number): void {
 }
 
 /**
- * Somebody who knows says that an entry is committed. Where this log has the entry of that place, it has all
- * before it too (log matching, §5.3), and all of it is; where it has not, a message will say it again. A leader
- * is told nothing: it counts.
+ * Handles a report that an entry is committed. If the local log has an entry with the same index and term, all earlier
+ * entries match too (Log Matching, §5.3), so the commit index advances. Otherwise a later message repeats the commit
+ * index. A leader ignores the report, because it computes the commit index itself.
  */
 export function toldCommitted(raft: Raft, { index, term }: Place): void {
   if (raft.role.kind !== 'leader' && raft.log.termOf(index) === term) commitTo(raft, index);
 }
 
-/** Of a proposal that a commit has decided: it is in the log, something else is, or nobody here can tell. */
+/**
+ * Returns the result of a proposal that a commit has decided. The result is `unknown` if the proposal's index has been
+ * compacted.
+ */
 function fateOf({ log, commit }: Raft, id: number, place: Place): Settled {
   if (place.index > commit) return { kind: 'superseded', id };
   const term = log.termOf(place.index);

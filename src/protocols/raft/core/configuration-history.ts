@@ -1,9 +1,9 @@
 /**
- * The members at every point of the log that is still there. A configuration is in force from the moment
- * its entry is appended, committed or not (Raft §6); when the entry is taken back, so is it.
+ * Records the configuration at every index of the retained log. A configuration takes effect when its entry is
+ * appended, committed or not (Raft §6). Truncating the entry rolls the configuration back.
  *
  * ```
- *   floor ── 3:{A B C} ─────── 8: joint ─── 9:{A B D}          in force: 9, until 9 is truncated: then 8
+ *   floor ── 3:{A B C} ─────── 8: joint ─── 9:{A B D}          in effect: 9, or 8 if 9 is truncated
  * ```
  */
 import { NOBODY, type Configuration } from './configuration.ts';
@@ -14,7 +14,7 @@ export interface ConfigurationChange {
 }
 
 export class ConfigurationHistory {
-  /** Ascending and never empty: the first is in force at the floor. */
+  /** Sorted by index and never empty. The first element is the configuration at the floor. */
   #changes: ConfigurationChange[];
   #current: ConfigurationChange;
 
@@ -23,12 +23,12 @@ export class ConfigurationHistory {
     this.#current = this.#newest();
   }
 
-  /** In force. */
+  /** The configuration in effect. */
   get current(): ConfigurationChange {
     return this.#current;
   }
 
-  /** @returns what was in force at an index; the oldest known, below it */
+  /** Returns the configuration in effect at `index`, or the oldest known configuration if `index` precedes it. */
   at(index: number): ConfigurationChange {
     const newest = this.#changes.findLast((change) => change.index <= index);
     return newest ?? this.#oldest();
@@ -39,13 +39,13 @@ export class ConfigurationHistory {
     this.#current = change;
   }
 
-  /** What was in force before all that is known, which was nobody. */
+  /** Replaces the oldest configuration, an empty placeholder, with the initial members. */
   begin(change: ConfigurationChange): void {
     this.#changes = [change, ...this.#changes.slice(1)];
     this.#current = this.#newest();
   }
 
-  /** Takes back everything from an index on. @returns whether other members are in force now */
+  /** Removes the configurations at index `from` and later. Returns whether the current configuration changed. */
   truncate(from: number): boolean {
     if (this.#current.index < from) return false;
     const kept = this.#changes.filter(({ index }) => index < from);
@@ -54,13 +54,13 @@ export class ConfigurationHistory {
     return true;
   }
 
-  /** Forgets what was in force before the floor. */
+  /** Drops the configurations that were superseded at or before the floor. */
   compact(floor: number): void {
     const base = this.at(floor);
     this.#changes = this.#changes.filter((change) => change.index >= base.index);
   }
 
-  /** A snapshot took the place of the log. */
+  /** Resets the history to the configuration of a snapshot that replaced the log. */
   replace(change: ConfigurationChange): void {
     this.#changes = [change];
     this.#current = change;

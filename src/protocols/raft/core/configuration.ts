@@ -1,6 +1,6 @@
 /**
- * Who takes part. A member is a node **and** its store: a node that lost its disk has another store, and
- * is not the voter it was. Answers count only from the stores named here.
+ * The members of a group. A member is identified by its node id **and** its store. A node that lost its disk has a new
+ * store, and is no longer the same voter. Only responses from the stores in the configuration count.
  *
  * ```
  *  {A B C}  ──change──▶  joint: {A B C} and {A B D}  ──committed──▶  {A B D}
@@ -15,24 +15,24 @@ export { VOTERS_MAX };
 
 export interface Member {
   readonly id: string;
-  /** The store the member votes with; drawn anew for every empty disk. */
+  /** The id of the member's store. Every empty disk gets a new id. */
   readonly store: string;
-  /** Where it is reached, best first. Nothing here reads it. */
+  /** The member's addresses in order of preference. The core does not use them. */
   readonly addresses: readonly string[];
 }
 
 export interface Configuration {
   readonly voters: readonly Member[];
-  /** Those who voted before, while the change is joint; empty otherwise. */
+  /** The previous voters during a joint configuration. Empty otherwise. */
   readonly outgoing: readonly Member[];
-  /** Replicate, do not vote. */
+  /** Members that receive entries but do not vote. */
   readonly learners: readonly Member[];
 }
 
-/** Each costs the leader a full stream of entries. */
+/** Maximum number of learners. The leader sends the full stream of entries to each one. */
 export const LEARNERS_MAX = 16;
 
-/** Of a core that has not heard yet who takes part. */
+/** The configuration of a core that has not learned the members yet. */
 export const NOBODY: Configuration = { voters: [], outgoing: [], learners: [] };
 
 export interface Identity {
@@ -40,7 +40,7 @@ export interface Identity {
   readonly store: string;
 }
 
-/** One string for a node with its store: what a vote is given to, and counted by. */
+/** Returns `id@store`, the name under which votes are granted and counted. */
 export function nameOf({ id, store }: Identity): string {
   return `${id}@${store}`;
 }
@@ -49,7 +49,7 @@ export function isJoint({ outgoing }: Configuration): boolean {
   return outgoing.length > 0;
 }
 
-/** Its vote is asked for, its log counts: in either half while the change is joint. */
+/** Reports whether the node is a voter. In a joint configuration, either half counts. */
 export function isVoter({ voters, outgoing }: Configuration, who: Identity): boolean {
   return names(voters, who) || names(outgoing, who);
 }
@@ -58,14 +58,17 @@ export function isMember(configuration: Configuration, who: Identity): boolean {
   return isVoter(configuration, who) || names(configuration.learners, who);
 }
 
-/** The id takes part with another store: this one was emptied, and what it once promised is forgotten. */
+/**
+ * Reports whether the node id is a member only with a different store. The node's disk was then replaced, and its
+ * earlier votes and acknowledgements are lost.
+ */
 export function isReplaced(configuration: Configuration, who: Identity): boolean {
   return !isMember(configuration, who) && membersOf(configuration).has(who.id);
 }
 
 /**
- * Everybody who is sent entries, by id. Where both halves know an id, the newer one's store is asked:
- * the older one's disk is gone.
+ * Returns all members that receive entries, by id. If an id is in both halves of a joint configuration, the store in
+ * the newer half is used, because the older store's disk is gone.
  */
 export function membersOf({
   voters,
@@ -75,12 +78,12 @@ export function membersOf({
   return new Map([...outgoing, ...learners, ...voters].map((member) => [member.id, member]));
 }
 
-/** Everybody who is asked for a vote, by id. */
+/** Returns the voters of both halves, by id. */
 export function votersOf({ voters, outgoing }: Configuration): ReadonlyMap<string, Member> {
   return new Map([...outgoing, ...voters].map((member) => [member.id, member]));
 }
 
-/** The way to the wanted members: joint, unless the voters stay who they are. */
+/** Returns the first configuration on the way to the wanted members. It is joint unless the voters are unchanged. */
 export function enter(
   current: Configuration,
   wanted: Pick<Configuration, 'voters' | 'learners'>,
@@ -90,12 +93,12 @@ export function enter(
   return { voters, outgoing, learners };
 }
 
-/** The newer half alone. */
+/** Returns the configuration that follows a joint one, which is its newer half. */
 export function leave({ voters, learners }: Configuration): Configuration {
   return { voters, outgoing: [], learners };
 }
 
-/** 1 to 7 voters, up to 16 learners, each id once. */
+/** Reports whether there are 1 to 7 voters, at most 16 learners, and no duplicate ids. */
 export function isValid({ voters, learners }: Pick<Configuration, 'voters' | 'learners'>): boolean {
   const ids = new Set([...voters, ...learners].map(({ id }) => id));
   if (ids.size !== voters.length + learners.length) return false;

@@ -1,25 +1,25 @@
 /**
- * Raft, as a value that is stepped: no clock, no chance of its own, no I/O. What happens goes in, what has
- * to be done comes out, and a host of thirty lines stands between it and the world (a simulator is another).
+ * Raft as a deterministic state machine, without a clock, a source of randomness or I/O of its own. The host passes in
+ * inputs with `step`, and carries out the effects that `take` returns. A minimal host is about thirty lines. The
+ * simulator is one such host.
  *
  * ```
  *            messages, proposals, persisted, time
  *                          │ step
  *                          ▼
- *   ┌──────────┐ timeout ┌───────────────┐ a majority would ┌───────────┐ a majority did ┌────────┐
+ *   ┌──────────┐ timeout ┌───────────────┐  wins pre-vote   ┌───────────┐   wins vote    ┌────────┐
  *   │ follower │────────▶│ pre_candidate │─────────────────▶│ candidate │───────────────▶│ leader │
  *   └──────────┘         └───────────────┘                  └───────────┘                └────────┘
- *     ▲   └───────────────── leadership is handed to it ──────────▲                           │
- *     └──── a leader speaks · a majority refuses · a higher term · no majority is heard ──────┘
+ *     ▲   └───────────────────── leadership transfer ─────────────▲                           │
+ *     └──── message from a leader · majority rejects · higher term · quorum timeout ──────────┘
  *                          │ take
  *                          ▼
  *            messages, writes, commit, settled, next_wake
  * ```
  *
- * Ongaro & Ousterhout 2014: elections §5.2 (`election.ts`), the log §5.3 (`following.ts`,
- * `replication.ts`), safety §5.4 (`election.ts`, `leading.ts`), members §6 (`membership.ts`), snapshots §7
- * (`following.ts`), reads §8 (`read-rounds.ts`). Ongaro's dissertation: transfer §3.10 (`transfer.ts`),
- * pre-vote §9.6.
+ * Ongaro & Ousterhout 2014: elections §5.2 (`election.ts`), log replication §5.3 (`follower.ts`, `replication.ts`),
+ * safety §5.4 (`election.ts`, `leader.ts`), membership §6 (`membership.ts`), snapshots §7 (`follower.ts`), reads §8
+ * (`read-rounds.ts`). Ongaro's dissertation: leadership transfer §3.10 (`transfer.ts`), pre-vote §9.6.
  */
 import { changeMembers, forwardReads, propose, read, transfer } from './asking.ts';
 import { invariant } from './bug.ts';
@@ -45,25 +45,27 @@ import { suspect, withdraw } from './failure-hints.ts';
 import { PendingRequests } from './pending-requests.ts';
 import { nextDeadline, wake } from './waking.ts';
 
-/** Numbers of questions begin somewhere below: another life of this store begins elsewhere. */
+/** Request numbers start at a random value below this bound, so that they differ between restarts of a store. */
 const FIRST_QUESTION_MAX = 2 ** 40;
 
-/** Of what a leader may keep for followers that lag. */
+/** The share of `cache_bytes` that a node keeps in memory while it is not the leader. */
 const FOLLOWERS_PART = 1 / 16;
 
 export class RaftCore {
   readonly #raft: Raft;
   readonly #time: StallAdjustedClock;
 
-  /** @throws RaftBug when what the disk holds cannot be */
+  /** @throws RaftBug if the restored state is inconsistent */
   constructor(options: CoreOptions, now: number) {
     this.#time = new StallAdjustedClock(options.timing, now);
     this.#raft = restore(options, now);
   }
 
   /**
-   * Something happened, at a moment of the host's monotonic clock in milliseconds.
-   * @throws RaftBug when an invariant of Raft is broken: this core must not go on
+   * Processes one input.
+   *
+   * @param now the host's monotonic clock, in milliseconds
+   * @throws RaftBug if a Raft invariant is broken. The core must not be used afterwards.
    */
   step(input: Input, now: number): void {
     this.#raft.now = this.#time.at(now);
@@ -71,7 +73,7 @@ export class RaftCore {
     conclude(this.#raft);
   }
 
-  /** What is to be done; each thing is handed out once. */
+  /** Returns the effects that the host must carry out. Each effect is returned once. */
   take(): Effects {
     const raft = this.#raft;
     if (raft.role.kind === 'leader') {
@@ -80,7 +82,7 @@ export class RaftCore {
     }
     forwardReads(raft);
     const { send, settled, fetch, need_snapshot, trace } = raft.outbox.drain();
-    // Named one by one: a spread costs more here than all the rest of most turns.
+    // The fields are listed explicitly, because a spread here costs more than the rest of a typical turn.
     return {
       send,
       settled,
@@ -93,23 +95,23 @@ export class RaftCore {
     };
   }
 
-  /** An entry that is in memory: all that are not committed or not applied are. */
+  /** Returns an entry if it is in memory. An appended entry stays in memory at least until it is applied. */
   entry(index: number): Entry | undefined {
     return this.#raft.log.entry(index);
   }
 
-  /** The term of an entry of the log, or of its floor; undefined below and beyond. */
+  /** Returns the term at `index`, or undefined if the index is below the floor or past the end of the log. */
   termAt(index: number): number | undefined {
     const term = this.#raft.log.termOf(index);
     return typeof term === 'number' ? term : undefined;
   }
 
-  /** Who leads, as far as this core knows: asked for every proposal, so it costs nothing. */
+  /** The leader as seen by this core. Cheap, because it is read for every proposal. */
   get leader(): string | undefined {
     return leaderOf(this.#raft);
   }
 
-  /** Whether nothing happened for so long that no heartbeats are sent, or awaited, and nobody lacks anything. */
+  /** Whether the group is quiesced and no follower is known to lack entries. */
   get isAtRest(): boolean {
     return isAtRest(this.#raft);
   }
@@ -161,7 +163,7 @@ const RULES: Rules<Input> = {
   wake,
 };
 
-/** What rested on the write leaves. @returns whether it brought the newest term and vote to the disk */
+/** Sends the messages that waited for the write. Returns whether the write made the newest term and vote durable. */
 function completes({ disk, outbox, now }: Raft, seq: number): boolean {
   const hadVote = disk.hasHardState;
   for (const message of disk.complete(seq, now)) outbox.send(message);
@@ -169,8 +171,8 @@ function completes({ disk, outbox, now }: Raft, seq: number): boolean {
 }
 
 /**
- * A new cluster begins, with these members: on all of them, or it would not be one. Where a leader has told of others
- * meanwhile, they are in force, and these again should that be taken back.
+ * Sets the initial members of a new cluster, which must be the same on all nodes. If a leader has already replicated a
+ * later configuration, that one stays in effect, and the initial members apply only if it is truncated.
  */
 function found(raft: Raft, { configuration }: Extract<Input, { readonly kind: 'found' }>): void {
   const { index } = raft.log.floor;
@@ -181,9 +183,9 @@ function found(raft: Raft, { configuration }: Extract<Input, { readonly kind: 'f
 }
 
 /**
- * What is applied and on the disk may leave memory, the sooner the better: then it dies young. A leader lets go of
- * what all have to whom it sends its log, and of what one of them lacks when it weighs more than the cache. Who follows
- * keeps a little, for others who lack it, should it lead next.
+ * Evicts entries that are applied and durable from memory. Early eviction lets the young-generation collector free
+ * them. A leader evicts the entries that all active followers have, and keeps up to `cache_bytes` for followers that
+ * lag. Other nodes keep a small cache in case they become the leader.
  */
 function trim(raft: Raft): void {
   const { log, disk, applied, options, role } = raft;
@@ -194,12 +196,14 @@ function trim(raft: Raft): void {
   log.trim(done, most);
 }
 
-/** What is applied is on this disk too: a restart never finds tables ahead of their log. */
+/**
+ * Returns the commit index, capped at the durable index, so that the tables are never ahead of the log after a restart.
+ */
 function durableCommit({ commit, disk }: Raft): number {
   return Math.min(commit, disk.persisted);
 }
 
-/** The commit index is written only as far as this disk has what it speaks of. */
+/** Returns the hard state to persist. Its commit index covers only entries that are durable on this node. */
 function hardStateOf(raft: Raft): HardState {
   return { term: raft.term, vote: raft.vote, commit: durableCommit(raft) };
 }
@@ -229,7 +233,7 @@ function restore(options: CoreOptions, now: number): Raft {
     now,
     term: hard.term,
     vote: hard.vote,
-    // A commit index that was written ahead of a log that was lost speaks of nothing.
+    // The stored commit index may be ahead of a log that lost its tail, so cap it at the last index.
     commit: Math.max(floor.index, applied, Math.min(hard.commit, last.index)),
     applied: Math.max(applied, floor.index),
     role: follower,

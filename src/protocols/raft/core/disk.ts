@@ -1,30 +1,30 @@
 /**
- * Tracks which entries are durable, and which messages wait for a write. Writes are numbered and strictly ordered; several
- * may be in flight. A message that depends on a write, such as a vote, is sent after that write is durable.
+ * Tracks which entries are durable, and which messages wait for a write. Writes are numbered and strictly ordered, and
+ * several may be in flight. A message that depends on a write, such as a vote, is sent after that write is durable.
  *
  * ```
- *   appended ──▶ in a write, under way ──▶ on the disk
- *   last         issued                    persisted
+ *   appended ──▶ write in flight ──▶ durable
+ *   last         issued              persisted
  *
- *   promise ─┬─ rests on the next write          ──▶ its `then`
- *            ├─ rests on one under way           ──▶ held here, until `persisted(seq)`
- *            └─ rests on what is on the disk     ──▶ leaves now
+ *   message ─┬─ depends on the next write      ──▶ added to the write's `then`
+ *            ├─ depends on a write in flight   ──▶ held until `persisted(seq)`
+ *            └─ depends only on durable state  ──▶ sent now
  * ```
  *
- * A truncation clips what earlier writes may prove: the entry they hold at an index is not the one the
- * log has there now, even if the index is the same.
+ * A truncation lowers the index that writes in flight make durable, because their entries above the truncation point
+ * are no longer the entries that the log has at those indexes.
  */
 import { invariant } from './bug.ts';
 import type { HardState, Write } from './input.ts';
 import type { RaftLog } from './log.ts';
 import type { Message, SnapshotPlace } from './messages.ts';
 
-/** Answers that wait for writes under way; above it the oldest is dropped, and its asker asks again. */
+/** Maximum messages held for writes in flight. Beyond it the oldest is dropped, and the peer retries its request. */
 const HELD_MAX = 1024;
 
 /**
- * A write may cost four flushes: it waits behind a batch of another group, and a batch flushes the directory as well when
- * the store has a new file. The timeout covers the first one.
+ * Flushes that a write may need in addition to the first one, which the timeout covers. A write can wait behind another
+ * group's batch, and each batch also flushes the directory if the store has a new file, for a total of four.
  */
 const FURTHER_FLUSHES = 3;
 
@@ -33,7 +33,7 @@ const NONE: readonly Write[] = Object.freeze([]);
 interface UnderWay {
   readonly seq: number;
   readonly issuedAt: number;
-  /** The log is on the disk up to here once this write is. */
+  /** The index up to which the log is durable once this write completes. */
   proves: number;
 }
 
@@ -43,13 +43,13 @@ interface Held {
 }
 
 export class Disk {
-  /** The log is on the disk up to here. */
+  /** The index up to which the log is durable. */
   persisted: number;
   #failed = false;
   #issued: number;
   #seq = 0;
   #done = 0;
-  /** The newest write that holds a term or a vote. */
+  /** The sequence number of the newest write that contains a term or a vote. */
   #hardSeq = 0;
   #underWay: UnderWay[] = [];
   #waitingSince = 0;
@@ -70,19 +70,19 @@ export class Disk {
   }
 
   /**
-   * Up to where others may be sent a log that ends at `last`: a disk that failed was never given what came after, so
-   * that is not an entry yet.
+   * Returns the highest index that may be sent to peers from a log that ends at `last`. After a disk failure, entries
+   * that were never passed to the disk are excluded.
    */
   sendable(last: number): number {
     return this.#failed ? Math.min(last, this.#issued) : last;
   }
 
-  /** Whether term and vote are on the disk. */
+  /** Whether the current term and vote are durable. */
   get hasHardState(): boolean {
     return !this.#hardChanged && this.has(this.#hardSeq);
   }
 
-  /** The number of the write that will hold what changes now. */
+  /** The sequence number of the next write, which will contain the changes made now. */
   get nextSeq(): number {
     return this.#seq + 1;
   }
@@ -91,23 +91,25 @@ export class Disk {
     return this.#underWay.length;
   }
 
-  /** Whether the write with this number is on the disk. */
+  /** Reports whether the write with this sequence number is durable. */
   has(seq: number): boolean {
     return seq <= this.#done;
   }
 
-  /** How long the last write took, up to the timeout: a write that hung says little about the next. */
+  /**
+   * Returns the duration of the last write, capped at `timeout`, because a hung write does not predict the next one.
+   */
   latency(timeout: number): number {
     return Math.min(this.#latency, timeout);
   }
 
-  /** Writes are under way, and none has ended in time. A disk that is known to be slow gets more time. */
+  /** Reports whether writes are in flight and none has completed in time. A disk with high latency gets more time. */
   isStalled(now: number, timeout: number): boolean {
     const allowed = timeout + FURTHER_FLUSHES * this.latency(timeout);
     return this.#underWay.length > 0 && now - this.#waitingSince > allowed;
   }
 
-  /** Term or vote changed: they precede everything else of the next write. */
+  /** Records that the term or the vote changed. The next write stores them before its entries. */
   changeHardState(): void {
     this.#hardChanged = true;
   }
@@ -119,7 +121,11 @@ export class Disk {
     this.#clip(from - 1);
   }
 
-  /** @param known what of the old log is also in the snapshot */
+  /**
+   * Records that a snapshot replaced the log.
+   *
+   * @param known the index up to which the old log matches the snapshot
+   */
   replace(snapshot: SnapshotPlace, known: number): void {
     this.#snapshot = snapshot;
     this.#truncateFrom = undefined;
@@ -127,17 +133,25 @@ export class Disk {
     this.#clip(known);
   }
 
-  /** Ready to leave when term and vote are on the disk. @returns whether they are now */
+  /**
+   * Holds a message until the term and vote are durable. Returns true if they already are, and the caller must then
+   * send the message.
+   */
   answer(message: Message): boolean {
     return this.#rest(message, this.#hardChanged ? this.nextSeq : this.#hardSeq);
   }
 
-  /** Ready to leave when everything up to now is on the disk. @returns whether it is now */
+  /**
+   * Holds a message until all changes so far are durable. Returns true if they already are, and the caller must then
+   * send the message.
+   */
   promise(message: Message, log: RaftLog): boolean {
     return this.#rest(message, this.#hasNews(log) ? this.nextSeq : this.#seq);
   }
 
-  /** The next write, with all that changed since the last one; none, when nothing did. */
+  /**
+   * Returns one write with all changes since the last write, or an empty list if nothing changed or the disk failed.
+   */
   write(log: RaftLog, hard: HardState, now: number): readonly Write[] {
     if (this.#failed || !this.#hasNews(log)) return NONE;
     if (this.#underWay.length === 0) this.#waitingSince = now;
@@ -147,7 +161,7 @@ export class Disk {
     return [write];
   }
 
-  /** @returns the messages that rested on what is on the disk now */
+  /** Marks the writes up to `seq` as durable, and returns the held messages that can now be sent. */
   complete(seq: number, now: number): readonly Message[] {
     invariant(seq <= this.#seq, 'a write that was never asked for cannot be on the disk');
     for (const { proves, issuedAt } of this.#underWay.filter((write) => write.seq <= seq)) {
@@ -160,7 +174,7 @@ export class Disk {
     return this.#release();
   }
 
-  /** Nothing that waits will ever leave, and nothing more is written. */
+  /** Marks the disk as failed. Held messages are dropped, and no further writes are issued. */
   fail(): void {
     this.#failed = true;
     this.#held = [];

@@ -1,4 +1,4 @@
-/** A rule for every kind of a union, found by its kind: the table is complete, or it does not compile. */
+/** Dispatches a tagged union to one handler per `kind`. The compiler rejects a table that lacks a handler. */
 import type { Raft } from './state.ts';
 
 interface Kinded {
@@ -17,7 +17,7 @@ export function dispatch<Union extends Kinded>(
   raft: Raft,
   subject: Union,
 ): void {
-  // The table's type says that the rule found by a kind takes that kind; the compiler cannot follow it.
+  // The table's type guarantees that the handler accepts this kind, but the compiler cannot infer that.
   const rule = rules[subject.kind as Union['kind']] as (raft: Raft, subject: Union) => void;
   rule(raft, subject);
 }

@@ -1,22 +1,22 @@
 /**
- * Elections (Ongaro & Ousterhout 2014, §5.2, §5.4.1; pre-vote: dissertation §9.6; stickiness: §4.2.3).
+ * Leader election (Ongaro & Ousterhout 2014, §5.2, §5.4.1; pre-vote: dissertation §9.6; stickiness: §4.2.3).
  *
  * ```
- *   follower ──no leader for a timeout──▶ pre_candidate ──a majority would──▶ candidate ──a majority did──▶ leader
- *      ▲    └──────────told by its leader to take over────────────────────────▶ │                            │
- *      └───── a majority refuses, a leader speaks, or a higher term is seen ──────────────────────────────────┘
+ *   follower ──election timeout──▶ pre_candidate ──wins pre-vote──▶ candidate ──wins vote──▶ leader
+ *      ▲    └────────────── leadership transfer ───────────────────▶ │                         │
+ *      └───── majority rejects, message from a leader, or higher term ─────────────────────────┘
  * ```
  *
  * If a candidate gets no majority in time, it returns to the pre-vote. After a split vote that no other live voter can
  * decide, it does so within milliseconds.
  *
- * A vote is given to an id *with its store*, so a node with an emptied disk is another candidate. If the members know a core
- * under another store, the core may have lost a vote that it gave. It grants no votes.
+ * A vote is granted to an id *with its store*, so a node with an emptied disk is a different candidate. If the
+ * configuration lists this node with another store, the node may have lost a vote that it cast, so it grants no votes.
  *
- * A node that is not a voter, to its own knowledge, may have to lead (`summon`). Members are in force once they are appended,
- * so the newest entries may lie on a node that does not know yet that it votes, or that is being removed. When another node
- * asks it for a vote and its log is behind, this node learns that it is counted on. It then stands for election, brings the
- * others up to date, and steps down if it is no voter.
+ * A node that is not a voter in its own configuration may still have to lead (`summon`). Configurations take effect on
+ * append, so the newest entries may exist only on a node that has not learned of its promotion, or that is being
+ * removed. A vote request from a candidate with an older log shows such a node that it is counted as a voter. The node
+ * then campaigns, brings the others up to date, and steps down if it is not a voter.
  */
 import { isReplaced, isMember, nameOf, votersOf, type Member } from './configuration.ts';
 import type { Place } from './entry.ts';
@@ -42,7 +42,7 @@ import {
   type Raft,
 } from './state.ts';
 
-/** It is time to ask: at first whether it would win. Who may not lead waits for another timeout. */
+/** Starts a pre-vote. A node that may not campaign waits for another election timeout instead. */
 export function campaign(raft: Raft, why: string): void {
   if (!mayCampaign(raft)) return wait(raft);
   raft.question += 1;
@@ -56,7 +56,7 @@ export function campaign(raft: Raft, why: string): void {
   tally(raft, raft.role);
 }
 
-/** Raises the term and asks for votes, while the disk takes its own. */
+/** Increments the term and requests votes. The requests are sent while the node's own vote is being written. */
 export function stand(raft: Raft, why: string, transfer: boolean): void {
   raft.question += 1;
   raft.term += 1;
@@ -74,16 +74,16 @@ export function stand(raft: Raft, why: string, transfer: boolean): void {
     raft.outbox.send(voteRequest(raft, to, { pre: false, transfer }));
 }
 
-/** It may lead: a voter, or who was asked for its vote in vain; its disk answers, and nobody has said that it is no member. */
+/** Reports whether this node is eligible to lead (`isEligible`) and its disk is not stalled. */
 export function mayCampaign(raft: Raft): boolean {
   const { disk, options, now } = raft;
   return isEligible(raft) && !disk.isStalled(now, options.timing.disk_timeout);
 }
 
 /**
- * The disk has this core's vote. A vote for itself counts from now on. Another candidate hears of its vote only now, so it has
- * the whole time of an election from now on. It also gets the time of one more write: on a disk as slow as this one, the
- * vote of another node may wait behind a flush.
+ * Called when this node's vote is durable. A vote for itself counts from now on. A vote for another candidate is only
+ * sent now, so the election timeout restarts. The timeout is extended by the latency of one write, because the votes of
+ * other nodes may wait behind a flush on equally slow disks.
  */
 export function votePersisted(raft: Raft): void {
   const { role, disk, options } = raft;
@@ -99,7 +99,7 @@ function awaitsWinner(raft: Raft): boolean {
   return raft.vote !== '' && leaderOf(raft) === undefined;
 }
 
-/** @returns whether a real request for a vote is one to raise the own term for */
+/** Reports whether a vote request with a higher term makes this node adopt that term. A pre-vote never does. */
 export function raisesTerm(raft: Raft, message: RequestVote): boolean {
   return !message.pre && !isStale(raft, message) && !isUnwelcome(raft, message);
 }
@@ -112,8 +112,8 @@ export function requestVote(raft: Raft, message: RequestVote): void {
 }
 
 /**
- * Who asks has this core for a voter, and lacks what it has. Where it is none to its own knowledge, an entry that did not
- * come here may have made it one, and perhaps nobody else can lead.
+ * Makes a non-voter eligible to campaign after a candidate with an older log requested its vote. An entry that this
+ * node has not received may have made it a voter, and it may be the only node that can win.
  */
 function summon(raft: Raft): void {
   if (raft.role.kind !== 'follower' || isEligible(raft)) return;
@@ -122,8 +122,8 @@ function summon(raft: Raft): void {
 }
 
 /**
- * Only what this core asks just now is heard: a late answer may have been meant for the store that had its
- * id before, and that one is indeed no member any more.
+ * Counts a vote response. Only responses to an open request count. A late response may be meant for an earlier store
+ * with this node id, and would wrongly mark this store as removed.
  */
 export function requestVoteResponse(raft: Raft, message: RequestVoteResponse): void {
   if (!isMember(configurationOf(raft), senderOf(message))) return;
@@ -137,11 +137,11 @@ export function requestVoteResponse(raft: Raft, message: RequestVoteResponse): v
 interface VoteRefusal {
   readonly why: string;
   readonly applies: (raft: Raft, message: RequestVote) => boolean;
-  /** What follows from it for this core. */
+  /** An action to run after the vote is refused. */
   readonly then?: (raft: Raft) => void;
 }
 
-/** The first that applies is the reason given. */
+/** Reasons to refuse a vote. The first reason that applies is reported. */
 const REFUSALS: readonly VoteRefusal[] = [
   { why: 'the candidate is no longer a member', applies: isStale },
   { why: 'this node hears a leader', applies: isUnwelcome },
@@ -156,8 +156,8 @@ const REFUSALS: readonly VoteRefusal[] = [
 ];
 
 /**
- * The configuration known to be committed has no such member, and the asker's log knows no better: it is
- * not newer than what is committed here, so whatever else it holds never will be.
+ * Reports whether the candidate has been removed. That is the case if the committed configuration does not contain it
+ * and its log is not newer than the local commit point, so that none of its other entries can ever commit.
  */
 function isStale({ history, commit, log }: Raft, message: RequestVote): boolean {
   const { configuration } = history.at(commit);
@@ -165,7 +165,10 @@ function isStale({ history, commit, log }: Raft, message: RequestVote): boolean 
   return !isMember(configuration, senderOf(message));
 }
 
-/** There is a leader, so there is nothing to decide: unless it hands over, or is suspected here too. */
+/**
+ * Reports whether the request would disrupt a live leader. Leadership transfers are exempt, and a leader that this node
+ * suspects does not count as live.
+ */
 function isUnwelcome(raft: Raft, { transfer }: RequestVote): boolean {
   return !transfer && hasLeader(raft);
 }
@@ -177,7 +180,10 @@ function hasLeader(raft: Raft): boolean {
   return role.kind !== 'follower' || now - role.heard < options.timing.election.least;
 }
 
-/** It does not know what it promised: there are no members to its knowledge, or its store is not theirs. */
+/**
+ * Reports whether this node may have lost an earlier vote, because it has no configuration or is listed with another
+ * store.
+ */
 function isForgetful(raft: Raft): boolean {
   const configuration = configurationOf(raft);
   return configuration.voters.length === 0 || isReplaced(configuration, raft);
@@ -191,13 +197,13 @@ function isTaken({ vote }: Raft, message: RequestVote): boolean {
   return !message.pre && vote !== '' && vote !== nameOf(senderOf(message));
 }
 
-/** More up to date: by term, then by length (§5.4.1). */
+/** Reports whether `one` is more up to date than `other`, by term and then by index (§5.4.1). */
 function isNewer(one: Place, other: Place): boolean {
   return one.term === other.term ? one.index > other.index : one.term > other.term;
 }
 
 const GRANTS: Record<'pre' | 'real', (raft: Raft, message: RequestVote) => void> = {
-  /** Promises nothing; the term is the one that was asked about. */
+  /** Granting a pre-vote changes no state. The response carries the term of the request. */
   pre: (raft, message) => answer(raft, message, { granted: true, term: message.term }),
   real: (raft, message) => {
     if (raft.vote === '') raft.elections += 1;
@@ -236,8 +242,8 @@ function answer(
 type Ballot = PreCandidate | Candidate;
 
 /**
- * What an answer is counted for: the question that it answers, if that is still open. Another question may have been asked by
- * an earlier life of this store, with a longer log of which the disk lost the end; or by another store under its id.
+ * Returns the open pre-vote or election that a response belongs to, if any. Other responses may be for a request sent
+ * before a restart, when the log had a tail that the disk has since lost, or by another store with this node id.
  */
 function ballotOf(raft: Raft, message: RequestVoteResponse): Ballot | undefined {
   if (message.asker !== raft.store) return undefined;
@@ -254,13 +260,16 @@ function openCandidacyOf(raft: Raft, message: RequestVoteResponse): Candidate | 
   return candidacy?.question === message.question ? candidacy : undefined;
 }
 
-/** A core that is not answered in time asks whether it would win the next term. Until it enters that, it can win this one. */
+/**
+ * Returns this node's open election. A candidate that times out starts a pre-vote for the next term, but can still win
+ * the current term until it increments the term.
+ */
 function candidacyOf({ role }: Raft): Candidate | undefined {
   if (role.kind === 'candidate') return role;
   return role.kind === 'pre_candidate' ? role.candidacy : undefined;
 }
 
-/** A voter's first answer counts, and only once. */
+/** Records a vote. Only the first response of each voter counts. */
 function count({ votes }: Ballot, message: RequestVoteResponse): void {
   const name = nameOf(senderOf(message));
   if (!votes.has(name)) votes.set(name, message.granted);
@@ -280,7 +289,7 @@ const TALLIED: Record<VoteResult, (raft: Raft, role: Ballot) => void> = {
     if (raft.role === role) becomeFollower(raft, undefined, 'a majority refused');
   },
   pending: (raft, role) => {
-    // Who is refused when it asks whether it would win has reason to wait.
+    // Only a candidate retries early. A pre-candidate that is rejected waits for its timeout.
     if (role.kind === 'candidate' && isSplit(raft, role))
       role.deadline = Math.min(role.deadline, soon(raft));
   },
@@ -290,7 +299,9 @@ function standAsAsked(raft: Raft): void {
   stand(raft, raft.election?.why ?? '', false);
 }
 
-/** Others stood at the same time, and whoever could still decide between them is thought dead. */
+/**
+ * Reports whether the vote is split, so that this candidate cannot win without voters that are suspected to be dead.
+ */
 function isSplit(raft: Raft, { votes }: Candidate): boolean {
   const voteOf = (member: Member): boolean | undefined =>
     votes.get(nameOf(member)) ?? (raft.suspected.has(member.id) ? false : undefined);
@@ -302,7 +313,10 @@ function wait(raft: Raft): void {
   follower.deadline = drawDeadline(raft);
 }
 
-/** Not a member any more: what waits here will not be heard of, and nobody is to be disturbed. */
+/**
+ * Handles a report that this node has been removed. Pending proposals settle as `unknown`, and the node stops
+ * campaigning.
+ */
 function rest(raft: Raft): void {
   raft.stale = true;
   settleAll(raft, raft.waiting.abandon());

@@ -1,10 +1,10 @@
 /**
- * What Raft replicates. The frame is opaque: the host encodes it before, seals it with the place the core
- * gives, and reads it after. Only the members of the group, when an entry changes them, are known here.
+ * The entries that Raft replicates. Frames are opaque to the core. The host encodes a frame, stamps it with the index
+ * and term that the core assigns, and decodes it later. The core sees only the configuration that an entry may carry.
  */
 import type { Configuration } from './configuration.ts';
 
-/** Where an entry stands: Raft calls two logs equal up to here when both have this place (§5.3). */
+/** Identifies an entry by term and index. Two logs that contain the same id are identical up to that entry (§5.3). */
 export interface Place {
   readonly term: number;
   readonly index: number;
@@ -12,15 +12,15 @@ export interface Place {
 
 export interface Entry extends Place {
   readonly frame: Uint8Array;
-  /** The members from this entry on; most entries change nothing. Effective on append (§6). */
+  /** The new configuration, if this is a configuration entry. It takes effect on append (§6). */
   readonly configuration?: Configuration | undefined;
 }
 
-/** Frames of what the core itself appends. The host makes them; the core only hands them on. */
+/** Creates the frames of the entries that the core appends itself. The host implements it. */
 export interface FrameMaker {
-  /** What comes before everything else of a term, mostly nothing. `after` is the last entry before it. */
+  /** Returns the frames that start a term, usually none. `after` is the index of the last entry before the term. */
   opening?(after: number): readonly Uint8Array[];
-  /** The first entry of a term, by which everything before it is committed (§8). */
+  /** Returns the no-op that a new leader appends. Committing it commits all earlier entries (§8). */
   noOp(): Uint8Array;
   configuration(configuration: Configuration): Uint8Array;
 }

@@ -1,8 +1,8 @@
 /**
- * Reacts to failures that are reported from outside: a peer that may be dead, a disk that failed.
+ * Handles failures that the host reports: a peer that may be dead, or a failed disk.
  *
- * A suspicion changes no term. A node that suspects its leader soon starts a pre-vote. It wins only if a majority suspects
- * the leader, too, or has not heard from it.
+ * A suspicion does not change the term. A node that suspects its leader starts a pre-vote early. It wins only if a
+ * majority also suspects the leader or has had no recent message from it.
  */
 import { membersOf } from './configuration.ts';
 import type { Input } from './input.ts';
@@ -21,7 +21,7 @@ export function suspect(raft: Raft, { peer, dead }: Suspect): void {
   if (leaderOf(raft) === peer) askSoon(raft);
 }
 
-/** Nothing of this core is acknowledged any more. A leader names a successor, if it can, and goes. */
+/** Stops acknowledging anything after a disk failure. A leader transfers leadership if it can, and steps down. */
 export function withdraw(raft: Raft): void {
   raft.disk.fail();
   if (raft.role.kind === 'leader') return resign(raft, raft.role, 'its disk failed');
@@ -37,7 +37,7 @@ function askSoon(raft: Raft): void {
   if (isEligible(raft)) role.deadline = Math.min(role.deadline, soon(raft));
 }
 
-/** Somebody else, of whom this core has heard: so the suspected are no more than the members. */
+/** Reports whether the peer is another member or the leader. This check bounds the set of suspected peers. */
 function isKnown(raft: Raft, peer: string): boolean {
   if (peer === raft.id) return false;
   return leaderOf(raft) === peer || membersOf(configurationOf(raft)).has(peer);

@@ -1,16 +1,15 @@
 /**
- * What a follower does with its leader's log (§5.3).
+ * Handles the leader's entries and snapshots on a follower (§5.3).
  *
  * ```
- *   own   1 1 1 2 2          previous (4, term 1): its term differs here, so the message is refused, and the
- *   sent        ▲ 3 3        answer names place (3, term 1): nothing newer can match
+ *   own   1 1 1 2 2          previous (4, term 1) has another term here, so the message is rejected. The
+ *   sent        ▲ 3 3        response carries the hint (3, term 1), because no later entry can match.
  *
- *   own   1 1 1 2 2          previous (3, term 1) matches: what contradicts is taken back, the rest is
- *   sent      ▲ 3 3 3        appended, and confirmed once the disk has it
+ *   own   1 1 1 2 2          previous (3, term 1) matches. Conflicting entries are truncated, and the new
+ *   sent      ▲ 3 3 3        entries are appended and acknowledged once they are durable.
  * ```
  *
- * What is committed here is in every later leader's log: it matches without being compared, and is never
- * taken back.
+ * Committed entries are in the log of every later leader, so they match without comparison and are never truncated.
  */
 import { putInForce } from './appending.ts';
 import { invariant } from './bug.ts';
@@ -26,7 +25,7 @@ import {
 import { becomeFollower, drawDeadline, post } from './roles.ts';
 import type { Follower, Raft } from './state.ts';
 
-/** Confirms nothing. */
+/** A round number that confirms no reads. */
 const NO_ROUND = 0;
 
 type Outcome =
@@ -56,7 +55,7 @@ export function installSnapshot(raft: Raft, message: InstallSnapshot): void {
   else promise(raft, message, outcome);
 }
 
-/** A leader speaks: it is followed, and the own clock begins anew. */
+/** Follows the sender as the leader, and records the time of contact. */
 function heed(raft: Raft, leader: string): Follower {
   const { role } = raft;
   invariant(role.kind !== 'leader', 'two leaders in one term');
@@ -78,18 +77,18 @@ function accept(raft: Raft, follower: Follower, message: AppendEntries): void {
   const match = Math.max(raft.commit, end);
   commitTo(raft, Math.min(message.commit, match));
   if (fresh.length > 0) promise(raft, message, { success: true, match });
-  // Nothing new: what the disk has already is said at once, so that a slow disk is not taken for death.
+  // With no new entries, report the durable index immediately, so that a slow disk does not make the node look dead.
   else answer(raft, message, { success: true, match: Math.min(match, raft.disk.persisted) });
   if (message.quiesce && isComplete(raft, message)) fallAsleep(follower);
 }
 
-/** The leader will be silent, and is not missed. */
+/** Stops the election timer, because the leader is about to stop sending heartbeats. */
 function fallAsleep(follower: Follower): void {
   follower.quiesced = true;
   follower.deadline = Number.POSITIVE_INFINITY;
 }
 
-/** The entries this log lacks, or has otherwise. */
+/** Returns the message's entries from the first one that is missing from the local log or conflicts with it. */
 function freshOf({ log, commit }: Raft, { previous, entries }: AppendEntries): readonly Entry[] {
   if (previous.index === log.last.index) return entries;
   const committed = Math.max(commit - previous.index, 0);
@@ -99,7 +98,7 @@ function freshOf({ log, commit }: Raft, { previous, entries }: AppendEntries): r
   return first === -1 ? [] : entries.slice(first);
 }
 
-/** @param from the index of the first one */
+/** Appends the entries, the first of which has index `from`, after truncating any conflicting entries. */
 function adopt(raft: Raft, from: number, entries: readonly Entry[]): void {
   if (entries.length === 0) return;
   if (from <= raft.log.last.index) takeBack(raft, from);
@@ -119,7 +118,10 @@ function takeBack(raft: Raft, from: number): void {
     raft.outbox.trace({ kind: 'configuration', ...raft.history.current });
 }
 
-/** A snapshot that the log contains changes nothing but what is known to be committed. */
+/**
+ * Replaces the log with a snapshot. If the log already contains the snapshot's last entry, only the commit index
+ * advances.
+ */
 function takeOver(raft: Raft, snapshot: SnapshotPlace): void {
   const { index, term, configuration } = snapshot;
   if (raft.log.termOf(index) !== term) {
@@ -136,12 +138,12 @@ function isAnchored({ log, commit }: Raft, { term, index }: Place): boolean {
   return index < commit || log.termOf(index) === term;
 }
 
-/** Has everything the leader has, which is committed. */
+/** Reports whether the local log ends where the leader's log ends, and is fully committed. */
 function isComplete({ log }: Raft, { previous, commit }: AppendEntries): boolean {
   return previous.index === log.last.index && commit === log.last.index;
 }
 
-/** Consecutive from `previous` on, terms never falling: what is not, no leader has sent. */
+/** Reports whether the entries follow `previous` without gaps or decreasing terms. A correct leader sends no others. */
 function isWellFormed({ previous, entries, term }: AppendEntries): boolean {
   let before = previous;
   for (const entry of entries) {
@@ -151,7 +153,10 @@ function isWellFormed({ previous, entries, term }: AppendEntries): boolean {
   return before.term <= term;
 }
 
-/** What is committed matches, so the hint is never below it. */
+/**
+ * Rejects the request with a conflict hint. Committed entries always match, so the hint is never below the commit
+ * index.
+ */
 function refuse(raft: Raft, request: AppendEntries | InstallSnapshot, previous: Place): void {
   const { log, commit } = raft;
   const hint = log.newestAtMost(previous);
@@ -182,7 +187,10 @@ function responseTo(
   return { kind, from, store, to, term, round, success, previous, conflict };
 }
 
-/** Rounds of reads are counted within a term: one of an earlier term, echoed in this, would confirm others. */
+/**
+ * Returns the read round to echo. Rounds are numbered per term, so echoing a round from an earlier term could confirm
+ * unrelated reads.
+ */
 function roundOf(request: AppendEntries | InstallSnapshot, term: number): number {
   return request.kind === 'append_entries' && request.term === term ? request.round : NO_ROUND;
 }

@@ -1,10 +1,10 @@
 /**
- * Reads at a follower: it asks its leader from where on it may serve them. Reads of one turn share a
- * question, and so do those that come while two are on their way; each question has a number that no other one of this store has, so that an answer that is late
- * by a restart is told from the one that is awaited.
+ * Tracks the reads on a follower that wait for a read index from the leader. Reads that arrive in one turn share a
+ * request, as do reads that arrive while two requests are in flight. Request numbers are unique to the store, so a late
+ * response from before a restart is not mistaken for a current one.
  */
 
-/** Questions without an answer. One that is lost leaves within an election timeout, and makes room. */
+/** Maximum requests in flight. A lost request expires after an election timeout, which frees its slot. */
 const QUESTIONS_MAX = 2;
 
 interface Question {
@@ -19,7 +19,7 @@ export class ForwardedReads {
   #number: number;
   #size = 0;
 
-  /** @param start a number drawn at random, in [0, 2^40) */
+  /** @param start a random number in [0, 2^40), after which request numbers start */
   constructor(start: number) {
     this.#number = start;
   }
@@ -28,7 +28,7 @@ export class ForwardedReads {
     return this.#size;
   }
 
-  /** When the oldest question was asked; undefined: none is open. */
+  /** The time at which the oldest open request was sent, or undefined if there is none. */
   get oldest(): number | undefined {
     return this.#asked[0]?.asked;
   }
@@ -38,7 +38,10 @@ export class ForwardedReads {
     this.#size += 1;
   }
 
-  /** @returns the number of a question for those who came since the last one; undefined: not now, or nobody did */
+  /**
+   * Opens a request for the reads added since the last request, and returns its number. Returns undefined if there are
+   * no such reads or too many requests are in flight.
+   */
   ask(now: number): number | undefined {
     if (this.#fresh.length === 0 || this.#asked.length >= QUESTIONS_MAX) return undefined;
     this.#number += 1;
@@ -47,17 +50,17 @@ export class ForwardedReads {
     return this.#number;
   }
 
-  /** @returns who waits for this answer; nobody, when it comes twice or too late */
+  /** Removes and returns the reads that wait for this response. Returns none for a duplicate or late response. */
   answered(number: number): readonly number[] {
     return this.#remove((question) => question.number === number);
   }
 
-  /** @returns who has waited since before a moment */
+  /** Removes and returns the reads whose request was sent at or before `before`. */
   expired(before: number): readonly number[] {
     return this.#remove(({ asked }) => asked <= before);
   }
 
-  /** @returns everybody who waits: the leader is gone */
+  /** Removes and returns all reads. Called when the leader is lost. */
   abandon(): readonly number[] {
     const fresh = this.#fresh;
     this.#fresh = [];

@@ -1,4 +1,6 @@
-/** Messages with entries that one follower has not answered yet, oldest first: their number and bytes. */
+/**
+ * Tracks the count and bytes of the unacknowledged messages with entries that were sent to one follower, oldest first.
+ */
 export class InFlight {
   #lasts: number[] = [];
   #sizes: number[] = [];
@@ -18,7 +20,7 @@ export class InFlight {
     this.#bytes += bytes;
   }
 
-  /** The follower has everything up to here. */
+  /** Removes the messages whose entries the follower has acknowledged up to `match`. */
   landed(match: number): void {
     while (this.#oldest() <= match) {
       this.#lasts.shift();

@@ -1,59 +1,62 @@
-/** Everything that can happen to a core, and everything it asks its host to do: plain data. */
+/** The inputs of a core and the effects that it returns to its host. All are plain data. */
 import type { Configuration, Member } from './configuration.ts';
 import type { Entry, FrameMaker, Place } from './entry.ts';
 import type { Message, SnapshotPlace } from './messages.ts';
 
 export type Input =
   | { readonly kind: 'message'; readonly message: Message }
-  /** Frames of clients, each known to the host by an id of its choice. */
+  /** Frames from clients. The host chooses an id for each. */
   | { readonly kind: 'propose'; readonly proposals: readonly Proposal[] }
-  /** New members; joint unless nothing changes for voters. */
+  /** Requests a membership change. It uses a joint configuration unless the voters are unchanged. */
   | { readonly kind: 'change'; readonly id: number; readonly wanted: WantedMembers }
   | { readonly kind: 'read'; readonly id: number }
-  /** The write with this number, and all before it, are on the disk. */
+  /** The write with this sequence number and all earlier writes are durable. */
   | { readonly kind: 'persisted'; readonly seq: number }
-  /** The disk does not take it: nothing of this core is acknowledged from here on. */
+  /** A write failed. The core acknowledges nothing from now on. */
   | { readonly kind: 'persist_failed' }
-  /** The host's machine has applied up to here; entries below may leave memory. */
+  /** The state machine has applied the entries up to `index`, so they may be evicted from memory. */
   | { readonly kind: 'applied'; readonly index: number }
-  /** The members a new cluster begins with, at index 0. Nothing changes where members are known already. */
+  /** Sets the initial members of a new cluster at index 0. Ignored if the initial members are already known. */
   | { readonly kind: 'found'; readonly configuration: Configuration }
-  /** The leader told somebody here, beside its messages, that what has this place is committed. */
+  /** The leader reported outside of Raft's messages that this entry is committed. */
   | { readonly kind: 'told_committed'; readonly place: Place }
-  /** Answers `fetch`: the entries from `from` on, read from the disk. None: they are compacted. */
+  /** The result of a `fetch` effect: the entries from index `from` on. Empty if they are compacted. */
   | {
       readonly kind: 'fetched';
       readonly peer: string;
       readonly from: number;
       readonly entries: readonly Entry[];
     }
-  /** Answers `need_snapshot`: it was taken over whole, or it failed and may be tried again. */
+  /** The result of a `need_snapshot` effect. If `ok` is false, the transfer failed and may be retried. */
   | {
       readonly kind: 'snapshot_sent';
       readonly peer: string;
       readonly index: number;
       readonly ok: boolean;
     }
-  /** The disk no longer has entries up to here. */
+  /** The entries up to `floor` have been removed from disk. */
   | { readonly kind: 'compacted'; readonly floor: Place }
-  /** Another source says a peer is dead, or lives again; a quorum must agree before anything follows. */
+  /** A hint from outside the core that a peer is dead, or alive again. It replaces a leader only if a quorum agrees. */
   | { readonly kind: 'suspect'; readonly peer: string; readonly dead: boolean }
-  /** A connection to the peer was lost: what was in flight may be too. */
+  /** The connection to the peer was lost, so messages in flight may be lost too. */
   | { readonly kind: 'unreachable'; readonly peer: string }
   | {
       readonly kind: 'transfer';
       readonly id: number;
       readonly to: string | undefined;
-      /** For people; not said: it was asked to. */
+      /** A human-readable reason. Default: "it was asked to". */
       readonly why?: string;
     }
-  /** Time passed; see `next_wake`. */
+  /** The timer for `next_wake` fired. */
   | { readonly kind: 'wake' };
 
 export interface Proposal {
   readonly id: number;
   readonly frame: Uint8Array;
-  /** What keeps leases and members alive: it finds a place where others do not any more. */
+  /**
+   * Whether this is control traffic, which keeps leases and members alive. It may use the reserve of
+   * `uncommitted_bytes`.
+   */
   readonly isControl: boolean;
 }
 
@@ -62,14 +65,14 @@ export interface WantedMembers {
   readonly learners: readonly Member[];
 }
 
-/** What became of a proposal, a change, a read or a transfer. Exactly one per id. */
+/** The result of a proposal, membership change, read or transfer. Each id gets exactly one. */
 export type Settled =
   | { readonly kind: 'committed'; readonly id: number; readonly place: Place }
-  /** Another leader's entry took its place: it was certainly not applied. */
+  /** Another leader's entry replaced the proposal, so it was definitely not applied. */
   | { readonly kind: 'superseded'; readonly id: number }
-  /** It may or may not commit. */
+  /** The proposal may or may not commit. */
   | { readonly kind: 'unknown'; readonly id: number }
-  /** Nothing was appended. */
+  /** The request was rejected, and nothing was appended. */
   | {
       readonly kind: 'refused';
       readonly id: number;
@@ -83,54 +86,54 @@ export type Settled =
 export type Refusal =
   | 'not_leader'
   | 'no_leader'
-  /** Leadership is being handed over. */
+  /** A leadership transfer is in progress. */
   | 'transferring'
-  /** Too much waits for its quorum: bytes of proposals, or reads. */
+  /** The limit on uncommitted bytes or on pending reads is reached. */
   | 'uncommitted_full'
   /** The leader's disk failed. */
   | 'disk_failed'
-  /** One change at a time, and none before the leader has committed in its term. */
+  /** Another membership change is in progress, or the leader has not committed an entry in its term yet. */
   | 'change_pending'
   | 'invalid_members'
   | 'unknown_member'
   | 'not_caught_up';
 
-/** A write to the disk. Writes are strictly ordered by `seq`; several may be under way. */
+/** A write to disk. Writes are strictly ordered by `seq`, and several may be in flight. */
 export interface Write {
   readonly seq: number;
-  /** To be on the disk before the entries, and before anything in `then`. */
+  /** The new hard state, if it changed. It must be durable before the entries, and before `then` is sent. */
   readonly hard: HardState | undefined;
-  /** A snapshot takes the place of the whole log. */
+  /** A snapshot that replaces the entire log. */
   readonly snapshot: SnapshotPlace | undefined;
-  /** What is there from this index on is taken back before `entries` follow. */
+  /** The index from which to truncate the log before `entries` are appended. */
   readonly truncate_from: number | undefined;
   readonly entries: readonly Entry[];
-  /** What this write proves: leaves after `persisted(seq)`, and not at all if that never comes. */
+  /** Messages to send once this write is durable. They must not be sent if the write fails. */
   readonly then: readonly Message[];
 }
 
 export interface HardState {
   readonly term: number;
-  /** Who got the vote in `term`, as `id@store`; empty: nobody. An emptied disk is somebody else. */
+  /** The candidate voted for in `term`, as `id@store`, or empty. A node with a new store is a different candidate. */
   readonly vote: string;
-  /** A hint: committed, and on the disk before this state was. */
+  /** A lower bound of the commit index. The entries up to it were durable before this state was written. */
   readonly commit: number;
 }
 
 export interface Effects {
-  /** May leave now. */
+  /** Messages that can be sent immediately. */
   readonly send: readonly Message[];
   readonly writes: readonly Write[];
-  /** Committed up to here: the host applies in order; entries are in memory (`entry(index)`) or on its disk. */
+  /** The index up to which the host applies entries, in order. They are in memory (`entry(index)`) or on disk. */
   readonly commit: number;
   readonly settled: readonly Settled[];
-  /** Followers whose next entries have left memory: read them from the disk, answer with `fetched`. */
+  /** Reads from disk for followers whose next entries are not in memory. The host responds with `fetched`. */
   readonly fetch: readonly Fetch[];
-  /** Followers whose next entries are compacted: send them a snapshot, answer with `snapshot_sent`. */
+  /** Followers whose next entries are compacted. The host sends a snapshot and responds with `snapshot_sent`. */
   readonly need_snapshot: readonly { readonly peer: string; readonly at_least: number }[];
-  /** When `wake` is due at the latest, in the host's monotonic milliseconds; undefined: nothing to wait for. */
+  /** The latest time for the next `wake`, in the host's monotonic milliseconds. Undefined if no timer is needed. */
   readonly next_wake: number | undefined;
-  /** What happened and why, for people and for checkers. */
+  /** Events for logging and for invariant checkers. */
   readonly trace: readonly Trace[];
 }
 
@@ -140,7 +143,7 @@ export interface Fetch {
   readonly bytes: number;
 }
 
-/** What happened, for lines of a log and for whoever checks a run. */
+/** An event of the core, for log lines and for checkers that verify a run. */
 export type Trace =
   | { readonly kind: 'became'; readonly role: Role; readonly term: number; readonly why: string }
   | { readonly kind: 'commit'; readonly index: number; readonly term: number }
@@ -155,7 +158,7 @@ export type Trace =
       readonly term: number;
       readonly why: string;
     }
-  /** A follower that had confirmed entries up to `had` has them up to `has` now, at most: its disk lost the newest. */
+  /** A follower's disk lost entries. The follower had acknowledged index `had`, and now has at most index `has`. */
   | {
       readonly kind: 'lost_entries';
       readonly peer: string;
@@ -165,17 +168,17 @@ export type Trace =
 
 export type Role = 'follower' | 'pre_candidate' | 'candidate' | 'leader';
 
-/** What a core begins with: what its disk holds. */
+/** The state that a core starts with, as read from disk. */
 export interface Restored {
   readonly hard: HardState;
-  /** What lies before the log: the place of the snapshot, or index 0. */
+  /** The entry before the start of the log: the last entry of the snapshot, or index 0. */
   readonly floor: Place;
-  /** Where each term begins in the log above the floor, ascending. */
+  /** The first entry of each term above the floor, in ascending order. */
   readonly terms: readonly Place[];
   readonly last: Place;
-  /** Known to be committed and applied already. */
+  /** The index up to which entries are already committed and applied. */
   readonly applied: number;
-  /** Members at the floor, and every change above it that is in the log, by index. */
+  /** The configuration at the floor and every later configuration in the log, sorted by index. */
   readonly configurations: readonly {
     readonly index: number;
     readonly configuration: Configuration;
@@ -187,56 +190,59 @@ export interface CoreOptions {
   readonly store: string;
   readonly timing: Timing;
   readonly bounds: Bounds;
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly frames: FrameMaker;
   readonly restored: Restored;
 }
 
-/** Milliseconds. */
+/** Timing parameters. Durations are in milliseconds. */
 export interface Timing {
   readonly heartbeat: number;
-  /** A timeout is drawn evenly from [least, most). */
+  /** The election timeout is chosen uniformly from [least, most). */
   readonly election: { readonly least: number; readonly most: number };
-  /** No `persisted` for so long, or longer on a slow disk (`Disk.isStalled`): the leader stops accepting and hands over. */
+  /**
+   * Time without a completed write after which a leader rejects proposals and transfers leadership. A slow disk gets
+   * longer (`Disk.isStalled`).
+   */
   readonly disk_timeout: number;
   /**
-   * No majority heard for so long: the leader steps down. It is no less safe when it is long, since nothing commits
-   * meanwhile; it is longer than followers are stopped at the same time by what they have in common.
+   * Time without responses from a majority after which the leader steps down. A long timeout is safe, because nothing
+   * commits in the meantime. It should exceed the stalls that followers suffer together from a common cause.
    */
   readonly quorum_timeout: number;
   /**
-   * A wake-up that is late by more than this was late for want of time: the process was stopped, not the peers. So it
-   * is more than any wake-up waits for its tick.
+   * A wake-up that is later than this means that this process stalled, not its peers. The value must exceed the time
+   * that a wake-up can wait for its tick.
    */
   readonly stall: number;
-  /** So long lies between two messages that say nothing but what is committed; entries always say it. */
+  /** Minimum interval between messages that carry only the commit index. Messages with entries always carry it. */
   readonly news: number;
-  /** Heartbeats without any news after which an idle group stops its clocks; Infinity: never. */
+  /** The number of idle heartbeats after which the group quiesces and stops its timers. Infinity disables quiescing. */
   readonly quiesce_after: number;
   /**
-   * Who did not answer for so long is not waited for by a group that would stop its clocks. It is longer than a
-   * silent link lasts: so there is a moment at which that peer is reached again.
+   * Time without a response after which a lagging peer no longer prevents quiescing. It exceeds the timeout of a silent
+   * link, so the peer's return is always signalled by a new connection.
    */
   readonly absence: number;
-  /** The same, after which every second heartbeat is left out. */
+  /** The number of idle heartbeats after which every second heartbeat is skipped. */
   readonly ease_after: number;
 }
 
 export interface Bounds {
-  /** To one follower, unanswered. */
+  /** Limits on unacknowledged messages and bytes per follower. */
   readonly in_flight_messages: number;
   readonly in_flight_bytes: number;
-  /** While so many are unanswered, only full ones follow: what is appended meanwhile shares the next. */
+  /** With this many messages in flight, only full messages are sent, so that new entries are batched. */
   readonly eager_messages: number;
-  /** In one message. */
+  /** Limits on the bytes and entries of one message. */
   readonly message_bytes: number;
   readonly message_entries: number;
-  /** Appended, not committed. The last tenth is for control alone. */
+  /** Maximum bytes appended but not committed. The last tenth is reserved for control traffic. */
   readonly uncommitted_bytes: number;
-  /** Of applied entries, in the memory of a leader, for followers that lack them. */
+  /** Maximum bytes of applied entries that a leader keeps in memory for lagging followers. */
   readonly cache_bytes: number;
   readonly reads: number;
-  /** A learner so close to the leader's log may vote. */
+  /** Maximum number of entries by which a learner may lag and still be promoted. */
   readonly promotion_lag: number;
 }

@@ -1,9 +1,9 @@
 /**
- * The work of a leader: it begins its term with an entry, counts the confirmations of its followers, completes changes of
- * members, and steps down when it must.
+ * The leader role. A leader starts its term with a no-op, counts the acknowledgements of its followers, completes
+ * membership changes, and steps down when it must.
  *
- * Counting commits only entries of the leader's own term; earlier entries are committed with them (§5.4.2). The leader
- * counts its own log only up to the last durable entry, and not at all if it is no voter.
+ * Counting commits only entries of the leader's own term. Earlier entries commit along with them (§5.4.2). The leader
+ * counts its own log only up to the last durable entry, and not at all if it is not a voter.
  */
 import { appendOwn, followMembers } from './appending.ts';
 import { commitTo } from './commit.ts';
@@ -43,7 +43,9 @@ export function becomeLeader(raft: Raft): void {
   appendOwn(raft, leader, frames.noOp());
 }
 
-/** Ends every step of a leader: what follows from what it has learned. */
+/**
+ * Runs after every step. On a leader, advances the commit index, releases confirmed reads and continues a promotion.
+ */
 export function conclude(raft: Raft): void {
   while (raft.role.kind === 'leader' && raft.role.recount) count(raft, raft.role);
   if (raft.role.kind !== 'leader') return;
@@ -51,7 +53,7 @@ export function conclude(raft: Raft): void {
   promoteWhenAnswered(raft, raft.role);
 }
 
-/** Without answers of a majority for too long there may be another leader: it steps down. */
+/** Steps down if no majority has responded within the quorum timeout, because another leader may exist. */
 export function lookForQuorum(raft: Raft, leader: Leader): void {
   const { quorum_timeout: timeout } = raft.options.timing;
   const heard = quorumMark(raft, leader, (progress) => progress.lastContact, raft.now);
@@ -59,7 +61,7 @@ export function lookForQuorum(raft: Raft, leader: Leader): void {
   else becomeFollower(raft, undefined, `no majority was heard for ${timeout} ms`);
 }
 
-/** Reads that came since the last turn begin a round, once the term has committed something (§8). */
+/** Starts a round for the reads that arrived since the last round, once the leader has committed in its term (§8). */
 export function openReads(raft: Raft, leader: Leader): void {
   if (raft.commit < leader.termStart) return;
   leader.reads.open(raft.commit);
@@ -74,7 +76,9 @@ function count(raft: Raft, leader: Leader): void {
   carryThrough(raft, leader);
 }
 
-/** A committed joint configuration is left, once; a leader that is no member any more goes. */
+/**
+ * Acts on a committed configuration. Leaves it if it is joint, and otherwise steps down if the leader is not a voter.
+ */
 function carryThrough(raft: Raft, leader: Leader): void {
   const { index, configuration } = raft.history.current;
   if (index > raft.commit) return;
@@ -82,14 +86,17 @@ function carryThrough(raft: Raft, leader: Leader): void {
   else if (!isVoter(configuration, raft)) stepAside(raft, leader);
 }
 
-/** What a failed disk cannot hold is left to the successor. */
+/** Appends the final configuration. If the disk has failed, the next leader does this instead. */
 function leaveJoint(raft: Raft, leader: Leader): void {
   if (raft.disk.failed) return;
   const newer = leave(configurationOf(raft));
   appendOwn(raft, leader, raft.options.frames.configuration(newer), newer);
 }
 
-/** Who does not even learn any more is told by nobody what becomes of proposals that follow its removal. */
+/**
+ * Resigns after the leader's removal from the voters. If it is not a learner either, it will never learn the results of
+ * its pending proposals, so they settle as `unknown`.
+ */
 function stepAside(raft: Raft, leader: Leader): void {
   raft.summoned = false;
   if (!isMember(configurationOf(raft), raft)) settleAll(raft, raft.waiting.abandon());
@@ -102,7 +109,7 @@ function releaseReads(raft: Raft, leader: Leader): void {
   for (const { reader, index } of leader.reads.release(reached)) answerReader(raft, reader, index);
 }
 
-/** What a majority has reached, by the leader's own mark and what it knows of the others. */
+/** Returns the highest value that a quorum has reached, using `own` for the leader and `markOf` for its followers. */
 function quorumMark(
   raft: Raft,
   { progress }: Leader,
@@ -115,7 +122,7 @@ function quorumMark(
   });
 }
 
-/** Under the same id, another store has promised nothing. */
+/** Returns the member's value, or 0 if the progress belongs to another store with the same node id. */
 function markOfStore(
   progress: Progress | undefined,
   { store }: Member,

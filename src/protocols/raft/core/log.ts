@@ -1,23 +1,24 @@
 /**
- * The log as its core sees it: the place of every entry, and the newest entries themselves.
+ * The core's view of the log. It has the term of every entry, and keeps the newest entries in memory.
  *
  * ```
- *   compacted │ on the disk only │ in memory                         │ beyond
+ *   compacted │ on disk only     │ in memory                         │ beyond
  *             floor              inMemoryFrom    applied     commit   last
- *                                └─ a cache ───┘└─ never leaves ────┘
+ *                                └─ cache ─────┘└─ never evicted ───┘
  * ```
  *
- * Beside each entry in memory stands what all up to it weigh: the bytes of any stretch are one
- * subtraction, and no counter can leak. What is on the disk is `disk.ts`.
+ * A running total of bytes is stored with each entry in memory, so the size of any range is one subtraction and no
+ * counter can drift. `disk.ts` tracks which entries are durable.
  *
- * A leader drops applied entries from memory as soon as all followers it sends to have them. Of `main` it keeps up to 1 MiB
- * for one that lags, and a follower keeps 64 KiB (`timing.ts`). Older entries are read from the window or from the disk.
+ * A leader evicts applied entries as soon as all active followers have them. In `main`, a leader keeps up to 1 MiB for
+ * a lagging follower, and a follower keeps 64 KiB (`timing.ts`). Older entries are read from the log's block cache or
+ * from disk.
  */
 import { invariant } from './bug.ts';
 import type { Entry, Place } from './entry.ts';
 import { TermRuns } from './term-runs.ts';
 
-/** What is kept is cut when it is over its bound by a quarter of that, so that cutting a long cache is rare. */
+/** The cache is trimmed only once it exceeds its limit by this factor, so that trimming a long cache is rare. */
 const CACHE_SLACK = 1.25;
 
 export interface Stretch {
@@ -30,7 +31,7 @@ export class RaftLog {
   #last: Place;
   readonly #runs: TermRuns;
   #entries: Entry[] = [];
-  /** Bytes of all entries up to the one at the same place; `#base` is what came before. */
+  /** The running total of bytes up to and including each entry of `#entries`. `#base` is the total before the first. */
   #weights: number[] = [];
   #base = 0;
   #first: number;
@@ -43,7 +44,7 @@ export class RaftLog {
     this.#runs = new TermRuns(terms);
   }
 
-  /** Compacted up to here: the place of the snapshot the log goes on from. */
+  /** The last compacted entry, which is the last entry of the snapshot that the log continues from. */
   get floor(): Place {
     return this.#floor;
   }
@@ -52,12 +53,12 @@ export class RaftLog {
     return this.#last;
   }
 
-  /** Entries below are on the disk only. */
+  /** The first index in memory. Earlier entries are only on disk. */
   get inMemoryFrom(): number {
     return this.#first;
   }
 
-  /** Unknown terms are words, so that no arithmetic mistakes a missing entry for one of term 0. */
+  /** Returns the term at `index`. A missing entry yields a string, so that it cannot be mistaken for term 0. */
   termOf(index: number): number | 'compacted' | 'beyond' {
     if (index > this.#last.index) return 'beyond';
     if (index < this.#floor.index) return 'compacted';
@@ -76,7 +77,7 @@ export class RaftLog {
     this.#last = entry;
   }
 
-  /** Takes back everything from an index on. */
+  /** Removes the entries at index `from` and later. */
   truncate(from: number): void {
     invariant(from > this.#floor.index, 'compacted entries cannot be taken back');
     const kept = Math.max(from - this.#first, 0);
@@ -87,7 +88,7 @@ export class RaftLog {
     this.#runs.truncate(from);
   }
 
-  /** A snapshot takes the place of everything. */
+  /** Discards all entries and continues after the given snapshot. */
   replace({ term, index }: Place): void {
     this.#forgetTo(this.#last.index);
     this.#floor = { term, index };
@@ -96,7 +97,7 @@ export class RaftLog {
     this.#runs.replace();
   }
 
-  /** The disk no longer has what is up to the floor; neither has memory. */
+  /** Raises the floor after the disk has dropped the entries up to it, and evicts those entries from memory. */
   compact({ term, index }: Place): void {
     if (index <= this.#floor.index) return;
     invariant(this.termOf(index) === term, 'the floor is not a place of this log');
@@ -105,14 +106,14 @@ export class RaftLog {
     this.#runs.compact(index);
   }
 
-  /** Lets the oldest entries up to `index` leave memory, when they weigh more than the cache may. */
+  /** Evicts the oldest entries at or below `index` from memory if their total size exceeds the cache limit. */
   trim(index: number, cacheBytes: number): void {
     if (this.bytesBetween(this.#first - 1, index) <= cacheBytes * CACHE_SLACK) return;
     const enough = this.#weigh(index) - cacheBytes;
     this.#forgetTo(this.#first - 1 + this.#countWithin(this.#first, enough));
   }
 
-  /** @returns entries from an index in memory on: within the bounds, but at least one */
+  /** Returns the entries that start at `from` and fit the limits, at least one. `from` must be in memory. */
   slice(from: number, most: Stretch): Entry[] {
     const start = from - this.#first;
     const within = this.#countWithin(from, this.#weigh(from - 1) + most.bytes);
@@ -120,24 +121,24 @@ export class RaftLog {
     return this.#entries.slice(start, start + count);
   }
 
-  /** @returns all entries above an index; they are in memory */
+  /** Returns all entries after `index`. They must be in memory. */
   after(index: number): Entry[] {
     return this.#entries.slice(index + 1 - this.#first);
   }
 
-  /** What entries in memory above `after`, up to `to`, weigh. */
+  /** Returns the bytes of the in-memory entries in the range (after, to]. */
   bytesBetween(after: number, to: number): number {
     return this.#weigh(to) - this.#weigh(after);
   }
 
-  /** @returns the newest place up to `index` whose term is not above `term`, or the floor */
+  /** Returns the newest entry at or below `index` whose term is at most `term`, or the floor if there is none. */
   newestAtMost({ term, index }: Place): Place {
     const from = Math.min(index, this.#last.index);
     const newest = Math.max(this.#runs.newestAtMost(term, from), this.#floor.index);
     return this.placeOf(newest);
   }
 
-  /** Of an entry that is there. */
+  /** Returns the term and index of an entry. The index must be in the log or at its floor. */
   placeOf(index: number): Place {
     const term = this.termOf(index);
     invariant(typeof term === 'number', 'the log has no such place');
@@ -149,7 +150,7 @@ export class RaftLog {
     return this.#weights[index - this.#first] ?? this.#base;
   }
 
-  /** How many entries from `from` on keep the running total within `total`: found by halving. */
+  /** Counts the entries from `from` on whose running total is at most `total`, by binary search. */
   #countWithin(from: number, total: number): number {
     let low = from - this.#first;
     const start = low;
@@ -166,7 +167,7 @@ export class RaftLog {
     const count = Math.min(index - this.#first + 1, this.#entries.length);
     if (count <= 0) return;
     this.#base = this.#weights[count - 1] ?? this.#base;
-    // In place: new arrays would have to grow again with the next entry.
+    // Splice in place, because new arrays would have to grow again on the next append.
     this.#entries.splice(0, count);
     this.#weights.splice(0, count);
     this.#first += count;

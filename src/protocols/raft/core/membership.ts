@@ -1,19 +1,19 @@
 /**
- * Changes of members (§6): one at a time, through a joint configuration unless only learners change, and
- * judged before anything is appended, for what is appended is in force. The way out of the joint
- * configuration is `leading.ts`'s: it follows by itself once the joint one is committed, under whichever
- * leader. A change is settled when its own entry is.
+ * Membership changes (§6). Changes run one at a time, and use a joint configuration unless only learners change. A
+ * change is validated before it is appended, because it takes effect on append. Once the joint configuration is
+ * committed, the leader at that time leaves it automatically (`leader.ts`). A change request settles when its own entry
+ * does.
  *
  * ```
- *   asked for ──judged──▶ a round is out ──every new voter answered it──▶ judged again, appended
+ *   requested ──validated──▶ round in flight ──all new voters responded──▶ validated again, appended
  *       └── no new voter ──▶ appended   └── one election timeout ──▶ refused
  * ```
  *
- * New voters are waited for, because a learner whose disk was just lost would be counted from then on and
- * never answer: of one voter and one learner it would make two voters that can do nothing.
+ * The leader waits for a response from each new voter. A learner that has just lost its disk would otherwise count
+ * toward the quorum and never respond. A group of one voter and one learner would become two voters without a quorum.
  *
- * A leader that has committed nothing in its term yet may not know the newest configuration, and two
- * leaders' changes would then not see each other: it has to wait (Ongaro, raft-dev, 2015).
+ * A leader must commit an entry in its own term before it changes the members. Until then it may not have the newest
+ * configuration, and the changes of two leaders could conflict (Ongaro, raft-dev, 2015).
  */
 import { appendOwn, unfitness } from './appending.ts';
 import { enter, isJoint, isValid, isVoter, type Member } from './configuration.ts';
@@ -32,7 +32,10 @@ export function change(raft: Raft, leader: Leader, { id, wanted }: Change): void
   promoteWhenAnswered(raft, leader);
 }
 
-/** Somebody answered, maybe; meanwhile the leader may have become unfit, and a learner another one. */
+/**
+ * Appends the pending change once all new voters have responded. The change is validated again, because the leader's
+ * state or a learner's store may have changed during the wait.
+ */
 export function promoteWhenAnswered(raft: Raft, leader: Leader): void {
   const { promotion } = leader;
   if (promotion === undefined || isAwaiting(raft, leader, promotion)) return;
@@ -74,14 +77,14 @@ function isPending({ history, commit }: Raft, { termStart, promotion }: Leader):
   return isOpen || promotion !== undefined;
 }
 
-/** Some new voter would first have to be brought up to date, and commits would wait for it. */
+/** Reports whether a new voter has not caught up yet, which would delay commits. */
 function isTooEarly(raft: Raft, leader: Leader, wanted: WantedMembers): boolean {
   return newVoters(raft, wanted).some((voter) => !isCaughtUp(raft, leader, voter));
 }
 
 /**
- * A learner that has almost everything; and in any case the members that name it: one that does not know yet
- * that it is a member votes for nobody, and the new majority might need it.
+ * Reports whether a learner is within `promotion_lag` entries and has the current configuration entry. A node that has
+ * not learned of its own membership grants no votes, and the new majority might need its vote.
  */
 function isCaughtUp({ log, history, options }: Raft, leader: Leader, member: Member): boolean {
   const known = progressOf(leader, member);
@@ -94,7 +97,9 @@ function isAwaiting(raft: Raft, leader: Leader, { wanted, round }: Promotion): b
   return newVoters(raft, wanted).some((voter) => hasNotAnswered(progressOf(leader, voter), round));
 }
 
-/** One that takes part no more is not awaited: it is judged. */
+/**
+ * Reports whether a response to the round is outstanding. Returns false for a non-member, which then fails validation.
+ */
 function hasNotAnswered(known: Progress | undefined, round: number): boolean {
   return known !== undefined && known.round < round;
 }
@@ -104,7 +109,7 @@ function newVoters(raft: Raft, { voters }: WantedMembers): readonly Member[] {
   return voters.filter((voter) => !isVoter(current, voter));
 }
 
-/** Of the member with this very store. */
+/** Returns the member's progress, or undefined if the leader does not track this id with this store. */
 function progressOf({ progress }: Leader, { id, store }: Member): Progress | undefined {
   const known = progress.get(id);
   return known?.store === store ? known : undefined;

@@ -1,54 +1,59 @@
 /**
- * What the cores of a group say to each other; names and fields as in the Raft paper's figure 2 and
- * the source systems. The transport adds the group with its incarnation and the cluster.
+ * The messages between the cores of a group. Names and fields follow figure 2 of the Raft paper and the systems that
+ * Quorate replaces. The transport adds the cluster, the group and the group's incarnation.
  */
 import type { Configuration } from './configuration.ts';
 import type { Entry, Place } from './entry.ts';
 
 interface Addressed {
   readonly from: string;
-  /** The store of the sender. */
+  /** The sender's store id. */
   readonly store: string;
   readonly to: string;
   readonly term: number;
 }
 
-/** Asks for a vote; `pre`: only whether it would be given (dissertation §9.6). No term is raised by it. */
+/**
+ * Requests a vote. With `pre`, it only checks whether the vote would be granted, and changes no term (dissertation
+ * §9.6).
+ */
 export interface RequestVote extends Addressed {
   readonly kind: 'request_vote';
-  /** Which of its store's elections this is: an answer names it, so that a late one is told from the one awaited. */
+  /** The number of this election at the sender. The response echoes it, so that late responses can be recognized. */
   readonly question: number;
   readonly pre: boolean;
-  /** Leadership is handed over on purpose: who has a leader answers all the same (§6). */
+  /** Whether this election is a leadership transfer. If so, nodes vote even if they have a live leader (§6). */
   readonly transfer: boolean;
   readonly last: Place;
 }
 
 export interface RequestVoteResponse extends Addressed {
   readonly kind: 'request_vote_response';
-  /** The store that asked: another one under its id may not count what it was not given. */
+  /** The store that requested the vote. Another store with the same node id must not count this vote. */
   readonly asker: string;
   readonly question: number;
   readonly pre: boolean;
   readonly granted: boolean;
-  /** The asker is no member any more, and may rest. */
+  /** Whether the candidate is no longer a member and should stop campaigning. */
   readonly stale_member: boolean;
 }
 
-/** From one heartbeat of an eased group to the next, in heartbeats. */
+/** The interval between the heartbeats of an eased group, as a multiple of the normal interval. */
 export const EASED_BEATS = 2;
 
-/** Entries after `previous`; none of them: a heartbeat. */
+/** Carries the entries after `previous`. A message without entries is a heartbeat. */
 export interface AppendEntries extends Addressed {
   readonly kind: 'append_entries';
   readonly previous: Place;
   readonly entries: readonly Entry[];
   readonly commit: number;
-  /** The newest read round; its echo proves that the sender led when it was asked (§8). 0: none. */
+  /**
+   * The newest read round, or 0. An echo of it proves that the sender was still the leader when the round began (§8).
+   */
   readonly round: number;
-  /** Nothing happens here: followers that have everything stop their clocks until somebody speaks. */
+  /** Whether the group is quiescing. An up-to-date follower stops its election timer until the group is woken. */
   readonly quiesce: boolean;
-  /** Nothing happens here: every second heartbeat is left out, until something does. */
+  /** Whether the leader is skipping every second heartbeat because the group is idle. */
   readonly eased: boolean;
 }
 
@@ -58,8 +63,9 @@ export type AppendEntriesResponse = Addressed & {
 } & (
     | { readonly success: true; readonly match: number }
     /**
-     * The log differs at `previous`. `conflict` is the newest place of the follower's log up to there whose
-     * term is not above that of `previous`: nothing newer can match, so a whole term is skipped at once.
+     * The logs differ at `previous`. `conflict` is the follower's newest entry at or below that index whose term is at
+     * most the term of the leader's previous entry. No later entry can match, so the leader can skip an entire term at
+     * once.
      */
     | {
         readonly success: false;
@@ -68,7 +74,7 @@ export type AppendEntriesResponse = Addressed & {
       }
   );
 
-/** A snapshot has arrived by the way of snapshots; this asks the core to take it. */
+/** Requests that the core install a snapshot that has arrived through a separate transfer. */
 export interface InstallSnapshot extends Addressed {
   readonly kind: 'install_snapshot';
   readonly snapshot: SnapshotPlace;
@@ -78,14 +84,14 @@ export interface SnapshotPlace extends Place {
   readonly configuration: Configuration;
 }
 
-/** Hands leadership over: campaign at once (dissertation §3.10). */
+/** Transfers leadership. The recipient starts an election immediately (dissertation §3.10). */
 export interface TimeoutNow extends Addressed {
   readonly kind: 'timeout_now';
-  /** For people. */
+  /** A human-readable reason for the transfer. */
   readonly why: string;
 }
 
-/** A follower asks where a read must have applied to. */
+/** A follower's request for the index that it must apply before it serves a read. */
 export interface ReadIndex extends Addressed {
   readonly kind: 'read_index';
   readonly round: number;
@@ -94,7 +100,9 @@ export interface ReadIndex extends Addressed {
 export interface ReadIndexResponse extends Addressed {
   readonly kind: 'read_index_response';
   readonly round: number;
-  /** Undefined: the asked one does not lead, or not surely enough. */
+  /**
+   * The read index, or undefined if the recipient of the request is not the leader or cannot confirm its leadership.
+   */
   readonly index: number | undefined;
 }
 

@@ -1,10 +1,10 @@
-/** Collects the effects that a core asks its host to carry out, until the host takes them. */
+/** Collects the effects of a core until the host takes them. */
 import type { Effects, Fetch, Settled, Trace } from './input.ts';
 import type { Message } from './messages.ts';
 
 export type Gathered = Pick<Effects, 'send' | 'settled' | 'fetch' | 'need_snapshot' | 'trace'>;
 
-/** Most turns ask for one or two of these: the rest shares one list. */
+/** A shared empty list. Most turns produce only one or two kinds of effect, so this saves allocations. */
 const NONE: readonly never[] = Object.freeze([]);
 
 export class Outbox {
@@ -55,7 +55,7 @@ function drained<Item>(items: Item[]): readonly Item[] {
   return items.length === 0 ? NONE : items;
 }
 
-/** What was handed out is the host's; what was empty is used again. */
+/** Returns a new array if `items` was passed to the host, and reuses `items` if it is empty. */
 function emptied<Item>(items: Item[]): Item[] {
   return items.length === 0 ? items : [];
 }

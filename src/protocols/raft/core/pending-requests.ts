@@ -1,16 +1,16 @@
 /**
- * Proposals of this core that are not decided yet, in the order in which they were appended: by term, then by index.
+ * Tracks this core's undecided proposals in append order, which is by term and then by index.
  *
- * A truncation decides nothing, because other disks may still hold the replaced entry and commit it (Raft, figure 8). A
- * commit at (term, index) does: a proposal below that index is in the log or never will be, and a proposal of an older term
- * can no longer be committed after it.
+ * A truncation does not decide a proposal, because other nodes may still have the replaced entry and commit it (Raft,
+ * figure 8). A commit at (term, index) does. A proposal at or below that index is either in the log or never will be,
+ * and a proposal from an older term can no longer commit after that entry.
  */
 import type { Place } from './entry.ts';
 import type { Settled } from './input.ts';
 
 type Fate = (id: number, place: Place) => Settled;
 
-/** Settled heads are cut off together. */
+/** Settled proposals are removed from the front of the arrays once there are this many, or none is pending. */
 const CUT_AT = 4096;
 
 export class PendingRequests {
@@ -25,7 +25,7 @@ export class PendingRequests {
     this.#indexes.push(index);
   }
 
-  /** @param settle what became of each that a commit up to here decides */
+  /** Removes the proposals that a commit up to `upTo` decides, and returns the result of `settle` for each. */
   committed(upTo: Place, settle: Fate): readonly Settled[] {
     const settled: Settled[] = [];
     while (this.#isDecided(upTo)) settled.push(this.#next(settle));
@@ -33,7 +33,7 @@ export class PendingRequests {
     return settled;
   }
 
-  /** Nothing will be heard of them here any more. */
+  /** Removes all proposals and returns an `unknown` result for each. */
   abandon(): readonly Settled[] {
     const ids = this.#ids.slice(this.#head);
     this.#head = this.#ids.length;

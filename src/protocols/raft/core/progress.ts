@@ -1,53 +1,59 @@
 /**
- * What a leader knows of one follower, and how it sends to it.
+ * The leader's replication state for one follower.
  *
  * ```
- *            it answers              its next entries are compacted
+ *            acknowledged            its next entries are compacted
  *   probe ───────────────▶ replicate ─────────────────────▶ snapshot
  *     ▲  one message,        │  many in flight,                │  heartbeats only
- *     │  then silence        │  bounded                        │
- *     ├──── refused, ────────┘                                 │
+ *     │  then wait           │  bounded                        │
+ *     ├──── rejected, ───────┘                                 │
  *     │     unreachable                                        │
  *     └──────────────── sent, failed, or caught up ────────────┘
  * ```
  *
- * Invariant: match < next. `match` never falls: what a follower has on its disk, it keeps. If its disk did not, see
- * `contradicted` in `replication.ts`.
+ * Invariant: match < next. `match` never decreases, because a follower keeps its durable entries. The exception is a
+ * disk that loses writes, which `checkForLostEntries` in `replication.ts` handles.
  */
 import { InFlight } from './in-flight.ts';
 import type { Bounds } from './input.ts';
 
 export type ProgressState =
-  /** `asked`: a probe is out; the next one leaves with the next heartbeat. */
+  /** `asked` is true while a probe is in flight. The next probe is sent with the next heartbeat. */
   | { readonly kind: 'probe'; asked: boolean }
   | { readonly kind: 'replicate' }
-  /** The log goes on for whoever has it up to `atLeast`; below, a snapshot has to come first. */
+  /** The follower needs a snapshot. Replication resumes once its `match` reaches `atLeast`. */
   | { readonly kind: 'snapshot'; readonly atLeast: number };
 
 const REPLICATE: ProgressState = { kind: 'replicate' };
 
 export class Progress {
-  /** The store its answers must come from. */
+  /** The store that the follower's responses must come from. */
   readonly store: string;
   readonly flight = new InFlight();
   state: ProgressState = { kind: 'probe', asked: false };
-  /** On the follower's disk, and equal to the leader's log, up to here. */
+  /** The index up to which the follower's log is durable and equal to the leader's log. */
   match = 0;
-  /** It refused what it had confirmed: from this read round on that is believed. */
+  /**
+   * Set after the follower rejects entries that it had acknowledged. A rejection in this read round or later confirms
+   * the loss.
+   */
   believedFrom: number | undefined;
-  /** Its disk may have lost entries since it answered an earlier read round, so what it confirmed there counts no more. */
+  /**
+   * The first read round whose acknowledgements count toward a commit. The follower may have lost entries since earlier
+   * rounds.
+   */
   countsFrom = 0;
-  /** The first entry to be sent next. */
+  /** The index of the next entry to send. */
   next: number;
   lastContact: number;
-  /** The newest read round it answered. */
+  /** The newest read round that the follower has echoed. */
   round = 0;
-  /** The newest it was told of. */
+  /** The newest read round and commit index sent to the follower. */
   toldRound = 0;
   toldCommit = 0;
-  /** A heartbeat is due, whatever else there is to say; to one that is probed it is the next probe. */
+  /** Whether a heartbeat is due. Any message satisfies it. In the probe state, the heartbeat is the next probe. */
   beatDue = false;
-  /** Its next entries are being read from the disk. */
+  /** Whether the follower's next entries are being read from disk. */
   fetching = false;
 
   constructor(store: string, next: number, now: number) {
@@ -56,7 +62,7 @@ export class Progress {
     this.lastContact = now;
   }
 
-  /** It said, or proved by its answer, that it has everything up to here. @returns whether that is news */
+  /** Records that the follower has all entries up to `match`. Returns whether `match` advanced. */
   accepted(match: number): boolean {
     const news = match > this.match;
     this.match = Math.max(this.match, match);
@@ -67,13 +73,18 @@ export class Progress {
     return news;
   }
 
-  /** Its log differs at `previous`; what is up to `hint` may match. Late refusals change nothing. */
+  /**
+   * Handles a mismatch at `previous` by probing further back. Entries up to `hint` may match. Stale rejections are
+   * ignored.
+   */
   rejected(previous: number, hint: number): void {
     if (this.#isLate(previous)) return;
     this.probe(Math.min(previous, hint + 1));
   }
 
-  /** Its disk lost the newest of what it had; what is up to `hint` may still match, and is asked. */
+  /**
+   * Resets the progress after the follower's disk lost its newest entries, and probes whether the logs match at `hint`.
+   */
   forgot(hint: number): void {
     this.match = 0;
     this.countsFrom = this.believedFrom ?? this.countsFrom;
@@ -81,7 +92,7 @@ export class Progress {
     this.probe(hint + 1);
   }
 
-  /** What was in flight may be lost. */
+  /** Returns to probing, because the messages in flight may be lost. */
   lost(): void {
     if (this.state.kind === 'replicate') this.probe(this.match + 1);
   }
@@ -97,7 +108,7 @@ export class Progress {
     this.flight.clear();
   }
 
-  /** The transfer failed: it is tried again with the next heartbeat. */
+  /** Returns to probing after a failed snapshot transfer. The retry starts with the next heartbeat. */
   snapshotFailed(): void {
     this.probe(this.match + 1);
     this.state = { kind: 'probe', asked: true };
@@ -107,12 +118,12 @@ export class Progress {
     return PAUSED[this.state.kind](this, bounds);
   }
 
-  /** Enough is on its way: what is to be sent gathers until it fills a message, or until an answer comes. */
+  /** Reports whether enough messages are in flight that new entries should wait for a full message or a response. */
   gathers({ eager_messages: eager }: Bounds): boolean {
     return this.state.kind === 'replicate' && this.flight.messages >= eager;
   }
 
-  /** A message with entries up to `last` is on its way. */
+  /** Records that a message with entries up to `last` was sent. */
   sent(last: number, bytes: number): void {
     if (this.state.kind === 'probe') {
       this.state.asked = true;
@@ -122,7 +133,7 @@ export class Progress {
     this.flight.add(last, bytes);
   }
 
-  /** Whatever snapshot is on its way, one that the log continues is as good. */
+  /** Reports whether replication can continue from `match`. If so, a pending snapshot is not needed. */
   #connects(): boolean {
     return this.state.kind !== 'snapshot' || this.match >= this.state.atLeast;
   }

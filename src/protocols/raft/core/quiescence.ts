@@ -1,22 +1,24 @@
 /**
- * Idle groups cost nothing. When nothing has happened for some heartbeats, and everybody has everything,
- * the leader says so once and all clocks of the group stop; whoever did not hear it asks for votes in
- * time, and that wakes the others. Anything but silence wakes: a client, a message, a word about the leader.
+ * Lets idle groups stop their timers. After a number of idle heartbeats, if all followers are up to date, the leader
+ * sends one heartbeat with the `quiesce` flag and the group stops its timers. A follower that misses this heartbeat
+ * starts a pre-vote, which wakes the others. Client requests, messages and a suspicion of the leader also wake the
+ * group.
  *
- * Who was not heard for long is not waited for, or one dead node would keep thousands of groups awake until it
- * is replaced. Its leader remembers what it lacks, and wakes when it is reached again.
+ * The leader does not wait for a peer that has been unreachable for a long time. Otherwise one dead node would keep
+ * thousands of groups awake until it is replaced. The leader keeps that peer's progress, and wakes when the peer
+ * reconnects.
  *
- * A group that is never to stop is eased meanwhile: each heartbeat says that the next is left out, and whoever
- * hears it waits twice as long before it asks for votes. What happens next is said at the usual pace again.
+ * A group that never quiesces is eased instead. Each heartbeat announces that the next one is skipped, and followers
+ * double their election timeout. Any activity restores the normal rate.
  *
  * ```
- *   usual  ▌ ▌ ▌ ▌ ▌▌▌ ▌ ▌          a deadline is drawn from [least, most)
- *   eased            ▌   ▌   ▌▌▌     from [2 · least, 2 · most)
- *                  └ ease_after beats without news
+ *   normal ▌ ▌ ▌ ▌ ▌▌▌ ▌ ▌          the election timeout is in [least, most)
+ *   eased            ▌   ▌   ▌▌▌     in [2 · least, 2 · most)
+ *                  └ after ease_after idle heartbeats
  * ```
  *
- * Votes are refused for as long as ever after a leader's last message, so no promise depends on the longer wait. Only a
- * leader that freezes while nothing happens is noticed later.
+ * The period in which a follower refuses votes after a leader's message is unchanged, so safety does not depend on the
+ * longer timeout. The only cost is that a leader that freezes while idle is detected later.
  */
 import type { Place } from './entry.ts';
 import { type AppendEntriesResponse, EASED_BEATS, type Message } from './messages.ts';
@@ -24,60 +26,69 @@ import type { Progress } from './progress.ts';
 import { drawDeadline, post } from './roles.ts';
 import type { Follower, Leader, Raft, RoleState } from './state.ts';
 
-/** Of a question that nobody here has: its answer is nobody's. */
+/** A round number that belongs to no forwarded read, so that the response is ignored. */
 const NO_ROUND = 0;
 
-/** Something happened. A follower that is woken counts its leader as heard: it has not missed anything. */
+/**
+ * Records activity, and wakes the core if it is quiesced. A woken follower resets its time of last leader contact,
+ * because it has not missed any heartbeats.
+ */
 export function stir(raft: Raft): void {
   const { role } = raft;
   if (role.kind === 'leader') hasten(raft, role);
   if (isQuiesced(role)) WAKE[role.kind](raft);
 }
 
-/** The next heartbeat is not left out, whatever the last one said. */
+/** Returns to the normal heartbeat rate, even if the last heartbeat announced a longer interval. */
 function hasten(raft: Raft, leader: Leader): void {
   if (isEased(raft, leader)) leader.heartbeatDue = Math.min(leader.heartbeatDue, nextBeat(raft, 1));
   leader.idleBeats = 0;
 }
 
-/** Nothing happened for so long that every second heartbeat is left out. */
+/** Reports whether the group has been idle long enough to skip every second heartbeat. */
 export function isEased({ options }: Raft, { idleBeats }: Leader): boolean {
   return idleBeats > options.timing.ease_after;
 }
 
-/** From one heartbeat to the next. */
+/** Returns the interval to the next heartbeat, as a multiple of the normal interval. */
 export function beatsApart(raft: Raft, leader: Leader): number {
   return isEased(raft, leader) ? EASED_BEATS : 1;
 }
 
-/** All leaders of a node beat together, whenever they took office, so that their heartbeats can leave together. */
+/**
+ * Returns the time of the next heartbeat. Times are aligned to the interval, so that all leaders on a node can send
+ * their heartbeats in one message.
+ */
 export function nextBeat({ now, options }: Raft, beats: number): number {
   const apart = options.timing.heartbeat * beats;
   return (Math.floor(now / apart) + 1) * apart;
 }
 
 /**
- * @returns whether a message wants something. A leader's own wake its followers by what they say, and
- * answers only tell a leader that somebody lacks something, if they are of its term and not left over.
+ * Reports whether a message wakes a quiesced group. Vote requests and read index requests do. An append response does
+ * if it is from the current term and shows that the follower lacks entries. Messages from the leader wake a follower
+ * through their `quiesce` flag instead.
  */
 export function stirs(raft: Raft, message: Message): boolean {
   if (message.kind === 'append_entries_response') return reportsLack(raft, message);
   return message.kind === 'request_vote' || message.kind === 'read_index';
 }
 
-/** Nothing happened for long enough, nothing is open, and everybody who is there has everything. */
+/**
+ * Reports whether the group has been idle long enough, has no pending work, and all reachable followers are up to date.
+ */
 export function mayQuiesce(raft: Raft, leader: Leader): boolean {
   if (leader.idleBeats <= raft.options.timing.quiesce_after) return false;
   return !isBusy(raft, leader) && isLevel(raft, leader);
 }
 
-/** No heartbeats are sent, or awaited, and this core knows of nobody who lacks anything: it may leave memory. */
+/** Reports whether the core is quiesced and no follower is known to lack entries, so that the group can be unloaded. */
 export function isAtRest({ role, log }: Raft): boolean {
   if (!isQuiesced(role)) return false;
   return role.kind !== 'leader' || [...role.progress.values()].every((one) => has(one, log.last));
 }
 
-/** A peer is reached again. What it lacks was left for this moment. */
+/** Wakes a quiesced leader when a peer that lacks entries reconnects. */
 export function meet(raft: Raft, peer: string): void {
   if (isQuiesced(raft.role) && isLacking(raft, peer)) stir(raft);
 }
@@ -115,7 +126,7 @@ function isGone({ now, options }: Raft, { lastContact }: Progress): boolean {
   return now - lastContact >= options.timing.absence;
 }
 
-/** A question wakes it, whatever it answers: heartbeats go on before they are missed. */
+/** Wakes the leader with a dummy read index request, so that heartbeats resume before the election timeout. */
 function wakeLeader(raft: Raft, { leader: to }: Follower): void {
   const { id: from, store, term } = raft;
   if (to !== undefined) post(raft, { kind: 'read_index', from, store, to, term, round: NO_ROUND });

@@ -1,17 +1,17 @@
 /**
- * What a majority says: two questions, asked of one set of voters or of the two sets of a joint
- * configuration, where both majorities must agree (Ongaro & Ousterhout 2014, §6).
+ * Computes quorum results for acknowledged values and for votes. In a joint configuration, the majorities of both voter
+ * sets must agree (Ongaro & Ousterhout 2014, §6).
  *
  * ```
- *  reached   7  5  4        the majority has reached 5: sorted downwards, the mark in the middle
- *  votes     ✓  ✗  ·        pending: one more decides it
+ *  reached   7  5  4        the majority has reached 5, the middle value in descending order
+ *  votes     ✓  ✗  ·        pending until the third vote arrives
  * ```
  */
 import type { Configuration, Member } from './configuration.ts';
 
 export type VoteResult = 'won' | 'lost' | 'pending';
 
-/** @returns the greatest mark that a majority has reached; infinite without voters, who bind nobody */
+/** Returns the highest value that a majority has reached. Returns Infinity for an empty set, which imposes no limit. */
 export function majorityReached(
   voters: readonly Member[],
   markOf: (member: Member) => number,
@@ -20,7 +20,7 @@ export function majorityReached(
   return marks[voters.length >> 1] ?? Number.POSITIVE_INFINITY;
 }
 
-/** @returns the greatest mark that both majorities have reached */
+/** Returns the highest value that both majorities have reached. */
 export function jointReached(
   { voters, outgoing }: Configuration,
   markOf: (member: Member) => number,
@@ -29,7 +29,11 @@ export function jointReached(
   return outgoing.length === 0 ? incoming : Math.min(incoming, majorityReached(outgoing, markOf));
 }
 
-/** @param voteOf true: granted, false: refused, undefined: not known yet */
+/**
+ * Returns the result of a vote among one set of voters.
+ *
+ * @param voteOf returns true if the voter granted, false if it refused, and undefined if it has not responded
+ */
 export function majorityVote(
   voters: readonly Member[],
   voteOf: (member: Member) => boolean | undefined,

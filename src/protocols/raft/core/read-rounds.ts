@@ -1,20 +1,20 @@
 /**
- * Reads at the leader. A read is linearizable at the commit index of the moment it came, if this core
- * still led then; a round of messages proves it: a majority that answers the round had not moved on
- * (dissertation §6.4). Reads that come while no round can begin share the next one, as writes that come while
- * the disk is busy share its next flush: the more there are, the fewer messages each of them costs.
+ * Confirms reads on the leader. A read is linearizable at the commit index at the time of its arrival, provided that
+ * this node was still the leader then. A round of messages proves this, because a majority that echoes the round had
+ * not moved to a higher term (dissertation §6.4). Reads that arrive while no round can start share the next round, so
+ * the number of messages per read falls as the load rises.
  *
  * ```
- *   came ──▶ early ──take──▶ round n at commit index i ──majority echoed n──▶ readable at i
+ *   arrived ──▶ early ──take──▶ round n at commit index i ──majority echoed n──▶ readable at i
  * ```
  */
 
-/** Rounds without a majority's answer; one more would save nobody half a round trip. Heartbeats repeat the newest. */
+/** Maximum unconfirmed rounds. A third would save less than half a round trip. Heartbeats repeat the newest round. */
 const ROUNDS_MAX = 2;
 
 export type Reader =
   | { readonly kind: 'own'; readonly id: number }
-  /** A follower's question, with the number it gave it. */
+  /** A follower's read index request. `round` is the follower's number for the request. */
   | { readonly kind: 'remote'; readonly from: string; readonly round: number };
 
 interface Round {
@@ -34,12 +34,12 @@ export class ReadRounds {
   #newest = 0;
   #size = 0;
 
-  /** Readers that wait. */
+  /** The number of waiting readers. */
   get size(): number {
     return this.#size;
   }
 
-  /** The round that messages carry. */
+  /** The newest round number, which outgoing messages carry. */
   get newest(): number {
     return this.#newest;
   }
@@ -49,7 +49,7 @@ export class ReadRounds {
     this.#size += 1;
   }
 
-  /** Those who came since the last round share one, at the commit index of now; not yet, where too many are open. */
+  /** Starts a round at `commit` for the readers added since the last round, unless too many rounds are open. */
   open(commit: number): void {
     if (this.#early.length === 0 || this.#open.length >= ROUNDS_MAX) return;
     this.#newest += 1;
@@ -57,13 +57,15 @@ export class ReadRounds {
     this.#early = [];
   }
 
-  /** @returns a round that nobody reads in: whoever answers it, or a later one, was there after now */
+  /**
+   * Starts a round without readers and returns its number. An echo of this or a later round was sent after this call.
+   */
   begin(): number {
     this.#newest += 1;
     return this.#newest;
   }
 
-  /** A majority has answered up to this round. */
+  /** Removes and returns the readers of the rounds up to `reached`, which a majority has confirmed. */
   release(reached: number): readonly Readable[] {
     const proven = this.#open.filter(({ number }) => number <= reached);
     this.#open = this.#open.filter(({ number }) => number > reached);
@@ -74,7 +76,7 @@ export class ReadRounds {
     return readable;
   }
 
-  /** Leadership ends: nobody who waits can be answered. */
+  /** Removes and returns all waiting readers. Called when leadership ends. */
   abandon(): readonly Reader[] {
     const readers = [...this.#open.flatMap((round) => round.readers), ...this.#early];
     this.#open = [];

@@ -1,7 +1,7 @@
 /**
- * Messages of other cores (§5.1): those that are not for this one or that do not count are dropped, higher
- * terms are adopted, and each kind has its rule, which may assume `message.term <= term` (a pre-vote,
- * which speaks of a term that nobody has yet, aside).
+ * Receives messages from other cores (§5.1). Drops misaddressed messages, adopts higher terms, and dispatches by kind.
+ * A handler may assume `message.term <= term`, except for the messages whose term is not adopted (`RAISES`), such as
+ * pre-votes.
  */
 import { appendEntries, installSnapshot } from './following.ts';
 import { readIndex, readIndexResponse } from './asking.ts';
@@ -37,8 +37,8 @@ const RULES: Rules<Message> = {
 };
 
 /**
- * What is for somebody else, or an echo, is not heard. With a failed disk nothing is, for no promise could
- * be kept; only a leader still sees its successor through.
+ * Reports whether to drop a message because it is for another node or from this node. After a disk failure a node drops
+ * all messages, because it can persist nothing. A leader is exempt, so that it can finish transferring leadership.
  */
 function isDeaf({ id, disk, role }: Raft, { from, to }: Message): boolean {
   return to !== id || from === id || (disk.failed && role.kind !== 'leader');
@@ -51,14 +51,17 @@ function considerTerm(raft: Raft, message: Message): void {
 
 const always = (): boolean => true;
 
-/** Whether a higher term is adopted. Answers count from members only; a pre-vote raises nothing. */
+/**
+ * Decides by message kind whether a higher term is adopted. Pre-votes and responses from non-members do not raise the
+ * term.
+ */
 const RAISES: { readonly [Kind in Message['kind']]?: (raft: Raft, message: Message) => boolean } = {
   request_vote: (raft, message) => message.kind === 'request_vote' && raisesTerm(raft, message),
   request_vote_response: (raft, message) => !isPromise(message) && isFromMember(raft, message),
   append_entries_response: isFromMember,
 };
 
-/** A granted pre-vote names the term that was asked about. */
+/** Reports whether the message grants a pre-vote. Such a message carries the proposed term, not the sender's term. */
 function isPromise(message: Message): boolean {
   return message.kind === 'request_vote_response' && message.pre && message.granted;
 }
@@ -67,7 +70,7 @@ function isFromMember(raft: Raft, { from: id, store }: Message): boolean {
   return isMember(configurationOf(raft), { id, store });
 }
 
-/** Leadership is handed to this core. */
+/** Starts an election immediately, because the leader is transferring leadership to this node. */
 function timeoutNow(raft: Raft, { term, from, why }: TimeoutNow): void {
   if (term !== raft.term || raft.role.kind !== 'follower') return;
   if (mayCampaign(raft)) stand(raft, `leadership was handed to it by ${from}: ${why}`, true);

@@ -1,19 +1,19 @@
 /**
- * How a leader sends its log (§5.3), to each follower by what it knows of it (`progress.ts`). Messages are
- * made when effects are taken, so that what one turn appended leaves together; an empty message is a
- * heartbeat, a probe, a read round, or the news that something is committed.
+ * Replicates the leader's log (§5.3), based on the progress of each follower (`progress.ts`). Messages are built when
+ * the host takes the effects, so the entries appended in one turn are sent together. A message without entries serves
+ * as a heartbeat, a probe, a read round or a commit notice.
  *
- * Two messages on their way keep a follower busy: its disk works on one while the next waits. What is appended
- * meanwhile gathers, as the disk's batches do, so that the more there is to do, the less each entry costs. The commit
- * index travels with entries. A message for it alone leaves at once if none has left of late, but after a burst it waits: its
- * callers mostly come back with more, and those entries carry it.
+ * Two messages in flight keep a follower busy, because its disk writes one while the other waits. Entries appended in
+ * the meantime are batched, so the cost per entry falls as the load rises. Messages with entries carry the commit
+ * index. A separate commit notice is sent immediately unless one was sent recently. After a burst it is delayed,
+ * because the clients usually send more entries, which then carry the commit index.
  *
- * A follower also learns of a commit from the answer to a command or read that it forwarded, if its log has that entry.
+ * A follower also learns of a commit from the response to a forwarded command or read, if its log has that entry.
  *
- * Raft assumes that a disk keeps what it confirmed. A disk that lost its newest writes in a crash leaves a log that is
- * whole, only shorter, so its node cannot see the loss. Its leader can: `contradicted` asks again in a new round, so that a
- * late refusal is not taken for a loss, and sends the entries once more. Asking at every start would be worse: after a power
- * cut of all nodes it could keep the cluster from electing a leader.
+ * Raft assumes that a disk keeps acknowledged writes. A disk that loses its newest writes in a crash leaves a log that
+ * is intact but shorter, so the node cannot detect the loss. The leader can. `checkForLostEntries` probes again in a
+ * new round, so that a late rejection is not mistaken for a loss, and then resends the entries. A check at every start
+ * would be worse, because after a power cut of all nodes it could keep the cluster from electing a leader.
  */
 import type { Entry, Place } from './entry.ts';
 import type { Input } from './input.ts';
@@ -23,14 +23,17 @@ import { isEased } from './quiescence.ts';
 import type { Leader, Raft } from './state.ts';
 import { isRecent, proceed } from './transfer.ts';
 
-/** Before every log; it matches everywhere. */
+/** The position before the first entry. It matches every log. */
 const ORIGIN: Place = { term: 0, index: 0 };
 
 const HEARTBEAT: readonly Entry[] = [];
 
-/** So many entries committed together are a burst. */
+/** A commit of at least this many entries counts as a burst. */
 const BURST_ENTRIES = 16;
-/** In multiples of `timing.news`: time to apply a burst, to answer it, and for its callers to come back. */
+/**
+ * Delay of the commit notice after a burst, in multiples of `timing.news`. It allows time to apply the burst, respond,
+ * and receive the clients' next requests.
+ */
 const BURST_WAIT = 3;
 
 interface Recipient {
@@ -38,7 +41,7 @@ interface Recipient {
   readonly progress: Progress;
 }
 
-/** Everything there is to say to anybody now. */
+/** Sends all entries, heartbeats and commit notices that are due. */
 export function replicate(raft: Raft, leader: Leader): void {
   for (const [to, progress] of leader.progress) sendEntries(raft, leader, { to, progress });
   for (const [to, progress] of leader.progress)
@@ -46,7 +49,7 @@ export function replicate(raft: Raft, leader: Leader): void {
   tellCommit(raft, leader);
 }
 
-/** Alone, and not too often. */
+/** Sends an empty message to followers that lack the commit index, at most once per `timing.news`. */
 function tellCommit(raft: Raft, leader: Leader): void {
   const untold = [...leader.progress].filter(([, progress]) => lacksCommit(raft, progress));
   waitAfterBurst(raft, leader, untold);
@@ -63,11 +66,11 @@ function waitAfterBurst(
   untold: readonly (readonly [string, Progress])[],
 ): void {
   const isBurst = untold.some(([, { toldCommit }]) => commit - toldCommit >= BURST_ENTRIES);
-  // Once: further commits must not put it off again.
+  // Delay only once, so that further commits cannot keep postponing the notice.
   if (isBurst && !leader.isUntold) leader.newsFrom = now + BURST_WAIT * options.timing.news;
 }
 
-/** Up to where all have the log to whom it is sent: none of them will ask for that. */
+/** Returns the lowest `match` of the active followers. None of them needs the entries up to that index again. */
 export function heldByAll(raft: Raft, leader: Leader): number {
   let least = Number.POSITIVE_INFINITY;
   for (const progress of leader.progress.values())
@@ -75,7 +78,10 @@ export function heldByAll(raft: Raft, leader: Leader): number {
   return least;
 }
 
-/** In step, or about to be. Who was not heard for long asks of the disk when it is back. */
+/**
+ * Reports whether a follower is replicating, or is being probed and responded recently. Other followers are served from
+ * disk when they return.
+ */
 function isSentTo(raft: Raft, progress: Progress): boolean {
   const { kind } = progress.state;
   return kind === 'replicate' || (kind === 'probe' && isRecent(raft, progress));
@@ -94,7 +100,7 @@ export function appendResponse(raft: Raft, message: AppendEntriesResponse): void
 
 type Fetched = Extract<Input, { readonly kind: 'fetched' }>;
 
-/** Old entries came from the disk: they leave, if they are still the next ones. */
+/** Sends entries that were read from disk, if the follower still needs them next. */
 export function fetched(raft: Raft, { peer, from, entries }: Fetched): void {
   const known = knownAs(raft, peer);
   if (known === undefined) return;
@@ -114,8 +120,9 @@ export function snapshotSent(raft: Raft, { peer, index, ok }: SnapshotSent): voi
 }
 
 /**
- * The connection is lost. If that was because the peer crashed, its disk may have lost its newest writes: confirmations that
- * are still on their way prove nothing, and it is asked again. There are none where it has confirmed everything.
+ * Handles a lost connection. If the peer crashed, its disk may have lost its newest writes, so acknowledgements still
+ * in flight do not count and the peer must confirm again in a new round. That is unnecessary if the peer has already
+ * acknowledged the entire log.
  */
 export function unreachable(raft: Raft, peer: string): void {
   const known = knownAs(raft, peer);
@@ -125,7 +132,7 @@ export function unreachable(raft: Raft, peer: string): void {
   if (progress.match < raft.log.last.index) progress.countsFrom = leader.reads.begin();
 }
 
-/** An answer of this term, by the store that is a member. */
+/** Reports whether the response is from the current term and from the member's store. */
 function isOfNow({ term }: Raft, { store }: Progress, message: AppendEntriesResponse): boolean {
   return message.term === term && message.store === store;
 }
@@ -139,13 +146,16 @@ function knownAs({ role: leader }: Raft, peer: string): Known | undefined {
 type Confirmed = Extract<AppendEntriesResponse, { readonly success: true }>;
 type Refused = Extract<AppendEntriesResponse, { readonly success: false }>;
 
-/** A follower's disk has the log up to here. */
+/** Records that the follower's log is durable up to `message.match`. */
 function matched(raft: Raft, { leader, progress }: Known, message: Confirmed): void {
   if (provesNothing(raft, progress, message)) return;
   if (progress.accepted(message.match)) leader.recount = true;
 }
 
-/** It names an entry that does not exist, or its sender may have lost since what could commit now. */
+/**
+ * Reports whether to ignore an acknowledgement. It is ignored if it is past the end of the log, or if it covers
+ * uncommitted entries that the follower may have lost since.
+ */
 function provesNothing(
   { log, commit }: Raft,
   { countsFrom }: Progress,
@@ -154,7 +164,7 @@ function provesNothing(
   return match > log.last.index || (match > commit && round < countsFrom);
 }
 
-/** A follower, as its leader knows it. */
+/** The progress of a follower, together with the leader state that tracks it. */
 interface Known {
   readonly leader: Leader;
   readonly progress: Progress;
@@ -168,9 +178,9 @@ function refused(raft: Raft, known: Known, message: Refused): void {
 }
 
 /**
- * It refuses what it had confirmed. That is a late word, or its disk lost the newest writes while it was away: so it is
- * asked again, in a round that begins now. If it refuses that too it is believed, and sent them anew: otherwise it
- * would be taken for up to date as long as this leader leads, and never be.
+ * Handles a rejection of entries that the follower had acknowledged. Either the rejection is late, or the follower's
+ * disk lost its newest writes. The leader probes again in a new round, and resends the entries if that probe is
+ * rejected too. Otherwise this leader would consider the follower up to date, and the follower would never catch up.
  */
 function contradicted(
   { outbox }: Raft,
@@ -197,13 +207,13 @@ function sendable({ log, disk }: Raft): number {
 function maySend(raft: Raft, progress: Progress): boolean {
   const { bounds } = raft.options;
   if (progress.isPaused(bounds)) return false;
-  // What is on the disk only is read in few large pieces, each while the one before it is on its way.
+  // Read from disk in few large chunks, each while the previous chunk is in flight.
   if (progress.next < raft.log.inMemoryFrom)
     return progress.flight.bytes <= bounds.in_flight_bytes / 2;
   return !progress.gathers(bounds) || isFull(raft, progress.next);
 }
 
-/** Whether the entries from `next` on fill a message. */
+/** Reports whether the entries from `next` on fill a message. */
 function isFull({ log, options }: Raft, next: number): boolean {
   const { message_entries: entries, message_bytes: bytes } = options.bounds;
   const { index: last } = log.last;
@@ -211,7 +221,7 @@ function isFull({ log, options }: Raft, next: number): boolean {
   return log.bytesBetween(next - 1, last) >= bytes;
 }
 
-/** From memory; or the disk is asked; or, if it no longer has them, a snapshot goes instead. */
+/** Sends the next entries from memory, requests them from disk, or requests a snapshot if they are compacted. */
 function sendNext(raft: Raft, leader: Leader, recipient: Recipient): void {
   const { log, options, outbox } = raft;
   const { to, progress } = recipient;
@@ -221,7 +231,7 @@ function sendNext(raft: Raft, leader: Leader, recipient: Recipient): void {
   const entries = Math.min(most, sendable(raft) - progress.next + 1);
   if (progress.next >= log.inMemoryFrom)
     return sendThese(raft, leader, recipient, log.slice(progress.next, { entries, bytes }));
-  // Where the logs part is asked without reading what may not be needed.
+  // Probe with an empty message, to avoid reading entries that the follower may reject.
   if (progress.state.kind === 'probe') return sendThese(raft, leader, recipient, HEARTBEAT);
   progress.fetching = true;
   const room = options.bounds.in_flight_bytes - progress.flight.bytes;
@@ -252,7 +262,7 @@ function sendInParts(
   }
 }
 
-/** As many as may share a message, but at least one. */
+/** Returns the longest prefix of the entries that fits into one message, at least one entry. */
 function cut({ options }: Raft, entries: readonly Entry[]): readonly Entry[] {
   const { message_entries: most, message_bytes: room } = options.bounds;
   let bytes = 0;
@@ -288,7 +298,7 @@ function lacksCommit({ commit }: Raft, { state, toldCommit }: Progress): boolean
   return state.kind === 'replicate' && toldCommit < commit;
 }
 
-/** To who waits for a snapshot, only that there is a leader. */
+/** Sends a message without entries. For a follower that waits for a snapshot, it serves only as a heartbeat. */
 function sendEmpty(raft: Raft, leader: Leader, recipient: Recipient): void {
   const previous = placeBefore(raft, recipient.progress.next);
   if (previous === undefined && recipient.progress.state.kind !== 'snapshot')
@@ -322,13 +332,16 @@ function send(
   progress.beatDue = false;
 }
 
-/** Undefined: compacted. */
+/** Returns the id of the entry before `next`, or undefined if that entry is compacted. */
 function placeBefore({ log }: Raft, next: number): Place | undefined {
   const term = log.termOf(next - 1);
   return typeof term === 'number' ? { term, index: next - 1 } : undefined;
 }
 
-/** What was read is of this log, and not of one that was taken back since: the same end, the same all. */
+/**
+ * Reports whether entries read from disk still belong to the log, which may have been truncated during the read. If the
+ * last entry matches, all entries match.
+ */
 function isOwn({ log }: Raft, entries: readonly Entry[]): boolean {
   const last = entries.at(-1);
   return last !== undefined && log.termOf(last.index) === last.term;

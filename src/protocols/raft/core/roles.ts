@@ -1,6 +1,6 @@
 /**
- * How a core becomes a follower, and what a role that ends leaves behind. (How it becomes a candidate is
- * in `election.ts`, how a leader in `leading.ts`.)
+ * The transition to the follower role, the cleanup when a role ends, and helpers that all roles share. The transitions
+ * to candidate and leader are in `election.ts` and `leader.ts`.
  */
 import { isVoter } from './configuration.ts';
 import type { Refusal, Settled } from './input.ts';
@@ -16,8 +16,8 @@ import {
 import type { Reader } from './read-rounds.ts';
 
 /**
- * Whether it may ask for votes at all. A stalled disk is looked at when it is time to ask. Who is no voter to its own
- * knowledge does so when it was summoned: others may lack an entry that only it has, as where it is being removed
+ * Reports whether this node may campaign at all. `mayCampaign` also checks for a stalled disk. A non-voter is eligible
+ * if it was summoned, because it may have an entry that the others lack, for example during its own removal
  * (dissertation §4.2.2).
  */
 export function isEligible(raft: Raft): boolean {
@@ -26,30 +26,33 @@ export function isEligible(raft: Raft): boolean {
   return summoned || isVoter(configurationOf(raft), raft);
 }
 
-/** @returns when to ask for votes, drawn at random so that few ask at once (§5.2) */
+/**
+ * Returns a randomized election deadline, so that few nodes campaign at once (§5.2). Returns Infinity if this node is
+ * not eligible.
+ */
 export function drawDeadline(raft: Raft, beats = 1): number {
   if (!isEligible(raft)) return Number.POSITIVE_INFINITY;
   const { least, most } = raft.options.timing.election;
   return raft.now + (least + raft.options.random() * (most - least)) * beats;
 }
 
-/** An election may take so many times the usual timeout, at most. */
+/** Maximum duration of an election, as a multiple of the normal timeout. */
 const BACKOFF_MAX = 8;
 
 /**
- * @returns when to give up an election. Each one that nobody won gives the next twice the time, so that slow disks or links
- * have time for their votes in the end.
+ * Returns the deadline of an election. The timeout doubles after each election without a winner, so that votes
+ * eventually arrive in time over slow disks or links.
  */
 export function drawElectionEnd(raft: Raft): number {
   return drawDeadline(raft, Math.min(2 ** Math.max(raft.elections - 1, 0), BACKOFF_MAX));
 }
 
-/** Nodes that learn of a death together ask at different moments within this many milliseconds. */
+/** The interval in milliseconds over which nodes spread their campaigns when they detect a failure at the same time. */
 const SPREAD = 10;
-/** Each split vote costs a write, so the spread is at least this share of a write's time. */
+/** Minimum spread as a fraction of the write latency, because each split vote costs a write. */
 const SPREAD_OF_LATENCY = 0.25;
 
-/** @returns when to ask where there is nothing to wait for but each other */
+/** Returns a deadline in the near future, with just enough jitter to avoid a split vote. */
 export function soon({ now, disk, options }: Raft): number {
   const latency = disk.latency(options.timing.disk_timeout);
   return now + options.random() * Math.max(SPREAD, latency * SPREAD_OF_LATENCY);
@@ -71,7 +74,7 @@ export function becomeFollower(raft: Raft, leader: string | undefined, why: stri
   return follower;
 }
 
-/** A higher term was seen: whoever this core was, it follows in that term, and has not voted in it. */
+/** Adopts a higher term, clears the vote and becomes a follower. */
 export function adoptTerm(raft: Raft, term: number): void {
   raft.term = term;
   raft.vote = '';
@@ -91,13 +94,13 @@ export function refuse(raft: Raft, id: number, reason: Refusal): void {
   raft.outbox.settle({ kind: 'refused', id, reason, leader: leaderOf(raft) });
 }
 
-/** To whom it may concern: this core does not lead. */
+/** Rejects a request because this node is not the leader. */
 export function refuseAsFollower(raft: Raft, id: number): void {
   if (raft.disk.failed) return refuse(raft, id, 'disk_failed');
   refuse(raft, id, leaderOf(raft) === undefined ? 'no_leader' : 'not_leader');
 }
 
-/** The answer to a follower's question; undefined: it must look elsewhere. */
+/** Sends the read index to a local or remote reader. An undefined index rejects the read. */
 export function answerReader(raft: Raft, reader: Reader, index: number | undefined): void {
   if (reader.kind === 'remote') {
     const { id: from, store, term } = raft;
@@ -108,12 +111,15 @@ export function answerReader(raft: Raft, reader: Reader, index: number | undefin
   else raft.outbox.settle({ kind: 'readable', id: reader.id, index });
 }
 
-/** No message leaves before the term it speaks of is on the disk. */
+/** Sends a message once the current term and vote are durable. */
 export function post({ disk, outbox }: Raft, message: Message): void {
   if (disk.answer(message)) outbox.send(message);
 }
 
-/** A transfer ends with leadership: the target took it, if it had been told to. */
+/**
+ * Settles the leader's pending reads, transfer and promotion. A transfer counts as successful if `timeout_now` was
+ * sent.
+ */
 function leaveOffice(raft: Raft, office: Leader): void {
   for (const reader of office.reads.abandon()) answerReader(raft, reader, undefined);
   endTransfer(raft, office);
@@ -126,12 +132,15 @@ function endTransfer(raft: Raft, { transfer }: Leader): void {
   raft.outbox.settle({ kind: transfer.told ? 'transferred' : 'unknown', id: transfer.id });
 }
 
-/** Without its leader, a follower's questions will not be answered. */
+/** Rejects all forwarded reads, because the leader that they wait for is gone. */
 export function refuseForwarded(raft: Raft): void {
   for (const id of raft.forwarded.abandon()) refuse(raft, id, 'no_leader');
 }
 
-/** News of a term alone does not put off an election that is due: only a leader, or a lost office, does. */
+/**
+ * Returns the election deadline for a new follower state. A higher term alone does not postpone a follower's election.
+ * Only contact with a leader or a change of role resets the deadline.
+ */
 function nextDeadline(raft: Raft, before: RoleState, leader: string | undefined): number {
   if (before.kind === 'follower' && leader === undefined) return before.deadline;
   return drawDeadline(raft);

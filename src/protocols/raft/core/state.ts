@@ -1,6 +1,4 @@
-/**
- * The state of a core. Most parts have files of their own; this one combines them, with the state of each role.
- */
+/** The state of a core, including the state of each role. Most components are defined in their own files. */
 import type { Configuration } from './configuration.ts';
 import type { ConfigurationHistory } from './configuration-history.ts';
 import type { Disk } from './disk.ts';
@@ -22,28 +20,33 @@ export interface Raft {
   readonly outbox: Outbox;
   readonly waiting: PendingRequests;
   readonly forwarded: ForwardedReads;
-  /** Peers that another source calls dead, and that were not heard since. */
+  /** Peers that the host reported as dead, and that have sent no message since. */
   readonly suspected: Set<string>;
-  /** Lived time of this step, in milliseconds. */
+  /** The time of the current step, in stall-adjusted milliseconds. */
   now: number;
   term: number;
-  /** Who got this core's vote in `term`, by name; empty: nobody. */
+  /** The candidate that this node voted for in `term`, as `id@store`, or empty. */
   vote: string;
   commit: number;
   applied: number;
   role: RoleState;
-  /** A member that knows better said that this core is none: it rests until a leader speaks to it. */
+  /**
+   * Whether a member reported that this node has been removed. The node does not campaign until a leader contacts it.
+   */
   stale: boolean;
-  /** Somebody who has this core for a voter lacks what it has: it may stand until a leader speaks to it. */
+  /**
+   * Whether a candidate with an older log requested this non-voter's vote. The node may campaign until a leader
+   * contacts it.
+   */
   summoned: boolean;
   election: LastElection | undefined;
-  /** Elections in which this core voted since it last heard a leader. */
+  /** The number of elections in which this node has voted since its last contact with a leader. */
   elections: number;
-  /** The number of the last election it asked for: in another life of its store they begin elsewhere. */
+  /** The number of this node's last vote request. It starts at a random value after each restart. */
   question: number;
 }
 
-/** Why this core last asked for votes, and when in lived time. */
+/** The reason, term and stall-adjusted start time of this node's last campaign. */
 export interface LastElection {
   readonly why: string;
   readonly term: number;
@@ -55,20 +58,20 @@ export type RoleState = Follower | PreCandidate | Candidate | Leader;
 export interface Follower {
   readonly kind: 'follower';
   readonly leader: string | undefined;
-  /** When the leader was last heard. */
+  /** The time of the last message from the leader. */
   heard: number;
-  /** When it is time to ask for votes; infinite: never, until a leader speaks. */
+  /** The election deadline, or Infinity while the election timer is stopped. */
   deadline: number;
-  /** The group is idle: a leader that is silent is not missed. */
+  /** Whether the group is quiesced, so that no heartbeats are expected. */
   quiesced: boolean;
 }
 
-/** Asks whether it would win, without raising the term (dissertation §9.6). */
+/** A node that checks whether it would win an election, without incrementing its term (dissertation §9.6). */
 export interface PreCandidate {
   readonly kind: 'pre_candidate';
   readonly votes: Map<string, boolean>;
   deadline: number;
-  /** Its own election in this term, which is still open: votes may come late. */
+  /** This node's election in the current term, if any. It stays open because votes may arrive late. */
   readonly candidacy: Candidate | undefined;
 }
 
@@ -76,55 +79,55 @@ export interface Candidate {
   readonly kind: 'candidate';
   readonly votes: Map<string, boolean>;
   deadline: number;
-  /** Only answers to this question count. */
+  /** The number of the vote request. Only responses that echo it count. */
   readonly question: number;
-  /** The write that holds its vote for itself: it cannot win before the disk has it. */
+  /** The sequence number of the write with the candidate's own vote. The candidate cannot win until it is durable. */
   readonly ballot: number;
 }
 
 export interface Leader {
   readonly kind: 'leader';
-  /** The first entry of its term: what is before it commits with it. */
+  /** The index of the first entry of this term. Earlier entries commit together with it. */
   readonly termStart: number;
-  /** Of everybody else in the configuration, by id. */
+  /** The progress of every other member, by id. */
   readonly progress: Map<string, Progress>;
   readonly reads: ReadRounds;
   heartbeatDue: number;
   quorumDue: number;
   transfer: Transfer | undefined;
   promotion: Promotion | undefined;
-  /** Something that counts towards a commit has changed. */
+  /** Whether the commit index must be recomputed. */
   recount: boolean;
-  /** From then on, what is committed may be told without entries. */
+  /** The earliest time at which a commit notice without entries may be sent. */
   newsFrom: number;
-  /** Somebody who has the entries has not been told that they are committed. */
+  /** Whether a replicating follower has not been sent the current commit index. */
   isUntold: boolean;
-  /** Heartbeats since the last news. */
+  /** The number of heartbeats since the last activity. */
   idleBeats: number;
   quiesced: boolean;
 }
 
 export interface Transfer {
-  /** Of who asked for it; undefined: this core did. */
+  /** The request id, or undefined if the core started the transfer itself. */
   readonly id: number | undefined;
   readonly to: string;
-  /** What its successor is told, for people. */
+  /** A human-readable reason, which is sent to the target. */
   readonly why: string;
-  /** Given up then. */
+  /** The time at which the transfer is aborted. */
   readonly deadline: number;
-  /** This core leaves office in any case, with or without a successor. */
+  /** Whether the leader steps down even if the transfer fails. */
   readonly resigns: boolean;
-  /** The target was told to campaign. */
+  /** Whether `timeout_now` has been sent to the target. */
   told: boolean;
 }
 
-/** New members wait until everybody who would vote newly has answered; see `membership.ts`. */
+/** A membership change that waits for all new voters to respond. See `membership.ts`. */
 export interface Promotion {
   readonly id: number;
   readonly wanted: WantedMembers;
-  /** Begun when it was asked for. */
+  /** The read round that began when the change was requested. */
   readonly round: number;
-  /** Given up then. */
+  /** The time at which the change is rejected. */
   readonly deadline: number;
 }
 

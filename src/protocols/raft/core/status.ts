@@ -11,7 +11,7 @@ export interface CoreStatus {
   readonly id: string;
   readonly role: Role;
   readonly term: number;
-  /** As `id@store`; empty: nobody. */
+  /** The candidate voted for in this term, as `id@store`, or empty. */
   readonly vote: string;
   readonly leader: string | undefined;
   readonly configuration: Configuration;
@@ -19,13 +19,13 @@ export interface CoreStatus {
   readonly applied: number;
   readonly last: Place;
   readonly floor: Place;
-  /** The log is on this disk up to here. */
+  /** The index up to which the local log is durable. */
   readonly persisted: number;
-  /** A leader's view of the others. */
+  /** The progress of the other members. Empty unless this node is the leader. */
   readonly peers: readonly PeerStatus[];
-  /** When and why this core last asked for votes; `at` is in lived time. */
+  /** This node's last campaign. `at` is in stall-adjusted time. */
   readonly election: LastElection | undefined;
-  /** To whom leadership is being handed. */
+  /** The target of the leadership transfer in progress, if any. */
   readonly transfer: string | undefined;
   readonly quiesced: boolean;
   readonly disk: 'working' | 'stalled' | 'failed';
@@ -38,10 +38,10 @@ export interface PeerStatus {
   readonly next: number;
   readonly in_flight_messages: number;
   readonly in_flight_bytes: number;
-  /** Milliseconds since its last answer. */
+  /** Milliseconds since the peer's last response. */
   readonly last_contact: number;
   readonly paused: boolean;
-  /** Heard within an election timeout. */
+  /** Whether the peer responded within the maximum election timeout. */
   readonly recent_active: boolean;
 }
 

@@ -1,14 +1,14 @@
 /**
- * The term of every entry of the log, in the memory of a few numbers: terms only grow along a log, so it
- * is enough to know where each one begins.
+ * Stores the term of every log entry in run-length form. Terms never decrease along a log, so the first index of each
+ * term is enough.
  *
  * ```
  *  index  1 2 3 4 5 6 7 8
  *  term   1 1 1 3 3 3 3 4     runs: (1 from 1) (3 from 4) (4 from 8)
  * ```
  *
- * Bounded by the elections since the process began, and 256 before, or all that were not known to be committed then: two
- * numbers each.
+ * Each run is two numbers. There is at most one run per election since the process started, plus the runs restored at
+ * startup. Those are at most 256, or more if needed to cover all entries not known to be committed.
  */
 import type { Place } from './entry.ts';
 
@@ -19,7 +19,7 @@ export class TermRuns {
     this.#runs = [...runs];
   }
 
-  /** @returns the term of an entry the log has; 0 below the first run */
+  /** Returns the term of an entry in the log, or 0 for an index before the first run. */
   termAt(index: number): number {
     return this.#runs[this.#runAt(index)]?.term ?? 0;
   }
@@ -32,7 +32,7 @@ export class TermRuns {
     this.#runs.length = this.#runAt(from - 1) + 1;
   }
 
-  /** Forgets runs that end at or before the floor. */
+  /** Drops the runs that end at or before the floor. */
   compact(floor: number): void {
     const first = Math.max(this.#runAt(floor + 1), 0);
     if (first > 0) this.#runs = this.#runs.slice(first);
@@ -42,7 +42,10 @@ export class TermRuns {
     this.#runs = [];
   }
 
-  /** @returns the newest index up to `index` whose term is not above `term`; below the first run at worst */
+  /**
+   * Returns the highest index at or below `index` whose term is at most `term`. If there is none, returns an index
+   * before the first run.
+   */
   newestAtMost(term: number, index: number): number {
     let at = this.#runAt(index);
     let newest = index;
@@ -53,7 +56,10 @@ export class TermRuns {
     return newest;
   }
 
-  /** The last run that begins at or before an index; -1: none. Most questions are about the newest. */
+  /**
+   * Returns the position of the run that contains `index`, or -1. Searches backwards, because most lookups are for the
+   * newest run.
+   */
   #runAt(index: number): number {
     return this.#runs.findLastIndex((run) => run.index <= index);
   }

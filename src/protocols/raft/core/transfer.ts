@@ -1,19 +1,23 @@
 /**
- * Leadership is handed over (dissertation §3.10): the leader accepts nothing new, brings one voter up to
- * its last entry, on that voter's disk, and tells it to campaign at once. Whoever is asked then votes,
- * leader or not.
+ * Leadership transfer (dissertation §3.10). The leader stops accepting requests, waits until the target's disk has the
+ * last entry, and sends it `timeout_now`. The target campaigns immediately, and the other nodes vote even though they
+ * have a leader.
  *
  * ```
- *   accepting ──begin──▶ catching up ──match = last──▶ told ──▶ a higher term ends it
+ *   accepting ──begin──▶ catching up ──match = last──▶ told ──▶ a higher term ends the transfer
  *       ▲                     └────────── one election timeout ──┘
- *       └── given up; a leader that resigns goes all the same
+ *       └── aborted; a resigning leader steps down anyway
  * ```
  */
 import type { Progress } from './progress.ts';
 import { becomeFollower, refuse } from './roles.ts';
 import { configurationOf, type Leader, type Raft, type Transfer } from './state.ts';
 
-/** A client, or an operator, asks for it. @param to a voter; undefined: the most caught-up one */
+/**
+ * Starts a transfer that a client or an operator requested.
+ *
+ * @param to a voter, or undefined for the most up-to-date voter
+ */
 export function transferTo(
   raft: Raft,
   leader: Leader,
@@ -26,14 +30,14 @@ export function transferTo(
   else refuse(raft, id, 'unknown_member');
 }
 
-/** The leader wants to go, and stays if nobody can take over. */
+/** Starts a transfer to the most up-to-date voter. The leader stays if no voter can take over. */
 export function handOver(raft: Raft, leader: Leader, why: string): void {
   const to = mostCaughtUp(raft, leader);
   if (leader.transfer !== undefined || to === undefined) return;
   begin(raft, leader, { id: undefined, to, why, resigns: false });
 }
 
-/** The leader goes; before that it names its successor, if it can. */
+/** Steps down, after transferring leadership if a voter can take over. */
 export function resign(raft: Raft, leader: Leader, why: string): void {
   const to = mostCaughtUp(raft, leader);
   if (leader.transfer?.resigns === true) return;
@@ -42,7 +46,7 @@ export function resign(raft: Raft, leader: Leader, why: string): void {
   begin(raft, leader, { id: undefined, to, why, resigns: true });
 }
 
-/** The target may have caught up: once its disk has the last entry, it is told. */
+/** Sends `timeout_now` to the target of the transfer once the target has acknowledged the last entry. */
 export function proceed(raft: Raft, leader: Leader): void {
   const { transfer } = leader;
   if (transfer === undefined || !hasEverything(raft, leader, transfer.to)) return;
@@ -53,7 +57,7 @@ export function proceed(raft: Raft, leader: Leader): void {
   if (transfer.resigns) stepDown(raft, 'it handed over leadership');
 }
 
-/** An election timeout has passed: the leader leads on, unless it goes. */
+/** Aborts a transfer whose deadline has passed. The leader continues, unless it is resigning. */
 export function giveUp(raft: Raft, leader: Leader): void {
   const { transfer } = leader;
   if (transfer === undefined || raft.now < transfer.deadline) return;
@@ -71,7 +75,7 @@ function begin(raft: Raft, leader: Leader, aim: Omit<Transfer, 'deadline' | 'tol
   proceed(raft, leader);
 }
 
-/** Ends a transfer without an end of leadership. */
+/** Ends the current transfer while this node remains the leader, and settles its request. */
 function supersede(raft: Raft, leader: Leader): void {
   const { transfer } = leader;
   leader.transfer = undefined;
@@ -80,7 +84,7 @@ function supersede(raft: Raft, leader: Leader): void {
   else refuse(raft, transfer.id, 'not_caught_up');
 }
 
-/** All that can be sent: the rest of a log whose disk failed is nowhere. */
+/** Reports whether the peer has every entry that can be sent. After a disk failure, that excludes unwritten entries. */
 function hasEverything({ log, disk }: Raft, { progress }: Leader, id: string): boolean {
   return progress.get(id)?.match === disk.sendable(log.last.index);
 }
@@ -93,14 +97,17 @@ function mostCaughtUp(raft: Raft, leader: Leader): string | undefined {
   return best?.[0];
 }
 
-/** A voter of the newer half; in the older one it would only lead until the change is through. */
+/**
+ * Reports whether the peer is a voter in the newer half of the configuration. An outgoing voter could lead only until
+ * the change completes.
+ */
 function isSuccessor(raft: Raft, { progress }: Leader, id: string | undefined): id is string {
   const store = progress.get(id ?? '')?.store;
   const { voters } = configurationOf(raft);
   return voters.some((voter) => voter.id === id && voter.store === store);
 }
 
-/** Heard within an election timeout. */
+/** Reports whether the peer responded within the maximum election timeout. */
 export function isRecent({ now, options }: Raft, { lastContact }: Progress): boolean {
   return now - lastContact < options.timing.election.most;
 }

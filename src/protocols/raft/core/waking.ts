@@ -1,4 +1,4 @@
-/** Runs what is due at a wake-up, and computes the next wake-up. Deadlines are plain data. */
+/** Runs the timeouts that have expired at a wake-up, and computes the next wake-up time. Deadlines are plain data. */
 import { campaign } from './election.ts';
 import { lookForQuorum } from './leading.ts';
 import { giveUpPromotion } from './membership.ts';
@@ -11,7 +11,7 @@ export function wake(raft: Raft): void {
   DUE[raft.role.kind](raft);
 }
 
-/** @returns the earliest deadline in lived time; infinite: there is none */
+/** Returns the earliest deadline in stall-adjusted time, or Infinity if there is none. */
 export function nextDeadline(raft: Raft): number {
   const { role } = raft;
   if (role.kind === 'leader') return leaderDeadline(role);
@@ -32,8 +32,8 @@ const DUE: Record<RoleState['kind'], (raft: Raft) => void> = {
 };
 
 /**
- * A core whose vote is not on its disk yet waits on: on a slow disk it would otherwise give up every election before anybody
- * could win it.
+ * Starts a campaign if the election deadline has passed. The deadline is extended while the term or vote is not
+ * durable, because a node with a slow disk would otherwise abandon every election before it could be won.
  */
 function campaignWhenDue(raft: Raft, why: string): void {
   const { role, now, disk } = raft;
@@ -42,7 +42,7 @@ function campaignWhenDue(raft: Raft, why: string): void {
   else role.deadline = drawDeadline(raft);
 }
 
-/** The leader did not answer within an election timeout: whoever asked may ask again. */
+/** Rejects the forwarded reads that got no response within an election timeout. Their callers may retry. */
 function expireReads(raft: Raft): void {
   const before = raft.now - raft.options.timing.election.most;
   for (const id of raft.forwarded.expired(before)) refuse(raft, id, 'no_leader');
@@ -52,7 +52,10 @@ function lookWhenDue(raft: Raft, leader: Leader): void {
   if (!leader.quiesced && raft.now >= leader.quorumDue) lookForQuorum(raft, leader);
 }
 
-/** A heartbeat to everybody, with the next message if there is one. */
+/**
+ * Marks a heartbeat as due for every follower, and runs the leader's periodic checks. Any message serves as the
+ * heartbeat.
+ */
 function beatWhenDue(raft: Raft, leader: Leader): void {
   if (leader.quiesced || raft.now < leader.heartbeatDue) return;
   leader.idleBeats += 1;
@@ -63,7 +66,7 @@ function beatWhenDue(raft: Raft, leader: Leader): void {
   lookAtDisk(raft, leader);
 }
 
-/** A leader whose disk does not answer hands over; and tells its successor again, if that was lost. */
+/** Starts a leadership transfer if the disk is stalled. Also resends `timeout_now` in case it was lost. */
 function lookAtDisk(raft: Raft, leader: Leader): void {
   const { disk, now, options } = raft;
   if (disk.isStalled(now, options.timing.disk_timeout))
@@ -77,7 +80,7 @@ function leaderDeadline(leader: Leader): number {
   return leader.transfer === undefined ? due : Math.min(due, leader.transfer.deadline);
 }
 
-/** The next message, which a wake-up makes, tells it. */
+/** Returns the time at which to wake up and send a pending commit notice, or Infinity if there is none. */
 function newsDue({ isUntold, newsFrom }: Leader): number {
   return isUntold ? newsFrom : Number.POSITIVE_INFINITY;
 }
