@@ -1,10 +1,10 @@
 /**
- * Passes committed entries to the sink, each once and in order. They come from memory, or from the disk if memory no longer
- * has them. A snapshot replaces many entries at once.
+ * Delivers committed entries to the sink, in order and exactly once. Entries come from memory, or from disk if they
+ * have been evicted. Installing a snapshot replaces many entries at once.
  *
  * ```
- *  idle ── commit ──▶ in memory: at once ──▶ idle
- *    │                  └ not there: reading ──▶ idle
+ *  idle ── commit ──▶ in memory: deliver now ──▶ idle
+ *    │                  └ not in memory: read from disk ──▶ idle
  *    └─── install ──▶ installing ──▶ idle
  * ```
  */
@@ -16,19 +16,22 @@ import type { EngineSink } from '../engine.ts';
 import type { LogTime } from '../log-time.ts';
 import type { Entry } from './core/entry.ts';
 
-/** Entries handed over between two looks at what else waits: some milliseconds, less than a heartbeat on a busy machine. */
+/**
+ * Maximum entries delivered before yielding to the event loop. A batch takes a few milliseconds, which is less than a
+ * heartbeat interval even on a busy machine.
+ */
 const AT_ONCE = 250;
 
 export interface ApplyingOptions {
   readonly log: Log;
   readonly group: GroupId;
   readonly sink: EngineSink;
-  /** Goes on from what is installed: entries have brought their stamps when they were written. */
+  /** Log time, which is advanced when a snapshot is installed. Entries advance it earlier, when they are written. */
   readonly time: LogTime;
   readonly applied: number;
-  /** What the core holds in memory. */
+  /** Returns an entry if the core has it in memory. */
   readonly entry: (index: number) => Entry | undefined;
-  /** Told after the sink took everything up to this index. */
+  /** Called after the sink has received all entries up to `index`. */
   readonly onApplied: (index: number) => void;
   readonly onFault: (fault: Error) => void;
   readonly yieldTurn: () => Promise<void>;
@@ -39,7 +42,7 @@ export class Applying {
   #applied: number;
   #committed: number;
   #busy: Promise<void> | undefined;
-  /** Work that waits for a pause. */
+  /** The number of `whilePaused` calls that are waiting to run. */
   #waiting = 0;
   #stopped = false;
 
@@ -61,8 +64,8 @@ export class Applying {
   }
 
   /**
-   * The snapshot of this index takes the place of everything, once the log goes on behind it: `durable`. Nothing is
-   * handed over meanwhile, since what the log still holds may be about to go.
+   * Installs the snapshot at `index` after `durable` resolves, which means that the log has been reset to the snapshot.
+   * Delivery is paused in the meantime, because the entries still in the log may be about to be removed.
    */
   async install(index: number, durable: Promise<void>): Promise<void> {
     await this.whilePaused(async () => {
@@ -72,7 +75,7 @@ export class Applying {
     if (this.#applied < index) throw new Error(`the snapshot of ${index} was not installed`);
   }
 
-  /** Runs `work` while the sink is given nothing: after what is under way, before anything new. */
+  /** Waits for the current delivery to finish, then runs `work` before any further entries are delivered. */
   async whilePaused(work: () => Promise<void>): Promise<void> {
     this.#waiting += 1;
     while (this.#busy !== undefined) await this.#busy;
@@ -96,7 +99,7 @@ export class Applying {
     else this.#occupyIfMore(this.#fromMemory());
   }
 
-  /** @returns whether more is committed than was handed over at once */
+  /** Delivers one batch from memory. Returns whether committed entries remain. */
   #fromMemory(): boolean {
     const frames: Buffer[] = [];
     const end = Math.min(this.#committed, this.#applied + AT_ONCE);
@@ -122,7 +125,10 @@ export class Applying {
     }
   }
 
-  /** A snapshot that waits for a pause takes the place of what was read: it may be gone already. */
+  /**
+   * Rethrows a read error, except for `Compacted` while a pause is pending. In that case a snapshot waits to be
+   * installed, and has already replaced the entries being read.
+   */
   #unread(error: unknown): void {
     if (!(error instanceof Compacted) || this.#waiting === 0) throw error;
   }
@@ -149,7 +155,7 @@ export class Applying {
     return done;
   }
 
-  /** Nothing is handed over any more; whoever waits for a pause has it. */
+  /** Stops delivery for good and reports the error. Pending `whilePaused` calls proceed. */
   #fail(fault: Error): void {
     this.#stopped = true;
     this.#busy = undefined;

@@ -1,4 +1,4 @@
-/** The codes and texts with which a change of members or a transfer of leadership is refused. */
+/** The codes and messages for rejected membership changes and leadership transfers. */
 import type { ChangeRefusal, ConfigurationChange } from '../engine.ts';
 import type { Refusal } from './core/input.ts';
 import type { Settlement } from './pending-requests.ts';
@@ -51,7 +51,7 @@ export function refusedFor(reason: Refusal): ConfigurationChange {
   return { kind: 'refused', ...WORDS[reason] };
 }
 
-/** What became of a change or a transfer that a core was asked for. */
+/** Converts the settlement of a membership change or leadership transfer to the engine's result type. */
 export function changeOf(settlement: Settlement): ConfigurationChange {
   if (settlement.kind === 'applied') return { kind: 'changed', index: settlement.index };
   return {

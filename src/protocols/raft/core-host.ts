@@ -1,15 +1,16 @@
 /**
- * The host of one Raft core. The core decides; this gives it a disk, peers, time and a machine.
+ * Hosts one Raft core. The core makes the decisions, and the host connects it to the disk, the peers, the clock and the
+ * state machine.
  *
  * ```
- *  proposals, reads, changes ─┐                     ┌─▶ writes ─▶ log ── durable ─▶ persisted, `then` leaves
+ *  proposals, reads, changes ─┐                     ┌─▶ writes ─▶ log ── durable ─▶ persisted, `then` is sent
  *  messages from peers ───────┼─▶ core.step … take ─┼─▶ messages to peers
- *  time, lost links ──────────┘    once per turn    ├─▶ committed frames ─▶ sink ─▶ who waits is answered
- *                                                   └─▶ reads from disk, snapshots to followers, next wake
+ *  time, lost links ──────────┘    once per turn    ├─▶ committed frames ─▶ sink ─▶ pending requests resolve
+ *                                                   └─▶ reads from disk, snapshots to followers, next wake-up
  * ```
  *
- * What happens within one turn of the event loop is stepped at once and taken together, so that a turn's
- * proposals share a message and a write. All groups of the node take at the same time (`scheduler.ts`).
+ * Each input is stepped immediately, but the effects are taken once per event-loop turn, so that the proposals of one
+ * turn share a message and a write. All groups of a node take their effects at the same time (`tick-scheduler.ts`).
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
@@ -35,21 +36,21 @@ export interface CoreHostOptions {
   readonly time: LogTime;
   readonly exchange: Exchange;
   readonly sink: EngineSink;
-  /** The index the sink has already. */
+  /** The index that the sink has already applied. */
   readonly applied: number;
   readonly yieldTurn: () => Promise<void>;
-  /** Whether the whole log is kept. */
+  /** Whether this node keeps its entire log. */
   readonly keepsHistory: boolean;
   readonly onSettled: (settled: Settled) => void;
   readonly onApplied: (index: number) => void;
-  /** A snapshot took the place of the log. */
+  /** Called after a snapshot has replaced the log. */
   readonly onInstalled: () => void;
-  /** A follower needs a snapshot of this index or later. */
+  /** Called when a follower needs a snapshot at index `atLeast` or later. */
   readonly onSnapshotNeeded: (peer: string, atLeast: number) => void;
-  /** Whether a peer could not be given the last one. */
+  /** Reports whether a snapshot cannot be sent to the peer. */
   readonly hasNoSnapshot: (peer: string) => boolean;
   readonly onTrace: (trace: Trace) => void;
-  /** The disk or the sink failed: this node must not go on. */
+  /** Called on a fatal error, such as a failure of the disk or the sink. The node must stop. */
   readonly onFault: (fault: Error) => void;
 }
 
@@ -63,9 +64,9 @@ export class CoreHost {
   readonly #fetching: Fetching;
   readonly #ticks = new TickHealth();
   #installing = 0;
-  /** The last trimmed entry that the core knows of. */
+  /** The last log floor that was reported to the core. */
   #floor = 0;
-  /** The newest write is on the disk. */
+  /** Resolves when the newest write is durable. */
   #written: Promise<void> = Promise.resolve();
   #turn: 'idle' | 'due' | 'stopped' = 'idle';
   #cancelWake: () => void = () => undefined;
@@ -84,12 +85,15 @@ export class CoreHost {
     this.#fetching = new Fetching({ ...options, step: (input) => this.step(input) });
   }
 
-  /** Who takes part, as the disk has it. */
+  /** The configurations recorded in the hard state, oldest first. */
   get members(): readonly MembersAt[] {
     return this.#writing.members;
   }
 
-  /** Who took part at an applied index, or at the last committed change if that is later. */
+  /**
+   * Returns the members at an applied index. If the index precedes all recorded configurations, returns the oldest one,
+   * which is committed.
+   */
   membersAt(at: number): Members {
     const known = this.#writing.members;
     return (known.findLast(({ index }) => index <= at) ?? known[0] ?? NOBODY).configuration;
@@ -115,13 +119,13 @@ export class CoreHost {
     return this.#ticks.report();
   }
 
-  /** Something happened; what follows from it is done at the end of the turn. */
+  /** Passes an input to the core. The resulting effects are carried out at the end of the event-loop turn. */
   step(input: Input): void {
     if (this.#turn === 'stopped') return;
     try {
       this.#core.step(input, this.#options.clock.monotonic());
     } catch (bug) {
-      // An invariant of Raft is broken: nothing this core would do next could be believed.
+      // A Raft invariant is broken, so no further output of this core can be trusted.
       this.#turn = 'stopped';
       this.#options.onFault(bug as Error);
     }
@@ -134,7 +138,7 @@ export class CoreHost {
     this.#options.exchange.scheduler.soon(this.#take);
   }
 
-  /** The members a new cluster begins with: the core hears of them when they are on the disk. */
+  /** Persists the initial members of a new cluster, then passes them to the core. */
   async found(configuration: Members): Promise<void> {
     await this.#writing.found(configuration);
     this.step({ kind: 'found', configuration });
@@ -152,8 +156,8 @@ export class CoreHost {
   }
 
   /**
-   * Has the disk know what is committed, for another life of the group; one that is over has none. Where that fails it is learnt
-   * from others, and the disk was heard of before.
+   * Persists the commit index for the next start, unless the group has ended, and flushes the log. Errors are ignored,
+   * because the commit index can be learned from peers and a disk failure has already been reported.
    */
   async keep(why: Departure): Promise<void> {
     if (why !== 'ended') await this.#writing.remember(this.applied).catch(() => undefined);
@@ -164,7 +168,7 @@ export class CoreHost {
     if (this.#turn === 'stopped') return;
     this.#turn = 'idle';
     const effects = this.#core.take();
-    // Frames are sealed when they are written, so they are written before they are sent.
+    // Writing stamps the frames, so frames must be written before they are sent.
     for (const write of effects.writes) this.#write(write, effects.commit);
     if (effects.writes.length > 0) this.#options.log.flushNow();
     this.#options.exchange.send(this.#options.group, effects.send);
@@ -174,8 +178,9 @@ export class CoreHost {
   };
 
   /**
-   * The disk is given its work first: it writes while this applies. Where a leader waits for what is written, this
-   * applies when that is said: all of the cluster's callers wait for it, and nobody for this.
+   * Applies committed entries after the writes have started, so that writing and applying overlap. If a message waits
+   * for a write, applying is deferred until that message is sent. The message may be an acknowledgement that all
+   * clients of the cluster wait for, so it is more urgent than applying.
    */
   #commit({ commit, writes }: Effects): void {
     const apply = (): void => {
@@ -184,7 +189,7 @@ export class CoreHost {
     if (writes.length === 0) return apply();
     const { yieldTurn } = this.#options;
     const before = writes.some(isAwaited) ? this.#written.then(yieldTurn) : yieldTurn();
-    // A failed write has its own way of being told.
+    // `#write` reports a failed write.
     void before.then(apply, () => undefined);
   }
 
@@ -206,7 +211,7 @@ export class CoreHost {
     );
   }
 
-  /** Whether a snapshot is on its way into the machine: until then the log ends where it begins. */
+  /** Whether a snapshot is being installed in the state machine. Until then, the log has no entries after its floor. */
   get isInstalling(): boolean {
     return this.#installing > 0;
   }
@@ -220,7 +225,10 @@ export class CoreHost {
     }
   }
 
-  /** A snapshot is there when both the machine and the log go on from it. */
+  /**
+   * Handles a durable write. A write with a snapshot gets here after both the log and the state machine have switched
+   * to the snapshot.
+   */
   #persisted({ seq, then, snapshot }: Write): void {
     if (this.#turn === 'stopped') return;
     this.#options.exchange.send(this.#options.group, then);
@@ -243,7 +251,10 @@ export class CoreHost {
     this.#options.onApplied(index);
   }
 
-  /** The core would keep terms and members of trimmed entries for good, and look for those entries on the disk. */
+  /**
+   * Reports a trimmed log to the core. Otherwise the core would keep the terms and configurations of trimmed entries
+   * forever, and would try to read those entries from disk.
+   */
   #noteTrimmed(applied: number): void {
     const { log, group } = this.#options;
     const floor = log.floor(group);
@@ -252,7 +263,7 @@ export class CoreHost {
     this.step({ kind: 'compacted', floor });
   }
 
-  /** One timer at a time, set anew only when the core wants to be woken at another time. */
+  /** Schedules the next wake-up. There is one timer, which is reset only if the wake-up time changes. */
   #sleepUntil(at: number | undefined): void {
     if (at === this.#wakeAt) return;
     this.#cancelWake();
@@ -267,7 +278,7 @@ export class CoreHost {
   }
 }
 
-/** Whether something is said to somebody when it is on the disk. */
+/** Reports whether messages are waiting for the write to become durable. */
 function isAwaited({ then }: Write): boolean {
   return then.length > 0;
 }

@@ -1,14 +1,14 @@
 /**
- * Raft's messages between the nodes: those of all groups of a node leave and arrive here. Questions and
- * transfers go through the router underneath (`transport/router.ts`).
+ * Sends and receives the Raft messages of all groups on a node. Requests and transfers go through the underlying router
+ * (`transport/router.ts`).
  *
  * ```
  *  network ─▶ bytes ─▶ messages, each with its group ─▶ the group's participant
- *  a group's core ─▶ messages ─┬─ heartbeats and their answers ─▶ gathered ─▶ one message a turn to each peer
- *                              └─ everything else ──────────────▶ leaves at once
+ *  a group's core ─▶ messages ─┬─ heartbeats and append responses ─▶ batched ─▶ one message per turn and peer
+ *                              └─ all other messages ──────────────▶ sent immediately
  * ```
  *
- * Heartbeats are short and come from every group, so those of one turn share a message.
+ * Heartbeats are small and come from every group, so the heartbeats of one turn share a message.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -21,20 +21,20 @@ import { decodeMessages, encodeMessages, type GroupMessage } from './wire.ts';
 export interface ExchangeOptions extends RouterOptions {
   readonly nodeId: string;
   readonly clock: Clock;
-  /** Lets other work of the event loop run. */
+  /** Yields to the event loop. */
   readonly yieldTurn: () => Promise<void>;
-  /** The grid on which all groups are woken. */
+  /** The interval to which the wake-ups of all groups are aligned. */
   readonly tick?: Milliseconds;
 }
 
-/** Heartbeats in one message: those of more groups leave in several. */
+/** Maximum heartbeats per message. A larger batch is split. */
 const GATHERED_MAX = 1_000;
 
 export class Exchange extends Router<Message> {
   readonly #nodeId: string;
-  /** When the groups of this node act on what happened to them, and when they are woken. */
+  /** Schedules the effects and the wake-ups of all groups on this node. */
   readonly scheduler: TickScheduler;
-  /** By peer: what leaves at the end of this turn. */
+  /** The messages to send at the end of this turn, by peer. */
   #gathered = new Map<string, GroupMessage[]>();
 
   constructor(options: ExchangeOptions) {
@@ -82,7 +82,7 @@ export class Exchange extends Router<Message> {
   }
 }
 
-/** Says nothing but that its sender is there, and how far its log is. */
+/** Reports whether the message is a heartbeat or an append response. Both are small enough to batch. */
 function isBeat(message: Message): boolean {
   if (message.kind === 'append_entries') return message.entries.length === 0;
   return message.kind === 'append_entries_response';

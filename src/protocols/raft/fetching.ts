@@ -1,6 +1,6 @@
 /**
- * Entries that have left memory and that a follower still needs, read from the disk: one chunk for each
- * follower at a time, since the core asks again for what follows.
+ * Reads entries from disk for followers that need entries that are no longer in memory. Reads one chunk per follower at
+ * a time, because the core requests the next chunk itself.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import { Compacted } from '../../log/format/fault.ts';
@@ -13,9 +13,9 @@ import { entryOf } from './frames.ts';
 export interface FetchingOptions {
   readonly log: Log;
   readonly group: GroupId;
-  /** Whether the whole log is kept. */
+  /** Whether this node keeps its entire log. */
   readonly keepsHistory: boolean;
-  /** Whether a peer cannot be given a snapshot. It is sent the log then, as far as there is one. */
+  /** Reports whether a snapshot cannot be sent to the peer. The peer then gets log entries, as far as they exist. */
   readonly hasNoSnapshot: (peer: string) => boolean;
   readonly step: (input: Input) => void;
   readonly onFault: (fault: Error) => void;
@@ -47,13 +47,16 @@ export class Fetching {
     this.#options.step({ kind: 'fetched', peer, from, entries });
   }
 
-  /** The follower may hold what is still missing here, and a snapshot would take it from there too. */
+  /**
+   * Whether this node's own history is incomplete. The follower may have the missing entries, and installing a snapshot
+   * would delete them there too.
+   */
   get #isCopying(): boolean {
     const { log, group, keepsHistory } = this.#options;
     return keepsHistory && log.floor(group).index > 0;
   }
 
-  /** None where they are compacted: the follower then gets a snapshot. */
+  /** Reads one chunk of entries. Returns an empty list if they are compacted, so that the follower gets a snapshot. */
   async #read(from: number, bytes: number): Promise<readonly Entry[]> {
     const { log, group } = this.#options;
     try {
@@ -65,7 +68,10 @@ export class Fetching {
     return [];
   }
 
-  /** A snapshot is then sent, as if they were compacted. */
+  /**
+   * Reports whether the entries from `from` to the newest snapshot are larger than that snapshot. If so, they are
+   * treated as compacted and the snapshot is sent instead.
+   */
   async #isLongerThanSnapshot(from: number): Promise<boolean> {
     const { log, group } = this.#options;
     if (this.#isCopying) return false;

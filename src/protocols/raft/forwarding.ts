@@ -1,11 +1,11 @@
 /**
- * Forwards requests that only the leader can serve from a follower to the leader, and returns the answer. Also answers any
- * node with the digest of the outcomes of this one.
+ * Forwards requests that only the leader can serve from a follower to the leader, and returns the response. Also serves
+ * this node's outcome digest to any peer.
  *
  * ```
  *  ["forward",  group, incarnation, traffic, frame]  ["committed", index, term] | ["refused", code] | ["unknown"]
  *  ["change",   group, incarnation, members]         ["changed", index] | ["refused", code, reason]
- *  ["digest",   group, incarnation, index]           [hex, or "" where it cannot tell]
+ *  ["digest",   group, incarnation, index]           [hex, or "" if unavailable]
  *  ["transfer", group, incarnation, node or ""]      ["changed", index] | ["refused", code, reason]
  * ```
  */
@@ -23,7 +23,7 @@ import { BadMessage, type Fields } from '../transport/fields.ts';
 import { NotSent } from '../transport/network.ts';
 import { type QuestionHandler, type Router, UNKNOWN_GROUP } from '../transport/router.ts';
 
-/** Longer than any caller waits: a link that drops ends it sooner. */
+/** Timeout of a forwarded request. It is longer than any caller waits. A dropped link fails the request sooner. */
 const FORWARD_MS: Milliseconds = 30_000;
 
 const DIGEST_MS: Milliseconds = 2_000;
@@ -40,14 +40,14 @@ const REFUSALS = [
 export interface ForwardingOptions {
   readonly exchange: Pick<Router, 'ask'>;
   readonly group: GroupId;
-  /** Each of these acts here, if this node leads, and never forwards. */
+  /** This callback and the following ones run the request on this node, and never forward it. */
   readonly propose: (frame: Buffer, traffic: Traffic) => Promise<Proposed>;
   readonly change: (wanted: WantedMembers) => Promise<ConfigurationChange>;
   readonly transfer: (to: string | undefined) => Promise<ConfigurationChange>;
   readonly digestAt: (index: number) => Promise<string>;
 }
 
-/** Nothing was appended anywhere. */
+/** The result of a proposal that reached no leader, and so was not appended. */
 const NOBODY: Proposed = { kind: 'refused', code: 'no-leader' };
 
 export class Forwarding {
@@ -57,7 +57,9 @@ export class Forwarding {
     this.#options = options;
   }
 
-  /** @returns `unknown` where it left and no answer came: the leader may have appended it */
+  /**
+   * Forwards a proposal. Returns `unknown` if it was sent but got no response, because the leader may have appended it.
+   */
   async forward(leader: string, frame: Buffer, traffic: Traffic): Promise<Proposed> {
     const { exchange, group } = this.#options;
     const values = [traffic, frame];
@@ -78,7 +80,7 @@ export class Forwarding {
     return this.#askForChange(leader, 'transfer', [to ?? '']);
   }
 
-  /** The digest of all outcomes up to an index at another node; undefined where it cannot tell. */
+  /** Returns another node's digest of all outcomes up to `index`, or undefined if that node cannot provide it. */
   async digestOf(id: string, index: number): Promise<string | undefined> {
     const { exchange, group } = this.#options;
     try {
@@ -89,7 +91,7 @@ export class Forwarding {
     }
   }
 
-  /** What other nodes ask. */
+  /** Handlers for requests from other nodes, by topic. */
   readonly topics: Readonly<Record<string, QuestionHandler>> = {
     forward: (_from, question) => this.#answer(question),
     digest: async (_from, question) => [await this.#options.digestAt(question.whole())],
@@ -117,14 +119,17 @@ export class Forwarding {
 
   async #answer(question: Fields): Promise<readonly unknown[]> {
     const traffic = oneOf(TRAFFIC, question.text());
-    // The bytes belong to the socket's buffer; the log keeps frames and writes into them.
+    // Copy the bytes out of the socket's buffer, because the log retains and modifies frames.
     const frame = Buffer.from(question.bytes());
     const proposed = await this.#options.propose(frame, traffic);
     return valuesOf(proposed);
   }
 }
 
-/** Empty: it cannot tell. Any other word says that the group is not there, or no longer. */
+/**
+ * Returns the text if it is a digest. An empty text means that the peer cannot compute the digest, and any other text
+ * means that the peer does not have the group.
+ */
 function digestIn(word: string): string | undefined {
   return /^[0-9a-f]{64}$/.test(word) ? word : undefined;
 }
@@ -161,7 +166,7 @@ function proposedIn(answer: Fields): Proposed {
   return { kind: 'unknown' };
 }
 
-/** Who was asked does not lead any more: who does is not known here yet. */
+/** Builds a refusal. `not-leader` becomes `no-leader`, because this node has not learned the new leader yet. */
 function refusedWith(code: EngineRefusal): Proposed {
   return code === 'not-leader' ? NOBODY : { kind: 'refused', code };
 }

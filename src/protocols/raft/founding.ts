@@ -1,23 +1,25 @@
 /**
- * Starts the engine of a group whose first members are recorded in `main`: each of them founds the group with the same
- * members. A store that is not among them, because its node lost the former one, founds nothing. It asks the leader of
- * the group to be admitted (`membership/returning.ts`).
+ * Starts the engine of a group whose initial members are recorded in `main`. Each of them initializes the group with
+ * the same configuration. A store that replaced a lost one is not among them, and instead requests admission from the
+ * group's leader (`membership/rejoin.ts`).
  */
 import { isIn, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
 import { Admitting, RETURN_TOPIC, objectionToStranger } from '../membership/admitting.ts';
 import { RaftEngine, type RaftOptions } from './raft-engine.ts';
 
 export interface FoundedOptions extends RaftOptions {
-  /** The first members, for a store that has never taken part in the group. Their ids stay those of its members. */
+  /**
+   * The initial members, used by a store that has no configuration for the group yet. The group keeps these node ids.
+   */
   readonly voters: readonly Member[];
-  /** The members of `main`: only a store that it knows may replace a lost one. */
+  /** Returns the members of `main`. Only a store among them may replace a lost store. */
   readonly membersOfMain: () => Members;
 }
 
 export async function startFounded(options: FoundedOptions): Promise<RaftEngine> {
   const { log, voters, membersOfMain } = options;
   const engine = await RaftEngine.start(options);
-  // A restored group has one member, until the others that `main` names come back with their new stores.
+  // A restored group has one member until the other nodes recorded in `main` return with their new stores.
   const belonging = new Set(voters.map(({ id }) => id));
   const admitting = new Admitting({
     engine,

@@ -1,6 +1,6 @@
 /**
- * Frames as Raft sees them: their place, and whether they change who takes part. Members are a command
- * of their own type, so they are found by the first bytes of the envelope, without decoding every entry.
+ * Converts between frames and Raft entries. A configuration is a command with its own type, so it is recognized by the
+ * first bytes of the envelope, without decoding every entry.
  */
 import { decodeEntry, encodeCommand, type Command } from '../../log/format/command.ts';
 import { ENVELOPE_BYTES, FRAME_HEADER_BYTES, indexOf, termOf } from '../../log/format/frame.ts';
@@ -10,7 +10,9 @@ import type { Entry, FrameMaker } from './core/entry.ts';
 import { BadMessage, isMembers } from '../transport/fields.ts';
 
 const BODY_AT = FRAME_HEADER_BYTES + ENVELOPE_BYTES;
-/** MessagePack's fixed map: 0x80 and the number of its keys. The envelope has two keys or more. */
+/**
+ * The size of a MessagePack fixmap header, which is 0x80 plus the number of keys. The envelope has at least two keys.
+ */
 const MAP_BYTES = 1;
 
 function membersCommand(members: Members): Command {
@@ -18,13 +20,17 @@ function membersCommand(members: Members): Command {
   return { type: 'configuration', data: { voters, outgoing, learners }, actor: 'engine' };
 }
 
-/** What follows the map's first byte in every frame that changes the members: the type, its name and value. */
+/** The bytes after the map header in every configuration frame: the encoded `type` key and its value. */
 const MARK = encodeCommand(membersCommand(NO_MEMBERS)).subarray(
   BODY_AT + MAP_BYTES,
   BODY_AT + MAP_BYTES + '_type_configuration'.length,
 );
 
-/** The members an entry puts in force, if it is one that does. @throws where it says nonsense */
+/**
+ * Returns the members of a configuration entry, or undefined for any other entry.
+ *
+ * @throws BadMessage if a configuration entry has no valid members
+ */
 export function membersIn(frame: Buffer): Members | undefined {
   if (!isMarked(frame)) return undefined;
   const { data } = decodeEntry(frame);
@@ -32,14 +38,14 @@ export function membersIn(frame: Buffer): Members | undefined {
   return data;
 }
 
-/** From its end, where most types differ already. */
+/** Reports whether the frame contains `MARK`. Compares from the end, where most types already differ. */
 function isMarked(frame: Buffer): boolean {
   const from = BODY_AT + MAP_BYTES;
   for (let at = MARK.length - 1; at >= 0; at--) if (frame[from + at] !== MARK[at]) return false;
   return true;
 }
 
-/** A sealed frame as the core knows it. The caller has checked it. */
+/** Converts a stamped frame to an entry. The caller must have validated the frame. */
 export function entryOf(frame: Buffer): Entry {
   const term = termOf(frame);
   const index = indexOf(frame);
@@ -49,12 +55,12 @@ export function entryOf(frame: Buffer): Entry {
     : { term, index, frame, configuration };
 }
 
-/** Frames without a place are sealed when the core has given them theirs: their term is still 0. */
+/** Reports whether a frame has been stamped with its index and term. An unstamped frame has term 0. */
 export function isSealed(frame: Buffer): boolean {
   return termOf(frame) > 0;
 }
 
-/** Frames of what the core of `nodeId` appends itself. */
+/** Creates the frame maker for the entries that the core of `nodeId` appends itself. */
 export function frameMaker(nodeId: string, opening: TermOpening = () => []): FrameMaker {
   return {
     opening,

@@ -1,21 +1,21 @@
 /**
- * The role of this node for status reports: since when and why it has the role, when it last asked for votes, and how long
- * ago a leader was certainly in office. Dates use the wall clock, ages the monotonic clock.
+ * Tracks this node's role for status reports: when and why the role began, when the node last campaigned, and how long
+ * ago a leader was last confirmed. Timestamps use the wall clock, and ages use the monotonic clock.
  *
- * A message of the leader counts as contact once this node has applied everything that the message called committed, and
- * the last of these entries is of the leader's own term. Before its first commit, a leader does not know what is committed.
- * So a node that still replays its log has no contact yet, although messages arrive.
+ * A message from the leader counts as contact once this node has applied the message's commit index, and only if the
+ * entry at that index is from the leader's term. Before its first commit, a leader's commit index may be out of date. A
+ * node that is still replaying its log therefore has no contact yet, even though messages arrive.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { CoreStatus, PeerStatus } from './core/status.ts';
 import type { Role, Trace } from './core/input.ts';
 
 export interface LeaderContactReport {
-  /** Wall clock; of the start, while nothing has happened. */
+  /** The wall-clock time of the last role change, or of the start if there was none. */
   readonly role_since: Milliseconds;
-  /** Why it is what it is; empty while nothing has happened. */
+  /** The reason for the last role change. Empty if there was none. */
   readonly role_why: string;
-  /** Wall clock: when it last asked for votes. */
+  /** The wall-clock time at which this node last requested votes. */
   readonly asked_at: Milliseconds | null;
 }
 
@@ -36,11 +36,11 @@ interface Word {
 
 export interface LeaderContactOptions {
   readonly clock: Clock;
-  /** How long a leader may go on without hearing from a majority, at most. */
+  /** `quorum_timeout` is the longest time that a leader continues without responses from a majority. */
   readonly timing: { readonly quorum_timeout: Milliseconds };
-  /** What is applied already. */
+  /** The index that is already applied. */
   readonly applied: number;
-  /** The term of an entry here; undefined where that is not known any more. */
+  /** Returns the term of a local entry, or undefined if it is no longer available. */
   readonly termAt: (index: number) => number | undefined;
 }
 
@@ -54,9 +54,9 @@ export class LeaderContact {
   #heard = Number.NEGATIVE_INFINITY;
   #leads = false;
   #applied: number;
-  /** The oldest word of a leader that does not count yet. */
+  /** The oldest message from a leader whose commit index is not applied yet. */
   #word: Word | undefined;
-  /** What a new leader has to apply before it knows everything. */
+  /** The index that a new leader must apply before its state is up to date. */
   #owed = 0;
 
   constructor({ clock, timing, applied, termAt }: LeaderContactOptions) {
@@ -67,24 +67,24 @@ export class LeaderContact {
     this.#since = clock.now();
   }
 
-  /** @param last the index at which the log ends here */
+  /** Records a role change. `last` is the last index of the local log. */
   became({ role, why }: Became, last: number): void {
     const at = this.#clock.now();
     this.#since = at;
     this.#why = why;
     if (ASKS_FOR_VOTES[role]) this.#asked = at;
-    // It led until a majority was heard for the last time, whenever it noticed.
+    // A leader may notice the loss of its quorum late, so assume that the last contact was a quorum timeout ago.
     if (this.leadsWithAll) this.#heard = this.#clock.monotonic() - this.#unheard;
     this.#leads = role === 'leader';
     this.#owed = last;
   }
 
-  /** It leads, and has applied all that was committed before. */
+  /** Whether this node is the leader and has applied all entries that were committed before its term. */
   get leadsWithAll(): boolean {
     return this.#leads && this.#applied >= this.#owed;
   }
 
-  /** The leader of a term spoke, and said how far all is committed. */
+  /** Records a message from the leader of `term` with its commit index. */
   heard(commit: number, term: number): void {
     this.#word ??= { commit, term, at: this.#clock.monotonic() };
     this.applied(this.#applied);
@@ -98,7 +98,7 @@ export class LeaderContact {
     if (this.#termAt(word.commit) === word.term) this.#heard = word.at;
   }
 
-  /** Since a leader was heard of whose word everything is applied; infinite: never. */
+  /** Time since the last leader message that counts as contact, or Infinity if there was none. */
   get silence(): Milliseconds {
     return this.#clock.monotonic() - this.#heard;
   }
@@ -112,7 +112,10 @@ interface Identified {
   readonly id: string;
 }
 
-/** How long ago a leader was certainly one: when the last of a majority that answered did so. */
+/**
+ * Returns the time within which a majority of the voters has responded, which is the age of the leader's last
+ * confirmation.
+ */
 export function leadershipAge(
   peers: readonly PeerStatus[],
   voters: readonly Identified[],
@@ -121,14 +124,14 @@ export function leadershipAge(
     .filter(({ id }) => voters.some((voter) => voter.id === id))
     .map(({ last_contact }) => last_contact)
     .sort((one, other) => one - other);
-  // The leader itself is one of the majority.
+  // The leader itself counts toward the majority.
   const others = Math.floor(voters.length / 2);
   return others === 0 ? 0 : (silences[others - 1] ?? Number.POSITIVE_INFINITY);
 }
 
-/* A leader's view of a peer, for people. */
-
-/** How far a peer is, for people. Of one that does not answer nobody knows: null. */
+/**
+ * Returns a function that formats a peer's progress for reports. `lag` is null if the peer has not responded recently.
+ */
 export function progressFor({ last }: Pick<CoreStatus, 'last'>): (peer: PeerStatus) => object {
   return ({ last_contact, ...peer }) => ({
     ...peer,

@@ -1,8 +1,8 @@
 /**
- * Changes of the members and transfers of leadership, for an operator, a joining node or a leader that stops. Only the
- * leader can carry them out; a follower forwards the request.
+ * Carries out membership changes and leadership transfers for an operator, a joining node or a leader that is stopping.
+ * Only the leader can make them, so a follower forwards the request.
  *
- * An operator can only name existing members, so a misspelt name cannot make a majority harder to reach.
+ * An operator can name only existing members, so a misspelled id cannot make the quorum harder to reach.
  */
 import type { Clock } from '../../base/time.ts';
 import { isIn, type Member, type Members, membersById, named } from '../../log/format/members.ts';
@@ -20,12 +20,12 @@ export interface MembershipChangesOptions {
   readonly forwarding: () => Forwarding;
   readonly members: () => Members;
   readonly clock: Clock;
-  /** Why these should not leave, for people; undefined where they may. */
+  /** Returns a human-readable reason why the `leaving` nodes must not be removed, or undefined if they may be. */
   readonly objectionTo: (
     leaving: readonly string[],
     staying: readonly string[],
   ) => Promise<string | undefined>;
-  /** A leader that goes waits for another for as long as an election may take to begin. */
+  /** A stopping leader waits for a successor for at most the maximum election timeout. */
   readonly timing: Pick<Timing, 'election'>;
 }
 
@@ -40,13 +40,16 @@ export class MembershipChanges {
     return this.#named(configuration, (wanted) => this.#change(wanted));
   }
 
-  /** For another node. It may still know a store that somebody has lost since: its names count, and our stores. */
+  /**
+   * Handles a change forwarded by another node. The sender may list a store that has since been replaced, so only its
+   * node ids are used, with the stores from the local configuration.
+   */
   changeFor({ voters, learners }: WantedMembers): Promise<ConfigurationChange> {
     const names = { voters: voters.map(idOf), learners: learners.map(idOf) };
     return this.#named(names, (wanted) => this.changeHere(wanted));
   }
 
-  /** Takes a store in as a learner; another store under its id has lost its disk and is replaced. */
+  /** Adds a store as a learner. If its node id is a member with another store, that store is lost and is replaced. */
   admit(member: Member): Promise<ConfigurationChange> {
     const { voters, learners } = this.#options.members();
     const isOther = ({ id }: Member): boolean => id !== member.id;
@@ -56,14 +59,17 @@ export class MembershipChanges {
     });
   }
 
-  /** Writes down where a member is reached now. Only a leader can: it is told others by their names alone. */
+  /**
+   * Records a member's new addresses. Works only on the leader, because forwarded changes are resolved by node id
+   * alone.
+   */
   relocate(moved: Member): Promise<ConfigurationChange> {
     const { voters, learners } = this.#options.members();
     const located = (member: Member): Member => (isIn([member], moved) ? moved : member);
     return this.changeHere({ voters: voters.map(located), learners: learners.map(located) });
   }
 
-  /** Lets a learner that has caught up vote. */
+  /** Promotes a learner that has caught up to a voter. */
   promote(id: string): Promise<ConfigurationChange> {
     const { voters, learners } = this.#options.members();
     return this.change({
@@ -72,20 +78,23 @@ export class MembershipChanges {
     });
   }
 
-  /** Hands leadership to a voter, or to the one that is furthest. */
+  /** Transfers leadership to the given voter, or to the most up-to-date voter if `to` is undefined. */
   transfer(to: string | undefined, why?: string): Promise<ConfigurationChange> {
     const leader = this.otherLeader;
     if (leader === undefined) return this.transferHere(to, why);
     return this.#options.forwarding().transfer(leader, to);
   }
 
-  /** Who leads, unless it is this node or nobody. */
+  /** The leader's id, or undefined if this node is the leader or there is none. */
   get otherLeader(): string | undefined {
     const { host, nodeId } = this.#options;
     return host.leader === nodeId ? undefined : host.leader;
   }
 
-  /** Only nodes that take part already can be named: another joins by `admit`. */
+  /**
+   * Resolves node ids to members and calls `change`. Rejects ids that are not members, since new nodes join through
+   * `admit`.
+   */
   async #named(
     { voters, learners }: Configuration,
     change: (wanted: WantedMembers) => Promise<ConfigurationChange>,
@@ -107,7 +116,7 @@ export class MembershipChanges {
     return settled;
   }
 
-  /** @param why said to who leads next; undefined: it was asked to */
+  /** @param why the reason that is sent to the next leader. Default: "it was asked to". */
   transferHere(to: string | undefined, why?: string): Promise<ConfigurationChange> {
     const { host, pending } = this.#options;
     const { id, settled } = pending.enter(changeOf);
@@ -115,13 +124,13 @@ export class MembershipChanges {
     return settled;
   }
 
-  /** Whether this node leads others, and leaves them. */
+  /** Reports whether this node is shutting down as the leader of other voters. */
   mustHandOver(why: Departure): boolean {
     const { host, nodeId, members } = this.#options;
     return why === 'leaving' && members().voters.length > 1 && host.leader === nodeId;
   }
 
-  /** A leader that goes on purpose leaves another behind, so that nobody has to find out that it is gone. */
+  /** Transfers leadership before a planned stop, so that the followers do not have to detect a failure. */
   async handOver(): Promise<void> {
     const { clock, timing } = this.#options;
     let cancel: () => void = () => undefined;
@@ -132,7 +141,10 @@ export class MembershipChanges {
     cancel();
   }
 
-  /** What is wanted was worked out from the members of now: it would undo a change that comes while others are asked. */
+  /**
+   * Returns a refusal if the change would lose history, or if the configuration changed while the peers were queried.
+   * `wanted` was derived from the earlier configuration, and would undo that change.
+   */
   async #refusalOf(wanted: WantedMembers): Promise<ConfigurationChange | undefined> {
     const before = this.#membersSince;
     const reason = await this.#objectionTo(wanted);
@@ -140,7 +152,7 @@ export class MembershipChanges {
     return this.#membersSince === before ? undefined : refusedFor('change_pending');
   }
 
-  /** The entry since which they take part who do now. */
+  /** The index of the current configuration entry. */
   get #membersSince(): number | undefined {
     return this.#options.host.members.at(-1)?.index;
   }

@@ -1,6 +1,7 @@
 /**
- * Keeps the history of a group complete on its nodes. A node fetches missing entries (`backfill.ts`) and serves them to
- * others (`backfill-server.ts`). The only node that has some entries cannot be removed (`history-holders.ts`).
+ * Keeps the history of a group complete on its nodes. A node fetches missing entries (`catch-up/backfill.ts`) and
+ * serves entries to others (`catch-up/backfill-server.ts`). A node with the only copy of some entries cannot be removed
+ * (`membership/history-holders.ts`).
  */
 import type { HistoryStatus } from '../engine.ts';
 import { BackFilling, type BackFillingOptions } from '../catch-up/backfill.ts';
@@ -32,7 +33,7 @@ export class PeerHistory {
     });
   }
 
-  /** Looks whether anything is missing, and fetches it. */
+  /** Starts fetching if entries are missing and no fetch is running. */
   look(): void {
     this.#backFilling.look();
   }
@@ -41,7 +42,10 @@ export class PeerHistory {
     return this.#backFilling.status();
   }
 
-  /** @returns why these should not leave now, for people; undefined where nothing goes with them */
+  /**
+   * Returns a human-readable reason why the `leaving` nodes must not be removed now, or undefined if no history would
+   * be lost.
+   */
   objectionTo(leaving: readonly string[], staying: readonly string[]): Promise<string | undefined> {
     return this.#holders.objectionTo(leaving, staying);
   }
@@ -56,7 +60,7 @@ export class PeerHistory {
     return newest?.index ?? 0;
   }
 
-  /** What other nodes ask. */
+  /** Handlers for requests from other nodes, by topic. */
   readonly topics: Readonly<Record<string, QuestionHandler>> = {
     [HISTORY_TOPIC]: (_from, question) =>
       historyTo(this.#options.log, this.#options.group, question.whole()),

@@ -1,8 +1,9 @@
 /**
- * Maps the numbers by which the core knows proposals, reads, changes and transfers to promises. The promise of a committed
- * entry resolves after the entry is applied, so that its outcome is there.
+ * Maps the core's request ids for proposals, reads, changes and transfers to promises. The promise of a committed entry
+ * resolves after the entry is applied, so that its outcome is available.
  *
- * There is no limit here. Requests are limited where they are accepted. `end` answers all that are left.
+ * This class has no limit of its own, because requests are limited where they are accepted. `end` settles all remaining
+ * requests.
  */
 import type { EngineRefusal, Proposed, ReadPoint } from '../engine.ts';
 import type { Refusal, Settled } from './core/input.ts';
@@ -26,7 +27,7 @@ interface Parked {
   readonly answer: Answer;
 }
 
-/** What the port tells callers for each reason of the core. */
+/** Maps the core's refusal reasons to the engine's refusal codes. */
 const CODES: Readonly<Record<Refusal, EngineRefusal>> = {
   not_leader: 'not-leader',
   no_leader: 'no-leader',
@@ -41,24 +42,26 @@ const CODES: Readonly<Record<Refusal, EngineRefusal>> = {
 
 export class PendingRequests {
   readonly #waiting = new Waiters<Answer>();
-  /** Committed, waiting to be applied; in the order of their indices. */
+  /** Requests that are committed and wait to be applied, in index order. */
   #parked: Parked[] = [];
   #applied: number;
   #isOver = false;
 
-  /** @param applied what is applied already */
+  /** @param applied the index that is already applied */
   constructor(applied: number) {
     this.#applied = applied;
   }
 
-  /** Nobody waits. */
+  /** Whether no request is pending. */
   get isEmpty(): boolean {
     return this.#waiting.size === 0 && this.#parked.length === 0;
   }
 
   /**
-   * @param as what whoever waits is to be told
-   * @returns the number to give to the core, and the promise for it
+   * Registers a request.
+   *
+   * @param as converts the settlement to the caller's result
+   * @returns the id to pass to the core, and the promise of the result
    */
   enter<Told>(as: (settlement: Settlement) => Told): {
     readonly id: number;
@@ -68,7 +71,7 @@ export class PendingRequests {
     const settled = new Promise<Told>((resolve) => {
       id = this.#waiting.add((settlement) => resolve(as(settlement)));
     });
-    // Whoever waited for something else before it came here.
+    // A caller that awaited something else first can get here after `end`.
     if (this.#isOver) this.#answerAll();
     return { id, settled };
   }
@@ -78,7 +81,7 @@ export class PendingRequests {
     if (answer !== undefined) this.#tell(answer, settled);
   }
 
-  /** Everything up to here was applied. */
+  /** Resolves the requests that waited for an index up to `index` to be applied. */
   applied(index: number): void {
     this.#applied = index;
     if (this.#parked.length === 0) return;
@@ -87,12 +90,12 @@ export class PendingRequests {
     for (const one of parked) this.#park(one);
   }
 
-  /** Answers when this index is applied: for what was committed elsewhere. */
+  /** Resolves when `index` is applied. Used for proposals that were forwarded to the leader. */
   whenApplied(index: number, term: number): Promise<Settlement> {
     return new Promise((answer) => this.#park({ index, term, answer }));
   }
 
-  /** Nobody waits any more: what was proposed may or may not commit. */
+  /** Settles all pending and future requests as `unknown`, because their entries may or may not commit. */
   end(): void {
     this.#isOver = true;
     this.#answerAll();
@@ -130,7 +133,7 @@ function isEnded(settled: Settled): settled is Ended {
   return ENDED.includes(settled.kind);
 }
 
-/** What must be applied here before it is told. A transfer waits for nothing. */
+/** Returns the index that must be applied before the request resolves, with its term. The index is 0 for a transfer. */
 function placeOf(settled: Granted): Pick<Parked, 'index' | 'term'> {
   if (settled.kind === 'committed') return settled.place;
   return { index: settled.kind === 'readable' ? settled.index : 0, term: 0 };
@@ -138,7 +141,7 @@ function placeOf(settled: Granted): Pick<Parked, 'index' | 'term'> {
 
 function outcomeOf(settled: Ended): Settlement {
   if (settled.kind === 'unknown') return { kind: 'unknown' };
-  // Superseded: it is certain that it was not applied, so it may be asked of the next leader, whoever it is.
+  // A superseded proposal was definitely not applied, so the caller may retry it with the next leader.
   if (settled.kind === 'superseded') return refusal('no_leader', undefined);
   return refusal(settled.reason, settled.leader);
 }
@@ -161,7 +164,7 @@ export function readPointOf(settlement: Settlement): ReadPoint {
   return settlement.kind === 'refused' ? settlement : { kind: 'refused', code: 'no-leader' };
 }
 
-/** What nobody needs to wait for. */
+/** Returns a promise that is already resolved with a refusal. */
 export function refusing(
   code: EngineRefusal,
 ): Promise<{ readonly kind: 'refused'; readonly code: EngineRefusal }> {

@@ -1,14 +1,14 @@
 /**
- * Agreement by Raft, behind the port of all engines.
+ * The Raft implementation of the `Engine` interface.
  *
  * ```
- *  propose ─ we lead ──▶ core ─▶ committed and applied here ──────────────▶ {index, term}
- *     │                                                                        ▲
- *     └── another leads ─▶ asked over the link ─▶ committed there ─▶ applied here
+ *  propose ─ on the leader ──▶ core ─▶ committed and applied locally ────────────▶ {index, term}
+ *     │                                                                               ▲
+ *     └── on a follower ─▶ forwarded to the leader ─▶ committed there ─▶ applied locally
  * ```
  *
- * A follower forwards what its own clients propose and never what another node forwarded, so nothing
- * circles. When the link to the leader drops, the answer is `unknown` at once: it may have been appended.
+ * A follower forwards only the proposals of its own clients, never a forwarded proposal, so proposals cannot loop. If
+ * the link to the leader drops, the result is immediately `unknown`, because the leader may have appended the entry.
  */
 import { COMMAND_BYTES_MAX, FRAME_HEADER_BYTES } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
@@ -57,23 +57,23 @@ export interface RaftOptions {
   readonly bounds: Bounds;
   readonly exchange: Exchange;
   readonly sink: EngineSink;
-  /** The index the sink has already, from a snapshot. */
+  /** The index that the sink has already restored from a snapshot. */
   readonly applied: number;
   readonly appliedAt: Milliseconds;
-  /** Sees to it that the store holds a recent snapshot. @returns its index */
+  /** Ensures that the store has a recent snapshot, and returns the snapshot's index. */
   readonly takeSnapshot: () => Promise<number>;
   readonly yieldTurn: () => Promise<void>;
-  /** Our digest of all outcomes up to an applied index, as hex. */
+  /** Returns this node's digest of all outcomes up to an applied index, as hex. */
   readonly digestAt: (index: number) => Promise<string>;
-  /** The digest an outcome page begins with; undefined where it is not known here. */
+  /** Returns the digest that precedes an outcome page, or undefined if this node does not have it. */
   readonly digestBefore: (page: number) => Promise<Buffer | undefined>;
-  /** Whether this node keeps its whole log, and so fetches what a snapshot jumped over. */
+  /** Whether this node keeps its entire log, and therefore fetches the entries before an installed snapshot. */
   readonly keepsHistory: boolean;
   readonly opening?: Parameters<typeof frameMaker>[1];
   readonly onTrace: (trace: Trace) => void;
-  /** Something went wrong that will be tried again. */
+  /** Called on an error in an operation that will be retried. */
   readonly onError: (error: unknown) => void;
-  /** The disk or the sink failed: this node must not go on. */
+  /** Called on a fatal error, such as a failure of the disk or the sink. The node must stop. */
   readonly onFault: (fault: Error) => void;
 }
 
@@ -89,7 +89,7 @@ export class RaftEngine implements MemberEngine {
   readonly #host: CoreHost;
   readonly #pending: PendingRequests;
   readonly #forwarding: Forwarding;
-  /** Members and leadership, changed on purpose. */
+  /** Carries out membership changes and leadership transfers. */
   readonly membershipChanges: MembershipChanges;
   readonly #sending: SnapshotSending;
   readonly #receiving: SnapshotReceiving;
@@ -97,7 +97,7 @@ export class RaftEngine implements MemberEngine {
   readonly #time: LogTime;
   readonly #contact: LeaderContact;
   readonly #leave: () => void;
-  /** What other nodes ask of this group. */
+  /** Handlers for requests from other nodes, by topic. */
   readonly #topics: Map<string, QuestionHandler>;
   #stopped = false;
 
@@ -142,7 +142,9 @@ export class RaftEngine implements MemberEngine {
     this.#leave = this.#join();
   }
 
-  /** From here on other nodes reach this group. @returns a function that ends that */
+  /**
+   * Registers the group with the exchange, so that other nodes can reach it. Returns a function that unregisters it.
+   */
   #join(): () => void {
     return this.#options.exchange.join(this.#options.group, {
       receive: (message) => this.#receive(message),
@@ -153,7 +155,7 @@ export class RaftEngine implements MemberEngine {
     });
   }
 
-  /** Takes part in the group from what the disk holds. */
+  /** Starts the engine from the state on disk. */
   static async start(options: RaftOptions): Promise<RaftEngine> {
     const { log, group, nodeId: id, clock, applied } = options;
     const restored = await restoredFrom(log, group, applied);
@@ -162,7 +164,7 @@ export class RaftEngine implements MemberEngine {
       { ...options, id, store, frames: frameMaker(id, options.opening), restored },
       clock.monotonic(),
     );
-    // A log that is not applied yet has been stamped all the same: who leads next goes on from there.
+    // Unapplied entries have timestamps too, so log time must resume from the last entry on disk.
     const appliedAt = Math.max(options.appliedAt, await lastStamp(log, group));
     const engine = new RaftEngine({ ...options, appliedAt }, core);
     engine.#host.step({ kind: 'wake' });
@@ -191,12 +193,12 @@ export class RaftEngine implements MemberEngine {
     return this.membershipChanges.change(configuration);
   }
 
-  /** The members a new cluster begins with. Every voter is told the same. */
+  /** Sets the initial members of a new cluster. Every voter must be given the same members. */
   found(configuration: Members): Promise<void> {
     return this.#host.found(configuration);
   }
 
-  /** Registers the handler of a topic that other nodes ask of this group. */
+  /** Registers the handler for requests on a topic from other nodes. */
   answer(topic: string, handler: QuestionHandler): void {
     this.#topics.set(topic, handler);
   }
@@ -235,13 +237,15 @@ export class RaftEngine implements MemberEngine {
     return this.#host.membersAt(at);
   }
 
-  /** Whether who takes part is settled: else another leader may still take it back. */
+  /** Reports whether the newest configuration is committed. If it is not, another leader may roll it back. */
   areMembersCommitted(): boolean {
     const { commit } = this.#host.status();
     return this.#host.members.every(({ index }) => index <= commit);
   }
 
-  /** Everything a person wants to know who asks why. */
+  /**
+   * Returns diagnostics: the core's status, the role, the last election, timer health and the progress of each peer.
+   */
   report(): EngineReport {
     const { asked_at, ...contact } = this.#contact.report();
     const { election, peers, ...core } = this.#host.status();
@@ -250,7 +254,7 @@ export class RaftEngine implements MemberEngine {
     return { ...core, ...contact, last_election, ticks, peers: peers.map(progressFor(core)) };
   }
 
-  /** How long ago a peer answered this leader; undefined where it does not know. */
+  /** Returns the time since a peer last responded to this leader, or undefined if that is unknown. */
   silenceOf(id: string): Milliseconds | undefined {
     return this.#host.status().peers.find((peer) => peer.id === id)?.last_contact;
   }
@@ -285,12 +289,12 @@ export class RaftEngine implements MemberEngine {
     await this.#history.stop();
     await this.#receiving.stop();
     await this.#host.stop();
-    // Callers do not wait for a disk that may not answer.
+    // Settle pending requests before the final write, because the disk may hang.
     this.#pending.end();
     await this.#host.keep(why);
   }
 
-  /** Everybody else who takes part: the leader first, since it is most likely to answer. */
+  /** Returns the ids of the other members. The leader is first, because it is the most likely to respond. */
   #others(): readonly string[] {
     const { voters, learners } = this.status();
     const leader = this.membershipChanges.otherLeader;
@@ -298,7 +302,7 @@ export class RaftEngine implements MemberEngine {
     return [...new Set(ids)].filter((id) => id !== this.#options.nodeId);
   }
 
-  /** Empty where it cannot be told: not applied yet, or compacted. */
+  /** Returns the local digest at `index`, or an empty string if that index is not applied yet or is compacted. */
   async #digestHere(index: number): Promise<string> {
     return index <= this.#host.applied ? this.#options.digestAt(index).catch(() => '') : '';
   }
@@ -323,7 +327,10 @@ export class RaftEngine implements MemberEngine {
     return frame.length - FRAME_HEADER_BYTES > COMMAND_BYTES_MAX ? 'too-large' : undefined;
   }
 
-  /** What the leader committed is answered when it is applied here too, where its outcome is read. */
+  /**
+   * Waits until a forwarded proposal that committed is also applied locally, because its outcome is read from this
+   * node.
+   */
   async #applied(proposed: Proposed): Promise<Proposed> {
     if (proposed.kind !== 'committed' || proposed.index <= this.#host.applied) return proposed;
     this.#host.step({ kind: 'told_committed', place: proposed });
@@ -358,7 +365,7 @@ export class RaftEngine implements MemberEngine {
 
   #lost(peer: string): void {
     this.#host.step({ kind: 'unreachable', peer });
-    // A reset connection: the process is gone, or the way to it. A quorum has to see it too.
+    // A reset connection means that the peer or the route to it failed. The leader changes only if a quorum agrees.
     this.#host.step({ kind: 'suspect', peer, dead: true });
   }
 

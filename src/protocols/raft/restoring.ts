@@ -1,8 +1,8 @@
 /**
- * What a core begins with: what the disk holds of its group.
+ * Reads the initial state of a core from the group's log on disk.
  *
- * Where each term begins is found by halving, a block read per step: a log has few terms, so a start
- * stays cheap however long the log is.
+ * The start of each term is found by binary search, with one block read per step. A log has few terms, so startup stays
+ * cheap for any log length.
  */
 import { stampOf, termOf } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
@@ -13,16 +13,17 @@ import type { Place } from './core/entry.ts';
 import type { Restored } from './core/input.ts';
 
 /**
- * Terms looked up, and those that began above what is known to be committed. What lies before them is as good as compacted: a
- * follower so far behind gets a snapshot.
+ * Maximum number of terms to look up, unless more are needed to reach the known commit index. Earlier entries are
+ * treated as compacted, so a follower that far behind gets a snapshot.
  */
 const TERMS_MAX = 256;
 
 const NEW_MEMBER: HardState = { term: 0, vote: '', commit: 0, members: [] };
 
 /**
- * What the disk says of votes and members. The hard state that brings members may have reached it in a batch before their
- * entry: a crash between the two leaves members that are none. Those last committed stand first, and always hold.
+ * Reads the hard state, and drops the configurations whose entries are not in the log. A configuration can be written
+ * to the hard state one batch before its entry, so a crash between the two leaves it without an entry. The first
+ * configuration is committed, and is always kept.
  */
 export function hardStateIn(log: Log, group: GroupId): HardState {
   const hard = log.hardState(group) ?? NEW_MEMBER;
@@ -30,7 +31,7 @@ export function hardStateIn(log: Log, group: GroupId): HardState {
   return { ...hard, members: hard.members.filter(({ index }, at) => at === 0 || index <= last) };
 }
 
-/** @param applied what the machine has already, from a snapshot and the log */
+/** @param applied the index that the state machine has already applied from a snapshot and the log */
 export async function restoredFrom(log: Log, group: GroupId, applied: number): Promise<Restored> {
   const { first, last, lastTerm } = log.bounds(group);
   const floor = log.floor(group);
@@ -41,7 +42,7 @@ export async function restoredFrom(log: Log, group: GroupId, applied: number): P
   const isWhole = oldest === undefined || oldest.index === first;
   return {
     hard,
-    // What lies before the terms that were looked up is as good as compacted.
+    // Entries before the oldest term that was looked up are treated as compacted.
     floor: isWhole ? floor : oldest,
     terms,
     last: { term: lastTerm, index: last },
@@ -50,13 +51,16 @@ export async function restoredFrom(log: Log, group: GroupId, applied: number): P
   };
 }
 
-/** The stamp of the last entry that is on the disk, applied or not; 0 where there is none. */
+/** Returns the timestamp of the last entry on disk, applied or not, or 0 if the log is empty. */
 export async function lastStamp(log: Log, group: GroupId): Promise<Milliseconds> {
   const frame = await log.frame(group, log.bounds(group).last);
   return frame === undefined ? 0 : stampOf(frame);
 }
 
-/** The first entry of each term above the floor, ascending: enough of them, and all that are not known to be committed. */
+/**
+ * Returns the first entry of each term above the floor, in ascending order. The search goes backwards, and stops after
+ * `TERMS_MAX` terms once it has passed the commit index.
+ */
 async function termsOf(log: Log, group: GroupId, last: Place, committed: number): Promise<Place[]> {
   const { first } = log.bounds(group);
   const terms: Place[] = [];
@@ -73,7 +77,7 @@ async function termsOf(log: Log, group: GroupId, last: Place, committed: number)
 interface Search {
   readonly term: number;
   readonly from: number;
-  /** An entry of the term. */
+  /** The index of any entry of the term. */
   readonly to: number;
 }
 

@@ -1,7 +1,7 @@
 /**
- * A snapshot that comes in from the leader (`snapshot-sending.ts` draws how): written as it arrives,
- * compared with what was promised, held until the core installs it, removed where the core did not want it.
- * What breaks off goes on where it ended, as long as this process lives.
+ * Receives a snapshot from the leader. `snapshot-sender.ts` describes the protocol. The snapshot is written as it
+ * arrives, verified against the offered digest, and held until the core installs it. It is removed if the core does not
+ * install it. An interrupted transfer resumes at its offset, unless the process has restarted.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
@@ -18,21 +18,21 @@ export interface SnapshotReceivingOptions {
   readonly group: GroupId;
   readonly nodeId: string;
   readonly step: (input: Input) => void;
-  /** `floor`: its log begins after the snapshot it took last. `commit`: a snapshot of that tells it nothing. */
+  /** `floor` shows which snapshot the core installed last. A snapshot at or below `commit` is not needed. */
   readonly host: { status(): Pick<CoreStatus, 'floor' | 'commit'> };
 }
 
-/** What is coming in: one at a time, since a follower has one leader. */
+/** The snapshot being received. There is at most one, because a follower has one leader. */
 interface Incoming {
   readonly index: number;
   readonly digest: Buffer;
   readonly writer: SnapshotWriter;
 }
 
-/** A leader offers a snapshot. The answer says from which byte on its content is wanted. */
+/** The topic on which a leader offers a snapshot. The response is the byte offset from which to send. */
 export const OFFER_TOPIC = 'snapshot_offer';
 
-/** The sender is to offer it again. */
+/** The response that makes the sender offer the snapshot again. */
 const AGAIN = ['begin again'] as const;
 
 export class SnapshotReceiving {
@@ -44,17 +44,17 @@ export class SnapshotReceiving {
     this.#options = options;
   }
 
-  /** What other nodes ask. */
+  /** Handlers for requests from other nodes, by topic. */
   readonly topics: Readonly<Record<string, QuestionHandler>> = {
     [OFFER_TOPIC]: (_from, offer) => this.offered(offer),
   };
 
-  /** @returns from which byte on the content is wanted */
+  /** Handles a snapshot offer. Responds with the byte offset from which the leader should send. */
   offered(offer: Fields): Promise<readonly unknown[]> {
     return this.#alone(() => this.#begin(offer));
   }
 
-  /** Takes the content; when it is whole, asks the core to install it. */
+  /** Receives the content of a snapshot, and passes the snapshot to the core once it is complete. */
   receive(
     from: PeerIdentity,
     header: Fields,
@@ -63,7 +63,9 @@ export class SnapshotReceiving {
     return this.#alone(() => this.#receive(from, header, chunks));
   }
 
-  /** One offer or content at a time: there is one file. Whoever comes meanwhile tries again. */
+  /**
+   * Runs one offer or transfer at a time, because they share one file. A concurrent request gets the response `AGAIN`.
+   */
   async #alone(work: () => Promise<readonly unknown[]>): Promise<readonly unknown[]> {
     if (this.#isBusy) return AGAIN;
     this.#isBusy = true;
@@ -103,20 +105,26 @@ export class SnapshotReceiving {
     return ['taken'];
   }
 
-  /** What it holds already, or what a leader of an earlier term sent, the core does not install. */
+  /**
+   * Removes the held snapshot unless the core installed it. The core does not install a snapshot whose entries it
+   * already has, or one from a leader of an earlier term.
+   */
   async #dropUnlessInstalled(index: number): Promise<void> {
     const { log, group, host } = this.#options;
     if (host.status().floor.index !== index) await log.snapshots(group).dropHeld(index);
   }
 
-  /** Gives up what is coming in. */
+  /** Abandons the snapshot being received. */
   async stop(): Promise<void> {
     const incoming = this.#incoming;
     this.#incoming = undefined;
     await incoming?.writer.abandon();
   }
 
-  /** @returns whether it is whole, and held where the core may want it */
+  /**
+   * Writes the chunks, and holds the snapshot if it is ahead of the commit index. Returns false if its digest does not
+   * match.
+   */
   async #take(incoming: Incoming, chunks: AsyncIterable<Buffer>): Promise<boolean> {
     for await (const chunk of chunks) await this.#write(incoming, chunk);
     this.#incoming = undefined;
@@ -126,7 +134,9 @@ export class SnapshotReceiving {
     return true;
   }
 
-  /** After a failure of the disk nobody knows where the file ends: it begins again. */
+  /**
+   * Writes a chunk. After a write error the file's length is unknown, so the transfer is abandoned and must restart.
+   */
   async #write({ writer }: Incoming, chunk: Buffer): Promise<void> {
     try {
       await writer.write(chunk);

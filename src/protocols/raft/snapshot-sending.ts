@@ -1,13 +1,13 @@
 /**
- * A snapshot for a follower that is further behind than the log reaches: offered by the leader, sent from
- * where the last attempt ended. One that was not taken, or could not be read, is examined: where the disk has
- * damaged it, another is taken, it is discarded, and the next attempt sends the other.
+ * Sends a snapshot to a follower that needs entries that are no longer in the log. The leader offers the snapshot, and
+ * resumes from the offset where the last attempt ended. If the follower does not accept the snapshot, or it cannot be
+ * read, the leader verifies the file. A damaged snapshot is replaced by a new one, which the next attempt sends.
  *
  * ```
  *  leader                                            follower
- *    │── question: snapshot_offer, index, sha ──────────▶│  begins, or goes on with the one under way
+ *    │── request: snapshot_offer, index, sha ───────────▶│  starts a transfer, or resumes the current one
  *    │◀───────────────────── ["from", offset] ───────────│
- *    │── connection of its own: header, chunks ─────────▶│  written, sha compared, held
+ *    │── separate connection: header, chunks ───────────▶│  written, sha verified, held
  *    │◀───────────────────── ["taken"] ──────────────────│──▶ its core: install_snapshot
  *
  *  header  [group, incarnation, leader's term, offset, term, index, members]
@@ -27,11 +27,11 @@ import { isMembers, isWhole } from '../transport/fields.ts';
 import type { Router } from '../transport/router.ts';
 
 const OFFER_MS: Milliseconds = 5_000;
-/** After a failure: a peer that cannot be reached, or refuses, is not asked with every heartbeat. */
+/** Delay before a retry, so that an unreachable or rejecting peer is not retried on every heartbeat. */
 const REST_MS: Milliseconds = 1_000;
-/** So long one that was found to be whole is not read again, whatever a peer says of it. */
+/** Time for which a snapshot that was verified as intact is not verified again, even if peers reject it. */
 const EXAMINED_MS: Milliseconds = 10 * 60_000;
-/** Read from the file at once, and the most that lies unsent in memory. */
+/** Bytes read from the file at a time, which is also the most unsent data held in memory. */
 const CHUNK_BYTES = 256 * 1024;
 
 const NOTHING = { index: 0, at: 0 };
@@ -49,7 +49,7 @@ export interface SnapshotSendingOptions {
 
 interface Wanted {
   readonly atLeast: number;
-  /** Of the leader that was asked. */
+  /** The leader's term when the snapshot was requested. */
   readonly term: number;
 }
 
@@ -61,15 +61,17 @@ interface Sent {
 
 export class SnapshotSending {
   readonly #options: SnapshotSendingOptions;
-  /** One at a time to each peer: as many as a group has members. */
+  /**
+   * Peers with a transfer in progress or waiting for a retry. Each has at most one, so the group's size bounds the set.
+   */
   readonly #peers = new Set<string>();
-  /** Ends the rest of a peer, by peer. */
+  /** Functions that cancel the retry timers, by peer. */
   readonly #resting = new Map<string, () => void>();
-  /** Who could not be dialled, since its link came up. */
+  /** Peers that could not be dialled since their link last came up. */
   readonly #undialled = new Set<string>();
-  /** What was found to be whole last, and when. */
+  /** The index of the snapshot last verified as intact, and the time of that check. */
   #whole = NOTHING;
-  /** One examination at a time, whoever asks for it. */
+  /** The verification in progress. Concurrent callers share it. */
   #examining: Promise<void> | undefined;
   #stopped = false;
 
@@ -77,18 +79,20 @@ export class SnapshotSending {
     this.#options = options;
   }
 
-  /** Sends a snapshot of this index or later; the core is told how it ended, and asks again if it must. */
+  /**
+   * Sends a snapshot at index `atLeast` or later, and reports the result to the core. The core retries if necessary.
+   */
   send(peer: string, atLeast: number): void {
     if (this.#stopped || this.#peers.has(peer)) return;
     this.#peers.add(peer);
-    // Sent as the leader of this term, whoever leads when it arrives.
+    // Capture the term now, because the leader may change before the snapshot arrives.
     const { term } = this.#options.host.status();
     void this.#send(peer, { atLeast, term })
       .catch((error: unknown) => this.#failed(peer, error))
       .then((index) => (index === undefined ? this.#rest(peer) : this.#sent(peer, index)));
   }
 
-  /** Whether there is no way to give one to a peer: a connection of its own has to reach it for that. */
+  /** Reports whether a snapshot cannot be sent to the peer, because dialling the separate connection failed. */
   cannotReach(peer: string): boolean {
     return this.#undialled.has(peer);
   }
@@ -97,7 +101,7 @@ export class SnapshotSending {
     this.#undialled.delete(peer);
   }
 
-  /** What is being sent ends at its next chunk, or with its connection. */
+  /** Stops sending. A transfer in progress ends at its next chunk, or when its connection closes. */
   stop(): void {
     this.#stopped = true;
     for (const cancel of this.#resting.values()) cancel();
@@ -125,7 +129,10 @@ export class SnapshotSending {
     this.#resting.set(peer, this.#options.clock.after(REST_MS, again));
   }
 
-  /** @returns its index; undefined where the follower did not take it, or it could not be read */
+  /**
+   * Returns the index of the snapshot that was sent, or undefined if the follower did not accept it or it was
+   * unreadable.
+   */
   async #send(peer: string, { atLeast, term }: Wanted): Promise<number | undefined> {
     const index = await this.#indexOf(atLeast);
     const sent = this.#isTaken(peer, index, term).catch((error: unknown) => this.#unread(error));
@@ -134,7 +141,10 @@ export class SnapshotSending {
     return undefined;
   }
 
-  /** What cannot be read is examined, whatever was found before. @throws what is no damage */
+  /**
+   * Clears the last verification result after a damage error, so that the snapshot is verified again. Rethrows other
+   * errors.
+   */
   #unread(error: unknown): false {
     if (!isDamage(error)) throw error;
     this.#whole = NOTHING;
@@ -152,7 +162,10 @@ export class SnapshotSending {
     }
   }
 
-  /** Not again and again: a peer may have other reasons, and it is read and hashed to its end. */
+  /**
+   * Verifies the snapshot unless it was verified recently. Verification reads and hashes the entire file, and a peer
+   * may reject a snapshot for other reasons.
+   */
   #examined(index: number): Promise<void> {
     const { index: whole, at } = this.#whole;
     if (index === whole && this.#options.clock.monotonic() - at < EXAMINED_MS)
@@ -163,7 +176,7 @@ export class SnapshotSending {
     return this.#examining;
   }
 
-  /** Damaged, it would be refused for ever. */
+  /** Verifies the snapshot and replaces it if it is damaged. Followers would otherwise reject it forever. */
   async #examine(index: number): Promise<void> {
     const { log, group, clock, onError } = this.#options;
     const damage = await damageOf(log.snapshots(group), index);
@@ -175,12 +188,15 @@ export class SnapshotSending {
     onError(new Error(`${damage.message}: it was moved to ${path}, and another one is sent`));
   }
 
-  /** Another is there before it goes, as the log may not reach down to an older one. @returns where it is kept */
+  /**
+   * Takes a new snapshot before it discards the damaged one, because the log may not reach back to an older snapshot.
+   * Returns the path to which the damaged file was moved.
+   */
   async #replace(index: number): Promise<string> {
     const { log, group, takeSnapshot } = this.#options;
     const another = await takeSnapshot();
     const path = await log.snapshots(group).discard(index, 'damaged');
-    // Nothing was applied since: it was still there, so no other was taken.
+    // Nothing was applied since the damaged snapshot, so the first call returned that snapshot instead of a new one.
     if (another === index) await takeSnapshot();
     return path;
   }
@@ -213,14 +229,14 @@ export class SnapshotSending {
 
   async *#chunks(reader: SnapshotReader, from: number): AsyncGenerator<Buffer> {
     for (let offset = from; offset < reader.bytes; offset += CHUNK_BYTES) {
-      // An end would be taken for the end of the snapshot, and what has come be thrown away.
+      // Throw instead of returning. The receiver would treat a normal end as complete, and discard the partial file.
       if (this.#stopped) throw new Error('this group stops here');
       yield await reader.readAt(offset, CHUNK_BYTES);
     }
   }
 }
 
-/** Undefined where it says something else than a manifest: of a damaged file anything may be the first bytes. */
+/** Returns the manifest, or undefined if it is invalid. A damaged file can start with arbitrary bytes. */
 async function manifestOf(reader: SnapshotReader): Promise<SnapshotManifest | undefined> {
   const read = readManifest((from, length) => reader.readAt(from, length));
   const manifest = await read.catch((error: unknown) => {
@@ -230,14 +246,14 @@ async function manifestOf(reader: SnapshotReader): Promise<SnapshotManifest | un
   return isUsable(manifest) ? manifest : undefined;
 }
 
-/** Whether it says what a follower has to know. */
+/** Reports whether the manifest has the term and the configuration that a follower needs. */
 function isUsable(manifest: SnapshotManifest | undefined): manifest is SnapshotManifest {
   const { position, configuration } = Object(manifest) as Partial<SnapshotManifest>;
   const { term } = Object(position) as Partial<SnapshotManifest['position']>;
   return isWhole(term) && isMembers(configuration);
 }
 
-/** Reads it to its end. @returns what the disk has done to it */
+/** Reads the entire snapshot. Returns the damage error, or undefined if the snapshot is intact or no longer exists. */
 async function damageOf(snapshots: SnapshotStore, index: number): Promise<LogFault | undefined> {
   try {
     for await (const slice of await snapshots.open(index)) void slice;
@@ -247,7 +263,7 @@ async function damageOf(snapshots: SnapshotStore, index: number): Promise<LogFau
   }
 }
 
-/** Nothing where it is gone already. @throws anything else */
+/** Returns a damage error unchanged, and undefined if the file no longer exists. Rethrows other errors. */
 function damageIn(error: unknown): LogFault | undefined {
   if (isDamage(error)) return error;
   if (isAbsence(error)) return undefined;

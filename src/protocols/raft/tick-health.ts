@@ -1,15 +1,15 @@
 /**
- * Measures how late the timer of a core fires. If a leader is woken late, its heartbeats are late, and its followers start
- * an election. An operator sees by this that the process gets too little processor time.
+ * Measures how late the timer of a core fires. Late wake-ups delay a leader's heartbeats, which can cause an election.
+ * The report shows an operator that the process gets too little CPU time.
  */
 import type { Milliseconds } from '../../base/time.ts';
 
-/** From here on a wake-up counts as late: a heartbeat may have been missed. */
+/** The delay from which a wake-up counts as late, because a heartbeat may have been missed. */
 const LATE_MS: Milliseconds = 50;
 
 export interface TickReport {
   readonly wakes: number;
-  /** Of them, those that were at least 50 ms late. */
+  /** The number of wake-ups that were at least 50 ms late. */
   readonly late: number;
   readonly last_late_ms: Milliseconds;
   readonly max_late_ms: Milliseconds;
@@ -21,7 +21,7 @@ export class TickHealth {
   #last = 0;
   #most = 0;
 
-  /** A wake-up came, so long after the tick that it waited for. */
+  /** Records a wake-up that came `lateness` milliseconds after its tick. */
   woken(lateness: Milliseconds): void {
     this.#wakes += 1;
     if (lateness >= LATE_MS) this.#late += 1;

@@ -1,35 +1,37 @@
 /**
- * The common scheduler of all groups of a node. The groups send their messages at the end of the same turn of the event
- * loop, and are woken in the same turn. So the messages of many groups can share one message to each peer.
+ * The scheduler that all groups of a node share. The groups send their messages at the end of the same event-loop turn,
+ * and are woken in the same turn, so that the messages of many groups can share one message to each peer.
  *
  * ```
- *   something happened in a, b, c ─▶ end of the turn: a, b and c take ─▶ what they say leaves
- *   a and b are due ───────────────▶ what has arrived is heard first ──▶ a and b are woken
+ *   a, b and c have inputs ─▶ end of the turn: their effects are taken ─▶ their messages are sent
+ *   a and b are due ────────▶ received messages are processed first ────▶ a and b are woken
  * ```
  *
- * Who is due at about the same time is due at once, since the clock of a node has one timer (`timer-wheel.ts`).
+ * Wake-ups that are due at about the same time fire together, because the node's clock has one timer
+ * (`timer-wheel.ts`).
  *
- * All leaders on a node send their heartbeats at the same moment, in one message to each peer, and followers answer in one
- * message. With 200 awake groups on three nodes that is 240 messages a second instead of 14 500, and a third less CPU.
+ * All leaders on a node send their heartbeats at the same moment, in one message to each peer, and followers respond in
+ * one message. With 200 active groups on three nodes, that is 240 messages per second instead of 14 500, and a third
+ * less CPU.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
-/** As often as the one timer of a node comes. */
+/** The default tick, which equals the resolution of the node's timer wheel. */
 const TICK_MS: Milliseconds = 10;
 
 export interface TickSchedulerOptions {
   readonly clock: Clock;
   readonly yieldTurn: () => Promise<void>;
-  /** Whoever is due is woken at the next multiple of this: so much later at most. Unless said, as the clock has it. */
+  /** Wake-ups are rounded up to a multiple of this interval, so it is also their maximum delay. Default: `TICK_MS`. */
   readonly tick?: Milliseconds;
-  /** All that were to take in this turn have taken. */
+  /** Called after all groups have taken their effects in this turn. */
   readonly onTurned: () => void;
 }
 
 type Task = () => void;
-/** Is told how late it comes, counted from its tick: waiting for that is no lateness. */
+/** A wake-up callback. `late` is measured from the tick, so the wait for the tick does not count. */
 type Wake = (late: Milliseconds) => void;
-/** Each is a thing of its own, though tasks be the same. */
+/** A scheduled wake-up. Each call of `after` creates its own, even for the same task. */
 interface Due {
   readonly task: Wake;
   readonly at: Milliseconds;
@@ -41,7 +43,7 @@ export class TickScheduler {
   readonly #tick: Milliseconds;
   #taking: Task[] = [];
   #isTurning = false;
-  /** Their time has come; they are woken when what has arrived is heard. */
+  /** Wake-ups that are due. They run after the messages already received have been processed. */
   #due: Due[] = [];
 
   constructor(options: TickSchedulerOptions) {
@@ -49,18 +51,21 @@ export class TickScheduler {
     this.#tick = options.tick ?? TICK_MS;
   }
 
-  /** Whether those who take are taking just now. */
+  /** Whether the tasks queued with `soon` are running now. */
   get isTurning(): boolean {
     return this.#isTurning;
   }
 
-  /** Runs `take` at the end of this turn of the event loop, with all others that wait for it. */
+  /** Runs `take` at the end of this event-loop turn, together with all other queued tasks. */
   soon(take: Task): void {
     this.#taking.push(take);
     if (this.#taking.length === 1) void this.#options.yieldTurn().then(() => this.#turn());
   }
 
-  /** Runs `task` at the first tick after `delay`, when what has arrived by then is heard. @returns the way to call it off */
+  /**
+   * Runs `task` at the first tick after `delay`, once received messages are processed. Returns a function that cancels
+   * it.
+   */
   after(delay: Milliseconds, task: Wake): () => void {
     const { clock } = this.#options;
     const now = clock.monotonic();
@@ -73,7 +78,10 @@ export class TickScheduler {
     };
   }
 
-  /** Whoever is late for having had no time hears what came meanwhile before it counts the silence. */
+  /**
+   * Defers the wake-up by one turn, so that a stalled process handles the messages that arrived before it checks its
+   * timeouts.
+   */
   #wakeSoon(due: Due): void {
     this.#due.push(due);
     if (this.#due.length === 1) void this.#options.yieldTurn().then(() => this.#wake());

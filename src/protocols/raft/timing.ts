@@ -1,11 +1,11 @@
 /**
- * The times of a group, from the three that are set: the interval of heartbeats, the election timeout, and
- * the grid on which all groups of a node are woken.
+ * The timing and the limits of a group. The timing is derived from three settings: the heartbeat interval, the election
+ * timeout, and the tick to which the wake-ups of all groups are aligned.
  *
- * Why `RAFT_ELECTION` is 250 ms and `RAFT_HEARTBEAT` 80 ms unless set: a killed leader is noticed by its broken connections
- * after about 40 ms, so the election timeout matters only for leaders that freeze, or seem to. On two cores that serve three
- * nodes and their load at 80 % of the maximum, a leader can be 200 ms late after a follower stood still and caught up. With
- * a timeout of 150 ms it could lose its office for that.
+ * `RAFT_ELECTION` defaults to 250 ms and `RAFT_HEARTBEAT` to 80 ms. A killed leader is detected through its broken
+ * connections after about 40 ms, so the election timeout matters only for leaders that freeze or appear to. With three
+ * nodes on two cores at 80 % of the maximum load, a leader can be 200 ms late after a follower stalls and catches up. A
+ * timeout of 150 ms could then depose it.
  */
 import type { Milliseconds } from '../../base/time.ts';
 import type { Bounds, Timing } from './core/input.ts';
@@ -13,26 +13,26 @@ import type { Bounds, Timing } from './core/input.ts';
 export interface Pace {
   readonly tickMs: Milliseconds;
   readonly heartbeatMs: Milliseconds;
-  /** The least silence of a leader after which followers elect another. */
+  /** Minimum time without a message from the leader before a follower starts an election. */
   readonly electionMs: Milliseconds;
 }
 
-/** Heartbeats without anything to tell after which a group falls silent; `main` never does. */
+/** The number of idle heartbeats after which a group quiesces. `main` never quiesces. */
 const QUIESCE_AFTER_BEATS = 20;
 
-/** The same, after which `main` beats half as often until something happens: eight seconds, unless said otherwise. */
+/** The number of idle heartbeats after which `main` halves its heartbeat rate. That is eight seconds by default. */
 const EASE_AFTER_BEATS = 100;
 
-/** A link that is silent for a sixth of it is given up. */
+/** The value of `Timing.absence`. A silent link is closed after a sixth of this time. */
 const ABSENCE_MS: Milliseconds = 30_000;
 
-/** Two messages that tell followers nothing but what is committed are so far apart: they may lag so long behind. */
+/** Minimum interval between commit notices without entries. A follower's commit index may lag by this long. */
 const NEWS_MS: Milliseconds = 10;
 
-/** How long all followers may be silent at once, at least: they share machines, and so their stalls. */
+/** Minimum quorum timeout. Followers may share a machine, so they can all stall at the same time. */
 const QUORUM_TIMEOUT_MS: Milliseconds = 1_500;
 
-/** Of `main`, which never rests. */
+/** Returns the Raft timing for `main`, which never quiesces and is never unloaded. */
 export function timingOf({ tickMs, heartbeatMs, electionMs }: Pace): Timing {
   return {
     heartbeat: heartbeatMs,
@@ -40,7 +40,7 @@ export function timingOf({ tickMs, heartbeatMs, electionMs }: Pace): Timing {
     disk_timeout: electionMs * 10,
     quorum_timeout: Math.max(electionMs * 2, QUORUM_TIMEOUT_MS),
     news: NEWS_MS,
-    // However coarse the grid, who waits for it has not stood still.
+    // Includes the tick, so that waiting for a coarse tick does not count as a stall.
     stall: tickMs + heartbeatMs / 2,
     quiesce_after: Number.POSITIVE_INFINITY,
     absence: ABSENCE_MS,
@@ -48,19 +48,19 @@ export function timingOf({ tickMs, heartbeatMs, electionMs }: Pace): Timing {
   };
 }
 
-/** Of one group among many. */
+/** The timing override for groups other than `main`, which quiesce when idle. */
 export const RESTING: Pick<Timing, 'quiesce_after'> = { quiesce_after: QUIESCE_AFTER_BEATS };
 
-/* Limits for the bytes of a group that wait in memory or are in flight to another node. */
+// Limits on the bytes of a group that wait in memory or are in flight to another node.
 
 const MIB = 1024 * 1024;
 
 export const BOUNDS: Bounds = {
   in_flight_messages: 64,
-  // All groups of two nodes share a link, and their heartbeats wait behind what one of them sends.
+  // All groups share the link between two nodes, so their heartbeats queue behind these bytes.
   in_flight_bytes: 2 * MIB,
   eager_messages: 2,
-  // A follower hears its leader by whole messages: over a slow link a long one would look like silence.
+  // Only a complete message counts as contact, so on a slow link a large message would make the leader look dead.
   message_bytes: 128 * 1024,
   message_entries: 1_000,
   uncommitted_bytes: 64 * MIB,
@@ -69,7 +69,7 @@ export const BOUNDS: Bounds = {
   promotion_lag: 256,
 };
 
-/** Of one group among many: so little may wait for a quorum that a busy one leaves room to the others. */
+/** The limits for groups other than `main`. They are lower, so that one busy group leaves memory for the others. */
 export const GROUP_BOUNDS: Bounds = {
   ...BOUNDS,
   uncommitted_bytes: 4 * MIB,

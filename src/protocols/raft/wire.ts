@@ -1,24 +1,24 @@
 /**
- * Raft's messages as bytes. The connection has proved who sends, with which store and of which cluster;
- * so a message holds the group and what it says:
+ * The wire format of Raft messages. The connection has already authenticated the sender, its store and its cluster, so
+ * a message contains only the group and its own fields.
  *
  * ```
  *  MessagePack [kind, group id, incarnation, term, …fields in the order below]
  *
  *  0 request_vote            question, pre, transfer, last term, last index
- *  1 request_vote_response   store that asked, question, pre, granted, stale_member
- *  2 append_entries          previous term, previous index, commit, round, quiesce, eased, frames one behind the other
- *  3 append_entries_response round, 1, match  |  round, 0, previous, conflict term, conflict index
+ *  1 request_vote_response   candidate's store, question, pre, granted, stale_member
+ *  2 append_entries          previous term, previous index, commit, round, quiesce, eased, concatenated frames
+ *  3 append_entries_response round, true, match  |  round, false, previous, conflict term, conflict index
  *  4 install_snapshot        snapshot term, snapshot index, configuration
  *  5 timeout_now             why
  *  6 read_index              round
  *  7 read_index_response     round, index or nil
  *
- *  MessagePack [8, message, message, …]    several of any groups, each a list as above
+ *  MessagePack [8, message, message, …]    a batch from any groups, each message a list as above
  * ```
  *
- * Whatever the bytes are, `decodeMessages` gives messages or throws `BadMessage`; frames are checked one
- * by one, since a follower keeps what it is sent.
+ * For any input, `decodeMessages` returns messages or throws `BadMessage`. Every frame is validated, because a follower
+ * stores the frames that it receives.
  */
 import { packr } from '../../log/format/command.ts';
 import { readFrame } from '../../log/format/frame.ts';
@@ -31,7 +31,7 @@ import { BadMessage, Fields } from '../transport/fields.ts';
 type Kind = Message['kind'];
 type Of<K extends Kind> = Extract<Message, { kind: K }>;
 
-/** What every message has, known before its own fields are read. */
+/** The fields that all messages share. They are available before the kind-specific fields are read. */
 export interface Envelope {
   readonly from: string;
   readonly store: string;
@@ -84,7 +84,8 @@ const CODECS: { readonly [K in Kind]: Codec<K> } = {
       eased,
       joined(entries),
     ],
-    // Named one by one, here and in the answer: what is added to a spread object costs more than all the rest of a heartbeat.
+    // The fields are listed explicitly here and in the response, because adding fields to a spread object costs more
+    // than the rest of a heartbeat.
     read: (fields, { from, store, to, term }) => {
       const previous = place(fields);
       return {
@@ -144,7 +145,7 @@ const CODECS: { readonly [K in Kind]: Codec<K> } = {
   },
 };
 
-/** Their place is their number on the wire. */
+/** The message kinds. The position of a kind in this list is its number on the wire. */
 const KINDS = [
   'request_vote',
   'request_vote_response',
@@ -158,7 +159,7 @@ const KINDS = [
 
 const NUMBERS = new Map<Kind, number>(KINDS.map((kind, number) => [kind, number]));
 
-/** Behind the numbers of the kinds: several messages in one. */
+/** The number that marks a batch of messages. It follows the numbers of the kinds. */
 const SEVERAL = KINDS.length;
 
 export interface GroupMessage {
@@ -166,13 +167,13 @@ export interface GroupMessage {
   readonly message: Message;
 }
 
-/** At least one message, all to the same node. */
+/** Encodes one or more messages for the same node. */
 export function encodeMessages(messages: readonly GroupMessage[]): Buffer {
   const [first, ...more] = messages.map(valuesOf);
   return packr.pack(more.length === 0 ? first : [SEVERAL, first, ...more]);
 }
 
-/** @throws BadMessage */
+/** @throws BadMessage if the bytes are not a valid message or batch */
 export function decodeMessages(
   bytes: Buffer,
   link: Omit<Envelope, 'term'>,
@@ -184,7 +185,7 @@ export function decodeMessages(
 }
 
 function valuesOf({ group: { id, incarnation }, message }: GroupMessage): readonly unknown[] {
-  // Each kind is written by its own codec; the table cannot say that to the compiler.
+  // The codec matches the message's kind, but the compiler cannot infer that from the table.
   const write = CODECS[message.kind].write as (message: Message) => readonly unknown[];
   const number = NUMBERS.get(message.kind);
   return [number, id, incarnation, message.term, ...write(message)];
@@ -207,7 +208,7 @@ function joined(entries: readonly Entry[]): Buffer {
   return Buffer.concat(entries.map(({ frame }) => frame));
 }
 
-/** Checked frames that follow `previous` and each other. */
+/** Decodes the frames, and checks that they are intact and follow `previous` consecutively. */
 function entriesIn(frames: Buffer, previous: Place): Entry[] {
   const entries: Entry[] = [];
   let last = previous;

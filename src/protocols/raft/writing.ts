@@ -1,13 +1,13 @@
 /**
- * Writes what the core has to persist to the log, in order, in the same batches as the entries of other groups.
+ * Writes the core's state to the log, in order, in the same batches as the entries of other groups.
  *
  * ```
  *  snapshot ─▶ truncate ─▶ hard state, with the members ─▶ entries ─▶ durable
  * ```
  *
- * The members travel with the hard state, so that a start knows them without reading the log: those last
- * committed and every change above. Where a snapshot or a truncation takes some of them back, it does so in the same
- * write: a start after a crash between two would go on with members that are none.
+ * The hard state includes the last committed configuration and all later ones, so that startup finds the members
+ * without reading the log. If a snapshot or a truncation removes configurations, the same write updates the hard state.
+ * With two writes, a crash between them would leave configurations that are not in the log.
  */
 import { sealFrame, stampOf } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
@@ -29,7 +29,7 @@ export interface WritingOptions {
 export class Writing {
   readonly #options: WritingOptions;
   #hard: HardState;
-  /** Everything handed over so far. */
+  /** Resolves when all writes issued so far are durable. */
   #durable: Promise<void> = Promise.resolve();
 
   constructor(options: WritingOptions) {
@@ -37,14 +37,15 @@ export class Writing {
     this.#hard = options.hard;
   }
 
-  /** Who takes part, as far as it is written: the last of them is in force. */
+  /** The configurations in the hard state, oldest first. The last one is in effect. */
   get members(): readonly MembersAt[] {
     return this.#hard.members;
   }
 
   /**
-   * The members a new cluster begins with, beside the term and the vote of now. Durable when it resolves. Where a leader has
-   * told of some meanwhile, those stay; beneath them, as long as they may be taken back.
+   * Stores the initial members of a new cluster with the current term and vote, and resolves when they are durable. If
+   * a leader has already replicated configurations, those are kept, and the initial members are inserted before them
+   * only while they are uncommitted.
    */
   found(configuration: Members): Promise<void> {
     const { members, commit } = this.#hard;
@@ -55,7 +56,10 @@ export class Writing {
     return this.#durable;
   }
 
-  /** What is committed is known at the next start, and need not wait for a leader. Durable when it resolves. */
+  /**
+   * Stores the commit index, so that the next start can apply entries without waiting for a leader. Resolves when it is
+   * durable.
+   */
   remember(commit: number): Promise<void> {
     if (commit <= this.#hard.commit) return this.#durable;
     this.#hard = { ...this.#hard, commit };
@@ -63,7 +67,7 @@ export class Writing {
     return this.#durable;
   }
 
-  /** @returns what resolves when this write, and all before it, are on the disk */
+  /** Issues a write. Resolves when this write and all earlier writes are durable. */
   put(write: Write, committed: number): Promise<void> {
     this.#replaceLog(write);
     this.#saveHardState(write, committed);
@@ -82,7 +86,10 @@ export class Writing {
     if (truncate_from !== undefined) this.#durable = log.truncate(group, truncate_from, state);
   }
 
-  /** @returns the hard state with those that are left, where they are others */
+  /**
+   * Drops the configurations that the write's snapshot or truncation removes. Returns the new hard state, or undefined
+   * if nothing changed.
+   */
   #takeBackMembers(write: Write): HardState | undefined {
     const members = keptMembers(this.#hard.members, write);
     if (members === this.#hard.members) return undefined;
@@ -97,7 +104,10 @@ export class Writing {
     this.#durable = this.#options.log.saveHardState(this.#options.group, this.#hard);
   }
 
-  /** What others sealed, and then what this node appended itself. */
+  /**
+   * Appends the entries. Entries from a leader are already stamped and come first. This node's own entries are stamped
+   * here.
+   */
   #append(entries: readonly Entry[]): void {
     const { log, group, time } = this.#options;
     const frames = entries.map(({ frame }) => frame as Buffer);
@@ -105,12 +115,12 @@ export class Writing {
     const own = unsealed === -1 ? frames.length : unsealed;
     if (own > 0) time.resume(stampOf(frames[own - 1] as Buffer));
     seal(entries.slice(own), time);
-    // What has its place was admitted when it was proposed, or by its leader.
+    // These entries passed admission control when they were proposed, here or on the leader.
     this.#durable = log.appendAll(group, frames, 'control');
   }
 }
 
-/** What was appended in one turn has one stamp. */
+/** Stamps the unstamped frames. All entries appended in one turn get the same timestamp. */
 function seal(entries: readonly Entry[], time: LogTime): void {
   const last = entries.at(-1);
   if (last === undefined) return;
@@ -119,7 +129,7 @@ function seal(entries: readonly Entry[], time: LogTime): void {
     if (!isSealed(frame as Buffer)) sealFrame(frame as Buffer, { index, term, at });
 }
 
-/** Together with those that its entries bring; the same list where they bring none. */
+/** Returns the configurations plus those in the write's entries. Returns the same array if the entries contain none. */
 function membersAfter(
   members: readonly MembersAt[],
   write: Write,
@@ -142,7 +152,7 @@ function keptMembers(
     : members;
 }
 
-/** The last that is committed, and what may still be taken back. */
+/** Returns the last committed configuration and all later ones. */
 function sinceCommitted(members: readonly MembersAt[], committed: number): readonly MembersAt[] {
   const base = members.findLastIndex(({ index }) => index <= committed);
   return members.slice(Math.max(base, 0));
