@@ -1,5 +1,5 @@
 /**
- * The port between a group and the way its nodes agree: solo, raft, bully, etcd.
+ * The interface between a group and its consensus engine: solo, raft, bully or etcd.
  *
  * ```
  *   propose(frame) ──▶ [ engine ] ──▶ sink.committed(frames)   in order, once, durable on a quorum
@@ -7,14 +7,14 @@
  *        └── committed {index, term} after the sink has applied it, or refused, or unknown
  * ```
  *
- * Nothing above this port knows how many nodes there are. One contract suite runs on every engine.
+ * Code above this interface does not depend on the number of nodes. One contract test suite runs against every engine.
  */
 import type { Member, Members } from '../log/format/members.ts';
 import type { Milliseconds } from '../base/time.ts';
 import type { Traffic } from '../log/format/traffic.ts';
 import type { GroupId } from '../log/format/group.ts';
 
-/** Why an engine does not take a proposal. Nothing was appended, nothing will be applied. */
+/** The reason why an engine rejects a proposal. A rejected proposal will never be applied. */
 export type EngineRefusal =
   | 'backpressure'
   | 'too-large'
@@ -25,28 +25,30 @@ export type EngineRefusal =
   | 'sealed';
 
 export type Proposed =
-  /** Durable on a quorum and applied here. */
+  /** The entry is durable on a quorum and applied on this node. */
   | { readonly kind: 'committed'; readonly index: number; readonly term: number }
   | { readonly kind: 'refused'; readonly code: EngineRefusal; readonly leader_id?: string }
-  /** It may or may not commit: retry with the same key. */
+  /** The entry may or may not commit. The caller should retry with the same idempotency key. */
   | { readonly kind: 'unknown' };
 
 export type ReadPoint =
-  /** Reads served from this applied index on are linearizable. */
+  /** A read is linearizable once this index is applied. */
   | { readonly kind: 'at'; readonly index: number }
   | { readonly kind: 'refused'; readonly code: EngineRefusal; readonly leader_id?: string };
 
 export type EngineRole = 'leader' | 'follower' | 'candidate' | 'learner' | 'stopped';
 
-/** How much of the log is here. */
+/** Describes how much of the log this node has. */
 export interface HistoryStatus {
   /**
-   * `whole`: all from the first entry on. `copying`: what a snapshot jumped over comes from a peer. `waiting`:
-   * a peer that may have it does not answer. `missing`: nobody who takes part has it. `trimmed`: it is not
-   * kept here.
+   * - `whole`: the node has every entry from the first one on.
+   * - `copying`: the node is fetching the entries before its snapshot from a peer.
+   * - `waiting`: a peer that may have the entries is not responding.
+   * - `missing`: no member has the entries.
+   * - `trimmed`: the node does not keep old entries.
    */
   readonly state: 'whole' | 'copying' | 'waiting' | 'missing' | 'trimmed';
-  /** Entries that are not here, from the first one on. */
+  /** The number of entries missing from the start of the log. */
   readonly missing: number;
 }
 
@@ -59,36 +61,36 @@ export interface EngineStatus {
   readonly last_index: number;
   readonly voters: readonly string[];
   readonly learners: readonly string[];
-  /** How long ago a leader was certainly one, as this node knows it: what it tells by itself is so old. */
+  /** Time since this node last had proof of a valid leader. Bounds the staleness of local reads. */
   readonly age_ms: Milliseconds;
   readonly history: HistoryStatus;
 }
 
-/** A node was taken out of the members, by the entry of this index. */
+/** The removal of a node from the members, with the index of the entry that removed it. */
 export interface Removal {
   readonly index: number;
 }
 
-/** A node's own wall clock beside those of the voters. */
+/** Compares the wall clock of a node with the clocks of the voters. */
 export interface ClockReport {
-  /** How far it is ahead of the middle of them; behind: below zero. */
+  /** Offset from the median of the voters' clocks. Positive if this node's clock is ahead. */
   readonly offset_ms: Milliseconds;
-  /** Further than a clock may be. */
+  /** Whether the offset exceeds the allowed limit. */
   readonly is_off: boolean;
-  /** Other voters whose clocks are known: of one, nobody can say which of the two is wrong. */
+  /** The number of other voters with a known clock offset. A single peer is not enough to tell which clock is wrong. */
   readonly heard: number;
 }
 
-/** A node asked for votes. */
+/** Describes an election that a node started. */
 export interface ElectionReport {
   readonly node_id: string;
   readonly term: number;
   readonly why: string;
-  /** Its wall clock. */
+  /** The start of the election, by the wall clock of that node. */
   readonly at: Milliseconds;
 }
 
-/** More voters make every commit slower without making anything safer. */
+/** Maximum number of voters. More voters slow down every commit without improving safety. */
 export const VOTERS_MAX = 7;
 
 export interface Configuration {
@@ -96,7 +98,7 @@ export interface Configuration {
   readonly learners: readonly string[];
 }
 
-/** Why members were not changed, or leadership not handed over. `unknown`: it may have happened. */
+/** Reasons for rejecting a membership change or a leadership transfer. After `unknown`, it may have taken effect. */
 export const CHANGE_REFUSALS = [
   'no-leader',
   'busy',
@@ -111,88 +113,98 @@ export type ChangeRefusal = (typeof CHANGE_REFUSALS)[number];
 
 export type ConfigurationChange =
   | { readonly kind: 'changed'; readonly index: number }
-  /** `reason` is for people. */
+  /** `reason` is a human-readable explanation. */
   | { readonly kind: 'refused'; readonly code: ChangeRefusal; readonly reason: string };
 
 export type EngineReport = Readonly<Record<string, unknown>>;
 
 /**
- * What a leader writes before everything else of its term: unsealed frames, mostly none.
- * @param after the last entry before the term
+ * Returns the unstamped frames that a leader appends first in its term. Usually there are none.
+ *
+ * @param after the index of the last entry before the term
  */
 export type TermOpening = (after: number) => readonly Buffer[];
 
 export interface EngineSink {
-  /** Sealed frames of committed entries, in order, each exactly once. Must not throw. */
+  /** Receives the stamped frames of committed entries, in order, each exactly once. Must not throw. */
   committed(frames: readonly Buffer[]): void;
   /**
-   * Everything up to this index is replaced by the group's snapshot of it, which lies in its snapshot store.
-   * @returns the stamp of its last entry, in log time
+   * Replaces the state with the snapshot at `index` from the group's snapshot store.
+   *
+   * @returns the timestamp of the snapshot's last entry, in log time
    */
   install(index: number): Promise<Milliseconds>;
-  /** Who leads has changed. */
+  /** Called when the leader has changed. */
   led(): void;
 }
 
 /**
- * Why an engine stops. `leaving`: the node goes, so a leader hands over first. `resting`: the group only
- * leaves memory; nobody is told. `ended`: it is over everywhere, and its log goes next.
+ * The reason why an engine stops.
+ *
+ * - `leaving`: the node is shutting down, so a leader first transfers leadership.
+ * - `resting`: the group is only being unloaded from memory. Peers are not notified.
+ * - `ended`: the group has ended on all nodes, and its log is removed next.
  */
 export type Departure = 'leaving' | 'resting' | 'ended';
 
 export interface Engine {
-  /** Takes an unsealed frame (`encodeCommand`), gives it its place and replicates it. */
+  /** Assigns an index and a term to an unstamped frame from `encodeCommand`, and replicates it. */
   propose(frame: Buffer, traffic: Traffic): Promise<Proposed>;
-  /** The index a linearizable read must have applied (Raft §8, ReadIndex). */
+  /** Returns the index that must be applied before a linearizable read (Raft §8, ReadIndex). */
   read(): Promise<ReadPoint>;
-  /** Changes who votes and who learns. */
+  /** Changes the voters and learners. */
   change(configuration: Configuration): Promise<ConfigurationChange>;
-  /** Hands leadership to a voter, or to the one that is furthest. */
+  /** Transfers leadership to the given voter, or to the most up-to-date voter if `to` is undefined. */
   transfer(to: string | undefined, why?: string): Promise<ConfigurationChange>;
-  /** Another node's digest of all outcomes up to an index; undefined where it cannot tell. */
+  /** Returns another node's digest of all outcomes up to `index`, or undefined if that node cannot provide it. */
   digestOf(id: string, index: number): Promise<string | undefined>;
-  /** Runs `work` while the sink is given nothing. */
+  /** Runs `work` while delivery to the sink is paused. */
   whilePaused(work: () => Promise<void>): Promise<void>;
-  /** For people who ask why: the progress of each peer, the last election. Plain data. */
+  /** Returns diagnostics as plain data, such as the progress of each peer and the last election. */
   report(): EngineReport;
   status(): EngineStatus;
-  /** Who leads, as far as this node knows. It is asked for every group several times a second. */
+  /** The leader as seen by this node. Must be cheap, because it is read several times per second for every group. */
   readonly leader: string | undefined;
   readonly isLeader: boolean;
-  /** Who takes part, with their stores; as of an applied index, as every snapshot says it. */
+  /**
+   * Returns the members with their stores. With `at`, returns them as of that applied index, as a snapshot records
+   * them.
+   */
   members(at?: number): Members;
-  /** Log time (`log-time.ts`): what an entry proposed now would be stamped with. */
+  /** Returns the current log time (`log-time.ts`), which is the timestamp that an entry proposed now would get. */
   now(): Milliseconds;
-  /** The wall clock that log time is drawn to: that of the cluster, where there is one. */
+  /** Returns the wall clock that log time converges to. In a cluster, this is the combined clock of the nodes. */
   wallClock(): Milliseconds;
-  /** Nothing is under way, and nothing will happen by itself: its group may leave memory. */
+  /** Reports whether no work is in progress or scheduled, so that the group can be unloaded. */
   isQuiet(): boolean;
-  /** Refuses what is new, settles what is under way, leaves nothing behind. Idempotent. */
+  /** Rejects new requests, settles pending ones, and releases all resources. Idempotent. */
   stop(why?: Departure): Promise<void>;
 }
 
-/** Changes of members that nodes ask for, not operators. Only a leader can make them; a follower asks its leader. */
+/**
+ * Membership changes requested by nodes instead of operators. Only the leader makes them, so a follower forwards them.
+ */
 export interface MembershipChanges {
-  /** Takes a store in as a learner. It replaces another store under its id, which has lost its disk. */
+  /** Adds a store as a learner. If its node id is a member with another store, that store is lost and is replaced. */
   admit(member: Member): Promise<ConfigurationChange>;
-  /** Makes a learner that has caught up a voter. */
+  /** Promotes a learner that has caught up to a voter. */
   promote(id: string): Promise<ConfigurationChange>;
   /** Records the new addresses of a member. */
   relocate(moved: Member): Promise<ConfigurationChange>;
 }
 
-/** The optional part of engines that nodes can join and leave: what `membership/` needs of them. */
+/** The additional methods that `membership/` needs from an engine that nodes can join and leave. */
 export interface MemberEngine extends Engine {
   readonly membershipChanges: MembershipChanges;
-  /** Sets the members that a new cluster begins with. Every voter is given the same. */
+  /** Sets the initial members of a new cluster. Every voter must be given the same members. */
   found(members: Members): Promise<void>;
-  /** Whether the newest members are committed. If not, the next leader may take them back. */
+  /** Reports whether the newest configuration is committed. If it is not, the next leader may roll it back. */
   areMembersCommitted(): boolean;
-  /** Time since a peer last answered this leader; undefined where that is not known. */
+  /** Returns the time since a peer last responded to this leader, or undefined if that is unknown. */
   silenceOf(id: string): Milliseconds | undefined;
 }
 
-/* The options that a group passes to its engine. */
+// Starts an engine with the options that its group provides.
 
 export interface StartEngine {
   (start: {
@@ -201,13 +213,13 @@ export interface StartEngine {
     readonly applied: number;
     readonly appliedAt: number;
     readonly yieldTurn: () => Promise<void>;
-    /** Sees to it that the store holds a snapshot of what is applied. @returns its index */
+    /** Ensures that the store has a snapshot of the applied state, and returns the snapshot's index. */
     readonly takeSnapshot: () => Promise<number>;
-    /** Our digest of all outcomes up to an applied index, as hex. */
+    /** Returns this node's digest of all outcomes up to an applied index, as hex. */
     readonly digestAt: (index: number) => Promise<string>;
-    /** The digest an outcome page begins with; undefined where it is not known here. */
+    /** Returns the digest that precedes an outcome page, or undefined if this node does not have it. */
     readonly digestBefore: (page: number) => Promise<Buffer | undefined>;
-    /** Whether the whole log is kept. */
+    /** Whether this node keeps its entire log. */
     readonly keepsHistory: boolean;
     readonly opening: TermOpening;
   }): Promise<Engine>;

@@ -1,15 +1,15 @@
 /**
- * Log time: what a leader stamps its entries with, and what every deadline in the log is compared with.
+ * Log time is the clock with which a leader timestamps its entries. Every deadline in the log is compared with it.
  *
  * ```
  *  wall clock   ──────────┐ set back an hour          deadlines in log time neither
- *                         └──────────────────         end nor freeze
- *  log time     ──────────────────────────────        at 0.9 to 1.1 of the monotonic clock's pace
+ *                         └──────────────────         expire nor freeze
+ *  log time     ──────────────────────────────        0.9 to 1.1 times the rate of the monotonic clock
  * ```
  *
- * In each term it starts from the wall clock, or from the last stamp where that is later, goes on with the
- * monotonic clock and is drawn to the wall clock by at most SLEW of the time that passes. Stamps never run
- * backwards. The wall clock of a cluster is its nodes' together (`raft/peer-clocks.ts`).
+ * In each term, log time starts at the wall clock or at the last timestamp, whichever is later. It then advances with
+ * the monotonic clock, and slews toward the wall clock by at most `SLEW` times the elapsed time. Timestamps never
+ * decrease. The wall clock of a cluster combines the clocks of its nodes (`membership/peer-clocks.ts`).
  */
 import type { Clock, Milliseconds } from '../base/time.ts';
 import { SLEW } from '../projections/machine/real-time.ts';
@@ -18,9 +18,9 @@ export class LogTime {
   readonly #clock: Clock;
   #at: Milliseconds;
   #read: Milliseconds;
-  /** The last stamp in the log. */
+  /** The last timestamp in the log. */
   #stamped: Milliseconds = 0;
-  /** The term this node stamped in last. */
+  /** The last term in which this node timestamped an entry. */
   #term = 0;
 
   constructor(clock: Clock) {
@@ -29,17 +29,17 @@ export class LogTime {
     this.#read = clock.monotonic();
   }
 
-  /** Goes on from a stamp that is in the log already, if that is later than now. */
+  /** Advances log time to a timestamp that is already in the log, if that timestamp is later. */
   resume(stamp: Milliseconds): void {
-    // The stamp holds for this moment: what has passed before must not be added to it afterwards.
+    // Account for the elapsed time first, so that it is not added to the timestamp later.
     this.now();
     this.#at = Math.max(this.#at, stamp);
     this.#stamped = Math.max(this.#stamped, stamp);
   }
 
   /**
-   * The stamp of an entry of this node's own. What it took for the time while others led does not count: the
-   * first of a term is by the wall clock as it is known now.
+   * Returns the timestamp for an entry that this node appends. The first call in a term restarts from the current wall
+   * clock, and discards the log time that this node tracked as a follower.
    */
   stamp(term: number): Milliseconds {
     if (term !== this.#term) this.#begin(term);
@@ -53,12 +53,12 @@ export class LogTime {
     this.#at = Math.max(this.#stamped, this.#clock.now());
   }
 
-  /** What the wall clock shows, which log time is drawn to. */
+  /** The wall clock that log time slews toward. */
   get wall(): Milliseconds {
     return this.#clock.now();
   }
 
-  /** Whole milliseconds since the epoch. */
+  /** Returns the log time in integer milliseconds since the epoch. */
   now(): Milliseconds {
     const monotonic = this.#clock.monotonic();
     const elapsed = monotonic - this.#read;

@@ -1,15 +1,16 @@
 /**
- * Verifies fetched history against the log of this node before it is stored.
+ * Verifies fetched history against the local log before the history is stored.
  *
  * ```
- *        outcome pages              │ the first page here
+ *        outcome pages                    │ first local page
  *   [page 0] ◀── [page 1] ◀── [page 2] ◀──│── previous digest
- *   [ 1 … 256 ][ 257 … 512 ][ 513 … 700 ]│ floor, with its term
+ *   [ 1 … 256 ][ 257 … 512 ][ 513 … 700 ] │ floor, with its term
  *        frames
  * ```
  *
- * Frames must be whole, follow each other, and end at the floor. Each page must have the digest that the page
- * above it goes on from, so that from the newest, which was agreed on, all others follow.
+ * Frames must be intact and consecutive, and must end at the floor. The digest of each page must equal the previous
+ * digest stored in the next page. The first local page comes from replicated state, so it authenticates all older
+ * pages.
  */
 import { slice, type Chunk } from '../../log/store/block.ts';
 import type { Position } from '../../log/store/floor.ts';
@@ -24,25 +25,30 @@ import {
 import { BadMessage, type Fields } from '../transport/fields.ts';
 
 export interface Past {
-  /** Oldest first, none of them in more than one page. */
+  /** The frames, oldest first. No chunk spans more than one page. */
   readonly chunks: readonly Chunk[];
-  /** What lies before them. */
+  /** The index and term of the entry before the first chunk. */
   readonly floor: Position;
-  /** Encoded outcome pages, newest first; one that is too long to come along is empty. */
+  /** Encoded outcome pages, newest first. A page that is too large to send inline is an empty buffer. */
   readonly pages: readonly Buffer[];
 }
 
-/** One outcome page that was believed. */
+/** An outcome page whose digest has been verified. */
 export interface KnownPage {
   readonly page: number;
   readonly encoded: Buffer;
 }
 
-/** @param floor of the log here. @throws BadMessage where the frames do not lead to it */
+/**
+ * Parses a history response.
+ *
+ * @param floor the floor of the local log
+ * @throws BadMessage if the frames are damaged, are not consecutive, or do not end at the floor
+ */
 export function pastIn(answer: Fields, floor: Position): Past {
   const [first, termBefore] = [answer.whole(), answer.whole()];
   if (first > 1 && termBefore === 0) throw new BadMessage('history that begins after no entry');
-  // A copy, so that the buffer of the socket can be freed.
+  // Copy the bytes, so that the socket's buffer can be freed.
   const frames = Buffer.from(answer.bytes());
   assertLeadsTo(frames, first, floor);
   return {
@@ -52,16 +58,17 @@ export function pastIn(answer: Fields, floor: Position): Past {
   };
 }
 
-/** The newest page that entries up to `floor` fill; -1 where they fill none. */
+/** Returns the newest page that the entries up to `floor` fill completely, or -1 if there is none. */
 export function newestPageBelow(floor: number): number {
   return pageOf(floor + 1) - 1;
 }
 
 /**
- * The pages that the entries fill, with their numbers.
+ * Verifies the digest chain of the batch's outcome pages, and returns the pages with their numbers.
  *
- * @param newest the number of the newest of them; @param digest what the page above it goes on from
- * @throws BadMessage where one is missing, or does not match the digest in the next page
+ * @param newest the number of the newest page in the batch
+ * @param digest the previous digest stored in the page after `newest`
+ * @throws BadMessage if a page is missing or does not match the digest in the next page
  */
 export function pagesOf(past: Past, newest: number, digest: Buffer): readonly KnownPage[] {
   const oldest = pageOf(past.floor.index + 1);
@@ -102,7 +109,9 @@ function assertLeadsTo(frames: Buffer, first: number, floor: Position): void {
     throw new BadMessage('history that does not end where the log begins');
 }
 
-/** The last place of these frames, which begin with `first` and follow each other; index 0 if there are none. */
+/**
+ * Checks that the frames are consecutive from index `first`. Returns the last position, or index 0 if there is none.
+ */
 function lastOf(frames: Buffer, first: number): Position {
   let last: Position = { index: 0, term: 0 };
   for (let offset = 0, next = first; offset < frames.length; next += 1) {

@@ -1,4 +1,4 @@
-/** What a node answers to a peer that fetches history it does not have (`backfill.ts` draws it). */
+/** The topic of requests for missing history. `backfill.ts` describes the protocol. */
 import { splitFrames, termOf } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
@@ -12,30 +12,33 @@ import { alongWith } from './long-page.ts';
 
 export const HISTORY_TOPIC = 'history';
 
-/** Of the frames of one page, in one answer, if there is more than one. A page that is longer comes in parts. */
+/** Maximum bytes of frames in one part, unless the part is a single frame. A larger page is sent in several parts. */
 const PART_BYTES_MAX = 256 * 1024;
-/** Of one answer with more than one part. Heartbeats wait behind it: over a slow link a long one would look like silence. */
+/**
+ * Maximum bytes of a response with more than one part. Heartbeats queue behind a response, so on a slow link a large
+ * response would make the sender look dead.
+ */
 const ANSWER_BYTES_MAX = 256 * 1024;
-/** An answer that holds so much takes no further part. */
+/** No further part is added once a response has this many bytes. */
 const ENOUGH_BYTES = 128 * 1024;
 const PARTS_MAX = 8;
 
 const NONE = ['none'] as const;
-/** This node is behind: the entries, or the page of outcomes that they end, are not there yet. */
+/** The response of a node that does not have the requested entries, or their outcome page, yet. */
 const LATER = ['later'] as const;
 type Word = typeof NONE | typeof LATER;
 
-/** Entries of one page, the last of them at `to`. */
+/** Consecutive entries of one page, ending at the requested index. */
 interface Part {
   readonly first: number;
   readonly frames: readonly Buffer[];
   readonly bytes: number;
-  /** Where `to` ends a page, its outcomes; empty where they are too long to be sent along. */
+  /** The outcome page, if the part ends at a page boundary. Empty if the page is too large to send inline. */
   readonly page: Buffer | undefined;
 }
 
 /**
- * Entries that end at `to`, of up to `PARTS_MAX` pages, each with its outcomes.
+ * Serves the entries that end at index `to`, with their outcome pages. The response covers up to `PARTS_MAX` pages.
  *
  * @returns `["entries", first, term before, frames, outcome pages: newest first]` | `["none"]` | `["later"]`
  */
@@ -59,7 +62,7 @@ function fits(next: Part | Word, parts: readonly Part[]): next is Part {
   return 'first' in next && bytesOf(parts) + next.bytes <= ANSWER_BYTES_MAX;
 }
 
-/** The first entry of them all. */
+/** Returns the lowest index in the parts. */
 function oldestOf(parts: readonly Part[]): number {
   return Math.min(...parts.map(({ first }) => first));
 }
@@ -68,7 +71,7 @@ function bytesOf(parts: readonly Part[]): number {
   return parts.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** @param parts newest first, each ending where the one before it begins */
+/** @param parts adjacent parts, newest first */
 async function answered(
   log: Log,
   group: GroupId,
@@ -78,7 +81,7 @@ async function answered(
   const frames = parts.toReversed().flatMap((part) => part.frames);
   const pages = parts.flatMap(({ page }) => page ?? []);
   const before = await termAt(log, group, first - 1);
-  // The log was trimmed, or replaced by a snapshot, while it was read.
+  // The log was trimmed or replaced by a snapshot during the read.
   if (before === undefined) return LATER;
   return ['entries', first, before, Buffer.concat(frames), pages];
 }
@@ -100,7 +103,10 @@ function partOf(frames: readonly Buffer[], to: number, page: Buffer | undefined)
   return { first: to - frames.length + 1, frames, bytes, page };
 }
 
-/** Unfinished: some of the page's outcomes are not decided here yet, or it is on its way to the disk. */
+/**
+ * Returns the outcome page that ends at `to`, or undefined if `to` does not end a page. Returns `unfinished` if the
+ * page lacks outcomes or has not been written yet.
+ */
 async function outcomesTo(
   log: Log,
   group: GroupId,
@@ -121,7 +127,10 @@ interface Stretch {
   readonly to: number;
 }
 
-/** The last of these entries that fit together, at least one; undefined where they are not all here. */
+/**
+ * Returns the newest frames of the range that fit into one part, at least one. Returns undefined if the log does not
+ * have the full range.
+ */
 async function newestFrames(
   log: Log,
   group: GroupId,
@@ -137,7 +146,7 @@ async function newestFrames(
   return next > to ? newest : undefined;
 }
 
-/** The last of them that fit together; at least one. */
+/** Returns the last frames that fit into `budget` bytes, at least one. */
 function newestWithin(frames: readonly Buffer[], budget: number): readonly Buffer[] {
   let bytes = 0;
   const fits = frames.findLastIndex((frame) => {

@@ -1,29 +1,30 @@
 /**
- * Fetches the entries before an installed snapshot from a peer, so that every node can serve every audit. It works in the
- * background, from the newest missing entry to the oldest, a few pages at a time.
+ * Fetches the entries before an installed snapshot from a peer, so that every node can serve every audit. The backfill
+ * runs in the background, from the newest missing entry to the oldest, a few pages at a time.
  *
  * ```
- *   asked of a peer            ◀── floor        log
+ *   fetched from a peer        ◀── floor        log
  *   [ 1 … 256 ][ 257 … 512 ][ 513 … 700 ]│[ 701 …
  *
- *   question  ["history", group, incarnation, to]
- *   answer    ["entries", first, term before, frames, outcome pages] | ["none"] | ["later"]
- *             an empty page is too long to come along (`long-page.ts`)
+ *   request   ["history", group, incarnation, to]
+ *   response  ["entries", first, term before, frames, outcome pages] | ["none"] | ["later"]
+ *             an empty page is too large to send inline (`long-page.ts`)
  *
- *                     taken, and more below
- *                    ┌──────┐
- *   look, ──▶ copying ◀─────┘ ──── the log is whole ──▶ whole
- *   installed     ▲ │
- *                 │ ├── somebody cannot answer ──▶ waiting ── AGAIN_MS ──┐
- *                 │ └── nobody has it ───────────▶ missing ── REST_MS ───┤
- *                 └──────────────────────────────────────────────────────┘
+ *                      stored, and more is missing
+ *                     ┌──────┐
+ *   start, ──▶ copying ◀─────┘ ──── the log is complete ──▶ whole
+ *   snapshot      ▲ │
+ *   installed     │ ├── a peer cannot respond ──▶ waiting ── RETRY_MS ──────────┐
+ *                 │ └── no peer has it ─────────▶ missing ── MISSING_RETRY_MS ──┤
+ *                 └─────────────────────────────────────────────────────────────┘
  * ```
  *
- * Until it is whole, others may be the only ones that hold what is missing here: `status` says so, and
- * `history-holders.ts` keeps the last of them from leaving. A node that trims its log by itself asks nobody.
+ * Until the log is complete, peers may hold the only copies of the missing entries. `status` reports this state, and
+ * `membership/history-holders.ts` prevents the removal of the last such peer. A node that trims its own log does not
+ * backfill.
  *
- * A new store votes as soon as it holds the state, before its history is complete: one more vote is worth more than an
- * earlier audit. Each page of outcomes is checked against the digest of the page above it.
+ * A new store votes as soon as it has the state, before its history is complete, because an additional voter matters
+ * more than an earlier audit. Each outcome page is verified against the digest in the next page.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
@@ -36,12 +37,15 @@ import { HISTORY_TOPIC } from './backfill-server.ts';
 import { fetchLongPage } from './long-page.ts';
 import { newestPageBelow, pagesOf, type Past, pastIn } from './backfill-check.ts';
 
-/** Between two questions, so that most of the time goes to everything else: some tens of thousands of entries a second. */
+/**
+ * Pause between two requests. It leaves most of the time to other work, and allows some tens of thousands of entries
+ * per second.
+ */
 const PAUSE_MS: Milliseconds = 10;
 const ANSWER_MS: Milliseconds = 5_000;
-/** Until those are asked again who could not answer. */
+/** Delay before a retry after a peer could not respond. */
 const AGAIN_MS: Milliseconds = 1_000;
-/** Until it is asked again for what nobody had: it may have come to somebody meanwhile. */
+/** Delay before a retry after no peer had the entries. A peer may have obtained them in the meantime. */
 const REST_MS: Milliseconds = 10_000;
 
 export interface BackFillingOptions {
@@ -49,18 +53,20 @@ export interface BackFillingOptions {
   readonly group: GroupId;
   readonly exchange: Pick<Router, 'ask'>;
   readonly clock: Clock;
-  /** Other nodes, whoever may have it first. */
+  /** Returns the other nodes in the order in which to try them. */
   readonly peers: () => readonly string[];
-  /** The digest that an outcome page must begin with; undefined where it is not known here. */
+  /** Returns the digest that precedes an outcome page, or undefined if this node does not have it. */
   readonly digestBefore: (page: number) => Promise<Buffer | undefined>;
-  /** Whether a snapshot is about to take the place of the log. */
+  /** Reports whether a snapshot is about to replace the log. */
   readonly host: { readonly isInstalling: boolean };
-  /** Whether this node keeps its whole log: any other would only trim what it fetched. */
+  /**
+   * Whether this node keeps its entire log. Other nodes do not backfill, because they would trim the fetched entries.
+   */
   readonly keepsHistory: boolean;
   readonly onError: (error: unknown) => void;
 }
 
-/** What came of asking. */
+/** The result of one fetch attempt. */
 type Result = Extract<HistoryStatus['state'], 'copying' | 'missing' | 'waiting'>;
 
 const RESTS_MS = { waiting: AGAIN_MS, missing: REST_MS } as const;
@@ -76,7 +82,7 @@ export class BackFilling {
     this.#options = options;
   }
 
-  /** Looks whether anything is missing, and fetches it. */
+  /** Starts fetching if entries are missing and no fetch is running. */
   look(): void {
     if (!this.#isWanting || this.#isFetching) return;
     this.#cancelRest();
@@ -92,7 +98,7 @@ export class BackFilling {
   status(): HistoryStatus {
     const { log, group, keepsHistory } = this.#options;
     const missing = this.#floor;
-    // A new store has nothing yet, and may be given a snapshot next.
+    // A new store is still empty, and may receive a snapshot next.
     if (log.bounds(group).last === 0) return { state: 'waiting', missing };
     if (missing === 0) return { state: 'whole', missing };
     return { state: keepsHistory ? this.#last : 'trimmed', missing };
@@ -118,28 +124,31 @@ export class BackFilling {
 
   async #fetch(): Promise<void> {
     const to = this.#floor;
-    // Everything is here: this run is the last.
+    // The log is complete, so stop the loop.
     if (to === 0) return void this.#loop?.stop();
     const result = await this.#askAround(to);
     this.#note(result, to);
     if (result !== 'copying') this.#rest(RESTS_MS[result]);
   }
 
-  /** What nobody waits for does not fill the disk, nor get in the way of a snapshot, or of the end. */
+  /**
+   * Whether a request may be sent. Backfill is not urgent, so it pauses while the write queue or the disk is under
+   * pressure, while a snapshot is being installed, and after `stop`.
+   */
   get #mayAsk(): boolean {
     const { log, host } = this.#options;
     return log.level() === 'none' && !host.isInstalling && !this.#stopped;
   }
 
-  /** Without a timer but the one that ends it. */
+  /** Stops the fetch loop and schedules a restart, so that only one timer is set during the delay. */
   #rest(milliseconds: Milliseconds): void {
-    // It may have been stopped while it asked.
+    // The backfill may have been stopped during the request.
     if (!this.#isFetching) return;
     void this.#loop?.stop();
     this.#cancelRest = this.#options.clock.after(milliseconds, () => this.look());
   }
 
-  /** Said once, when it turns out. */
+  /** Records the result. Reports an error once, when the state changes to `missing`. */
   #note(result: Result, to: number): void {
     const { group, onError } = this.#options;
     const isNew = result !== this.#last;
@@ -148,7 +157,7 @@ export class BackFilling {
       onError(new Error(`no member of ${group.id} has its entries 1 to ${to} any more`));
   }
 
-  /** Takes the first answer that holds what ends at this index. */
+  /** Tries the peers in order, and stores the first response that has the entries ending at `to`. */
   async #askAround(to: number): Promise<Result> {
     const results = new Set<Result>();
     for (const peer of this.#options.peers()) {

@@ -1,9 +1,11 @@
 /**
- * An outcome page that is too long for a message: with large results, 256 outcomes may be many megabytes. An
- * answer about history leaves its place empty, and it is asked for in slices.
+ * Transfers outcome pages that are too large for one message. With large results, 256 outcomes can take many megabytes.
+ * A history response carries an empty buffer for such a page, and the receiver fetches the page in slices.
  *
- *   question  ["history-page", group, incarnation, page, offset]
- *   answer    ["slice", length of the page, bytes from the offset on] | ["none"]
+ * ```
+ *   request   ["history-page", group, incarnation, page, offset]
+ *   response  ["slice", length of the page, bytes from the offset on] | ["none"]
+ * ```
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
@@ -16,10 +18,10 @@ export const PAGE_TOPIC = 'history-page';
 
 const SLICE_BYTES = 256 * 1024;
 const ANSWER_MS: Milliseconds = 5_000;
-/** A command is at most 1 MiB, and so is what follows from it, but for its frame. */
+/** Maximum bytes of a page. An outcome is at most 1 MiB, like its command, plus framing. */
 const PAGE_BYTES_MAX = 2 * PAGE_ENTRIES * 1024 * 1024;
 
-/** What comes along with an answer: the page, or nothing in its place. */
+/** Returns the page if it is small enough to send inline in a history response, and an empty buffer otherwise. */
 export function alongWith(page: Buffer): Buffer {
   return page.length > SLICE_BYTES ? Buffer.alloc(0) : page;
 }
@@ -42,7 +44,11 @@ export interface LongPage {
   readonly page: number;
 }
 
-/** @throws BadMessage where the peer does not have it any more, or it cannot be a page */
+/**
+ * Fetches an outcome page from a peer, one slice at a time.
+ *
+ * @throws BadMessage if the peer no longer has the page, or sends an invalid length
+ */
 export async function fetchLongPage({ exchange, group, peer, page }: LongPage): Promise<Buffer> {
   const slices: Buffer[] = [];
   let rest = Number.POSITIVE_INFINITY;
@@ -57,14 +63,14 @@ export async function fetchLongPage({ exchange, group, peer, page }: LongPage): 
 
 interface Slice {
   readonly bytes: Buffer;
-  /** Bytes of the page behind it. */
+  /** The number of bytes of the page that follow this slice. */
   readonly rest: number;
 }
 
 function sliceIn(answer: Fields, offset: number): Slice {
   if (answer.text() !== 'slice') throw new BadMessage('an outcome page that is gone');
   const length = answer.whole();
-  // A copy, so that the buffer of the socket can be freed.
+  // Copy the bytes, so that the socket's buffer can be freed.
   const bytes = Buffer.from(answer.bytes());
   if (length > PAGE_BYTES_MAX || bytes.length === 0)
     throw new BadMessage(`an outcome page of ${length} bytes`);

@@ -1,14 +1,13 @@
 /**
- * Agreement of one: the engine of a group with a single voter.
+ * The engine of a group with a single voter.
  *
  * ```
- *  start ─▶ term + 1 made durable ─▶ what the disk holds is committed ─▶ leader ─▶ stopped
+ *  start ─▶ term + 1 made durable ─▶ all entries on disk are committed ─▶ leader ─▶ stopped
  * ```
  *
- * An entry is committed when the disk of the only voter has it (Raft, Ongaro & Ousterhout 2014, §5.3
- * with a majority of one): append, wait for the fsync, commit. What shares an fsync is committed
- * together. Each start is a new term, durable before anything is accepted, so entries of two lives of a
- * node are told apart.
+ * An entry is committed once it is durable on the only voter (Raft, Ongaro & Ousterhout 2014, §5.3, with a majority of
+ * one). Entries that share an fsync are committed together. Each start begins a new term, which is durable before any
+ * proposal is accepted, so that entries from before and after a restart can be distinguished.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { encodeCommand } from '../../log/format/command.ts';
@@ -42,16 +41,21 @@ export interface SoloOptions {
   readonly nodeId: string;
   readonly clock: Clock;
   readonly sink: EngineSink;
-  /** The index the sink has already, from a snapshot; what the log holds above it is delivered first. */
+  /**
+   * The index that the sink has already restored from a snapshot. Later entries in the log are delivered at startup.
+   */
   readonly applied: number;
-  /** `at` of the entry at `applied`: stamps never run backwards. */
+  /** The timestamp of the entry at `applied`. New timestamps are never earlier. */
   readonly appliedAt: number;
-  /** Lets other work run between chunks of a long delivery. */
+  /** Yields to the event loop between the chunks of a long delivery. */
   readonly yieldTurn: () => Promise<void>;
   readonly opening?: TermOpening;
 }
 
-/** What one fsync carries: committed together, then answered one by one. Bounded by the log's batches. */
+/**
+ * The entries that share one fsync. They commit together, and then resolve in order. The log's batch size bounds a
+ * round.
+ */
 interface Round {
   readonly durable: Promise<void>;
   readonly frames: Buffer[];
@@ -70,9 +74,10 @@ const MEMBERSHIP_FIXED: ConfigurationChange = {
 };
 
 /**
- * A burst is split behind so many entries. The first part is then applied and answered while the disk writes the second, so
- * a client with 64 commands in flight works at the same time as the node. The number fits 32 results and their claim.
- * Raft does not split: each batch costs its nodes more than that wins.
+ * The number of entries after which a burst is split into two batches. The first batch is applied and acknowledged
+ * while the disk writes the second, so a client with 64 commands in flight works in parallel with the node. The number
+ * fits 32 results and their claim. Raft does not split bursts, because an additional batch costs its nodes more than it
+ * saves.
  */
 const FIRST_BATCH_ENTRIES = 33;
 
@@ -82,7 +87,7 @@ export class SoloEngine implements Engine {
   #state: State = { kind: 'leading' };
   #last: number;
   #committed: number;
-  /** The newest one, until it is durable. */
+  /** The newest round, until it is durable. */
   #round: Round | undefined;
   readonly #time: LogTime;
 
@@ -96,8 +101,9 @@ export class SoloEngine implements Engine {
   }
 
   /**
-   * @returns the engine once everything durable has been delivered to the sink.
-   * @throws when the disk does not take the term and its first entries
+   * Starts a new term, and returns the engine after all durable entries have been delivered to the sink.
+   *
+   * @throws if the term or its first entries cannot be written
    */
   static async start(options: SoloOptions): Promise<SoloEngine> {
     const { log, group, nodeId, opening = NOTHING_FIRST } = options;
@@ -107,7 +113,7 @@ export class SoloEngine implements Engine {
     await log.saveHardState(group, { term, vote: nodeId, commit: 0, members });
     const engine = new SoloEngine(options, term);
     await engine.#deliverDurable();
-    // Everything before the term's first entry is committed, and log time goes on from here.
+    // All entries before this term are committed, and log time continues from their last timestamp.
     const noOp = encodeCommand({ type: 'no_op', data: { leader_id: nodeId } });
     await engine.#open([...opening(engine.#last), noOp]);
     return engine;
@@ -153,7 +159,10 @@ export class SoloEngine implements Engine {
     return Promise.resolve(undefined);
   }
 
-  /** Nobody compares a group of one with anybody, so nothing has to be rebuilt while it runs. */
+  /**
+   * Runs `work` without pausing. A single node has no peer to compare digests with, so its state is never rebuilt at
+   * runtime.
+   */
   whilePaused(work: () => Promise<void>): Promise<void> {
     return work();
   }
@@ -175,7 +184,7 @@ export class SoloEngine implements Engine {
       voters: [nodeId],
       learners: [],
       age_ms: 0,
-      // Nobody else could have what is not here.
+      // There is no peer from which missing entries could be fetched.
       history: { state: missing === 0 ? 'whole' : 'trimmed', missing },
     };
   }
@@ -200,7 +209,7 @@ export class SoloEngine implements Engine {
     return this.#time.wall;
   }
 
-  /** Everything it takes is committed in the turns that follow: whoever waits for it has just asked. */
+  /** Reports whether all accepted proposals are committed. */
   isQuiet(): boolean {
     return this.#committed === this.#last;
   }
@@ -218,21 +227,21 @@ export class SoloEngine implements Engine {
       : 'backpressure';
   }
 
-  /** Gives the frame its place: the next index, this term, and a stamp that never runs backwards. */
+  /** Stamps the frame with the next index, the current term and the log time. Returns the index. */
   #place(frame: Buffer): number {
     this.#last += 1;
     sealFrame(frame, { term: this.#term, index: this.#last, at: this.#time.now() });
     return this.#last;
   }
 
-  /** What shares an fsync shares its promise, and so a round. */
+  /** Returns the round for a write. Writes that share an fsync have the same promise, and so the same round. */
   #roundOf(durable: Promise<void>): Round {
     if (this.#round?.durable === durable) return this.#round;
     const round: Round = { durable, frames: [], answers: [], last: this.#last };
     this.#round = round;
     void durable.then(
       () => this.#commit(round),
-      // The log is poisoned and the node is about to end: it may be on disk, or not.
+      // The log has failed and the node is about to stop. The entries may or may not be on disk.
       () => round.answers.forEach((answer) => answer({ kind: 'unknown' })),
     );
     return round;
@@ -248,7 +257,7 @@ export class SoloEngine implements Engine {
     if (this.#round?.durable === durable) this.#round = undefined;
   }
 
-  /** A majority of one: what this disk holds is committed. */
+  /** Delivers the unapplied entries on disk to the sink. With a single voter, every durable entry is committed. */
   async #deliverDurable(): Promise<void> {
     const { log, group, sink, yieldTurn } = this.#options;
     log.setCommitted(group, this.#last);
