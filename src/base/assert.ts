@@ -1,7 +1,8 @@
 /**
- * Assertions for rooms that may not import from Node: an impossibility is a fault, never a refusal.
+ * Throws if `holds` is falsy. For modules that must not import from Node. A failed assertion is a bug, never a rejected
+ * request.
  *
- * @param about what it is about, put into words only when it does not hold: asserts stand on hot paths
+ * @param about a detail for the message. It is formatted only on failure, because assertions are on hot paths.
  */
 export function assert(holds: unknown, what: string, about?: string | number): asserts holds {
   if (!holds) throw new Error(`impossible: ${what}${about === undefined ? '' : `: ${about}`}`);

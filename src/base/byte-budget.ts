@@ -1,10 +1,13 @@
-/** Memory that many holders share. The last holder may exceed the limit, so that a large one is not refused for ever. */
+/**
+ * A memory limit shared by many users. The last allocation may exceed the limit, so that a large allocation is not
+ * rejected forever.
+ */
 export class ByteBudget {
   readonly limit: number;
   readonly #isTight: () => boolean;
   #used = 0;
 
-  /** @param isTight whether the heap is almost full: then only an eighth of the limit can be used */
+  /** @param isTight reports whether the heap is almost full. If so, only an eighth of the limit can be used. */
   constructor(limit: number, isTight: () => boolean) {
     this.#isTight = isTight;
     this.limit = limit;

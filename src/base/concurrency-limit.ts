@@ -1,12 +1,13 @@
 /**
- * Limits how many tasks of one kind run at once, such as opening groups. A task that somebody waits for runs before
- * background tasks. A background task moves ahead when somebody starts to wait for it.
+ * Limits how many tasks of one kind run concurrently, such as opening groups. Urgent tasks, which a caller is waiting
+ * for, run before background (`patient`) tasks. A background task becomes urgent when a caller starts to wait for it.
  *
  * ```
- *  urgent ──▶ ┌───────┐
- *       ▲     │ queue │──▶ at most AT_ONCE run ──▶ done: the next one
- *     prioritize   │       │
- *  patient ─▶ └───────┘
+ *  urgent ───▶ ┌───────┐
+ *     ▲        │       │
+ *  prioritize  │ queue │──▶ at most `atOnce` tasks run ──▶ when one ends, the next starts
+ *     │        │       │
+ *  patient ──▶ └───────┘
  * ```
  *
  * The queues are bounded, because each caller waits for one task at a time.
@@ -15,7 +16,7 @@ export type Urgency = 'urgent' | 'patient';
 
 export class ConcurrencyLimit {
   readonly #atOnce: number;
-  /** How each begins, in the order in which they came. */
+  /** The start callbacks of the queued tasks, in arrival order. */
   readonly #waiting = {
     urgent: new Map<object, () => void>(),
     patient: new Map<object, () => void>(),
@@ -23,18 +24,18 @@ export class ConcurrencyLimit {
   readonly #holdsBack: () => boolean;
   #running = 0;
 
-  /** @param holdsBack whether background tasks must wait now; `resume` asks again */
+  /** @param holdsBack reports whether background tasks must wait. `resume` calls it again. */
   constructor(atOnce: number, holdsBack: () => boolean = () => false) {
     this.#atOnce = atOnce;
     this.#holdsBack = holdsBack;
   }
 
-  /** How many wait. */
+  /** The number of queued tasks. */
   get waiting(): number {
     return this.#waiting.urgent.size + this.#waiting.patient.size;
   }
 
-  /** Runs `work` when the turn of `who` has come; settles as it does. */
+  /** Queues `work` under the key `who`, runs it when a slot is free, and returns its result. */
   async take<Value>(who: object, urgency: Urgency, work: () => Promise<Value>): Promise<Value> {
     await this.#turn(who, urgency);
     try {
@@ -45,7 +46,7 @@ export class ConcurrencyLimit {
     }
   }
 
-  /** Somebody waits for it now. Nothing, where it does not wait for a turn. */
+  /** Makes the queued background task of `who` urgent. Does nothing if there is no such task. */
   prioritize(who: object): void {
     const { urgent, patient } = this.#waiting;
     const begin = patient.get(who);
@@ -55,7 +56,7 @@ export class ConcurrencyLimit {
     this.resume();
   }
 
-  /** Begins the tasks that may run now. */
+  /** Starts queued tasks until the limit is reached. */
   resume(): void {
     while (this.#running < this.#atOnce) {
       const begin = this.#next();
@@ -79,7 +80,7 @@ export class ConcurrencyLimit {
   }
 }
 
-/** Whoever came first. */
+/** Removes and returns the oldest callback. */
 function taken(waiting: Map<object, () => void>): (() => void) | undefined {
   for (const [who, begin] of waiting) {
     waiting.delete(who);

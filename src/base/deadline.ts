@@ -1,10 +1,10 @@
-/** A limit on how long an answer is waited for. What was asked goes on, and is no longer listened to. */
+/** A timeout for awaiting a promise. The operation is not cancelled at the timeout, but its result is ignored. */
 import type { Clock, Milliseconds } from './time.ts';
 
 interface Limit<Late> {
   readonly clock: Clock;
   readonly within: Milliseconds;
-  /** What the wait comes to when the time is up. */
+  /** The value to resolve with on timeout. */
   readonly otherwise: Late;
 }
 

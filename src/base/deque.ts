@@ -1,10 +1,10 @@
 /**
- * A queue open at both ends, whose front costs the same however long it is (`Array.shift` does not). What is taken
- * is let go of at once: held until the front is cut off, it would outlive the young generation, and with it all that
- * it refers to.
+ * A double-ended queue whose `shift` takes amortized constant time, unlike `Array.shift`. The reference to a removed
+ * item is cleared immediately. If it were kept until the next compaction, the item and everything it refers to would be
+ * promoted to the old generation of the heap.
  */
 
-/** Below this many taken items the front is not worth moving. */
+/** The minimum number of unused slots at the front that makes a compaction worthwhile. */
 const COMPACT_FROM = 64;
 
 export class Deque<Item> {
@@ -15,13 +15,13 @@ export class Deque<Item> {
     return this.#items.length - this.#head;
   }
 
-  /** Counted from the front; negative from the back. */
+  /** Returns the item at `position`. A negative position counts from the back. */
   at(position: number): Item | undefined {
     if (position < 0) return this.length + position < 0 ? undefined : this.#items.at(position);
     return this.#items[this.#head + position];
   }
 
-  /** Puts another item in the place of one that is there, counted from the front. */
+  /** Replaces the existing item at `position`, counted from the front. */
   set(position: number, item: Item): void {
     this.#items[this.#head + position] = item;
   }
@@ -48,7 +48,7 @@ export class Deque<Item> {
     this.#head = 0;
   }
 
-  /** Cuts off the places of what was taken, once they are the larger half. */
+  /** Drops the unused slots at the front once they make up at least half of the array. */
   #compact(): void {
     if (this.#head < COMPACT_FROM || this.#head * 2 < this.#items.length) return;
     this.#items = this.#items.slice(this.#head);

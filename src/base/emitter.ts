@@ -1,4 +1,4 @@
-/** Listeners of one kind of news; each hears all of it until it leaves. */
+/** Delivers each event to every registered listener. */
 export class Feed<News> {
   readonly #listeners = new Set<(news: News) => void>();
 

@@ -1,4 +1,4 @@
-/** Finds the line of a mistake in JSON that a person wrote. No result quotes a value, since it may be a secret. */
+/** Locates syntax errors in handwritten JSON. Messages never quote a value, because the value may be a secret. */
 
 const POSITION = / (?:in|after) JSON at position (\d+).*$/s;
 const UNPLACED = 'Unexpected token';
@@ -12,7 +12,7 @@ function errorOf(text: string): string {
   }
 }
 
-/** @returns `line 3: …` for a text that is not JSON. The parser stops at most a line behind the mistake. */
+/** Describes the syntax error in `text` as `line 3: …`. The parser stops at most one line after the mistake. */
 export function syntaxSlip(text: string): string {
   const message = errorOf(text);
   const position = positionOf(message, text);
@@ -25,7 +25,10 @@ function positionOf(message: string, text: string): number {
   return message.startsWith(UNPLACED) ? unexpectedAt(text) : text.trimEnd().length;
 }
 
-/** V8 names no position for an unexpected token. It ends the shortest prefix that fails in this way. */
+/**
+ * Returns the position of an unexpected token, which V8 does not report. The token is at the end of the shortest prefix
+ * that fails with the same error.
+ */
 function unexpectedAt(text: string): number {
   let [low, high] = [0, text.length];
   while (low < high) {
@@ -36,7 +39,10 @@ function unexpectedAt(text: string): number {
   return low;
 }
 
-/** By the last character before the place and the first one at it. */
+/**
+ * Common mistakes. Each pattern is matched against the last non-blank character before the error and the character at
+ * it.
+ */
 const CAUSES = [
   [/^,[\]}]/, 'a comma follows the last item; remove it'],
   [/[/#]$/, 'JSON has no comments; remove this one'],
@@ -63,7 +69,7 @@ export interface Member {
 
 const STRING = /("(?:[^"\\]|\\.)*")(\s*:)?/g;
 
-/** The members of a flat JSON object in their order, with those that `JSON.parse` drops because their name comes again. */
+/** Returns the members of a flat JSON object in source order, including duplicates that `JSON.parse` drops. */
 export function membersOf(text: string): readonly Member[] {
   const names = [...text.matchAll(STRING)].filter(([, , colon]) => colon !== undefined);
   return names.map(({ 1: name, index }) => ({
@@ -72,7 +78,7 @@ export function membersOf(text: string): readonly Member[] {
   }));
 }
 
-/** The line of a position, counted from 1. */
+/** Returns the 1-based line number of `position`. */
 export function lineAt(text: string, position: number): number {
   return text.slice(0, position).split(/\r\n?|\n/).length;
 }

@@ -1,29 +1,33 @@
 /**
- * JSON from strangers: parsed within bounds, and only where `JSON.parse` loses nothing.
+ * Parses untrusted JSON. Enforces limits, and accepts only input that `JSON.parse` can represent without loss.
  *
- * What comes in is data for rules that every node runs. It is refused when it nests deeper than JSON_DEPTH_MAX (a deep
- * enough value would exhaust the stack of whoever walks it), names `__proto__` (a value that is copied member by member
- * would change its prototype), names a field twice, or has a number that is too large or too small for a double.
+ * The input is passed to rules that run on every node, so it is rejected if it:
+ * - nests deeper than JSON_DEPTH_MAX, which could overflow the stack of a recursive traversal,
+ * - has a member named `__proto__`, which would change the prototype of a member-by-member copy,
+ * - has a duplicate field, or
+ * - has a number that is too large or too small for a double.
  */
 
-/** Levels of arrays and objects in one value; beyond it the value is refused. */
+/** The maximum nesting depth of arrays and objects. Deeper values are rejected. */
 export const JSON_DEPTH_MAX = 64;
 
-/** Bytes of a frame from a client of the stream; a larger one closes the connection (websocket close code 1009). */
+/**
+ * The maximum size of a websocket frame from a client, in bytes. A larger frame closes the connection with code 1009.
+ */
 export const FRAME_BYTES_MAX = 1024 * 1024;
 
 export interface Malformed {
   readonly kind: 'malformed';
   readonly detail: string;
-  /** The member at fault; empty where it is the whole text. */
+  /** The path of the invalid member. Empty if the error applies to the whole text. */
   readonly path: readonly (string | number)[];
 }
 
 export type JsonRead = { readonly kind: 'json'; readonly value: unknown } | Malformed;
 
-/** Some editors put it before the text, and JSON does not know it. */
+/** Some editors prepend a byte order mark, which JSON does not allow. */
 const BYTE_ORDER_MARK = /^\ufeff/;
-/** Up to the end of the number: many a UUID has the beginning. */
+/** Matches a negative exponent of three or more digits. It must end the number, or many UUIDs would match too. */
 const TINY_EXPONENT = /\d[eE]-\d{3,}(?:[\s,}\]]|$)/;
 
 /** Parses JSON text. Never throws. */
@@ -40,19 +44,22 @@ export function readJson(sent: string): JsonRead {
 
 function syntaxFault(text: string, { message }: SyntaxError): string {
   if (text.trim() === '') return 'the text is empty; send a JSON object, at least {}';
-  // The message may quote half a character.
+  // The message may quote half of a surrogate pair, so convert it to valid UTF-8.
   const cause = Buffer.from(message).toString();
   return /^Unexpected token '[NI]'/.test(message)
     ? `${cause}; JSON has no NaN, Infinity or None, so send null or a string`
     : `${cause}; send JSON: names and texts in double quotes, no comma before } or ], no comments`;
 }
 
-/** Whether it is an object or a list. */
+/** Reports whether `value` is an object or an array. */
 export function isParent(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
 }
 
-/** Counting is cheap, and proves most texts right: a name that comes twice leaves the value a string short. */
+/**
+ * Returns the first violation in `text`, if any. Most texts pass a cheap check and skip the search: a duplicate name
+ * leaves the parsed value with fewer strings than the text.
+ */
 function faultIn(text: string, value: unknown): Malformed | undefined {
   const isRight = stringsIn(value, JSON_DEPTH_MAX) * 2 === quotesIn(text);
   return isRight && !TINY_EXPONENT.test(text) ? undefined : new Search().firstFaultIn(text);
@@ -60,7 +67,7 @@ function faultIn(text: string, value: unknown): Malformed | undefined {
 
 const [QUOTE, BACKSLASH] = [0x22, 0x5c];
 
-/** Those that begin or end a string. */
+/** Counts the quotes that open or close a string. */
 function quotesIn(text: string): number {
   let quotes = 0;
   for (let at = 0; at < text.length; at++) {
@@ -71,7 +78,7 @@ function quotesIn(text: string): number {
   return quotes;
 }
 
-/** Counts names and texts, `levels` deep and no deeper. @returns NaN where the value has a fault */
+/** Counts the member names and string values, at most `levels` deep. Returns NaN if the value violates a limit. */
 function stringsIn(value: unknown, levels: number): number {
   if (typeof value === 'string') return 1;
   if (typeof value === 'number') return Number.isFinite(value) ? 0 : Number.NaN;
@@ -92,7 +99,7 @@ function stringsOfList(items: readonly unknown[], levels: number): number {
 
 function stringsAmong(members: object, levels: number): number {
   let strings = 0;
-  // What JSON.parse made has own members only, and `__proto__` is one of them: nothing is copied to look.
+  // Objects from JSON.parse have only own members, including `__proto__`, so `for in` sees them all without a copy.
   for (const name in members) {
     if (name === '__proto__') return Number.NaN;
     strings += 1 + stringsIn((members as Readonly<Record<string, unknown>>)[name], levels);
@@ -100,18 +107,18 @@ function stringsAmong(members: object, levels: number): number {
   return strings;
 }
 
-/** A string, with its colon if it is a name; a number without its sign; a bracket or a comma. */
+/** Matches a string (with its colon if it is a name), a number without its sign, a bracket or a comma. */
 const TOKENS = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|(\d[\d.eE+-]*)|[{}[\],]/g;
 const NOT_ZERO = /^[0.]*[1-9]/;
 
 interface Level {
-  /** The member that is being read. */
+  /** The name or index of the current member. */
   place: string | number;
-  /** Of an object: its names so far. */
+  /** The member names seen so far, if this level is an object. */
   names?: Set<string>;
 }
 
-/** Reads valid JSON token by token, to say where its fault is. */
+/** Scans syntactically valid JSON token by token to locate the first violation. */
 class Search {
   readonly #levels: Level[] = [];
 

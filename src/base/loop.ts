@@ -1,13 +1,13 @@
 /**
- * A named background loop: runs its work every interval, and at once when poked, never twice at a time.
+ * A named background loop. It runs its task at an interval, and immediately when poked. Runs never overlap.
  *
  * ```
  *            ┌────────── interval, or poke ──────────┐
- *   idle ────▶ running ──── ok or error ────▶ idle ──┘        stop ─▶ stopped (after the run in hand)
+ *   idle ────▶ running ──── ok or error ────▶ idle ──┘        stop ─▶ stopped (after the current run)
  * ```
  *
- * Its numbers show in `/status`: a loop is `degraded` when fewer than half of its runs succeed (a
- * fraction, 0–1), `error` after five failures in a row. An error is counted and told, never thrown.
+ * `/status` shows the loop's counters. A loop is `degraded` if fewer than half of its runs succeeded, and `error` after
+ * five consecutive failures. Errors are counted and passed to `onError`, never thrown.
  */
 import type { Clock, Milliseconds } from './time.ts';
 
@@ -20,7 +20,7 @@ export interface LoopStatus {
   readonly runs: number;
   readonly errors: number;
   readonly consecutive_errors: number;
-  /** 0–1; 1 while it never ran. */
+  /** The fraction of runs that succeeded, from 0 to 1. It is 1 before the first run. */
   readonly success_fraction: number;
   readonly last_error: string | null;
   readonly last_duration_ms: number | null;
@@ -51,19 +51,19 @@ export class Loop {
     this.#options = options;
   }
 
-  /** Begins; the first run comes after one interval. */
+  /** Starts the loop. The first run begins after one interval. */
   start(): this {
     this.#sleep(this.#options.interval);
     return this;
   }
 
-  /** Runs now, or once more right after the run in hand. */
+  /** Runs the task now. If the task is already running, runs it again right afterwards. */
   poke(): void {
     if (this.#state === 'running') this.#again = true;
     if (this.#state === 'idle') this.#begin();
   }
 
-  /** Runs no more; resolves when the run in hand is over. */
+  /** Stops the loop. Resolves when the current run has ended. */
   async stop(): Promise<void> {
     this.#cancel();
     this.#again = false;
@@ -132,7 +132,7 @@ export class Loop {
   }
 }
 
-/** Whatever was thrown, as text: some things cannot even be turned into a string. */
+/** Converts a thrown value to text. `String` itself throws for some values. */
 function said(error: unknown): string {
   try {
     return String(error);

@@ -1,4 +1,4 @@
-/** A map that holds a limited number of entries: the one that was set longest ago makes room. */
+/** A map with a size limit. When it is full, the least recently set entry is evicted. */
 export class Recent<Value> {
   readonly #max: number;
   readonly #entries = new Map<string, Value>();

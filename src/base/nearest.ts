@@ -1,19 +1,24 @@
 /**
- * The word somebody probably meant: the nearest by Levenshtein distance, where one is near at all; else one that shares a
- * part, as `idempotency_key` does with `key`.
+ * Suggests a correction for a misspelled word. The suggestion is the nearest known word by Levenshtein distance. If
+ * none is near enough, it is a word that shares a part, such as `idempotency_key` for `key`.
  */
 
-/** A word is near when at most this share of its letters has to change; two swapped letters are two. */
+/**
+ * The maximum edit distance of a suggestion, as a fraction of the word's length. A transposition counts as two edits.
+ */
 const NEAR_SHARE = 0.5;
 
-/** How many letters have to be inserted, removed or replaced to make one word of the other. */
+/** Returns the number of insertions, deletions and substitutions needed to turn one word into the other. */
 export function distance(one: string, other: string): number {
   const row = Array.from({ length: other.length + 1 }, (_, at) => at);
   for (let place = 0; place < one.length; place++) advance(row, one.charCodeAt(place), other);
   return cell(row, other.length);
 }
 
-/** In place: one frame of a websocket may bring thousands of unknown names. */
+/**
+ * Computes the next row of the distance matrix in place, because one websocket frame may contain thousands of unknown
+ * names.
+ */
 function advance(row: number[], letter: number, other: string): void {
   let diagonal = cell(row, 0);
   row[0] = diagonal + 1;
@@ -43,7 +48,7 @@ function sharePart(one: string, other: string): boolean {
   return isPart(one, other) || isPart(other, one);
 }
 
-/** Whether a name is one of the words that another is made of. */
+/** Reports whether `name` is one of the underscore-separated parts of `of`. */
 function isPart(name: string, of: string): boolean {
   return `_${of}_`.includes(`_${name}_`);
 }

@@ -1,5 +1,5 @@
 /**
- * Durations, sizes and lists as people write them. Settings, queries and the options of commands read them alike.
+ * Parses human-readable durations, sizes and lists. Settings, query parameters and command options share this syntax.
  *
  * ```
  *  90s   5m   1h30m   1.5 hours   500ms   60 (seconds)          64MiB   64M   1.5 GiB   500MB (decimal)   4096 (bytes)
@@ -9,7 +9,7 @@ import type { Milliseconds } from './time.ts';
 
 type Units = Readonly<Record<string, number>>;
 
-/** Every spelling of a unit, each with what it counts. */
+/** Builds a table that maps each spelling of a unit to its scale. */
 function units(...spellings: readonly (readonly [words: string, scale: number])[]): Units {
   return Object.fromEntries(
     spellings.flatMap(([words, scale]) => words.split(' ').map((word) => [word, scale])),
@@ -25,7 +25,7 @@ const MILLISECONDS = units(
   ['w week weeks', 604_800_000],
 );
 
-/** `M` alone is a MiB, as for Docker, systemd and Java; `MB` is decimal, as on a disk. */
+/** `M` means MiB, as in Docker, systemd and Java. `MB` is decimal, as in disk sizes. */
 const BYTES = units(
   ['b byte bytes', 1],
   ['k ki kib', 2 ** 10],
@@ -38,24 +38,24 @@ const BYTES = units(
   ['tb', 10 ** 12],
 );
 
-/** Longer than any sensible amount. It bounds the work of the patterns. */
+/** The maximum input length in characters. It exceeds any sensible quantity and bounds the cost of the patterns. */
 const LENGTH_MAX = 64;
 const BARE = /^(?:\d*\.)?\d+$/;
 const PARTS = /(?<number>(?:^\.|\d+\.)?\d+)\s*(?<unit>[a-z]+)\s*/g;
 
-/** @returns undefined where the text is no duration. A bare number counts seconds. */
+/** Parses a duration. A number without a unit means seconds. Returns undefined if the text is invalid. */
 export function parseDuration(text: string): Milliseconds | undefined {
   return isBare(text) ? Math.round(Number(text) * 1_000) : sumOf(text, MILLISECONDS);
 }
 
-/** @returns bytes; undefined where the text is no size. A bare number counts bytes. */
+/** Parses a size into bytes. A number without a unit means bytes. Returns undefined if the text is invalid. */
 export function parseSize(text: string): number | undefined {
   if (!isBare(text)) return sumOf(text, BYTES);
   // A fraction of a byte means that the unit is missing.
   return Number.isInteger(Number(text)) ? Number(text) : undefined;
 }
 
-/** Whether it is a number without a unit. */
+/** Reports whether `text` is a number without a unit. */
 export function isBare(text: string): boolean {
   return text.length <= LENGTH_MAX && BARE.test(text.trim());
 }
@@ -67,18 +67,18 @@ function sumOf(text: string, scales: Units): number | undefined {
     number: Number(groups?.['number']),
     scale: scales[String(groups?.['unit'])] ?? Number.NaN,
   }));
-  // `1h30m`: the larger unit comes first, and none comes twice. Anything else is a slip.
+  // Units must be in descending order and must not repeat, as in `1h30m`. Anything else is probably a typo.
   const isInOrder = parts.every(({ scale }, at) => scale < (parts[at - 1]?.scale ?? Infinity));
   if (!isInOrder) return undefined;
   return Math.round(parts.reduce((sum, { number, scale }) => sum + number * scale, 0));
 }
 
-/** Whether the text is made of nothing but numbers with units. */
+/** Reports whether `text` consists only of numbers with units. */
 function isComplete(text: string): boolean {
   return text.length <= LENGTH_MAX && text !== '' && text.replaceAll(PARTS, '') === '';
 }
 
-/** `a, b,c,`, or a name on each line: spaces around names do not count, nor do empty places. */
+/** Splits a list at commas and newlines. Trims each item and drops empty items. */
 export function parseList(text: string): readonly string[] {
   return text
     .split(/[,\n]/)

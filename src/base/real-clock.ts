@@ -1,12 +1,18 @@
-/** The clock of a real node: the operating system's. The only place in `src` that reads time. */
+/** The `Clock` of a real node, based on the operating system's time and timers. */
 import { performance } from 'node:perf_hooks';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Clock } from './time.ts';
 import { TimerWheel } from './timer-wheel.ts';
 
-/** The longest delay a Node timer holds; a longer one wakes early, and whoever asked looks again. */
+/**
+ * The longest delay that a Node timer supports, in milliseconds. A longer timer fires early, and its owner must set it
+ * again.
+ */
 const DELAY_MAX = 2 ** 31 - 1;
-/** Node cuts a delay to whole milliseconds, and would wake a little early: twice instead of once. */
+/**
+ * Added to each delay. Node rounds delays down to whole milliseconds, so a timer would fire early and have to be set
+ * again.
+ */
 const LATE_MS = 1;
 
 const system: Clock = {
@@ -20,10 +26,10 @@ const system: Clock = {
 
 const wheel = new TimerWheel(system);
 
-/** However many wait, the process has one timer. */
+/** The real clock. All of its timers share a single Node timer. */
 export const realClock: Clock = { ...system, after: (...timer) => wheel.after(...timer) };
 
-/** Lets everything that waits have its turn: long work rests here between slices. */
+/** Yields to the event loop. Long-running work calls this between slices. */
 export async function yieldTurn(): Promise<void> {
   await turn();
 }

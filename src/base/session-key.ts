@@ -1,7 +1,8 @@
 /**
  * The idempotency key of a command in a client session: `quorate-session.CLIENT.NONCE.SLOT.SEQ`.
  *
- * As a key, it fits every route and message that takes one, and a caller can repeat it from another process.
+ * Encoding the session as a key lets it work with every route and message that accepts an idempotency key. It also lets
+ * a caller retry from another process.
  */
 
 export interface SlotMark {
@@ -11,7 +12,7 @@ export interface SlotMark {
   readonly seq: number;
 }
 
-/** Slots of one session. They are numbered from 0. */
+/** The number of slots in a session. Slots are numbered from 0. */
 export const SESSION_SLOTS = 1024;
 
 const SESSION_KEY = /^quorate-session\.(\d{1,16})\.(\d{1,15})\.(\d{1,4})\.(\d{1,15})$/;
@@ -20,7 +21,7 @@ export function sessionKey({ client, nonce, slot, seq }: SlotMark): string {
   return `quorate-session.${client}.${nonce}.${slot}.${seq}`;
 }
 
-/** Returns undefined for an ordinary key. */
+/** Parses a session key. Returns undefined for an ordinary idempotency key. */
 export function parseSessionKey(key: string): SlotMark | undefined {
   const parts = SESSION_KEY.exec(key);
   if (parts === null || Number(parts[3]) >= SESSION_SLOTS) return undefined;

@@ -1,37 +1,38 @@
 /**
- * A clock that leaves out the time in which this process was stalled. If a wake-up is late, the delay counts as one tick. So
- * deadlines do not expire during a stall, and the messages that peers sent meanwhile are handled first.
+ * A clock that excludes the time during which this process was stalled. If a wake-up is late, the delay counts as one
+ * tick. Deadlines therefore do not expire during a stall, and the messages that peers sent in the meantime are handled
+ * first.
  *
  * ```
- *   outside  ──10──20──30── stopped, to be woken at 80 ──900──910──
- *   lived    ──10──20──30──────────────────────────────90──100──
+ *   host      ──10──20──30── stalled, wake-up due at 80 ──900──910──
+ *   adjusted  ──10──20──30─────────────────────────────────90──100──
  * ```
  *
- * A stall is detected by a late wake-up. So a core that waits for a deadline is also woken regularly before it. Otherwise a
- * stall that ends just before the deadline would not be detected.
+ * A stall is detected by a late wake-up, so a protocol core that waits for a deadline is also woken regularly before
+ * it. Otherwise a stall that ends just before the deadline would not be detected.
  */
 
-/** What lateness counts for, in milliseconds. */
+/** The adjusted time that passes during a stall, in milliseconds. */
 const TICK = 10;
 
-/** Longest sleep, in heartbeats. A peer that leaves out every second one wakes the core before. */
+/** The longest sleep, in heartbeat intervals. Even a peer that skips every second heartbeat wakes the core sooner. */
 const SLEEP_BEATS_MAX = 2.5;
 
-/** In milliseconds. */
+/** Timing parameters, in milliseconds. */
 export interface Pace {
-  /** A wake-up that is later than this shows that the process was stalled. */
+  /** The delay of a wake-up beyond which the process is considered stalled. */
   readonly stall: number;
-  /** How often the core usually has something to do. */
+  /** The usual interval between two steps of the core. */
   readonly heartbeat: number;
 }
 
 export class StallAdjustedClock {
   readonly #stall: number;
   readonly #sleep: number;
-  /** When the last step was, by the host's clock. */
+  /** The host time of the last step. */
   #last: number;
   #skipped = 0;
-  /** When, by the host's clock, a wake-up was due. */
+  /** The host time at which the next wake-up is due. */
   #due = Number.POSITIVE_INFINITY;
 
   constructor({ stall, heartbeat }: Pace, now: number) {
@@ -40,14 +41,17 @@ export class StallAdjustedClock {
     this.#last = now;
   }
 
-  /** @returns lived time at a moment of the host's clock */
+  /** Converts the current host time to adjusted time. */
   at(now: number): number {
     if (now - this.#due > this.#stall) this.#skip(Math.max(0, now - this.#due - TICK));
     this.#last = now;
     return now - this.#skipped;
   }
 
-  /** @returns when, by the host's clock, to look whether a deadline in lived time is reached; undefined: never */
+  /**
+   * Returns the host time at which to check `deadline`, which is in adjusted time. Returns undefined for an infinite
+   * deadline.
+   */
   wakeAt(deadline: number): number | undefined {
     this.#due = Number.isFinite(deadline)
       ? Math.min(deadline + this.#skipped, this.#last + this.#sleep)
@@ -55,7 +59,7 @@ export class StallAdjustedClock {
     return Number.isFinite(deadline) ? this.#due : undefined;
   }
 
-  /** Every deadline is so much later now. */
+  /** Excludes `gap` from the adjusted time, which postpones every deadline by that amount. */
   #skip(gap: number): void {
     this.#skipped += gap;
     this.#due += gap;

@@ -1,8 +1,8 @@
 /**
- * Time as the rest of the code may see it: an argument, never a global.
+ * The clock interface. Code receives a clock as an argument and never reads global time.
  *
- * `node.ts` builds the real clock; tests and the simulator build theirs. Rules never see a clock at
- * all: they compare the entry's own `at`.
+ * A node uses the real clock (`real-clock.ts`), while tests and the simulator supply their own. Rules have no clock and
+ * use the `at` timestamp of the entry.
  */
 
 export type Milliseconds = number;
@@ -13,9 +13,9 @@ export interface Clock {
   /** Monotonic clock with an arbitrary origin. Never jumps; use it for durations. */
   monotonic(): Milliseconds;
   /**
-   * Runs `task` once after `delay`; the returned function cancels it, and is harmless afterwards. Whoever aims at
-   * one moment exactly says `since` which reading of `monotonic` the delay counts: else it counts from now, which is
-   * later than then.
+   * Runs `task` once after `delay`. Returns a function that cancels the timer and has no effect once the task has run.
+   * The delay counts from now by default. To target an exact time, pass the earlier reading of `monotonic` from which
+   * the delay was computed as `since`.
    */
   after(delay: Milliseconds, task: () => void, since?: Milliseconds): () => void;
 }

@@ -1,32 +1,32 @@
 /**
- * Many timers for the price of one: a clock whose timers share a single one of the clock below it. Whoever waits
- * is woken at the next multiple of TICK_MS, together with all others that are due by then.
+ * A hierarchical timer wheel: a clock whose timers share one timer of the underlying clock. A timer fires at the next
+ * multiple of TICK_MS, together with all other timers that are due by then.
  *
  * ```
- *   level 0   256 slots of a tick            what is due within 2.56 s, by its tick
- *   level 1   256 slots of 256 ticks         within 11 minutes; comes down a level when its slot begins
- *   level 2   256 slots of 65 536 ticks      within 46 hours; what is due later is looked at again by then
+ *   level 0   256 slots of 1 tick            timers due within 2.56 s
+ *   level 1   256 slots of 256 ticks         within 11 minutes, moved to a lower level when their slot begins
+ *   level 2   256 slots of 65 536 ticks      within 46 hours; later timers are reinserted by then
  *
- *   timer ─▶ from slot to slot: what is in it comes down, or is woken ─▶ timer
+ *   underlying timer fires ─▶ the timers in each due slot move down or run ─▶ underlying timer is set again
  * ```
  *
- * Arming and calling off cost the same however many wait: a link into the list of a slot, and out of it. The
- * timer below is set for the next tick at which there is something to do, and there is none while nobody waits.
+ * Each slot is a linked list, so setting and cancelling a timer take constant time. The underlying timer is set for the
+ * next tick that has work, and is not set while the wheel is empty.
  *
- * Setting and cancelling a timer costs 0.14 µs here, and 0.5 to 0.7 µs with a timer of Node for each. At a thousand
- * rounds a second this halves the CPU.
+ * Setting and cancelling a timer costs 0.14 µs here, compared with 0.5 to 0.7 µs for a Node timer. At a thousand rounds
+ * per second this halves the CPU usage.
  */
 import type { Clock, Milliseconds } from './time.ts';
 
 const TICK_MS: Milliseconds = 10;
 const SLOTS = 256;
 const LEVELS = 3;
-/** Nothing is put further ahead than the slots reach. */
+/** The maximum number of ticks ahead at which a timer is inserted. */
 const REACH = SLOTS ** LEVELS - 1;
-/** Of a tick: a sum of fractions that should be a whole tick may be a little beyond it. */
+/** The tolerance for floating-point error, in ticks. A sum that should be a whole tick may be slightly larger. */
 const ROUNDING = 1e-6;
 
-/** A link of a slot's list. The slot itself is the first and the last. */
+/** A node of a slot's circular, doubly linked list. The slot itself is the sentinel node. */
 class Link {
   before: Link = this;
   behind: Link = this;
@@ -63,14 +63,14 @@ class Waiting extends Link {
 
 export class TimerWheel implements Clock {
   readonly #clock: Clock;
-  /** Those of a level behind those of the one below it. */
+  /** The slots of all levels, starting with level 0. */
   readonly #slots = Array.from({ length: LEVELS * SLOTS }, () => new Link());
-  /** How many wait on each level: one on which nobody does is not looked through. */
+  /** The number of timers on each level. Empty levels are not searched. */
   readonly #onLevel = new Array<number>(LEVELS).fill(0);
-  /** Up to this tick everything is done. */
+  /** The last tick that has been processed. */
   #done = 0;
   #waiting = 0;
-  /** The tick of the timer below. */
+  /** The tick for which the underlying timer is set. */
   #armed = Number.POSITIVE_INFINITY;
   #disarm: () => void = () => undefined;
 
@@ -78,7 +78,7 @@ export class TimerWheel implements Clock {
     this.#clock = clock;
   }
 
-  /** How many wait. */
+  /** The number of pending timers. */
   get waiting(): number {
     return this.#waiting;
   }
@@ -102,12 +102,12 @@ export class TimerWheel implements Clock {
     return () => this.#callOff(waiting);
   }
 
-  /** Time in which there was nothing to do is over: from here on slots are counted. */
+  /** Advances `#done` over ticks that had no work, so that a new timer's slot is computed from the current tick. */
   #catchUp(now: number): void {
     if (now < this.#armed && now > this.#done) this.#done = now;
   }
 
-  /** @returns the tick at which there is something to do about it: to wake it, or to bring it down */
+  /** Inserts a timer into its slot. Returns the tick at which the timer must fire or move to a lower level. */
   #put(waiting: Waiting): number {
     const ahead = Math.min(waiting.tick - this.#done, REACH);
     const level = levelOf(ahead);
@@ -119,7 +119,7 @@ export class TimerWheel implements Clock {
     return place * span;
   }
 
-  /** The slot of a place on a level; places go on, and slots come round. */
+  /** Returns the slot for an absolute slot number on a level. The number wraps around modulo SLOTS. */
   #slot(level: number, place: number): Link {
     const slot = this.#slots[level * SLOTS + (place % SLOTS)];
     if (slot === undefined) throw new RangeError(`there is no place ${place} on level ${level}`);
@@ -133,7 +133,7 @@ export class TimerWheel implements Clock {
     if (wasAlone) this.#armNext();
   }
 
-  /** Nobody is woken for what was called off. */
+  /** Sets the underlying timer for the next non-empty slot, so that a cancelled timer causes no wake-up. */
   #armNext(): void {
     const isTurning = this.#armed === Number.NEGATIVE_INFINITY;
     if (isTurning) return;
@@ -171,10 +171,10 @@ export class TimerWheel implements Clock {
     this.#disarm = this.#clock.after(delay, () => this.#turn());
   }
 
-  /** A timer may come a little early: then there is nothing to do yet but to wait on. */
+  /** Processes all ticks that are due. If the underlying timer fired early, it is only set again. */
   #turn(): void {
     const now = this.#clock.monotonic() / TICK_MS + ROUNDING;
-    // While tasks run, what they arm is armed at the end.
+    // Do not set the underlying timer while tasks run. It is set once at the end.
     this.#armed = Number.NEGATIVE_INFINITY;
     try {
       for (let tick = this.#next(); tick <= now; tick = this.#next()) this.#begin(tick);
@@ -184,7 +184,7 @@ export class TimerWheel implements Clock {
     }
   }
 
-  /** What lies between was empty. */
+  /** Processes `tick`. All ticks between `#done` and `tick` must be empty. */
   #begin(tick: number): void {
     this.#done = tick;
     for (let level = LEVELS - 1; level > 0; level -= 1) this.#bringDown(level);
@@ -196,7 +196,7 @@ export class TimerWheel implements Clock {
     }
   }
 
-  /** Where a slot of this level begins, what is in it is put anew. */
+  /** Reinserts the timers of the slot of `level` that begins at the current tick, if there is one. */
   #bringDown(level: number): void {
     const span = spanOf(level);
     if (this.#done % span !== 0) return;
@@ -207,7 +207,7 @@ export class TimerWheel implements Clock {
     }
   }
 
-  /** The next tick at which a slot begins in which somebody is. */
+  /** Returns the next tick at which a non-empty slot begins. */
   #next(): number {
     return Math.min(this.#nextOn(0), this.#nextOn(1), this.#nextOn(2));
   }
@@ -222,7 +222,7 @@ export class TimerWheel implements Clock {
   }
 }
 
-/** The ticks of a slot. */
+/** Returns the number of ticks that one slot of `level` covers. */
 function spanOf(level: number): number {
   return SLOTS ** level;
 }

@@ -1,4 +1,4 @@
-/** The version of this build, as its package says it. */
+/** The version of this build, read from package.json. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

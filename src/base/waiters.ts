@@ -1,22 +1,26 @@
 /**
- * Who waits, by numbers that only grow. Numbers are mostly settled in the order in which they were given, so a queue
- * is enough; whoever waits much longer than those after it is moved apart, so that the queue stays short.
+ * Stores waiters under increasing numbers. Most waiters are removed in the order in which they were added, so they are
+ * kept in a queue. A waiter that stays much longer than its successors moves to an overflow map, which keeps the queue
+ * short.
  *
  * ```
- *   apart        the queue
- *   3  17      │ 901 waits   902 settled   903 waits │
+ *   overflow     queue
+ *   3  17      │ 901 waiting   902 removed   903 waiting │
  *              first
  * ```
  *
- * Not all in a Map: one that is filled and emptied thousands of times a second is rebuilt every few milliseconds, and
- * each that was given up refers to its successor. Once one of them is in the old generation, all who come after it
- * follow, with whoever waited in them.
+ * A single Map would burden the garbage collector. If a Map is filled and emptied thousands of times per second, V8
+ * rehashes it every few milliseconds, and each discarded hash table points to its successor. Once one table is promoted
+ * to the old generation, all later tables and their waiters are promoted too.
  *
- * The queue has at most `2 · size + SPARE` places. Who may wait is its user's to say.
+ * The queue has at most `2 · size + SPARE` slots. The caller must limit the number of waiters.
  */
 import { Deque } from './deque.ts';
 
-/** Settled places between those who wait; beyond, the older half of the queue is moved apart. */
+/**
+ * The allowance of empty slots in the queue. When it is exceeded, the older half of the queue moves to the overflow
+ * map.
+ */
 const SPARE = 1024;
 
 export class Waiters<Waiter> {
@@ -29,12 +33,12 @@ export class Waiters<Waiter> {
     return this.#size;
   }
 
-  /** Places taken up, settled ones among them: what this weighs. */
+  /** The number of slots in use, including those of removed waiters. It is a measure of memory usage. */
   get places(): number {
     return this.#queue.length + this.#apart.size;
   }
 
-  /** @returns its number: above zero, above all before it */
+  /** Adds a waiter and returns its number, which is positive and greater than all earlier numbers. */
   add(waiter: Waiter): number {
     this.#queue.push(waiter);
     this.#size += 1;
@@ -43,24 +47,24 @@ export class Waiters<Waiter> {
     return number;
   }
 
-  /** Whoever waits under a number, once; undefined: nobody, or not any more. */
+  /** Removes and returns the waiter with this number. Returns undefined if there is none. */
   take(number: number): Waiter | undefined {
     const waiter = number < this.#first ? this.#fromApart(number) : this.#fromQueue(number);
     if (waiter !== undefined) this.#size -= 1;
     return waiter;
   }
 
-  /** The newest number that was given; none yet: 0. */
+  /** The most recently assigned number, or 0 if none has been assigned. */
   get newest(): number {
     return this.#first + this.#queue.length - 1;
   }
 
-  /** Everybody who waits, in the order of their numbers; nobody waits then. */
+  /** Removes and returns all waiters, in ascending order of their numbers. */
   takeAll(): Waiter[] {
     return this.takeUpTo(this.newest);
   }
 
-  /** The same of those whose numbers are not above this one. */
+  /** Removes and returns the waiters with numbers up to and including `number`, in ascending order. */
   takeUpTo(number: number): Waiter[] {
     const taken = this.#takeApart(number);
     while (this.#first <= number && this.#queue.length > 0) {
