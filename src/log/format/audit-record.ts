@@ -1,28 +1,31 @@
 /**
- * What an audit sees when it looks at a log: an entry with what was recorded of it, or damage, each with
- * the place where it lies. Whoever reads bytes for an audit (the archive of a stopped node, the answer of
- * a running one) gives sightings and believes nothing; the audit draws the conclusions.
+ * The records that an audit reads from a log. Each describes an entry with its recorded outcome, or damage, and gives
+ * its location. The sources of records (the archive of a stopped node, or the response of a running node) only report
+ * what they find. The audit evaluates the records.
  */
 
 export interface SeenEntry {
   readonly kind: 'entry';
-  /** What the frame says; whether it belongs here is for the audit to find. */
+  /** The index in the frame header. The audit checks whether it is the expected index. */
   readonly index: number;
-  /** Sealed, its checksum verified. */
+  /** The stamped frame. Its checksum has been verified. */
   readonly frame: Buffer;
-  /** As it was recorded; undefined where only the entry is there, and it has to be decided again. */
+  /** The recorded outcome. Undefined if none was recorded, in which case it must be recomputed from the entry. */
   readonly outcome: Uint8Array | undefined;
-  /** What it lies in: `block 257`, `outcome page 1`, `answer`. */
+  /** The name of the container, such as `block 257` or `outcome page 1`. */
   readonly where: string;
-  /** Its first byte, counted from the start of that. */
+  /** The byte offset of the frame within the container. */
   readonly offset: number;
 }
 
 export interface SeenDamage {
   readonly kind: 'damage';
-  /** The entry itself cannot be read, or only something beside it: its outcomes' page, its block's seal. */
+  /**
+   * `entry` if the entry is unreadable. `record` if only related data is damaged, such as its outcome page or block
+   * checksum.
+   */
   readonly what: 'entry' | 'record';
-  /** The entry that should be here. */
+  /** The index of the entry that was expected at this location. */
   readonly index: number;
   readonly where: string;
   readonly offset: number;
@@ -31,5 +34,5 @@ export interface SeenDamage {
 
 export type Sighting = SeenEntry | SeenDamage;
 
-/** Before outcomes are put beside the entries. */
+/** An audit record before the outcome is attached to the entry. */
 export type BareSighting = Omit<SeenEntry, 'outcome'> | SeenDamage;

@@ -1,15 +1,19 @@
 /**
- * A command, and the envelope it travels in: a standard MessagePack map that any reader in any language
- * can audit (no extension, no undefined, keys in the order below). Numbers are exact: integers below 2^32
- * as MessagePack integers, larger ones (times, large tokens) as float64, which holds all up to 2^53.
+ * Commands and their encoding. The envelope of a command is a standard MessagePack map, so it can be audited in any
+ * language. It uses no extension types and no undefined values, and its keys are in the order below. Integers below
+ * 2^32 are encoded as MessagePack integers. Larger integers (timestamps, large tokens) are encoded as float64, which is
+ * exact up to 2^53.
  *
  * ```
  * { type, data, once?: { key, print } | { session, seq } | { client, nonce, slot, seq }, actor?, trace?, if_index? }
  * ```
  *
- * `once` makes a retry recognisable: an idempotency key with the fingerprint of the request's raw body,
- * a session and its sequence number, or a slot of a client session (from rules version 3 on); `actor` says who asked; `trace` is a W3C traceparent; `if_index`
- * makes the command conditional on the index of the last change of what it names (0: it must not exist).
+ * - `once` identifies retries. It is an idempotency key with the fingerprint of the raw request body, a session with a
+ *   sequence number, or a slot of a client session (rules version 3 and later).
+ * - `actor` identifies the caller.
+ * - `trace` is a W3C traceparent.
+ * - `if_index` makes the command conditional on the index of the last change to its target. 0 means that the target
+ *   must not exist.
  */
 import type { SlotMark } from '../../base/session-key.ts';
 import { Packr, RESERVE_START_SPACE } from 'msgpackr';
@@ -31,7 +35,7 @@ export type RetryMark =
 
 export interface Command {
   readonly type: string;
-  /** The fields of the command, as its schema parsed them: plain JSON data. */
+  /** The fields of the command as parsed by its schema. They are plain JSON data. */
   readonly data: Readonly<Record<string, unknown>>;
   readonly once?: RetryMark | undefined;
   readonly actor?: string | undefined;
@@ -39,7 +43,7 @@ export interface Command {
   readonly if_index?: number | undefined;
 }
 
-/** A command that has its place in a group's log. */
+/** A command with its term, index and timestamp in a group's log. */
 export interface Entry extends Command {
   readonly term: number;
   readonly index: number;
@@ -47,20 +51,23 @@ export interface Entry extends Command {
 }
 
 const BODY_AT = FRAME_HEADER_BYTES + ENVELOPE_BYTES;
-/** Leaves room for the head in front of the body: what is encoded is the frame already. */
+/**
+ * The msgpackr option that reserves space for the headers before the body, so that the result can be used as the frame.
+ */
 const BEHIND_HEAD = RESERVE_START_SPACE | BODY_AT;
 const OPTIONAL = ['once', 'actor', 'trace', 'if_index'] as const;
 
-/** Standard MessagePack, for everything this service writes: readable without our code. */
+/** The MessagePack encoder for all data that this service writes. Its output is readable by any standard decoder. */
 export const packr = new Packr({ useRecords: false, int64AsType: 'number', variableMapSize: true });
 
 const PACKING_BYTES = 64 * 1024;
 const PACKING_BYTES_MAX = 4 * PACKING_BYTES;
 
 /**
- * For what is packed for every entry. msgpackr 2.1 writes value behind value into a buffer, and each new buffer is as large as
- * the largest so far: megabytes, after one batch of work. Such a buffer is in use for so long that only a collection of the
- * whole heap frees it. So when a short value begins a large buffer, the next ones get a small buffer.
+ * Encodes a value on a hot path, such as once per entry. msgpackr 2.1 writes consecutive values into a shared buffer,
+ * and each new buffer is as large as the largest so far, which is megabytes after one batch of work items. Such a
+ * buffer lives so long that only a full garbage collection frees it. So if a short value starts a large buffer, this
+ * function switches to a small buffer for later values.
  */
 export function packOften(value: unknown, options?: number): Buffer {
   const bytes = packr.pack(value, options);
@@ -70,7 +77,7 @@ export function packOften(value: unknown, options?: number): Buffer {
   return bytes;
 }
 
-/** Encodes a command into an unsealed frame. Its length tells whether it is within COMMAND_BYTES_MAX. */
+/** Encodes a command as an unstamped frame. The caller must check the length against COMMAND_BYTES_MAX. */
 export function encodeCommand(command: Command): Buffer {
   const envelope: Record<string, unknown> = { type: command.type, data: command.data };
   for (const name of OPTIONAL) if (command[name] !== undefined) envelope[name] = command[name];
@@ -80,15 +87,15 @@ export function encodeCommand(command: Command): Buffer {
 }
 
 /**
- * Decodes a sealed frame.
- * @throws when the envelope is of a newer version or not MessagePack: the caller treats it as an entry
- *   this build cannot read (upgrade required), never as damage, since the checksum held.
+ * Decodes a stamped frame.
+ * @throws if the envelope has a newer version or is not MessagePack. The checksum was valid, so the caller must treat
+ * this as a required upgrade and not as damage.
  */
 export function decodeEntry(frame: Buffer): Entry {
   const version = frame[FRAME_HEADER_BYTES];
   if (version !== ENVELOPE_VERSION)
     throw new Error(`command envelope version ${version} is newer than this build reads`);
-  // The unpacked map is this entry's own: its place is written into it instead of into a copy.
+  // The decoded object is not shared, so add the stamp to it instead of making a copy.
   const entry = unpack(frame, BODY_AT) as Writable<Entry>;
   entry.term = termOf(frame);
   entry.index = indexOf(frame);

@@ -1,7 +1,6 @@
 /**
- * What can go wrong with a log, said in one line each: a code for programs, a sentence for people that
- * ends in what they can do. The words of LevelDB and of the operating system are read here and nowhere
- * else.
+ * Errors of the log. Each has a code and a one-line message that ends with a suggested remedy. This module translates
+ * the error texts of LevelDB and the operating system, and no other module parses them.
  */
 
 export type FaultCode =
@@ -14,7 +13,7 @@ export type FaultCode =
   | 'closed'
   | 'io';
 
-/** A fault of the store. The node cannot go on with this log; it ends with `message` as its last line. */
+/** A fatal storage error. The node cannot continue with this log, and exits with `message` as its last log line. */
 export class LogFault extends Error {
   override readonly name = 'LogFault';
   readonly code: FaultCode;
@@ -25,30 +24,30 @@ export class LogFault extends Error {
   }
 }
 
-/** What a person does about damage. */
+/** The remedy that is appended to messages about damage. */
 const REMEDY = '`quorate log repair` writes what can be proved to a new directory';
 
-/** @param finding what is wrong with the log, without what can be done about it */
+/** Returns a `damaged` error. `finding` describes the damage, and the remedy is appended to it. */
 export function damaged(finding: string, options?: ErrorOptions): LogFault {
   return new LogFault('damaged', `${finding}; ${REMEDY}`, options);
 }
 
-/** What is wrong, without what can be done about it: for who is just doing that. */
+/** Returns the message of an error without the advice to run a repair. Used by the repair itself. */
 export function findingOf(error: unknown): string {
   return faultOf(error).message.replace(`; ${REMEDY}`, '');
 }
 
-/** The disk gave back something else than was written. */
+/** Reports whether `error` means that stored data is corrupt. */
 export function isDamage(error: unknown): error is LogFault {
   return error instanceof LogFault && error.code === 'damaged';
 }
 
-/** The entries asked for were trimmed. Not a fault: the reader starts again at `oldest` or at `snapshot`. */
+/** The requested entries were trimmed. This error is not fatal: the reader can restart at `oldest` or at `snapshot`. */
 export class Compacted extends Error {
   override readonly name = 'Compacted';
   /** The oldest index that can still be read. */
   readonly oldest: number;
-  /** The index of the newest snapshot, where there is one. */
+  /** The index of the newest snapshot, if there is one. */
   readonly snapshot: number | undefined;
 
   constructor(oldest: number, snapshot: number | undefined) {
@@ -120,8 +119,8 @@ const BY_CODE = new Map(
 );
 
 /**
- * LevelDB reports an error of the system as `IO error: <path>: <strerror>`, without its number. Only the end counts: a path
- * may hold any of these words.
+ * Maps strerror texts to error codes. LevelDB reports a system error as `IO error: <path>: <strerror>`, without the
+ * errno. Only the end of the message is matched, because the path may contain any of these texts.
  */
 const SYSTEM_ERRORS: Readonly<Record<string, string>> = {
   'No space left on device': 'ENOSPC',
@@ -137,27 +136,29 @@ const SYSTEM_ERRORS: Readonly<Record<string, string>> = {
   'Structure needs cleaning': 'EUCLEAN',
 };
 
-/** Names an error of the store or the file system. A fault that has its name keeps it. */
+/** Wraps a store or file system error in a LogError. Returns a LogError unchanged. */
 export function faultOf(error: unknown): LogFault {
   if (error instanceof LogFault) return error;
   const { fault, says } = symptomOf(error) ?? DISK_FAILED;
   return new LogFault(fault, `${says} (${wordsOf(error)})`, { cause: error });
 }
 
-/** The innermost cause says most: `Database failed to open` has a code of its own, and one with the reason inside. */
+/**
+ * Classifies an error by its innermost known cause. `Database failed to open`, for example, wraps the specific error.
+ */
 function symptomOf(error: unknown): Symptom | undefined {
   if (!(error instanceof Error)) return undefined;
   return symptomOf(error.cause) ?? BY_CODE.get(codeOf(error));
 }
 
-/** Node 20 has no names for these errors of Linux. */
+/** Linux error codes for which Node 20 has no name. */
 const UNNAMED: Readonly<Record<string, string>> = {
   'Unknown system error -74': 'EBADMSG',
   'Unknown system error -117': 'EUCLEAN',
   'Unknown system error -122': 'EDQUOT',
 };
 
-/** The code of an error, such as `EIO`; '' where it has none. */
+/** Returns the code of an error, such as `EIO`, or '' if it has none. */
 export function codeOf(error: Error): string {
   const code = 'code' in error ? String(error.code) : '';
   const named =
@@ -167,7 +168,7 @@ export function codeOf(error: Error): string {
   return named ?? code;
 }
 
-/** The messages of an error and of what caused it, which is where LevelDB puts its own. */
+/** Joins the messages of an error and its causes. LevelDB's own message is in the cause. */
 function wordsOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const code = 'code' in error ? `${String(error.code)}: ` : '';

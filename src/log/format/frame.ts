@@ -1,6 +1,6 @@
 /**
- * A frame: one entry of one group as bytes. The unit that lies on disk, crosses the wire and is
- * streamed, never encoded twice.
+ * A frame is the binary encoding of one log entry. An entry is encoded once, and the same bytes are stored on disk,
+ * replicated and streamed.
  *
  * ```
  *  0        4        8                16               24   25               33
@@ -11,13 +11,13 @@
  *                                                      └────────── command, N bytes ──────────┘
  * ```
  *
- * All integers are big-endian. `length` = 16 + N (term, index and command); `crc32` is IEEE. `v` is the
- * version of the command envelope (1); `at` is the leader's stamp in milliseconds since the epoch, at a
- * fixed offset because it is written last. The MessagePack map is described in `command.ts`. The first
- * 24 bytes are those of hyperscale's `raft_wal.py`, so files can be exchanged.
+ * All integers are big-endian. `length` is 16 + N (term, index and command), and `crc32` uses the IEEE polynomial. `v`
+ * is the version of the command envelope (1). `at` is the leader's timestamp in milliseconds since the epoch. It has a
+ * fixed offset because it is written last. The MessagePack map is described in `command.ts`. The first 24 bytes match
+ * hyperscale's `raft_wal.py`, so files can be exchanged.
  *
- * A frame is born *unsealed* by `encodeCommand` (header and `at` blank) and sealed in place exactly once
- * by the engine that gives it its place in the log.
+ * `encodeCommand` creates an *unstamped* frame, in which the header and `at` are zero. The engine that assigns the
+ * index stamps the frame in place, exactly once.
  */
 import assert from 'node:assert/strict';
 import { checksum } from './checksum.ts';
@@ -26,31 +26,34 @@ import { readUint64, writeUint64 } from './integer.ts';
 export const FRAME_HEADER_BYTES = 24;
 export const ENVELOPE_BYTES = 9;
 export const ENVELOPE_VERSION = 1;
-/** The largest command (envelope included). Beyond it a proposal is refused with `too-large`. */
+/** The maximum size of a command in bytes, including the envelope. A larger proposal is rejected with `too-large`. */
 export const COMMAND_BYTES_MAX = 1024 * 1024;
 
 const LENGTH_AT = 4;
 const TERM_AT = 8;
 const INDEX_AT = 16;
 const STAMP_AT = FRAME_HEADER_BYTES + 1;
-/** What `length` counts besides the command: term and index. */
+/** The header bytes that `length` includes: the term and the index. */
 const COUNTED_HEADER_BYTES = 16;
 const UNCOUNTED_HEADER_BYTES = FRAME_HEADER_BYTES - COUNTED_HEADER_BYTES;
 
-/** The place the log gave an entry, and when. */
+/** The term, index and timestamp that were assigned to an entry. */
 export interface Place {
   readonly term: number;
   readonly index: number;
   readonly at: number;
 }
 
-/** Makes a frame of bytes that end in a MessagePack body: everything but the body is blank. */
+/**
+ * Turns a buffer that ends in a MessagePack body into an unstamped frame: zeroes the headers and sets the envelope
+ * version.
+ */
 export function blankHead(frame: Buffer): void {
   frame.fill(0, 0, FRAME_HEADER_BYTES + ENVELOPE_BYTES);
   frame[FRAME_HEADER_BYTES] = ENVELOPE_VERSION;
 }
 
-/** Writes the place into an unsealed frame and closes it with its checksum. In place. */
+/** Writes the stamp, the length and the checksum into an unstamped frame, in place. */
 export function sealFrame(frame: Buffer, place: Place): void {
   writeUint64(frame, place.at, STAMP_AT);
   writeUint64(frame, place.term, TERM_AT);
@@ -59,12 +62,12 @@ export function sealFrame(frame: Buffer, place: Place): void {
   frame.writeUInt32BE(checksum(frame.subarray(TERM_AT)), 0);
 }
 
-/** Reads the place of a sealed frame; the caller has checked it. */
+/** Reads the stamp of a frame. The caller must have verified the frame. */
 export function placeOf(frame: Buffer): Place {
   return { term: termOf(frame), index: indexOf(frame), at: stampOf(frame) };
 }
 
-/** Of its place, the term alone: 0 while it is unsealed. */
+/** Returns the term of a frame, or 0 if the frame is unstamped. */
 export function termOf(frame: Buffer): number {
   return readUint64(frame, TERM_AT);
 }
@@ -79,9 +82,9 @@ export function stampOf(frame: Buffer): number {
 
 export type FrameRead =
   | { readonly kind: 'frame'; readonly frame: Buffer; readonly next: number }
-  /** The bytes end before the frame does. */
+  /** The buffer ends before the frame does. */
   | { readonly kind: 'torn'; readonly offset: number }
-  /** The bytes are all there, but are not what was written. */
+  /** The frame has an impossible length or a wrong checksum. */
   | { readonly kind: 'damaged'; readonly offset: number; readonly reason: string };
 
 const SMALLEST_FRAME = FRAME_HEADER_BYTES + ENVELOPE_BYTES;
@@ -106,16 +109,17 @@ function checkedFrame(frame: Buffer, offset: number): FrameRead {
   return { kind: 'frame', frame, next };
 }
 
-/** How many bytes the frame at `offset` takes, read from its header; the caller has checked it. */
+/** Returns the size in bytes of the frame at `offset`. The caller must have verified the frame. */
 export function frameBytes(bytes: Buffer, offset: number): number {
   const length = bytes.readUInt32BE(offset + LENGTH_AT);
   assert(length >= COUNTED_HEADER_BYTES, 'a checked frame has a possible length');
   return UNCOUNTED_HEADER_BYTES + length;
 }
 
-/* Sealed frames that lie one behind the other, as blocks and chunks hold them, one by one and uncopied. */
-
-/** @param frames checked bytes: a whole number of sealed frames */
+/**
+ * Splits the concatenated frames of a block or chunk without copying. `frames` must contain only complete, verified
+ * frames.
+ */
 export function splitFrames(frames: Buffer): Buffer[] {
   const split: Buffer[] = [];
   for (let offset = 0; offset < frames.length;) {

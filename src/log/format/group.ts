@@ -1,26 +1,26 @@
 /**
- * A group: one replicated log. The incarnation is the token of its `create_group` entry in `main`, so
- * that a group created again under an old name never meets its predecessor's keys or messages.
+ * Identifies a group, which is one replicated log. The incarnation is the token of the group's `create_group` entry in
+ * `main`. It keeps a group that is recreated under an old name separate from its predecessor's keys and messages.
  *
- * As bytes, in keys:
+ * The encoding in keys is:
  *
  * ```
- * [1: bytes of the id][id, UTF-8][8: incarnation]
+ * [1: length of the id in bytes][id, UTF-8][8: incarnation]
  * ```
  *
- * The length comes first, so no group's bytes are a prefix of another's.
+ * The length comes first, so no encoded group is a prefix of another.
  */
 import assert from 'node:assert/strict';
 import { readUint64, writeUint64 } from './integer.ts';
 
 export interface GroupId {
-  /** Like `main` or `job/42`. */
+  /** For example `main` or `job/42`. */
   readonly id: string;
-  /** 0 for `main`. */
+  /** The token of the entry that created the group, or 0 for `main`. */
   readonly incarnation: number;
 }
 
-/** The longest id in bytes of UTF-8; the length has one byte. */
+/** The maximum length of an id in UTF-8 bytes. The length is encoded in one byte. */
 export const GROUP_ID_BYTES_MAX = 255;
 
 const LENGTH_BYTES = 1;
@@ -38,11 +38,11 @@ export function groupBytes(group: GroupId): Buffer {
 
 export interface GroupRead {
   readonly group: GroupId;
-  /** Where the bytes of the group end. */
+  /** The offset just past the encoded group. */
   readonly next: number;
 }
 
-/** Reads the group that starts at `offset`, or nothing where the bytes are too short to hold one. */
+/** Decodes the group at `offset`. Returns undefined if the buffer is too short. */
 export function readGroup(bytes: Buffer, offset: number): GroupRead | undefined {
   const length = bytes[offset];
   if (length === undefined) return undefined;
@@ -53,7 +53,7 @@ export function readGroup(bytes: Buffer, offset: number): GroupRead | undefined 
   return { group: { id, incarnation: readUint64(bytes, idEnd) }, next };
 }
 
-/** For people: `main`, or `job/42 (created at 17)`. */
+/** Formats a group for messages, such as `main` or `job/42 (created at 17)`. */
 export function groupName({ id, incarnation }: GroupId): string {
   return incarnation === 0 ? id : `${id} (created at ${incarnation})`;
 }

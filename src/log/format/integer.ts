@@ -1,6 +1,6 @@
 /**
- * Unsigned 64-bit big-endian integers without BigInt: every number on our disks and wires is at most
- * 2^53 − 1, so two 32-bit halves say it exactly and ten times as fast.
+ * Unsigned 64-bit big-endian integers without BigInt. Every number that is stored or sent is at most 2^53 − 1, so two
+ * 32-bit halves represent it exactly. This is ten times as fast as BigInt.
  */
 import assert from 'node:assert/strict';
 
@@ -13,8 +13,8 @@ export function writeUint64(buffer: Buffer, value: number, offset: number): void
 }
 
 /**
- * @returns the value, or NaN where the bytes hold a number above 2^53 − 1 (only damage does)
- * @throws RangeError where the bytes end before it does
+ * Reads the integer at `offset`. Returns NaN for a value above 2^53 − 1, which occurs only in damaged data.
+ * @throws RangeError if the buffer is too short.
  */
 export function readUint64(bytes: Uint8Array, offset: number): number {
   if (!(offset >= 0 && offset + 8 <= bytes.length))
@@ -22,14 +22,20 @@ export function readUint64(bytes: Uint8Array, offset: number): number {
   return joined(half(bytes, offset), half(bytes, offset + 4));
 }
 
-/** By hand: a frame's numbers are read ten times on its way, and Buffer's own reader takes three times as long. */
+/**
+ * Reads a 32-bit integer. Buffer's own method takes three times as long, and the fields of a frame are read about ten
+ * times.
+ */
 function half(bytes: Uint8Array, at: number): number {
   const upper = ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
   const lower = ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
   return ((upper << 16) | lower) >>> 0;
 }
 
-/** A product is a floating-point number even if it is 0, and every column that ever held one boxes its numbers. */
+/**
+ * Combines two 32-bit halves. Avoids the multiplication if `high` is 0, because V8 represents the product as a double
+ * even if it is 0. A table column that has ever held a double boxes its numbers.
+ */
 function joined(high: number, low: number): number {
   if (high === 0) return low;
   const value = high * HALF + low;

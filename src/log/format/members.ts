@@ -1,22 +1,22 @@
 /**
- * Who takes part in a group, as it lies on disk: in hard states, in snapshots, in the entries that change
- * it. A member is a node and its store, since a node that lost its disk is not the voter it was.
+ * Group membership as stored in hard states, snapshots and configuration entries. A member is identified by both its
+ * node and its store, because a node that lost its disk must not count as the same voter.
  */
 export interface Member {
   readonly id: string;
   readonly store: string;
-  /** `host:port`, best first. */
+  /** Addresses as `host:port`, in order of preference. */
   readonly addresses: readonly string[];
 }
 
 export interface Members {
   readonly voters: readonly Member[];
-  /** Those who voted before, while a change is under way; mostly nobody. */
+  /** The previous voters during a membership change. Empty at other times. */
   readonly outgoing: readonly Member[];
   readonly learners: readonly Member[];
 }
 
-/** The members from this index on. */
+/** A configuration and the index at which it takes effect. */
 export interface MembersAt {
   readonly index: number;
   readonly configuration: Members;
@@ -24,17 +24,17 @@ export interface MembersAt {
 
 export const NO_MEMBERS: Members = { voters: [], outgoing: [], learners: [] };
 
-/** Who takes part now, by id. */
+/** Returns the voters and learners by id. */
 export function membersById({ voters, learners }: Members): ReadonlyMap<string, Member> {
   return new Map([...voters, ...learners].map((member) => [member.id, member]));
 }
 
-/** The known ones of these ids, in their order. */
+/** Looks up `ids` in `known`, in order. Unknown ids are skipped. */
 export function named(known: ReadonlyMap<string, Member>, ids: readonly string[]): Member[] {
   return ids.flatMap((id) => known.get(id) ?? []);
 }
 
-/** Whether this node takes part with this store. */
+/** Reports whether `members` contains this node with this store. */
 export function isIn(
   members: readonly Member[],
   { id, store }: Pick<Member, 'id' | 'store'>,

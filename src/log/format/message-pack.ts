@@ -1,18 +1,18 @@
 /**
- * Reads standard MessagePack (https://github.com/msgpack/msgpack/blob/master/spec.md) as `packr` writes
- * it: what an audit does twice for every entry, and for little else.
+ * A fast decoder for the standard MessagePack (https://github.com/msgpack/msgpack/blob/master/spec.md) that `packr`
+ * writes. Decoding dominates an audit, which decodes a command and an outcome for every entry.
  *
- * Everything a command or an outcome is made of is read here, at its place in a larger buffer and without
- * a view of its own. Short texts that were seen before are not made again: ids, names and keys repeat. All
- * else (extensions, binary, 64-bit integers, text beyond ASCII, bytes that are no MessagePack) is msgpackr's
- * to read or to refuse, from the start, so that there is one answer and it is msgpackr's.
+ * The decoder handles the types that commands and outcomes use. It reads in place from a larger buffer without creating
+ * a view, and caches short strings because ids, names and keys repeat. For any other input (extensions, binary data,
+ * 64-bit integers, non-ASCII text, invalid bytes), msgpackr decodes the whole message again. The result is therefore
+ * always the same as msgpackr's.
  */
 import { Unpackr } from 'msgpackr';
 import { KeptTexts, type Source } from './string-cache.ts';
 
 const msgpackr = new Unpackr({ useRecords: false, int64AsType: 'number' });
 
-/** Not an error: msgpackr reads it instead. */
+/** Thrown internally to fall back to msgpackr. */
 const UNUSUAL = new Error('not read here');
 
 function unusual(): never {
@@ -22,16 +22,19 @@ function unusual(): never {
 type Read = (reader: Reader, first: number) => unknown;
 
 class Reader {
-  /** The whole of the buffer of which the message is a part: those that follow mostly share it. */
+  /** The entire buffer that contains the current message. Consecutive messages usually share a buffer. */
   #source = wholeOf(new ArrayBuffer(0));
-  /** The one before: entries and outcomes lie in two, and are read in turn. */
+  /** The previous buffer. It is kept because entries and outcomes are in two buffers that are read alternately. */
   #other = this.#source;
   #view = this.#source.view;
   readonly #texts = new KeptTexts();
   #at = 0;
   #end = 0;
 
-  /** The value from `start` to `end` of a buffer. @throws what is not an answer, where it is unusual */
+  /**
+   * Decodes the value between `start` and `end`.
+   * @throws if the input is unsupported or invalid. The caller must then fall back to msgpackr.
+   */
   message(buffer: ArrayBufferLike, start: number, end: number): unknown {
     if (this.#source.buffer !== buffer) this.#turnTo(buffer);
     this.#at = start;
@@ -42,7 +45,7 @@ class Reader {
 
   value(): unknown {
     const first = this.#view.getUint8(this.#past(1));
-    // Most values are short texts: a call by the table less.
+    // Most values are short strings, so handle them without the dispatch table.
     if ((first & 0xe0) === 0xa0) return this.text(first & 0x1f);
     return (READERS[first] as Read)(this, first);
   }
@@ -54,7 +57,7 @@ class Reader {
   }
 
   array(length: number): unknown[] {
-    // Each item takes a byte at least: a longer array is not there.
+    // Each item takes at least one byte, so the length cannot exceed the remaining bytes.
     if (length > this.#end - this.#at) unusual();
     const items = new Array<unknown>(length);
     for (let place = 0; place < length; place++) items[place] = this.value();
@@ -102,7 +105,7 @@ class Reader {
     this.#view = this.#source.view;
   }
 
-  /** Only short texts are keys here, and none that would be taken for the prototype. */
+  /** Reads a map key. Only short strings other than `__proto__` are supported. */
   #key(): string {
     const first = this.#view.getUint8(this.#past(1));
     if ((first & 0xe0) !== 0xa0) unusual();
@@ -110,7 +113,7 @@ class Reader {
     return name === '__proto__' ? unusual() : name;
   }
 
-  /** Goes past some bytes. @returns where they begin */
+  /** Advances by `bytes` and returns the previous offset. */
   #past(bytes: number): number {
     const at = this.#at;
     this.#at = at + bytes;
@@ -122,7 +125,7 @@ function wholeOf(buffer: ArrayBufferLike): Source {
   return { buffer, bytes: Buffer.from(buffer), view: new DataView(buffer) };
 }
 
-/** By the first byte of a value; what has no reader of its own is unusual. */
+/** The decoders, indexed by the first byte of a value. Types without a decoder fall back to msgpackr. */
 const READERS: readonly Read[] = Object.assign(ranges(), {
   0xc0: () => null,
   0xc2: () => false,
@@ -142,7 +145,7 @@ const READERS: readonly Read[] = Object.assign(ranges(), {
   0xde: (reader: Reader) => reader.map(reader.uint16()),
 });
 
-/** First bytes that carry a small integer or a length themselves. */
+/** Returns the decoders for the types whose first byte contains a small integer or a length. */
 function ranges(): Read[] {
   return Array.from<Read>({ length: 0x100 })
     .fill((_, first) => first, 0x00, 0x80)
@@ -153,19 +156,19 @@ function ranges(): Read[] {
     .fill((_, first) => first - 0x100, 0xe0, 0x100);
 }
 
-/** Reading is never interrupted by other reading, so one reader is enough. */
+/** Decoding is synchronous and not reentrant, so one reader can be shared. */
 const reader = new Reader();
 
 /**
- * The value that takes up all of `bytes` from `start` on.
- * @throws as msgpackr does
+ * Decodes the value that extends from `start` to the end of `bytes`.
+ * @throws the error of msgpackr if the input is invalid.
  */
 export function unpack(bytes: Uint8Array, start = 0): unknown {
   const { buffer, byteOffset, byteLength } = bytes;
   try {
     return reader.message(buffer, byteOffset + start, byteOffset + byteLength);
   } catch {
-    // Whatever it was, reading past the end included: msgpackr says what it is.
+    // On any failure, including a read past the end, msgpackr decodes the value or throws the error.
     return msgpackr.unpack(bytes.subarray(start));
   }
 }

@@ -1,19 +1,19 @@
 /**
- * Outcome pages: what was decided, recorded beside the log in pages of 256 entries and chained by a
- * digest.
+ * Outcome pages store the outcomes of log entries, 256 per page. The pages are chained by a digest.
  *
  * ```
- *  0      4       8            12      16                     48          80
- *  ├──────┼───────┼────────────┼───────┼──────────────────────┼───────────┼────────────────────────┐
- *  │ crc  │ count │ page (u64) ········│ digest before        │ digest    │ count × [4 length][outcome] │
- *  └──────┴───────┴────────────┴───────┴──────────────────────┴───────────┴────────────────────────┘
+ *  0      4       8            16                48       80
+ *  ├──────┼───────┼────────────┼─────────────────┼────────┼──────────────────────────────┐
+ *  │ crc  │ count │ page (u64) │ previous digest │ digest │ count × [4: length][outcome] │
+ *  └──────┴───────┴────────────┴─────────────────┴────────┴──────────────────────────────┘
  * ```
  *
- * Page p holds the outcomes of the indices 256·p + 1 … 256·(p + 1). `digest` = SHA-256(digest before ‖
- * the records that follow); the digest before page 0 is 32 zero bytes. The digest *at* an index is that
- * of its page cut after it, so two nodes find the first difference by comparing page digests and then
- * one page. crc covers all that follows it. A page is written unsynced with the next batch: it can
- * always be derived again from the log.
+ * Page p holds the outcomes of the indices 256·p + 1 … 256·(p + 1). `crc` covers all bytes after it. `digest` is
+ * SHA-256(previous digest ‖ records), and the previous digest of page 0 is 32 zero bytes. The digest *at* an index is
+ * the digest of its page truncated after that index. Two nodes can therefore find their first difference by comparing
+ * page digests and then a single page.
+ *
+ * A page is written with the next batch and needs no sync of its own, because it can always be recomputed from the log.
  */
 import { createHash, type Hash } from 'node:crypto';
 import { checksum } from './checksum.ts';
@@ -29,12 +29,15 @@ const BEFORE_AT = 16;
 const DIGEST_AT = BEFORE_AT + DIGEST_BYTES;
 export const RECORDS_AT = DIGEST_AT + DIGEST_BYTES;
 export const RECORD_HEAD_BYTES = 4;
-/** Short outcomes are hashed faster in one piece. Long ones are not copied for it: batches of work make pages of 30 MB. */
+/**
+ * The largest outcome that is copied for hashing, in bytes. Short outcomes hash faster when concatenated. Long outcomes
+ * are hashed in place, because batches of work items produce pages of 30 MB.
+ */
 const COPIED_BYTES_MAX = 4096;
 
 export interface OutcomePage {
   readonly page: number;
-  /** In the order of their entries; fewer than PAGE_ENTRIES only in the newest page. */
+  /** The outcomes in index order. Only the newest page has fewer than PAGE_ENTRIES. */
   readonly outcomes: readonly Uint8Array[];
   readonly previousDigest: Buffer;
 }
@@ -47,7 +50,7 @@ export function firstOfPage(page: number): number {
   return page * PAGE_ENTRIES + 1;
 }
 
-/** @returns a new buffer with the records behind `before` bytes that are left to the caller */
+/** Encodes the records into a new buffer. The first `before` bytes are left for the caller to fill. */
 function records(outcomes: readonly Uint8Array[], before = 0): Buffer {
   const bytes = outcomes.reduce((sum, outcome) => sum + RECORD_HEAD_BYTES + outcome.length, before);
   const buffer = Buffer.allocUnsafe(bytes);
@@ -56,7 +59,7 @@ function records(outcomes: readonly Uint8Array[], before = 0): Buffer {
   return buffer;
 }
 
-/** @returns where the record ends */
+/** Writes one record at `offset` and returns the offset just past it. */
 export function putRecord(buffer: Buffer, offset: number, outcome: Uint8Array): number {
   buffer.writeUInt32BE(outcome.length, offset);
   buffer.set(outcome, offset + RECORD_HEAD_BYTES);
@@ -67,7 +70,7 @@ function digestOf(previousDigest: Buffer, recorded: Buffer): Buffer {
   return createHash('sha256').update(previousDigest).update(recorded).digest();
 }
 
-/** The digest after `outcomes`, given the one before them; an empty page leaves it as it was. */
+/** Returns the digest after `outcomes`. Returns `previousDigest` if there are no outcomes. */
 export function pageDigest(previousDigest: Buffer, outcomes: readonly Uint8Array[]): Buffer {
   if (outcomes.length === 0) return previousDigest;
   return outcomes.some(({ length }) => length > COPIED_BYTES_MAX)
@@ -96,7 +99,7 @@ interface Head extends Omit<OutcomePage, 'outcomes'> {
   readonly digest: Buffer;
 }
 
-/** Completes a page whose records are in place. */
+/** Writes the header and checksum of a page whose records are already in `bytes`. */
 export function withHead(bytes: Buffer, { page, count, previousDigest, digest }: Head): Buffer {
   bytes.writeUInt32BE(count, COUNT_AT);
   writeUint64(bytes, page, PAGE_AT);
@@ -106,7 +109,7 @@ export function withHead(bytes: Buffer, { page, count, previousDigest, digest }:
   return bytes;
 }
 
-/** The digest after an encoded page, which the next one needs. */
+/** Returns the digest of an encoded page, which is the previous digest of the next page. */
 export function digestIn(encoded: Buffer): Buffer {
   return encoded.subarray(DIGEST_AT, RECORDS_AT);
 }
@@ -129,7 +132,7 @@ export function decodeOutcomePage(bytes: Buffer): OutcomePageRead {
   };
 }
 
-/** The outcome at a place, from 0, of an encoded page that is known to be whole. */
+/** Returns the outcome at a 0-based position in an encoded page. The page must be intact. */
 export function outcomeIn(encoded: Buffer, place: number): Buffer {
   let start = RECORDS_AT + 4;
   for (let before = 0; before < place; before++) start += 4 + encoded.readUInt32BE(start - 4);
@@ -147,14 +150,15 @@ function splitRecords(bytes: Buffer, count: number): Buffer[] {
   return outcomes;
 }
 
-/*
- * An outcome page that is copied and hashed as its outcomes come. Batches of work make pages of 30 MB, and a leader that
- * encodes one at once can miss so many heartbeats that another is elected.
- */
+// Large pages are copied and hashed incrementally, as outcomes arrive. Batches of work items produce pages of 30 MB,
+// and a leader that encoded such a page at once could miss enough heartbeats to lose its leadership.
 
-/** Outcomes of so many bytes together make a page long. */
+/** The total size of outcomes, in bytes, from which a page is built incrementally. */
 export const LONG_PAGE_BYTES = 2 * 1024 * 1024;
-/** Room that is taken on a guess: enough for 256 full batches of work. The system gives memory only to what is written. */
+/**
+ * The maximum speculative allocation in bytes, enough for 256 full batches of work items. The operating system commits
+ * memory only when it is written.
+ */
 const GUESSED_BYTES_MAX = 48 * 1024 * 1024;
 
 export class LongPage {
@@ -169,7 +173,7 @@ export class LongPage {
     this.#hash = createHash('sha256').update(previousDigest);
   }
 
-  /** @returns the outcome as it lies in the page, so that the caller need not keep its own */
+  /** Appends an outcome. Returns a view of the copy in the page, so that the caller can release the original. */
   add(outcome: Uint8Array): Uint8Array {
     const start = this.#end;
     this.#count += 1;
@@ -179,12 +183,12 @@ export class LongPage {
     return this.#bytes.subarray(start + RECORD_HEAD_BYTES, this.#end);
   }
 
-  /** After the outcomes so far. */
+  /** Returns the digest after the outcomes added so far. */
   digest(): Buffer {
     return this.#hash.copy().digest();
   }
 
-  /** The same bytes as `encodeOutcomePage` gives. Nothing may be added afterwards. */
+  /** Returns the same bytes as `encodeOutcomePage` would. `add` must not be called afterwards. */
   finish(page: number): Buffer {
     const head = { page, count: this.#count, previousDigest: this.#previousDigest };
     return withHead(this.#bytes.subarray(0, this.#end), { ...head, digest: this.digest() });

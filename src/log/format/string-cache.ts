@@ -1,19 +1,19 @@
 /**
- * Short ASCII texts that were read before, found again by their bytes: ids, names and the keys of maps
- * repeat from entry to entry, and a text that is found is neither made nor hashed nor kept twice.
+ * A cache of short ASCII strings, looked up by their bytes. Ids, names and map keys repeat across entries, and a cache
+ * hit avoids allocating, hashing and retaining another copy of the string.
  *
  * ```
- *                text        length  tail     words, ten to a text, those that are filled
+ *                string      length  tail     complete 4-byte words, up to ten
  *            ┌────────────┬────────┬────────┬─────────────────────────┐
- *  place ──▶ │ 'lock-17'  │   7    │ 'k-17' │ 'lock'                  │
+ *  slot ───▶ │ 'lock-17'  │   7    │ 'k-17' │ 'lock'                  │
  *            └────────────┴────────┴────────┴─────────────────────────┘
  * ```
  *
- * Bytes are compared four at a time; the tail, the last four, overlaps the words. A text takes the place of
- * another that has the same, so the table never grows; longer texts seldom come twice, and are made.
+ * Bytes are compared four at a time. The tail is the last four bytes and may overlap the words. On a collision the new
+ * string replaces the old one, so the table never grows. Long strings rarely repeat and are not cached.
  */
 
-/** A buffer as a whole, to be read in both ways. */
+/** An entire ArrayBuffer, with both a Buffer and a DataView over it. */
 export interface Source {
   readonly buffer: ArrayBufferLike;
   readonly bytes: Buffer;
@@ -32,7 +32,7 @@ export class KeptTexts {
   readonly #tails = new Int32Array(PLACES);
   readonly #words = new Int32Array(PLACES * WORDS_EACH);
 
-  /** The text that lies at a place of a buffer, or undefined where it is not all ASCII. */
+  /** Returns the string of `length` bytes at `start`, or undefined if it is not ASCII. */
   at(source: Source, start: number, length: number): string | undefined {
     if (length > TEXT_BYTES_MAX) return made(source, start, length);
     const place = placeOf(source.view, start, length);
@@ -41,7 +41,7 @@ export class KeptTexts {
     return this.#keep(place, source, { start, length });
   }
 
-  /** Whether the text of a place, whose length is right, is the one at `start`. */
+  /** Reports whether the string in a slot equals the bytes at `start`. The caller has already compared the lengths. */
   #isAt(place: number, view: DataView, start: number): boolean {
     const length = this.#lengths[place] as number;
     if (this.#tails[place] !== tailOf(view, start, length)) return false;
@@ -68,7 +68,7 @@ interface Span {
   readonly length: number;
 }
 
-/** The last four bytes; of a shorter text, all of it. */
+/** Returns the last four bytes as an integer, or all bytes of a shorter string. */
 function tailOf(view: DataView, start: number, length: number): number {
   if (length >= WORD_BYTES) return view.getInt32(start + length - WORD_BYTES);
   let tail = 0;
@@ -76,7 +76,9 @@ function tailOf(view: DataView, start: number, length: number): number {
   return tail;
 }
 
-/** By its first and last bytes and its length: ids differ at their ends. */
+/**
+ * Hashes a string by its length and its first and last four bytes, because ids tend to differ at the start or the end.
+ */
 function placeOf(view: DataView, start: number, length: number): number {
   const tail = tailOf(view, start, length);
   const head = length >= WORD_BYTES ? view.getInt32(start) : length;

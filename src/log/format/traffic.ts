@@ -1,16 +1,16 @@
 /**
- * Classes of traffic and levels of backpressure, named as in the source systems.
+ * Traffic classes and backpressure levels. The names match those of the systems that Quorate replaces.
  *
  * ```
- *            0 ........ 0.70 ......... 0.85 ........ 0.95 ........ 1.0   share of the queue in use
+ *            0 ........ 0.70 ......... 0.85 ........ 0.95 ........ 1.0   fraction of the queue in use
  *              NONE     │  THROTTLE    │  BATCH      │  REJECT     │
  * TELEMETRY    accepted │  accepted    │  shed       │  shed       │ shed
  * DATA         accepted │  accepted    │  accepted   │  shed       │ shed
  * DISPATCH     accepted │  accepted    │  accepted   │  accepted   │ shed
- * CONTROL      accepted, up to the tenth of the queue that nothing else may use
+ * CONTROL      accepted, and may also use a reserved tenth of the queue
  * ```
  *
- * CONTROL is what empties a full system (completions, renewals, expiry, cancellation, membership,
+ * CONTROL covers the commands that relieve a full system (completions, renewals, expiry, cancellation, membership,
  * configuration), so a full queue always drains.
  */
 
