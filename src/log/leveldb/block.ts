@@ -1,12 +1,13 @@
 /**
- * A block of a LevelDB table (doc/table_format.md of LevelDB, `table/format.cc`, `table/block_builder.cc`).
+ * Encodes and decodes the blocks of a LevelDB table. See LevelDB's doc/table_format.md, `table/format.cc` and
+ * `table/block_builder.cc`.
  *
  * ```
- *  sealed   [contents][1: 0 plain, 1 Snappy][4: masked crc32c of contents and type, little-endian]
+ *  block    [contents][1: 0 plain, 1 Snappy][4: masked crc32c of contents and type, little-endian]
  *                     └────────── trailer ──────────────────────────────────────────────────────┘
- *  contents [entry]… [4: place of a restart]… [4: number of restarts]                little-endian
- *  entry    [varint shared][varint rest][varint bytes of value][rest of key][value]
- *           shared: how much of the key before it the key begins with; nothing at a restart
+ *  contents [entry]… [4: offset of a restart point]… [4: number of restart points]   little-endian
+ *  entry    [varint shared][varint rest][varint length of value][rest of key][value]
+ *           shared: length of the prefix shared with the previous key, 0 at a restart point
  * ```
  */
 import { castagnoli, masked } from './checksum.ts';
@@ -23,20 +24,20 @@ export interface BlockEntry {
   readonly value: Buffer;
 }
 
-/** Whether a block has the sum it was written with. */
+/** Reports whether a block matches the checksum in its trailer. */
 export function holds(sealed: Buffer): boolean {
   const typed = sealed.length - TRAILER_BYTES + 1;
   return masked(castagnoli(sealed.subarray(0, typed))) === sealed.readUInt32LE(typed);
 }
 
-/** The entries of a block; none where they are not what LevelDB writes. */
+/** Decodes the entries of a block. Returns undefined if the block is malformed. */
 export function entriesIn(sealed: Buffer): readonly BlockEntry[] | undefined {
   const contents = sealed.subarray(0, sealed.length - TRAILER_BYTES);
   const plain = sealed[contents.length] === SNAPPY ? uncompressed(contents) : contents;
   return plain && plainEntries(plain);
 }
 
-/** A block of entries in the order of their keys, with a restart at each. */
+/** Encodes an uncompressed block with a restart point at each entry. `entries` must be sorted by key. */
 export function blockOf(entries: readonly BlockEntry[]): Buffer {
   const parts = entries.map(({ key, value }) =>
     Buffer.concat([Buffer.of(0), varint(key.length), varint(value.length), key, value]),
@@ -44,7 +45,7 @@ export function blockOf(entries: readonly BlockEntry[]): Buffer {
   return sealedPlain(Buffer.concat([...parts, restartsOf(parts)]));
 }
 
-/** As LevelDB's numbers are written (`cursor.ts`). */
+/** Encodes a number as a LevelDB varint (see `cursor.ts`). */
 export function varint(value: number): Buffer {
   const bytes: number[] = [];
   let rest = value;
@@ -68,7 +69,7 @@ function everyEntry(cursor: Cursor): readonly BlockEntry[] | undefined {
   return entries;
 }
 
-/** Where the restarts begin; below zero where there is no room for as many as there should be. */
+/** Returns the offset of the restart array. The result is negative if the array does not fit in the block. */
 function endOfEntries(contents: Buffer): number {
   const counted = contents.length - COUNT_BYTES;
   if (counted < 0) return counted;
@@ -83,7 +84,7 @@ function nextEntry(cursor: Cursor, before: Buffer): BlockEntry | undefined {
   return cursor.isBeyond ? undefined : { key, value };
 }
 
-/** An empty block has one restart too. */
+/** Encodes the restart array. An empty block also has one restart point. */
 function restartsOf(parts: readonly Buffer[]): Buffer {
   const places = parts.length === 0 ? [0] : [];
   let place = 0;

@@ -1,9 +1,8 @@
 /**
- * A place in bytes that LevelDB wrote, moving forward. Its numbers are varints: seven bits a byte, lowest
- * first, the top bit says that more follow.
+ * A forward-only reader for data that LevelDB wrote. Numbers are varints: seven bits per byte, least significant first,
+ * with the top bit set if more bytes follow.
  *
- * Beyond the end there are only zeros, so that reading bytes that are not what was written always ends;
- * whether the end was passed is for the reader to ask.
+ * Reads past the end return zeros, so parsing corrupt data always terminates. The caller must check for an overrun.
  */
 export class Cursor {
   readonly #bytes: Buffer;
@@ -22,7 +21,7 @@ export class Cursor {
     return this.#offset < this.#bytes.length;
   }
 
-  /** Whether more was asked for than there is. */
+  /** Whether a read went past the end of the buffer. */
   get isBeyond(): boolean {
     return this.#offset > this.#bytes.length;
   }
@@ -44,14 +43,14 @@ export class Cursor {
     return value;
   }
 
-  /** So many bytes, fewer where the end comes first. */
+  /** Returns the next `length` bytes, or fewer if the buffer ends first. */
   take(length: number): Buffer {
     const from = this.#offset;
     this.#offset += length;
     return this.#bytes.subarray(from, this.#offset);
   }
 
-  /** Passes over bytes whose length stands before them. @returns the length */
+  /** Skips a length-prefixed byte string and returns its length. */
   skip(): number {
     return this.take(this.number()).length;
   }

@@ -1,7 +1,7 @@
 /**
- * The store of the log on LevelDB, where blocks and outcome pages lie interleaved (`interleaving.ts`): whoever uses it
- * knows nothing of that, as long as a range is of one kind of key. A range of blocks is read run by run, and the pages
- * between are leapt over.
+ * A store that interleaves blocks and outcome pages in LevelDB (see `interleaving.ts`). The layout is transparent to
+ * callers, provided that each range contains only one kind of key. A range of blocks is read one run at a time,
+ * skipping the pages between the runs.
  *
  * ```
  *  blocks 5 000 – 9 000      1 e e e o o   2 e e e e o o
@@ -44,7 +44,7 @@ class InterleavedBatch implements StoreBatch {
 export class InterleavedStore implements Store {
   readonly #places: Viewable;
 
-  /** @param places the store in which everything lies at its place */
+  /** @param places the underlying store, which uses physical keys */
   constructor(places: Viewable) {
     this.#places = places;
   }
@@ -86,7 +86,7 @@ export class InterleavedStore implements Store {
     return this.#places.reclaim(placesOf(range));
   }
 
-  /** Of blocks, the pages between them are counted too. */
+  /** Returns the approximate size in bytes. For a range of blocks, it includes the pages between them. */
   approximateSize(range: Range): Promise<number> {
     return this.#places.approximateSize(placesOf(range));
   }
@@ -95,7 +95,7 @@ export class InterleavedStore implements Store {
     return this.#places.close();
   }
 
-  /** However many leaps it takes, it is found in the store of one moment. */
+  /** Returns the first or last pair of a range. All seeks use the same snapshot of the store. */
   async #edge(range: Range, find: typeof firstOf): Promise<Pair | undefined> {
     const view = this.#places.view();
     try {
@@ -119,7 +119,7 @@ function named([place, value]: Pair): Pair {
   return [keyAt(place), value];
 }
 
-/** The parts of a range, each without anything of another kind between. */
+/** Splits a range into runs of physical keys, each of which contains only one kind of key. */
 async function* runsIn(places: Reading, range: Range): AsyncGenerator<Range> {
   const kind = kindOf(range.from);
   const { from, to } = placesOf(range);

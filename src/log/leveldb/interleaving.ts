@@ -1,32 +1,33 @@
 /**
- * Where the keys of `keys.ts` lie in LevelDB: what grows with the log lies together, stretch by stretch.
+ * Maps the logical keys of `keys.ts` to physical keys in LevelDB. The blocks and outcome pages of each *stretch* of 4
+ * 096 entries are stored next to each other.
  *
  * ```
- *  key                           its place
+ *  logical key                   physical key
  *  e/[group][8: first index]     d/[group][8: stretch]e[8: first index]      a block
  *  o/[group][8: page]            d/[group][8: stretch]o[8: page]             an outcome page
  *  b/[2: number]                 l/[2: number]                               a link of the batch chain
- *  all others                    the same
+ *  all others                    unchanged
  *
  *  d/main  0 e e e e o o   1 e e e o o o   2 e e        l/ …
  *         └── 4 096 ────┘ └── entries ──┘     ▲
- *                                             └ all that a busy node writes comes here, and behind
+ *                                             └ all writes of a busy node go here or to later keys
  * ```
  *
- * LevelDB merges a new file with every older one whose keys lie between its first and its last. If blocks, pages and
- * links each grew in a range of their own, every new file would reach over all of them, and what was written of late
- * would be written again with every merge. So what is written at the same time lies side by side, at the end of what
- * is there; and what is written over and over lies behind it.
+ * LevelDB compacts a new file with every older file whose key range overlaps it. If blocks, pages and links each grew
+ * in a separate range, every new file would span all three ranges, and each compaction would rewrite the recent data.
+ * This layout puts data that is written together at the end of the existing data, followed by the keys that are
+ * overwritten often.
  *
- * With this order LevelDB writes 3 bytes for each new byte. With a range for each kind of key it wrote 5 to 6, and merges
- * took a ninth of the CPU of three busy nodes. Only `interleaved-store.ts` knows these places. A store of format 1 keeps
- * its old order.
+ * With this layout LevelDB writes 3 bytes for each new byte. With a separate range for each kind of key it writes 5 to
+ * 6, and compactions take a ninth of the CPU time of three busy nodes. Only `interleaved-store.ts` uses physical keys.
+ * A store of format 1 is not interleaved.
  */
 import { damaged } from '../format/fault.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import { PAGE_ENTRIES } from '../format/outcome-page.ts';
 
-/** Entries of a stretch: a reader of blocks leaps over pages this often. */
+/** The number of entries in a stretch. A scan of blocks skips outcome pages once per stretch. */
 const STRETCH_ENTRIES = 4096;
 const STRETCH_PAGES = STRETCH_ENTRIES / PAGE_ENTRIES;
 
@@ -34,12 +35,12 @@ const PREFIX_BYTES = 2;
 const DATA = Buffer.from('d/');
 const BEHIND_DATA = Buffer.from('d0');
 
-/** What lies interleaved, in the order within a stretch. */
+/** The interleaved kinds of keys, in their order within a stretch. */
 const BLOCK = 0x65;
 const PAGE = 0x6f;
 export type Interleaved = typeof BLOCK | typeof PAGE;
 
-/** The stretch that a block which begins with this entry, or a page of this number, lies in. */
+/** Computes the stretch from the first index of a block or from the number of a page. */
 const STRETCH_OF: Readonly<Record<Interleaved, (number: number) => number>> = {
   [BLOCK]: (first) => Math.floor(Math.max(first - 1, 0) / STRETCH_ENTRIES),
   [PAGE]: (page) => Math.floor(page / STRETCH_PAGES),
@@ -47,28 +48,28 @@ const STRETCH_OF: Readonly<Record<Interleaved, (number: number) => number>> = {
 
 const STRETCH_BYTES = 8;
 const NUMBER_BYTES = 8;
-/** Counted from the end of a place. */
+/** Field offsets, counted from the end of a physical key. */
 const KIND_FROM_END = 1 + NUMBER_BYTES;
 const STRETCH_FROM_END = STRETCH_BYTES + KIND_FROM_END;
 
-/** What takes the place of the first letter of a key. */
+/** The first byte of the logical and of the physical key of a link. */
 const LINK = 0x62;
 const LINK_PLACE = 0x6c;
 
-/** What kind of thing a key, or a bound of a range, names; undefined: it does not lie interleaved. */
+/** Returns the kind of a logical key or range bound, or undefined if that kind is not interleaved. */
 export function kindOf(key: Buffer): Interleaved | undefined {
   const [letter] = key;
   return letter === BLOCK || letter === PAGE ? letter : undefined;
 }
 
-/** Where a key, or a bound of a range, lies. */
+/** Converts a logical key or range bound to its physical key. */
 export function placeOf(key: Buffer): Buffer {
   const kind = kindOf(key);
   if (kind === undefined) return renamed(key, LINK, LINK_PLACE);
   return key.length === PREFIX_BYTES ? endOfKind(key) : interleaved(key, kind);
 }
 
-/** Both ends of everything of a kind: of all groups. */
+/** Converts the lower or upper bound of a range that covers one kind of key in all groups. */
 function endOfKind(bound: Buffer): Buffer {
   return bound[1] === DATA[1] ? DATA : BEHIND_DATA;
 }
@@ -89,7 +90,7 @@ function placeIn(group: Buffer, stretch: number, kind: Interleaved, number: numb
   return place;
 }
 
-/** The key of what lies at a place. */
+/** Converts a physical key to its logical key. */
 export function keyAt(place: Buffer): Buffer {
   if (!isData(place)) return renamed(place, LINK_PLACE, LINK);
   const group = groupAt(place);
@@ -101,23 +102,26 @@ export function keyAt(place: Buffer): Buffer {
   return key;
 }
 
-/** What kind of thing lies at an interleaved place. */
+/** Returns the kind of an interleaved physical key. */
 export function kindAt(place: Buffer): Interleaved {
   return place[place.length - KIND_FROM_END] as Interleaved;
 }
 
-/** The last place of the same group, stretch and kind. */
+/** Returns the highest physical key with the same group, stretch and kind. */
 export function endOfRun(place: Buffer): Buffer {
   return placeIn(groupAt(place), stretchAt(place), kindAt(place), Number.MAX_SAFE_INTEGER);
 }
 
-/** Where, behind a place, the next run of a kind may begin. */
+/** Returns the lowest physical key at which the next run of `kind` can begin. */
 export function runBehind(place: Buffer, kind: Interleaved): Buffer {
   const stretch = stretchAt(place) + Number(kindAt(place) >= kind);
   return placeIn(groupAt(place), stretch, kind, 0);
 }
 
-/** Where, before a place, the run of a kind before it may end; before the first stretch lies another group. */
+/**
+ * Returns the highest physical key at which the previous run of `kind` can end. Before the first stretch, this is the
+ * group's prefix, because all lower keys belong to other groups.
+ */
 export function runBefore(place: Buffer, kind: Interleaved): Buffer {
   const stretch = stretchAt(place) - Number(kindAt(place) <= kind);
   if (stretch < 0) return place.subarray(0, place.length - STRETCH_FROM_END);
@@ -132,7 +136,10 @@ function groupAt(place: Buffer): Buffer {
   return place.subarray(PREFIX_BYTES, place.length - STRETCH_FROM_END);
 }
 
-/** @throws LogFault `damaged` where no place has these bytes */
+/**
+ * Returns the stretch number of a physical key.
+ * @throws LogError `damaged` if the key is malformed.
+ */
 function stretchAt(place: Buffer): number {
   const at = place.length - STRETCH_FROM_END;
   const stretch = at < PREFIX_BYTES ? Number.NaN : readUint64(place, at);

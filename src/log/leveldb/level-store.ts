@@ -1,4 +1,7 @@
-/** The store on LevelDB (`level`): keys and values as buffers, errors named as `LogFault`. */
+/**
+ * The LevelDB implementation of `Store`, using `level`. Keys and values are buffers, and errors are wrapped in
+ * `LogError`.
+ */
 import { type Iterator, type IteratorOptions, Level } from 'level';
 import { makeDirectory } from '../store/directory.ts';
 import { faultOf } from '../format/fault.ts';
@@ -12,9 +15,9 @@ import {
   type StoreBatch,
 } from '../store/store.ts';
 
-/** How much of a range an iterator may hold at once. */
+/** The maximum number of bytes that an iterator buffers. */
 const SCAN_BYTES_MAX = 1024 * 1024;
-/** Keys that are removed with one flush. */
+/** The maximum number of keys that `clear` deletes in one synced batch. */
 const CLEARED_KEYS_MAX = 2_048;
 
 const BUFFERS = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
@@ -22,7 +25,7 @@ const BUFFERS = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
 type Database = Level<Buffer, Buffer>;
 type Snapshot = ReturnType<Database['snapshot']>;
 
-/** What the Node implementation of `level` has beyond the interface it shares with browsers. */
+/** Methods that `level` provides on Node but not in browsers. */
 interface Native {
   approximateSize(start: Buffer, end: Buffer): Promise<number>;
   compactRange(start: Buffer, end: Buffer): Promise<void>;
@@ -63,15 +66,15 @@ class LevelBatch implements StoreBatch {
   }
 }
 
-/** What can be read of a store as it is, or as it was. */
+/** The range reads that both a store and a view of it support. */
 export type Reading = Pick<Store, 'scan' | 'first' | 'last'>;
 
-/** A store as it was when the view began. */
+/** A read-only snapshot of a store. */
 export interface View extends Reading {
   close(): Promise<void>;
 }
 
-/** A store that can be looked at for a while as it is now. */
+/** A store that supports read-only snapshots. */
 export interface Viewable extends Store {
   view(): View;
 }
@@ -111,7 +114,10 @@ class LevelReading implements Reading {
     await this.#snapshot?.close();
   }
 
-  /** @throws LogFault `closed`: unlike reads, an iterator fails at once when the store is closed. */
+  /**
+   * Creates an iterator.
+   * @throws LogError `closed` if the store is closed. Unlike reads, this fails synchronously.
+   */
   #iterator(bounds: IteratorOptions<Buffer, Buffer>): Iterator<Database, Buffer, Buffer> {
     try {
       return this.#database.iterator<Buffer, Buffer>({ ...bounds, snapshot: this.#snapshot });
@@ -144,18 +150,19 @@ export class LevelStore implements Viewable {
   }
 
   /**
-   * @param now the wall clock; without one, each synced write costs an fsync of the directory, too
-   * @throws LogFault `in-use`, `read-only`, `no-space`, `damaged` or `io`.
+   * Opens the store in `directory`, creating it if necessary.
+   * @param now the wall clock. Without it, each synced write also syncs the directory.
+   * @throws LogError `in-use`, `read-only`, `no-space`, `damaged` or `io`.
    */
   static async open(directory: string, now = (): Milliseconds => 0): Promise<LevelStore> {
-    // `level` would create it too, without syncing its name.
+    // `level` would also create the directory, but without syncing its parent.
     await named(makeDirectory(directory));
     const database = new Level<Buffer, Buffer>(directory, BUFFERS);
     await named(database.open());
     return new LevelStore(database, new NameSync(directory, now));
   }
 
-  /** Builds a store that opens again from the table and log files that can be read. Loses what cannot. */
+  /** Runs LevelDB's repair, which rebuilds the store from the readable table and log files. Unreadable data is lost. */
   static rebuild(directory: string): Promise<void> {
     return named((Level as unknown as Repairing).repair(directory));
   }
@@ -165,9 +172,10 @@ export class LevelStore implements Viewable {
   }
 
   /**
-   * Reads with an iterator, which merges all levels. LevelDB 1.20, which `classic-level` 3 is built on, has no
-   * `AddBoundaryInputs`: a compaction may move the newer version of a key to a deeper level than an older one, as long as
-   * a snapshot kept both. LevelDB's own `Get` stops at the first level that has the key and then returns the old value.
+   * Returns the value of `key`. Uses an iterator, which merges all levels, to work around a bug in LevelDB 1.20, on
+   * which `classic-level` 3 is built. That version lacks `AddBoundaryInputs`, so a compaction may move the newer
+   * version of a key to a deeper level than an older version if a snapshot kept both. LevelDB's own `Get` stops at the
+   * first level that has the key and would return the old value.
    */
   async get(key: Buffer): Promise<Buffer | undefined> {
     const pair = await this.#now.first({ from: key, to: key });
@@ -190,7 +198,7 @@ export class LevelStore implements Viewable {
     return this.#now.last(range);
   }
 
-  /** @throws LogFault `closed` */
+  /** @throws LogError `closed` if the store is closed. */
   view(): View {
     try {
       return new LevelReading(this.#database, this.#database.snapshot());
@@ -204,8 +212,9 @@ export class LevelStore implements Viewable {
   }
 
   /**
-   * Syncs each piece, which the `clear` of `level` does not. A power cut could otherwise leave a hole in one record and keep a
-   * later one, and the next start could not tell that from the loss of an acknowledged batch (`records.ts`).
+   * Deletes a range in synced batches. The `clear` method of `level` does not sync, so a power cut could leave a hole
+   * in one record while keeping a later record. The next start could not distinguish that from the loss of an
+   * acknowledged batch (see `records.ts`).
    */
   async #clear({ from, to }: Range): Promise<void> {
     const bounds = { gte: from, lte: to, highWaterMarkBytes: SCAN_BYTES_MAX };
@@ -223,7 +232,7 @@ export class LevelStore implements Viewable {
     }
   }
 
-  /** LevelDB marks what is removed, and drops it when it next merges those tables. */
+  /** Compacts the range. LevelDB only marks deleted keys, and frees their space when it compacts their tables. */
   reclaim(range: Range): Promise<void> {
     return named(this.#native.compactRange(range.from, range.to));
   }

@@ -1,15 +1,16 @@
 /**
- * LevelDB's manifest: which tables the store is made of, and which `.log` file holds what is not in them
- * yet. LevelDB itself opens without that file, and without what is in it.
+ * Parses LevelDB's manifest, which lists the tables of the store and names the `.log` file with the data that is not
+ * yet in a table. If that file is missing, LevelDB silently opens without its data.
  *
- * A manifest is a log of edits (`records.ts`), an edit a row of fields (`version_edit.cc` of LevelDB):
+ * A manifest is a log of edits (see `records.ts`), and an edit is a sequence of tagged fields (see LevelDB's
+ * `version_edit.cc`):
  *
  * ```
- *  tag   1 comparator   b            n  varint (`cursor.ts`)
- *        2 log number   n            b  length as varint, then so many bytes
- *        3 next file    n
- *        4 last change  n            5 compaction pointer   n b          level, key
- *        9 previous log n            6 table removed        n n          level, number
+ *  tag   1 comparator     b          n  varint (`cursor.ts`)
+ *        2 log number     n          b  length-prefixed bytes
+ *        3 next file      n
+ *        4 last sequence  n          5 compaction pointer   n b          level, key
+ *        9 previous log   n          6 table removed        n n          level, number
  *                                    7 table added          n n n b b    level, number, bytes, first and last key
  * ```
  */
@@ -30,36 +31,36 @@ const SHAPES: Readonly<Record<number, readonly Part[]>> = {
   [TABLE_ADDED]: ['n', 'n', 'n', 'b', 'b'],
   9: ['n'],
 };
-/** As LevelDB names them. */
+/** The number of digits to which LevelDB pads the number in a file name. */
 const NAME_DIGITS = 6;
 
-/** A table file that belongs to the store; those that no manifest names are left over, and nobody reads them. */
+/** A table that the manifest lists. Other table files are leftovers and are never read. */
 export interface LiveTable {
   readonly number: number;
   readonly bytes: number;
 }
 
-/** What a manifest counts on. */
+/** The files that a manifest refers to. */
 export interface Contents {
-  /** The oldest `.log` file; 0 where the store was never opened to its end. */
+  /** The number of the oldest live `.log` file, or 0 if the store was never opened completely. */
   log: number;
   readonly tables: Map<number, LiveTable>;
 }
 
-/** Reads a whole manifest, up to the first edit with a field we do not know. */
+/** Parses an intact manifest. An unknown field causes the rest of its edit to be skipped. */
 export function contentsOf(manifest: Buffer): Contents {
   const contents: Contents = { log: 0, tables: new Map() };
   for (const edit of payloadsIn(manifest)) applyEdit(edit, contents);
   return contents;
 }
 
-/** The name of the oldest `.log` file a whole manifest counts on, if it counts on any. */
+/** Returns the name of the oldest `.log` file that an intact manifest refers to, if any. */
 export function logNamedIn(manifest: Buffer): string | undefined {
   const { log } = contentsOf(manifest);
   return log === 0 ? undefined : `${fileNumber(log)}.log`;
 }
 
-/** How a number is written in the name of a file. */
+/** Formats a file number as it appears in LevelDB's file names. */
 export function fileNumber(number: number): string {
   return String(number).padStart(NAME_DIGITS, '0');
 }
@@ -87,7 +88,10 @@ const EFFECTS: Readonly<Record<number, Effect>> = {
   },
 };
 
-/** The numbers of a field, and the lengths of its bytes; after an unknown field, everything is passed over. */
+/**
+ * Reads one field and returns its numbers and the lengths of its byte strings. For an unknown field, skips the rest of
+ * the edit.
+ */
 function valuesOf(fields: Cursor, shape: readonly Part[] | undefined): readonly number[] {
   if (shape === undefined) fields.finish();
   return (shape ?? []).map((part) => (part === 'n' ? fields.number() : fields.skip()));

@@ -1,15 +1,15 @@
 /**
- * Mending: a table that LevelDB can read without harm, made of one that is rotten. What is whole stays
- * where it is; a new index leads to it and to nothing else, without filters. LevelDB reads a table by the
- * length the manifest knows, `repair` of LevelDB by the length of the file: so the footer stands at both ends.
+ * Rebuilds a corrupt table so that LevelDB can read it safely. Intact blocks keep their offsets, and a new index lists
+ * only those blocks. Filters are dropped. LevelDB locates the footer by the file size in the manifest, while its
+ * `repair` uses the actual file size, so the footer is written at both positions.
  *
  * ```
- *  ├ what was there, whole or not … ┤ footer ┤ index ┤ meta index ┤ footer ┤
+ *  ├ original data, intact or not … ┤ footer ┤ index ┤ meta index ┤ footer ┤
  *                                            ▲
- *                            length by the manifest
+ *                               size in the manifest
  * ```
  *
- * Only for a clone of a store: the original is evidence.
+ * Use this only on a clone of a store. The original must be preserved as evidence.
  */
 import { type BlockEntry, blockOf, entriesIn, PLAIN, SNAPPY, TRAILER_BYTES } from './block.ts';
 import { castagnoli, masked } from './checksum.ts';
@@ -22,7 +22,7 @@ import {
   readFrame,
 } from './table.ts';
 
-/** @param size the length the manifest knows */
+/** Returns the rebuilt table. `size` is the size of the file according to the manifest. */
 export async function mended(bytes: Buffer, size: number): Promise<Buffer> {
   const table = { size, read: readerOf(bytes) };
   const { blocks } = await readFrame(table);
@@ -31,7 +31,7 @@ export async function mended(bytes: Buffer, size: number): Promise<Buffer> {
   return withIndex(bytes, size, whole);
 }
 
-/** Reads from bytes as from a file that has them. */
+/** Returns a function that reads from `bytes` as if from a file. */
 export function readerOf(bytes: Buffer): (offset: number, length: number) => Promise<Buffer> {
   return (offset, length) => Promise.resolve(bytes.subarray(offset, offset + length));
 }
@@ -55,8 +55,8 @@ function indexEntry({ lastKey, handle }: IndexedBlock): BlockEntry {
 }
 
 /**
- * The data blocks at the beginning of a table whose index is lost: the sum of a block tells where it ends.
- * They are in order, so what does not go on in order is no data block any more.
+ * Finds the data blocks at the start of a table whose index is lost. The end of each block is found by its checksum.
+ * Data blocks are sorted, so the search stops at the first block that is out of order.
  */
 function* foundBlocks(bytes: Buffer): Generator<IndexedBlock> {
   let before: Buffer = Buffer.alloc(0);
@@ -68,13 +68,16 @@ function* foundBlocks(bytes: Buffer): Generator<IndexedBlock> {
   }
 }
 
-/** A key of LevelDB ends in eight bytes: 0 for a removal or 1 for a value, and the number of the change. */
+/**
+ * The size of the suffix of an internal LevelDB key: the type (0 for a deletion, 1 for a value) and the sequence
+ * number.
+ */
 const CHANGE_BYTES = 8;
 const CHANGES: ReadonlySet<number | undefined> = new Set([0, 1]);
 
 function isAfter(before: Buffer, key: Buffer): boolean {
   const end = key.length - CHANGE_BYTES;
-  // Changes of one key stand newest first, so the same key may go on in the next block.
+  // The versions of a key are stored newest first, and may continue in the next block.
   const follows = nameOf(before).compare(nameOf(key)) <= 0;
   return follows && CHANGES.has(key[end]);
 }
@@ -92,7 +95,7 @@ function blockAt(bytes: Buffer, offset: number): IndexedBlock | undefined {
 
 const TYPES: ReadonlySet<number | undefined> = new Set([PLAIN, SNAPPY]);
 
-/** The first length at which the sum holds. */
+/** Returns the smallest block size at which the checksum matches, or undefined if there is none. */
 function sizeAt(bytes: Buffer, offset: number): number | undefined {
   let sum = 0;
   for (let end = offset; end + TRAILER_BYTES <= bytes.length; end += 1) {
@@ -103,7 +106,7 @@ function sizeAt(bytes: Buffer, offset: number): number | undefined {
   return undefined;
 }
 
-/** @param sum of the contents and what would be their type */
+/** Reports whether a valid trailer starts at `end`. `sum` is the checksum of the contents and the byte at `end`. */
 function isEnd(bytes: Buffer, end: number, sum: number): boolean {
   return TYPES.has(bytes[end]) && masked(sum) === bytes.readUInt32LE(end + 1);
 }

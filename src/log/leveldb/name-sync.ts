@@ -1,30 +1,33 @@
 /**
- * Makes the names of new files durable. LevelDB syncs what it writes into a log file, but not the directory in which it has
- * just created that file (1.20, `DBImpl::MakeRoomForWrite`); fsync(2) leaves it to the caller. After a power cut the file could
- * be missing with everything acknowledged out of it.
+ * Makes the directory entries of new files durable. LevelDB syncs the contents of a log file, but not the directory in
+ * which it has just created the file (1.20, `DBImpl::MakeRoomForWrite`), and fsync(2) does not do so implicitly. After
+ * a power cut the file could be missing, along with the acknowledged writes in it.
  */
 import { platform } from 'node:os';
 import { closeSync, fstatSync, fsync, openSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { Milliseconds } from '../../base/time.ts';
 
-/** The kernel stamps changes with a clock that ticks every 1 to 10 ms: within a tick a second change looks like the first. */
+/**
+ * An upper bound on the granularity of file timestamps, in milliseconds. The kernel's clock ticks every 1 to 10 ms, and
+ * two changes within one tick get the same mtime.
+ */
 const TICK_MS = 20;
 
 export class NameSync {
   readonly #handle: number | undefined;
   readonly #now: () => Milliseconds;
-  /** The last change of the directory that is on the disk; undefined where a later one may bear the same time. */
+  /** The mtime of the directory at the last sync. Undefined if a later change could have the same mtime. */
   #synced: number | undefined;
 
-  /** @param now the wall clock. With one that stands at 0, the directory is synced every time. */
+  /** @param now the wall clock. If it always returns 0, the directory is synced on every call. */
   constructor(directory: string, now: () => Milliseconds) {
     this.#now = now;
-    // Windows opens no directories, and keeps their changes in a journal of its own.
+    // Windows cannot open directories. Its file system journals directory changes.
     this.#handle = platform() === 'win32' ? undefined : openSync(directory, 'r');
   }
 
-  /** Resolves when every file that is there now will be there after a power cut. */
+  /** Syncs the directory if it may have changed. Resolves when all current directory entries are durable. */
   async synced(): Promise<void> {
     if (this.#handle === undefined) return;
     const changed = fstatSync(this.#handle).mtimeMs;

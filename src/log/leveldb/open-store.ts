@@ -1,6 +1,6 @@
 /**
- * Opens the store of a log: interleaved, unless it is of format 1, whose keys lie in LevelDB as they are. Its identity
- * tells; where that is lost, so do keys that only format 1 has.
+ * Opens the store of a log. Keys are interleaved unless the store has format 1, which writes them to LevelDB unchanged.
+ * The format is read from the store's identity. If the identity is lost, format 1 is recognized by its keys.
  */
 import { faultOf } from '../format/fault.ts';
 import { FORMAT_VERSION, readIdentity } from '../store/identity.ts';
@@ -14,8 +14,8 @@ const PLAIN_FORMAT = 1;
 const PLAIN_KEYS: readonly Range[] = [EVERY_LINK, everyGroup(KIND.block), everyGroup(KIND.page)];
 
 /**
- * Opens the store in `directory`, creating it where there is none.
- * @throws LogFault `in-use`, `read-only`, `no-space`, `damaged` or `io`.
+ * Opens the store in `directory`, creating it if necessary.
+ * @throws LogError `in-use`, `read-only`, `no-space`, `damaged` or `io`.
  */
 export async function openStore(directory: string, now?: () => Milliseconds): Promise<Store> {
   const places = await LevelStore.open(directory, now);
@@ -32,7 +32,10 @@ async function formatOf(places: Store): Promise<number> {
   return identity?.formatVersion ?? (await formatOfKeys(places));
 }
 
-/** Whoever reads on is told the same; that the disk failed is no reason to guess. */
+/**
+ * Ignores a damaged or too new identity, which the caller detects when it reads the identity. Rethrows other errors, so
+ * that a disk failure does not lead to a guessed format.
+ */
 function unlessUnreadable(error: unknown): undefined {
   const { code } = faultOf(error);
   if (code !== 'damaged' && code !== 'newer-format') throw error;

@@ -1,6 +1,6 @@
 /**
- * LevelDB's own log format (doc/log_format.md of LevelDB), which its `*.log` and `MANIFEST-*` files have:
- * blocks of 32 KiB, records that are cut where a block ends.
+ * Parses LevelDB's log format (see LevelDB's doc/log_format.md), which its `*.log` and `MANIFEST-*` files use. A file
+ * consists of 32 KiB blocks, and records are fragmented at block boundaries.
  *
  * ```
  *  0          4        6      7
@@ -18,9 +18,9 @@
  *                            LAST
  * ```
  *
- * A file that was being written when the power failed ends in the middle of a record, or lacks pages of its last record,
- * which are zeros then: that is *torn*, and nothing in it was acknowledged. A record that is all there with a checksum that
- * does not hold is *damage*. LevelDB itself treats both alike and opens with what is left.
+ * After a power failure, a file may end in the middle of a record, or pages of its last record may be zeros. Such a
+ * record is *torn* and was never acknowledged. A complete record with a bad checksum is *damaged*. LevelDB itself does
+ * not distinguish the two cases, and opens with the remaining data.
  */
 import { castagnoli, masked } from './checksum.ts';
 
@@ -28,31 +28,31 @@ export const BLOCK_BYTES = 32_768;
 const HEADER_BYTES = 7;
 const LENGTH_AT = 4;
 const TYPE_AT = 6;
-/** What a file system writes at once: after a power cut, a page is there or it is zeros. */
+/** The unit in which a file system writes, in bytes. After a power cut, a page is either complete or all zeros. */
 const PAGE_BYTES = 4_096;
 
 export type RecordScan =
   | { readonly kind: 'whole'; readonly records: number }
-  /** The last record was never finished; it starts at `offset`. */
+  /** The last record is incomplete. It starts at `offset`. */
   | { readonly kind: 'torn'; readonly offset: number }
   | { readonly kind: 'damaged'; readonly offset: number; readonly reason: string };
 
 type Fragment = 'between' | 'within';
 
-/** What may follow what, by the type in the header. */
+/** The valid state transitions, by the record type in the header. */
 const FOLLOWS: Readonly<Record<Fragment, Readonly<Record<number, Fragment>>>> = {
   between: { 1: 'between', 2: 'within' },
   within: { 3: 'within', 4: 'between' },
 };
 
-/** One physical record. */
+/** The result of reading one physical record. */
 type Physical =
   | { readonly kind: 'record'; readonly type: number; readonly next: number }
   | { readonly kind: 'padding'; readonly next: number }
   | { readonly kind: 'torn' }
   | { readonly kind: 'damaged'; readonly reason: string };
 
-/** Reads a whole file. Never throws on bad bytes. */
+/** Verifies all records of a file. Never throws on bad bytes. */
 export function scanRecords(bytes: Buffer): RecordScan {
   const scan = new Scan(bytes);
   let verdict: RecordScan | undefined;
@@ -61,7 +61,7 @@ export function scanRecords(bytes: Buffer): RecordScan {
   return verdict ?? scan.end();
 }
 
-/** The records of a whole file, put together from their parts. */
+/** Returns the logical records of an intact file, reassembled from their fragments. */
 export function payloadsIn(bytes: Buffer): readonly Buffer[] {
   const payloads: Buffer[] = [];
   let parts: Buffer[] = [];
@@ -74,7 +74,7 @@ export function payloadsIn(bytes: Buffer): readonly Buffer[] {
   return payloads;
 }
 
-/** Overwrites each block with zeros from its first bad record on. LevelDB's reader passes over zeros. */
+/** Zeroes each block from its first bad record to its end. LevelDB's reader skips zeros. */
 export function eraseDamage(bytes: Buffer): void {
   for (let offset = 0; offset < bytes.length;) {
     const physical = physicalAt(bytes, offset);
@@ -85,9 +85,9 @@ export function eraseDamage(bytes: Buffer): void {
 }
 
 const TYPES: ReadonlySet<number> = new Set([1, 2, 3, 4]);
-/** FULL and FIRST. */
+/** The record types FULL and FIRST. */
 const BEGINNINGS: ReadonlySet<number> = new Set([1, 2]);
-/** FULL and LAST. */
+/** The record types FULL and LAST. */
 const ENDS: ReadonlySet<number> = new Set([1, 4]);
 
 function* physicalsIn(
@@ -106,7 +106,7 @@ class Scan {
   readonly #bytes: Buffer;
   offset = 0;
   #fragment: Fragment = 'between';
-  /** Where the logical record began that `offset` is in. */
+  /** The start offset of the logical record that contains `offset`. */
   #start = 0;
   #records = 0;
 
@@ -114,7 +114,7 @@ class Scan {
     this.#bytes = bytes;
   }
 
-  /** @returns the verdict, once there is one. */
+  /** Consumes one physical record. Returns the result if the record ends the scan. */
   take(physical: Physical): RecordScan | undefined {
     if (physical.kind === 'torn') return { kind: 'torn', offset: this.#begun() };
     if (physical.kind === 'damaged') return this.#judge(physical.reason);
@@ -159,7 +159,9 @@ function physicalAt(bytes: Buffer, offset: number): Physical {
   return checked(bytes, offset, end);
 }
 
-/** A record whose length leads beyond its block or the file: cut off, or its length was changed. */
+/**
+ * Classifies a record whose length exceeds its block or the file. Either the record is torn or its length is corrupt.
+ */
 function beyond(bytes: Buffer, offset: number, blockEnd: number): Physical {
   const isInTheMiddle = bytes.length > blockEnd || isFollowed(bytes, offset);
   if (isInTheMiddle || isWholeAtSomeLength(bytes, offset))
@@ -168,8 +170,9 @@ function beyond(bytes: Buffer, offset: number, blockEnd: number): Physical {
 }
 
 /**
- * Whether a page of the record at `offset` is zeros, from the record's first byte on. After a power cut any page of the last
- * batch may be missing while later ones are there: the kernel writes them in an order of its own.
+ * Reports whether the record at `offset` has a page of zeros. In the first page, only the bytes from `offset` on count.
+ * The kernel writes pages in any order, so after a power cut any page of the last batch may be missing while later
+ * pages exist.
  */
 function lacksPage(bytes: Buffer, offset: number): boolean {
   const end = Math.min(endOfRecord(bytes, offset), bytes.length);
@@ -181,7 +184,7 @@ function lacksPage(bytes: Buffer, offset: number): boolean {
   return false;
 }
 
-/** As its length says; to the end of the block where that cannot be. */
+/** Returns the end offset of a record according to its header, or the end of the block if the header is invalid. */
 function endOfRecord(bytes: Buffer, offset: number): number {
   const blockEnd = endOfBlock(offset);
   const end = offset + HEADER_BYTES + bytes.readUInt16LE(offset + LENGTH_AT);
@@ -196,7 +199,10 @@ function isZero(bytes: Buffer, from: number, to: number): boolean {
   return bytes.subarray(from, to).every((byte) => byte === 0);
 }
 
-/** Whether another batch begins behind: then this one was synced, and what it lacks was lost later. */
+/**
+ * Reports whether another batch begins at or after `from`. If so, the current batch was synced and its data was lost
+ * later.
+ */
 function isFollowedByAnother(bytes: Buffer, from: number): boolean {
   let at = from;
   while (at + HEADER_BYTES <= bytes.length && !isBeginning(bytes, at))
@@ -208,7 +214,7 @@ function isBeginning(bytes: Buffer, offset: number): boolean {
   return BEGINNINGS.has(bytes.readUInt8(offset + TYPE_AT)) && isRecord(bytes, offset);
 }
 
-/** Whether a whole record lies somewhere behind: nothing was written behind one that was cut off. */
+/** Reports whether an intact record begins after `offset`. A torn record is never followed by another record. */
 function isFollowed(bytes: Buffer, offset: number): boolean {
   for (let at = offset + 1; at + HEADER_BYTES <= bytes.length; at++)
     if (isRecord(bytes, at)) return true;
@@ -222,7 +228,10 @@ function isRecord(bytes: Buffer, offset: number): boolean {
   return masked(castagnoli(bytes.subarray(offset + TYPE_AT, end))) === storedSum(bytes, offset);
 }
 
-/** The checksum does not cover the length, so it can tell whether all of the payload is there after all. */
+/**
+ * Reports whether the checksum matches for any payload length. The checksum does not cover the length field, so a match
+ * means that the payload is complete and the length is corrupt.
+ */
 function isWholeAtSomeLength(bytes: Buffer, offset: number): boolean {
   const wanted = storedSum(bytes, offset);
   let sum = 0;
@@ -245,7 +254,7 @@ function storedSum(bytes: Buffer, offset: number): number {
   return bytes.readUInt32LE(offset);
 }
 
-/** The record, or pages of it up to its end, are zeros, and so is everything after it. */
+/** Reports whether the file is all zeros from the start of the record, or from a page boundary within the record. */
 function neverWritten(bytes: Buffer, offset: number, end: number): boolean {
   let zeros = bytes.length;
   while (zeros > offset && bytes[zeros - 1] === 0) zeros -= 1;

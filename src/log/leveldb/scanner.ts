@@ -1,12 +1,11 @@
 /**
- * Looks at LevelDB's files before LevelDB does. Opening rewrites them, and damage in them is passed over
- * in silence: one flipped byte, and the history is shorter and the vote an older one, or a table gives out
- * other values, or the process ends by an assertion. So what is damaged is found first, while nothing has
- * been touched, and the log is not opened.
+ * Verifies LevelDB's files before LevelDB opens them. Opening rewrites the files and silently ignores corruption. One
+ * flipped byte can shorten the log, restore an older vote, change the values in a table, or abort the process with an
+ * assertion. The scan detects corruption while the files are still unmodified, and the log is then not opened.
  *
- * LevelDB cannot do these checks for us: `level` does not pass on the options `paranoid_checks` and `verify_checksums`.
- * Without them, LevelDB returns most flipped bits of a compressed block as other values, and a compaction then writes
- * those values under a valid checksum.
+ * LevelDB cannot run these checks itself, because `level` does not expose the options `paranoid_checks` and
+ * `verify_checksums`. Without them, most bit flips in a compressed block produce wrong values, which a compaction then
+ * rewrites with a valid checksum.
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,12 +18,12 @@ import { allTables, flawsIn, mendTable, type TableFile, tablesNamed } from './ta
 import { lostDirectory, whyUnreadable } from './unreadable.ts';
 import { firstKeyPut } from './write-batch.ts';
 
-/** The end of a file that was being written when the process or the machine stopped. */
+/** An incomplete record at the end of a file that was being written when the process or the machine stopped. */
 export interface TornTail {
   readonly file: string;
-  /** Where the unfinished record begins. */
+  /** The offset at which the incomplete record begins. */
   readonly offset: number;
-  /** From there to the end of the file. */
+  /** The number of bytes from `offset` to the end of the file. */
   readonly bytes: number;
 }
 
@@ -37,7 +36,7 @@ export interface Flaw {
 export interface StoreScan {
   readonly torn: readonly TornTail[];
   readonly flaws: readonly Flaw[];
-  /** Bytes of tables of which only the frame was looked at, not the data. */
+  /** The total size in bytes of the tables whose metadata was verified but whose data blocks were not. */
   readonly unread: number;
 }
 
@@ -45,18 +44,20 @@ const CURRENT = /^(MANIFEST-\d+)\n$/;
 
 export interface ScanBounds {
   /**
-   * Of the tables of a store that was closed in order, newest first, the data is looked at for as long as
-   * their bytes together are not more; of the others, only what leads to it. A store that was not closed is
-   * looked at as a whole: what ended it may have been LevelDB, stumbling over a table.
+   * The maximum total size in bytes of the tables whose data blocks are verified, newest first. For older tables, only
+   * the metadata is verified. The limit applies only after a clean exit, because a crash may have been caused by a
+   * corrupt table.
    */
   readonly dataBytesMax: number;
-  /** Told before more data than that is read. */
+  /** Called before the scan reads more than `dataBytesMax` bytes of data. */
   readonly onLong: (bytes: number) => void;
 }
 
 const EVERYTHING: ScanBounds = { dataBytesMax: Infinity, onLong: () => undefined };
 
-/** Reads everything and judges nothing. A directory without a store has neither tears nor flaws. */
+/**
+ * Scans the files of a store and returns the torn tails and flaws. Both are empty if the directory contains no store.
+ */
 export async function scanStore(directory: string, bounds = EVERYTHING): Promise<StoreScan> {
   const names = await namesIn(directory).catch(lostDirectory(directory));
   const current = await currentManifest(directory, names);
@@ -71,7 +72,7 @@ export async function scanStore(directory: string, bounds = EVERYTHING): Promise
   return { torn: files.flatMap(tear), flaws: [...flaws, ...seen.flaws], unread: seen.unread };
 }
 
-/** In a clone, makes tables readable in which flaws were found; what is rotten in them is gone then. */
+/** Rebuilds the tables in which the scan found flaws, dropping their corrupt blocks. Use this only on a clone. */
 export async function mendTables(directory: string, { flaws }: StoreScan): Promise<void> {
   const names = await namesIn(directory);
   const { manifest } = await currentManifest(directory, names);
@@ -81,18 +82,21 @@ export async function mendTables(directory: string, { flaws }: StoreScan): Promi
     if (rotten.has(table.file)) await mendTable(directory, table);
 }
 
-/** In a clone, erases the damaged records of all log files. LevelDB's `repair` reads them without their checksums. */
+/**
+ * Erases the damaged records of all log files, because LevelDB's `repair` ignores their checksums. Use this only on a
+ * clone.
+ */
 export async function mendLogs(directory: string): Promise<void> {
   for (const name of logsThatCount(await namesIn(directory), undefined)) {
     const bytes = await readFile(join(directory, name));
     eraseDamage(bytes);
-    // The copy of a write-protected file is write-protected too.
+    // Remove the file first, because the copy of a read-only file is also read-only.
     await rm(join(directory, name));
     await writeFile(join(directory, name), bytes);
   }
 }
 
-/** @throws LogFault `damaged`, naming file and byte, at the first flaw. */
+/** @throws LogError `damaged` with the file and offset of the first flaw, if the scan found any. */
 export function assertUnflawed({ flaws }: StoreScan): void {
   const [first] = flaws;
   if (first === undefined) return;
@@ -100,12 +104,12 @@ export function assertUnflawed({ flaws }: StoreScan): void {
 }
 
 interface Current {
-  /** The manifest CURRENT names, if it is there. */
+  /** The manifest that CURRENT names. Empty if that file does not exist. */
   readonly manifest: readonly string[];
   readonly flaws: Flaw[];
 }
 
-/** Without CURRENT, LevelDB begins a new, empty store beside the data; with a wrong one it may do so too. */
+/** Reads and checks CURRENT. If CURRENT is missing or wrong, LevelDB may create a new, empty store next to the data. */
 async function currentManifest(directory: string, names: readonly string[]): Promise<Current> {
   if (!names.includes('CURRENT')) return { manifest: [], flaws: missingCurrent(names) };
   try {
@@ -122,7 +126,9 @@ function manifestNamed(text: string, names: readonly string[]): Current {
   return { manifest, flaws: [{ file: 'CURRENT', offset: 0, reason }] };
 }
 
-/** A store that was just being created has no data yet: that is none. */
+/**
+ * Reports a missing CURRENT as a flaw if there are data files. Without data files, the store was still being created.
+ */
 function missingCurrent(names: readonly string[]): Flaw[] {
   const data = names.filter((name) => /\.(log|ldb|sst)$/.test(name));
   if (data.length === 0) return [];
@@ -131,7 +137,7 @@ function missingCurrent(names: readonly string[]): Flaw[] {
   ];
 }
 
-/** A file of records, read. */
+/** A log or manifest file with its contents and scan result. */
 interface RecordFile {
   readonly file: string;
   readonly bytes: Buffer;
@@ -157,7 +163,10 @@ async function recordFile(directory: string, file: string): Promise<RecordFile> 
   }
 }
 
-/** Older `.log` files than the manifest counts on are left over from a crash. LevelDB removes them unread. */
+/**
+ * Returns the live `.log` files. Files older than the manifest's log number are left from a crash, and LevelDB deletes
+ * them unread.
+ */
 function logsThatCount(names: readonly string[], manifest: Buffer | undefined): readonly string[] {
   const oldest = manifest === undefined ? 0 : contentsOf(manifest).log;
   return names.filter((name) => name.endsWith('.log') && parseInt(name, 10) >= oldest).sort();
@@ -172,7 +181,7 @@ function recordFlaws({ file, scan }: RecordFile): readonly Flaw[] {
   return scan.kind === 'damaged' ? [{ file, offset: scan.offset, reason: scan.reason }] : [];
 }
 
-/** LevelDB opens without the file its newest records are in, and says nothing. */
+/** Reports a flaw if the `.log` file that a manifest names is missing. LevelDB would silently open without it. */
 function missingLogs(manifests: readonly RecordFile[], names: readonly string[]): readonly Flaw[] {
   return manifests.flatMap(({ file, bytes }) => {
     const named = logNamedIn(bytes);
@@ -181,7 +190,7 @@ function missingLogs(manifests: readonly RecordFile[], names: readonly string[])
   });
 }
 
-/** The last thing that was written was the mark of a clean exit. */
+/** Reports whether a log file is intact and its last record is the clean-exit marker. */
 function endsInOrder({ scan, bytes }: RecordFile): boolean {
   return scan.kind === 'whole' && firstKeyPut(lastOf(payloadsIn(bytes))).equals(CLEAN_EXIT_KEY);
 }
@@ -190,7 +199,7 @@ function lastOf(payloads: readonly Buffer[]): Buffer {
   return payloads.at(-1) ?? Buffer.alloc(0);
 }
 
-/** The manifest that can be believed, if there is one. */
+/** Returns the contents of the manifest, or undefined if it is missing or damaged. */
 function wholeIn(manifests: readonly RecordFile[]): Buffer | undefined {
   return manifests.find(({ scan }) => scan.kind !== 'damaged')?.bytes;
 }
@@ -201,7 +210,10 @@ interface Listing {
   readonly manifest: Buffer | undefined;
 }
 
-/** The tables the manifest names; without one, all there are, for nobody can tell which count. */
+/**
+ * Returns the tables that the manifest lists. Without a manifest the live tables are unknown, so all tables are
+ * returned.
+ */
 function tablesIn({ directory, names, manifest }: Listing): Promise<readonly TableFile[]> {
   if (manifest === undefined) return allTables(directory, names);
   return Promise.resolve(tablesNamed(contentsOf(manifest).tables.values(), names));

@@ -1,24 +1,24 @@
 /**
- * Snappy, as LevelDB compresses the blocks of its tables (format_description.txt of Snappy). Only the way
- * back: what is read here was written by LevelDB.
+ * Decompresses Snappy, which LevelDB uses for table blocks (see Snappy's format_description.txt). Compression is not
+ * needed, because this code only reads blocks that LevelDB wrote.
  *
  * ```
- *  [varint: length of the text] element…        the two lowest bits of an element's first byte say its kind
+ *  [varint: uncompressed length] element…       the two lowest bits of an element's first byte are its type
  *
- *  00  n<60  text of n+1 bytes                  ┌──────────┐
- *      n≥60  text; its length-1 in n-59 bytes   │ nnnnnn00 │ text…
- *  01  copy of n+4 bytes from  [3 + 8 bits] back│ dddnnn01 │ d
- *  10  copy of n+1 bytes from  [16 bits] back   │ nnnnnn10 │ d d
- *  11  copy of n+1 bytes from  [32 bits] back   │ nnnnnn11 │ d d d d       little-endian
+ *  00  n<60  literal of n+1 bytes               ┌──────────┐
+ *      n≥60  literal, length-1 in n-59 bytes    │ nnnnnn00 │ literal…
+ *  01  copy of n+4 bytes, 11-bit distance       │ dddnnn01 │ d
+ *  10  copy of n+1 bytes, 16-bit distance       │ nnnnnn10 │ d d
+ *  11  copy of n+1 bytes, 32-bit distance       │ nnnnnn11 │ d d d d       little-endian
  * ```
  */
 import { Cursor } from './cursor.ts';
 
-/** A copy of three bytes gives 64: no text is longer than this many times what it was compressed to. */
+/** An upper bound on the compression ratio. At best, a three-byte copy element expands to 64 bytes. */
 const GROWTH_MAX = 32;
 const LONG_TEXT = 60;
 
-/** The text and how much of it is there. */
+/** The output buffer and the number of bytes written to it. */
 class Text {
   readonly bytes: Buffer;
   #length = 0;
@@ -31,7 +31,7 @@ class Text {
     return this.#length === this.bytes.length;
   }
 
-  /** @returns whether there was room. */
+  /** Appends `part`. Returns false if it does not fit. */
   append(part: Buffer): boolean {
     if (part.length > this.bytes.length - this.#length) return false;
     part.copy(this.bytes, this.#length);
@@ -39,7 +39,10 @@ class Text {
     return true;
   }
 
-  /** A copy may reach into itself, and then repeats: `ab` and a copy of 5 from 2 back is `abababa`. */
+  /**
+   * Copies `length` bytes from `back` bytes earlier. The ranges may overlap: after `ab`, a copy of 5 from 2 back gives
+   * `abababa`.
+   */
   repeat(length: number, back: number): boolean {
     if (!this.#reaches(back)) return false;
     const period = this.bytes.subarray(this.#length - back, this.#length);
@@ -62,7 +65,7 @@ const ELEMENTS: readonly Element[] = [
   (tag, from, to) => to.repeat((tag >> 2) + 1, littleEndian(from, 4)),
 ];
 
-/** The text; none where the bytes are not what Snappy writes. */
+/** Decompresses `bytes`. Returns undefined if they are not valid Snappy. */
 export function uncompressed(bytes: Buffer): Buffer | undefined {
   const from = new Cursor(bytes);
   const length = from.number();
@@ -71,7 +74,7 @@ export function uncompressed(bytes: Buffer): Buffer | undefined {
   return filled(from, to) ? to.bytes : undefined;
 }
 
-/** @returns whether all the elements together make the whole text. */
+/** Decodes all elements. Returns true if they are valid and fill the output exactly. */
 function filled(from: Cursor, to: Text): boolean {
   while (from.hasMore) if (!element(from, to)) return false;
   return to.isWhole;

@@ -1,6 +1,6 @@
 /**
- * LevelDB's tables, its `.ldb` files (doc/table_format.md of LevelDB, `table/format.cc`): blocks
- * (`block.ts`) one after the other, found through an index that the end of the file leads to.
+ * Parses and verifies LevelDB's tables, the `.ldb` files (see LevelDB's doc/table_format.md and `table/format.cc`). A
+ * table is a sequence of blocks (`block.ts`). The footer points to an index, which points to the data blocks.
  *
  * ```
  *  ├ data block ┤ … ├ data block ┤ filter ┤ meta index ┤ index ┤ footer: 48 ┤
@@ -8,13 +8,13 @@
  *  footer   [handle of meta index][handle of index][zeros]  [8: 57 fb 80 8b 24 75 47 db] at 40
  *  handle   [varint offset][varint size]                    size without the trailer
  *
- *  index       last key of a data block, or one between it and the next  ▶  handle of the block
- *  meta index  name of a filter                                          ▶  handle of its block
+ *  index       last key of a data block, or a key between it and the next  ▶  handle of the block
+ *  meta index  name of a filter                                            ▶  handle of its block
  * ```
  *
- * LevelDB as it is opened here looks at none of the sums when it reads: what is rotten in an index, a key
- * or a length ends the process by an assertion, at once or in a compaction days later. So they are looked
- * at before LevelDB is.
+ * With the available options, LevelDB verifies no checksums when it reads. A corrupt index, key or length aborts the
+ * process with an assertion, either immediately or in a compaction days later. The checksums are therefore verified
+ * before LevelDB opens the store.
  */
 import { type BlockEntry, entriesIn, holds, TRAILER_BYTES, varint } from './block.ts';
 import { Cursor } from './cursor.ts';
@@ -22,39 +22,39 @@ import { Cursor } from './cursor.ts';
 export const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 
-/** Where a block lies. */
+/** The location of a block in a table file. */
 export interface BlockHandle {
   readonly offset: number;
-  /** Without its trailer. */
+  /** The size in bytes, excluding the trailer. */
   readonly size: number;
 }
 
-/** An entry of an index. */
+/** An entry of an index block. */
 export interface IndexedBlock {
   readonly lastKey: Buffer;
   readonly handle: BlockHandle;
 }
 
 export interface TableFlaw {
-  /** Where the block begins that is flawed, or the footer. */
+  /** The offset of the corrupt block or footer. */
   readonly offset: number;
   readonly reason: string;
 }
 
-/** What leads to the data of a table: footer, index, meta index and filters. */
+/** The result of verifying the metadata of a table: the footer, index, meta index and filters. */
 export interface TableFrame {
   readonly flaws: readonly TableFlaw[];
-  /** Undefined where the index cannot be read. */
+  /** The entries of the index, or undefined if the index cannot be read. */
   readonly blocks: readonly IndexedBlock[] | undefined;
 }
 
-/** A table whose bytes can be read; fewer are given where the file ends. */
+/** Random access to a table file. `read` returns fewer bytes at the end of the file. */
 export interface TableBytes {
   readonly size: number;
   read(offset: number, length: number): Promise<Buffer>;
 }
 
-/** Looks at everything but the data. Never throws on bad bytes. */
+/** Reads and verifies everything except the data blocks. Never throws on bad bytes. */
 export async function readFrame(table: TableBytes): Promise<TableFrame> {
   const offset = Math.max(0, table.size - FOOTER_BYTES);
   const footer = footerIn(await table.read(offset, FOOTER_BYTES));
@@ -68,7 +68,7 @@ export async function readFrame(table: TableBytes): Promise<TableFrame> {
   return { flaws, blocks: index.blocks };
 }
 
-/** What is wrong with one data block of a table that was read as a whole. */
+/** Verifies one data block and returns its flaws. `bytes` is the entire table. */
 export function dataFlaws(bytes: Buffer, { handle }: IndexedBlock): readonly TableFlaw[] {
   const { offset, size } = handle;
   return flawsOf(bytes.subarray(offset, offset + size + TRAILER_BYTES), handle, 'a data block');
@@ -117,7 +117,10 @@ function indexed({ key, value }: BlockEntry): IndexedBlock {
   return { lastKey: key, handle: nextHandle(new Cursor(value)) };
 }
 
-/** Nothing where the handle leads out of the file: it may ask for more than there is memory. */
+/**
+ * Reads a block with its trailer. Returns an empty buffer if the handle points outside the file, because a corrupt size
+ * could exceed the available memory.
+ */
 async function readSealed(table: TableBytes, { offset, size }: BlockHandle): Promise<Buffer> {
   const length = size + TRAILER_BYTES;
   return offset + length > table.size ? Buffer.alloc(0) : table.read(offset, length);

@@ -1,18 +1,17 @@
 /**
- * The table files of a store: which there are, whether they are what was written, and, in a clone, making
- * them readable.
+ * Lists and verifies the table files of a store, and repairs them in a clone.
  *
- * A start reads as much as is cheap:
+ * To keep startup fast, only part of the data is verified:
  *
- * | part | read | cost |
+ * | part | verified for | cost |
  * |---|---|---|
- * | footer, index and filters | of every table | 0.3 ms a table |
- * | data blocks | of the newest 256 MiB | less than 0.5 s |
- * | data blocks | of all tables, if the log was not closed in order | 20 s and more for 10 GB |
+ * | footer, index and filters | every table | 0.3 ms per table |
+ * | data blocks | the newest 256 MiB | less than 0.5 s |
+ * | data blocks | all tables, after an unclean exit | 20 s or more for 10 GB |
  *
- * So a running node can hit a damaged old block at most once: LevelDB ends the process, and the next start reads
- * everything and names the file and the block. A scan in the background would not prevent this, because a compaction may
- * read the block first. `quorate log verify` reads everything.
+ * A running node can therefore hit a damaged old block at most once. LevelDB aborts the process, and the next start
+ * verifies everything and reports the file and the block. A background scan would not prevent this, because a
+ * compaction may read the block first. `quorate log verify` verifies everything.
  */
 import { open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -23,16 +22,19 @@ import { mended, readerOf } from './mending.ts';
 import { readAround, whyUnreadable } from './unreadable.ts';
 import { dataFlaws, readFrame, type TableFlaw, type TableFrame } from './table.ts';
 
-/** A table and the file it lies in. */
+/** The name and size of a table file. */
 export interface TableFile {
   readonly file: string;
-  /** As the manifest knows it. */
+  /** The size according to the manifest. */
   readonly bytes: number;
 }
 
 const TABLE = /\.(ldb|sst)$/;
 
-/** The files of the tables a manifest names, newest first. A file that is not there has the name it should have. */
+/**
+ * Returns the files of the tables that a manifest lists, newest first. A missing file is included under its expected
+ * name.
+ */
 export function tablesNamed(
   tables: Iterable<LiveTable>,
   names: readonly string[],
@@ -42,7 +44,7 @@ export function tablesNamed(
     .map(({ number, bytes }) => ({ file: nameOf(fileNumber(number), names), bytes }));
 }
 
-/** Every table file there is, with the length it has. */
+/** Returns all table files in the directory with their actual sizes. */
 export async function allTables(
   directory: string,
   names: readonly string[],
@@ -53,14 +55,20 @@ export async function allTables(
   );
 }
 
-/** Stores of LevelDB before 1.14 have tables that end in `.sst`, and LevelDB still reads them. */
+/**
+ * Returns the file name of a table. LevelDB before 1.14 used the extension `.sst`, and later versions still read such
+ * files.
+ */
 function nameOf(number: string, names: readonly string[]): string {
   return names.find((name) => name === `${number}.sst`) ?? `${number}.ldb`;
 }
 
 export type Depth = 'frame' | 'all';
 
-/** What is wrong with a table: in what leads to its data, or in all of it. */
+/**
+ * Verifies a table and returns its flaws. The depth `frame` covers only the metadata, and `all` includes the data
+ * blocks.
+ */
 export async function flawsIn(
   directory: string,
   table: TableFile,
@@ -104,7 +112,10 @@ async function frameIn(path: string, size: number): Promise<TableFrame> {
   }
 }
 
-/** Puts a table in place of a rotten or missing one that leads only to what is whole. The old file is not written to. */
+/**
+ * Replaces a corrupt or missing table with a table whose index lists only the intact blocks. The old file is not
+ * modified.
+ */
 export async function mendTable(
   directory: string,
   { file, bytes: size }: TableFile,

@@ -1,23 +1,29 @@
-/** Files of which the disk no longer gives back every page. */
+/** Handles files that the disk can no longer read completely. */
 import { type FileHandle, open, readFile } from 'node:fs/promises';
 import { codeOf, damaged, faultOf } from '../format/fault.ts';
 
-/** A bad sector, and the checksums of ext4, XFS and btrfs when they do not match. */
+/** The error codes for a bad sector and for a checksum mismatch in ext4, XFS or btrfs. */
 const CODES: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN']);
 const PAGE_BYTES = 4_096;
 
-/** Whether the disk was asked for bytes that it has lost. */
+/** Reports whether `error` means that the disk has lost the requested data. */
 export function isUnreadable(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && CODES.has(codeOf(error));
 }
 
-/** The finding about a file that the disk has lost. @throws LogFault for any other error */
+/**
+ * Describes the read error of a file that the disk has lost.
+ * @throws LogError for any other error.
+ */
 export function whyUnreadable(error: unknown): string {
   if (!isUnreadable(error)) throw faultOf(error);
   return `the disk cannot read it (${codeOf(error)})`;
 }
 
-/** For an error of listing a directory. @throws LogFault `damaged` if the disk has lost the directory itself */
+/**
+ * Returns an error handler for listing `directory`. The handler throws LogError `damaged` if the disk cannot read the
+ * directory, and rethrows other errors.
+ */
 export function lostDirectory(directory: string): (error: unknown) => never {
   return (error) => {
     const { cause } = faultOf(error);
@@ -26,7 +32,7 @@ export function lostDirectory(directory: string): (error: unknown) => never {
   };
 }
 
-/** The bytes of a file, with zeros for pages that cannot be read. */
+/** Reads a file, substituting zeros for unreadable pages. */
 export async function readAround(path: string): Promise<Buffer> {
   try {
     return await readFile(path);
@@ -41,7 +47,7 @@ export async function readAround(path: string): Promise<Buffer> {
   }
 }
 
-/** What is used of a file, so that a test can lose pages. */
+/** The subset of FileHandle that is used here, so that tests can simulate unreadable pages. */
 export type Pages = Pick<FileHandle, 'read' | 'stat'>;
 
 export async function pagesOf(file: Pages): Promise<Buffer> {
