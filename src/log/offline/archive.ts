@@ -1,7 +1,7 @@
 /**
- * The log of a stopped node as evidence. Unlike `Log`, which opens only what recovery can vouch for, an
- * archive shows whatever is there: every entry, every fault, each with its place. It is opened on a clone
- * (`clone.ts`), for there it mends what LevelDB would stumble over.
+ * Read access to the log of a stopped node, for audits. `Log` opens only a store that passes recovery, whereas an
+ * archive reports every entry and all damage, each with its location. An archive must be opened on a clone
+ * (`clone.ts`), because it repairs the files that LevelDB could not read safely.
  */
 import { decodeBlock } from '../store/block.ts';
 import { type Chain, type ChainBreak, readChain, touchKey } from '../recovery/chain-check.ts';
@@ -25,7 +25,7 @@ import { SnapshotStore } from '../snapshots/snapshot-file.ts';
 import { pairs, type Store } from '../store/store.ts';
 import { assertNothingGone } from '../store/last-batch-marker.ts';
 
-/** A fault of the store as a whole, or of a group's standing in it; `where` is a file or a key. */
+/** A defect in the store or in the metadata of a group. `where` names a file or a key. */
 export interface StoreFault {
   readonly where: string;
   readonly offset: number;
@@ -35,18 +35,18 @@ export interface StoreFault {
 export interface ArchiveBounds {
   /** The oldest index that was not trimmed. */
   readonly first: number;
-  /** The last index that was acknowledged, as the batch chain has it. */
+  /** The last acknowledged index, according to the batch chain. */
   readonly last: number;
 }
 
 export type ArchiveOpened =
   | { readonly kind: 'archive'; readonly archive: Archive }
-  /** LevelDB itself cannot make sense of its files. */
+  /** LevelDB cannot open the store. */
   | { readonly kind: 'unreadable'; readonly faults: readonly StoreFault[] };
 
 export class Archive {
   readonly identity: Identity | undefined;
-  /** What is wrong with the store, apart from its entries. */
+  /** The defects of the store, excluding damaged entries. */
   readonly faults: readonly StoreFault[];
   readonly #directory: string;
   readonly #store: Store;
@@ -60,7 +60,7 @@ export class Archive {
     this.#groups = found.groups;
   }
 
-  /** @throws LogFault where the disk fails, something else holds the store, or it is of a newer format. */
+  /** @throws LogError if the disk fails, or if the store is in use or has a newer format. */
   static async open(directory: string): Promise<ArchiveOpened> {
     const scan = await scanStore(storeDirectory(directory));
     await mendTables(storeDirectory(directory), scan);
@@ -75,7 +75,7 @@ export class Archive {
     return { kind: 'archive', archive: new Archive(directory, store, found) };
   }
 
-  /** Every group that has anything in this store. */
+  /** Returns all groups that have data in this store. */
   groups(): readonly GroupId[] {
     return [...this.#groups.values()].map(({ group }) => group);
   }
@@ -84,7 +84,7 @@ export class Archive {
     return this.#groups.get(touchKey(id)) ?? NOTHING;
   }
 
-  /** Everything there is of a group from `from` on, in pages of one block. */
+  /** Yields the audit records of a group from index `from` on, one array per block. */
   async *read(id: GroupId, from: number): AsyncGenerator<readonly Sighting[]> {
     const keys = groupKeys(id);
     const pages = new RecordedPages(this.#store, keys.page);
@@ -113,7 +113,7 @@ interface ArchivedGroup extends ArchiveBounds {
   readonly group: GroupId;
 }
 
-/** A store without identity is marked by nobody. */
+/** The store id that is used if the identity is missing. It matches no last-batch marker. */
 const NOBODY = '';
 const NOTHING: ArchiveBounds = { first: 1, last: 0 };
 
@@ -131,7 +131,7 @@ function ofStore(reason: string): StoreFault {
   return { where: 'store', offset: 0, reason };
 }
 
-/** The store, or the fault that says it is damaged. */
+/** Opens the store. Returns the error instead of throwing it if the store is damaged. */
 async function openedStore(directory: string): Promise<Store | LogFault> {
   try {
     return await openStore(storeDirectory(directory));
@@ -142,7 +142,7 @@ async function openedStore(directory: string): Promise<Store | LogFault> {
   }
 }
 
-/** Everything besides entries and outcomes. */
+/** Reads and verifies everything except entries and outcomes. */
 async function lookAround(
   directory: string,
   store: Store,
@@ -163,7 +163,10 @@ async function lookAround(
   return { identity, faults, groups };
 }
 
-/** Groups that have something in the store, or should have. Of one that was removed a crash may have left some keys. */
+/**
+ * Returns the groups that have keys in the store or appear in the batch chain. Removed groups are excluded, even if a
+ * crash left some of their keys.
+ */
 async function groupsNamed(store: Store, { lastTouches }: Chain): Promise<Map<string, GroupId>> {
   const named = new Map<string, GroupId>();
   for await (const group of groupsIn(store)) named.set(touchKey(group), group);
@@ -177,11 +180,11 @@ async function groupsNamed(store: Store, { lastTouches }: Chain): Promise<Map<st
 interface End {
   readonly directory: string;
   readonly identity: Identity | undefined;
-  /** The last one there. */
+  /** The number of the last batch in the store. */
   readonly batch: number;
 }
 
-/** A log that was closed after a batch that is not there, or had one on the disk, has lost something. */
+/** Reports a defect if the clean-exit marker or the last-batch marker names a batch that the store lacks. */
 async function endFaults(
   store: Store,
   { directory, identity, batch }: End,
@@ -218,7 +221,7 @@ async function hardStateFaults(store: Store, group: GroupId): Promise<readonly S
   return [notAsWritten(`hard state of ${groupName(group)}`)];
 }
 
-/** The last index that was trimmed. */
+/** Returns the last trimmed index of a group. Adds a defect and returns 0 if the floor is damaged. */
 async function floorIn(store: Store, group: GroupId, faults: StoreFault[]): Promise<number> {
   const { floor: key } = groupKeys(group);
   const value = await store.get(key);
@@ -229,7 +232,10 @@ async function floorIn(store: Store, group: GroupId, faults: StoreFault[]): Prom
   return 0;
 }
 
-/** The last entry there is, of a group that the chain has forgotten: others have filled the ring since. */
+/**
+ * Returns the last stored index of a group. Used if newer batches have overwritten the group's links in the batch
+ * chain.
+ */
 async function newestIn(
   store: Store,
   group: GroupId,
@@ -238,7 +244,7 @@ async function newestIn(
   const { block } = groupKeys(group);
   const pair = await store.last(numberedRange(block, floor + 1, Number.MAX_SAFE_INTEGER));
   if (pair === undefined) return { last: floor };
-  // One that is damaged is looked at, and found, by whoever reads.
+  // If the block is damaged, `read` reports that later.
   return decodeBlock(...pair) ?? { last: numberOf(pair[0]) };
 }
 

@@ -1,7 +1,7 @@
 /**
- * A clone of a stopped node's data directory, for tools that look at a log. Opening LevelDB changes its
- * files, and evidence is not to be changed: so tools work on a clone. Table files and snapshots, which
- * are never written again, are hard-linked; the rest is copied; LOCK stays behind.
+ * Clones the data directory of a stopped node. Opening LevelDB modifies its files, so offline tools work on a clone to
+ * preserve the original. Table files and snapshots are immutable and are hard-linked. All other files except LOCK are
+ * copied.
  */
 import { mkdtempSync } from 'node:fs';
 import { copyFile, link, mkdir, rm, writeFile } from 'node:fs/promises';
@@ -18,22 +18,25 @@ import { lastBatchFile } from '../store/last-batch-marker.ts';
 const LOCK = 'LOCK';
 
 export interface Clone {
-  /** Laid out as a data directory. */
+  /** The path of the clone, which has the layout of a data directory. */
   readonly directory: string;
-  /** Removes the clone; what is linked stays in the original. */
+  /** Deletes the clone. The original keeps the hard-linked files. */
   dispose(): Promise<void>;
 }
 
-/** Says whether a node lives: one that was killed leaves its file behind, and its pid to others. */
+/** Reports whether a node is running. A killed node leaves its `node.json` behind, and its pid may have been reused. */
 export type IsRunning = (node: RunningNode) => boolean | Promise<boolean>;
 
 /**
- * Makes a directory that goes with this process, should that end early: it holds on to every table of the original.
- * `stay` lets that be.
+ * Creates a directory with `make` and arranges for its removal if the process exits early, because a leftover clone
+ * would keep every table of the original on disk. Calling `stay` cancels the removal.
  */
 export type Leaving = (make: () => string) => { directory: string; stay: () => void };
 
-/** @throws LogFault `in-use`, naming process and address of the node, where it is running. */
+/**
+ * Clones the data directory of a stopped node.
+ * @throws LogError `in-use`, with the node's pid and address, if the node is running.
+ */
 export async function cloneStopped(
   directory: string,
   isRunning: IsRunning,
@@ -63,15 +66,16 @@ async function assertUnserved(directory: string, isRunning: IsRunning): Promise<
 }
 
 /**
- * A node that is starting, stopping or frozen answers nobody, and has the store open. What LevelDB locks is the file LOCK,
- * by whatever name it is opened: another store that shares it cannot be opened either, and this one is not touched.
+ * Throws if another process holds LevelDB's lock. This detects a node that is starting, stopping or frozen, and so does
+ * not respond to requests. The lock applies to all hard links of the LOCK file, so it can be tested with a probe store
+ * without touching the original.
  */
 async function assertUnlocked(directory: string, clone: string): Promise<void> {
   const probe = join(clone, 'probe');
   await mkdir(probe);
-  // Where links are not possible, what the node answered has to do.
+  // If hard links are not supported, rely on the `isRunning` check alone.
   await link(join(storeDirectory(directory), LOCK), join(probe, LOCK)).catch(() => undefined);
-  // There is nothing in it: LevelDB gives up, and the lock back, as soon as it has it.
+  // The probe contains no store, so LevelDB fails and releases the lock right after acquiring it.
   const opening = new Level(probe, { createIfMissing: false }).open();
   const fault = await opening.then(() => undefined, faultOf);
   if (fault?.code === 'in-use') throw inUse(directory, await readNodeFile(directory));
@@ -89,7 +93,10 @@ function inUse(directory: string, node: RunningNode | undefined): LogFault {
   );
 }
 
-/** Beside the original, where links are possible; where nothing may be written there, among temporary files. */
+/**
+ * Creates an empty directory next to the original, so that hard links work. Falls back to the system's temporary
+ * directory.
+ */
 function emptyBeside(directory: string): string {
   const prefix = `${basename(directory)}.clone-`;
   try {
@@ -109,17 +116,17 @@ async function cloneInto(from: string, to: string): Promise<void> {
   for (const name of await namesIn(from)) await cloneFile(name, join(from, name), join(to, name));
 }
 
-/** Files that are never written again once they are there. */
+/** Matches the names of immutable files. */
 const FINISHED = /\.(ldb|sst|snapshot)$/;
 
 async function cloneFile(name: string, from: string, to: string): Promise<void> {
   if (name === LOCK) return;
   if (!FINISHED.test(name)) return copy(from, to);
-  // Another file system, or one without links: a copy costs only time and space.
+  // Fall back to a copy if the target is on another file system or hard links are not supported.
   await link(from, to).catch(() => copy(from, to));
 }
 
-/** Of a file that the disk has partly lost, the rest. */
+/** Copies a file, substituting zeros for unreadable pages. */
 function copy(from: string, to: string): Promise<void> {
   return copyFile(from, to).catch(async (error: unknown) => {
     if (!isUnreadable(error)) throw error;

@@ -1,6 +1,6 @@
 /**
- * The outcomes recorded beside a group's entries, page by page as an audit goes forward: each page is
- * checked once, against its checksum, its number, its own digest and the page before it.
+ * Reads the recorded outcomes of a group sequentially for an audit. Each page is verified once: its checksum, its
+ * number, its digest and its link to the previous page.
  */
 import {
   decodeOutcomePage,
@@ -15,7 +15,7 @@ import type { BareSighting, SeenDamage, SeenEntry, Sighting } from '../format/au
 
 type Page = Extract<OutcomePageRead, { readonly kind: 'page' }>;
 
-/** What is known of one page: its outcomes, none where it is missing or damaged. */
+/** The result of verifying one page. `outcomes` is empty if the page is missing or cannot be decoded. */
 interface LookedAt {
   readonly page: number;
   readonly outcomes: readonly Uint8Array[];
@@ -33,7 +33,7 @@ export class RecordedOutcomes {
     this.#pages = pages;
   }
 
-  /** Puts each entry beside its outcome; what is wrong with a page comes before its first entry. */
+  /** Attaches the recorded outcome to each entry. Damage to a page is reported before the page's first entry. */
   async beside(seen: readonly BareSighting[]): Promise<readonly Sighting[]> {
     const sightings: Sighting[] = [];
     for (const sighting of seen) {
@@ -49,7 +49,7 @@ export class RecordedOutcomes {
     return { kind: 'entry', index, frame, outcome, where, offset };
   }
 
-  /** @returns what is wrong with the page */
+  /** Loads and verifies a page. Returns the damage found. */
   async #turnTo(page: number): Promise<readonly SeenDamage[]> {
     const bytes = await this.#pages.at(page);
     this.#current = bytes === undefined ? { ...NOWHERE, page } : this.#lookAt(page, bytes);
@@ -60,7 +60,7 @@ export class RecordedOutcomes {
     const read = decodeOutcomePage(bytes);
     if (read.kind === 'damaged') return { ...NOWHERE, page, damage: [damage(page, read.reason)] };
     const wrong = this.#wrongWith(page, read);
-    // What hangs together in itself is still evidence of what was recorded, wherever it was put.
+    // A page with a valid checksum is still evidence of the recorded outcomes, even if it fails the other checks.
     return {
       page,
       outcomes: read.outcomes,

@@ -1,14 +1,14 @@
 /**
- * Repair: the longest prefix of every group that can be proved, written to a new directory, with a record
- * of what was left out and why. The old directory is only read, through a clone.
+ * Repairs a store by writing the longest verifiable prefix of each group's log to a new directory, along with a record
+ * of what was left out and why. The old directory is not modified, because the repair works on a clone.
  *
- * Proved is what hangs together: blocks whole and bound to their place, frames intact, indices without a
- * gap, terms that never fall; and, where the batch chain breaks, only up to where the part of the chain
- * that holds says the group stood. Entries after the break may look well and yet be what a lost batch
- * replaced.
+ * A prefix is verifiable if its blocks match their keys and checksums, its frames are intact, its indices are
+ * contiguous and its terms never decrease. If the batch chain is broken, the prefix also ends at the last index that
+ * the intact part of the chain records for the group. Entries after the break may look valid even though a lost batch
+ * replaced them.
  *
- * The new store has a new id: in a cluster it is not the voter the old one was, and learns from the
- * others before it votes. Its last votes may be among what was lost.
+ * The new store has a new id, because the last votes of the old store may be lost. In a cluster it therefore does not
+ * count as the old voter, and must catch up as a learner before it votes.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -33,26 +33,29 @@ import { TakenBack } from './taken-back.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { assertNothingGone } from '../store/last-batch-marker.ts';
 
-/** What `repair.json` in the new directory says. */
+/** The contents of `repair.json` in the new directory. */
 export interface RepairRecord {
   readonly source: string;
   readonly repaired_at: Milliseconds;
   readonly identity: Identity;
-  /** What was wrong with LevelDB's files. */
+  /** The result of scanning LevelDB's files. */
   readonly files: StoreScan;
-  /** Where the batch chain breaks, if it does. */
+  /** The break in the batch chain, if there is one. */
   readonly chain: Chain['broken'];
-  /** What the disk had confirmed, and is not there any more. */
+  /** A description of the newest batches that were durable but are missing, or null if none are missing. */
   readonly newest_left_out: string | null;
   readonly groups: readonly Salvage[];
-  /** Keys that nobody ever wrote. A group that only keys behind one of them, of its kind, tell of is not found. */
+  /**
+   * Descriptions of the invalid keys that were found. The scan of each kind of key stops at the first invalid key, so a
+   * group that appears only in later keys of that kind is not found.
+   */
   readonly keys_left_out: readonly string[];
   readonly snapshots_left_out: readonly LeftSnapshot[];
 }
 
 export interface RepairOptions {
   readonly directory: string;
-  /** Must not exist, or be empty. */
+  /** The output directory. It must be empty or not exist. */
   readonly target: string;
   readonly drawId: () => string;
   readonly now: Milliseconds;
@@ -60,15 +63,15 @@ export interface RepairOptions {
   readonly leaving?: Leaving;
 }
 
-/** Files without which LevelDB does not know what belongs to the store. */
+/** Matches the files that LevelDB needs to identify the live files of the store. */
 const BLINDING = /^(CURRENT|MANIFEST-)/;
 
 export const REPAIR_FILE = 'repair.json';
 
 /**
- * Writes what can be proved of `directory` to `target`.
- * @throws LogFault `in-use` where the node runs or the target is not empty; `damaged` where not even the
- *   identity of the store can be read
+ * Writes the verifiable contents of `directory` to `target`.
+ * @throws LogError `in-use` if the node is running or the target is not empty.
+ * @throws LogError `damaged` if the identity of the store cannot be read.
  */
 export async function repairLog(options: RepairOptions): Promise<RepairRecord> {
   const { directory, target } = options;
@@ -89,8 +92,9 @@ async function assertEmpty(target: string): Promise<void> {
 }
 
 /**
- * Without an intact CURRENT and manifest LevelDB would begin a new store and delete the old tables. Rotten
- * tables and records it must not see at all.
+ * Opens a damaged clone. Corrupt tables and log records are repaired first, because LevelDB must never read them. If
+ * CURRENT or the manifest is damaged, the store is also rebuilt, or LevelDB would create a new store and delete the old
+ * tables.
  */
 async function openDamaged(directory: string, files: StoreScan): Promise<Store> {
   await mendTables(directory, files);
@@ -125,13 +129,14 @@ async function rebuilt(
     const marked = { directory: clone, files: fileSystem, storeId: old.storeId };
     const gone = await assertNothingGone(marked, batches).then(() => null, findingOf);
     const left = await copySnapshots(snapshotDirectory(clone), snapshotDirectory(target), groups);
-    // One of a cluster has to ask its way back in: what this store is called now, nobody knows. Only what is whole gets a
-    // name: a node refuses a store with entries and none.
+    // The cluster does not know the new store id, so the node must join again. The identity is written last, so that an
+    // interrupted repair leaves a store with entries but no identity, which a node refuses to open.
     const claim = { ...old, isNewCluster: false, drawId, now };
     const identity = await foundIdentity(store, claim);
     return { identity, files, newest_left_out: gone, ...salvaged, snapshots_left_out: left };
   });
-  // LevelDB does not wait for the table it is writing when it is closed: what that is made of may not be on the disk.
+  // LevelDB does not finish the table that it is writing when it closes, and the source of that table may not be
+  // synced.
   await syncFiles(storeDirectory(target));
   const record: RepairRecord = { source: directory, repaired_at: now, ...found };
   const text = `${JSON.stringify(record, null, 2)}\n`;
@@ -173,7 +178,7 @@ interface GroupsLeft {
   readonly unread: readonly string[];
 }
 
-/** Every group that is there, or that the chain tells of, and was not removed. */
+/** Returns the groups that have keys in the store or appear in the batch chain, excluding removed groups. */
 async function groupsLeft(source: Store, { lastTouches }: Chain): Promise<GroupsLeft> {
   const logs = new GroupLogs();
   const unread: string[] = [];

@@ -1,4 +1,4 @@
-/** Writes a store from its first batch on, as repair needs it: the same keys and the same chain as the writer's. */
+/** Writes a new store for a repair, starting at the first batch. It uses the same keys and batch chain as `Writer`. */
 import { CHAIN_START, type ChainEnd, nextLink, type Touched } from '../store/batch-chain.ts';
 import { markCleanExit } from '../store/clean-exit.ts';
 import type { Pair, Store } from '../store/store.ts';
@@ -11,7 +11,7 @@ export class Rewriter {
     this.#store = store;
   }
 
-  /** Not synced: `finish` is. */
+  /** Writes one batch without syncing. */
   async write(puts: readonly Pair[], touched: readonly Touched[]): Promise<void> {
     const writes = this.#store.batch();
     for (const [key, value] of puts) writes.put(key, value);
@@ -21,7 +21,10 @@ export class Rewriter {
     this.#chain = link.end;
   }
 
-  /** Everything written is on the disk when this resolves: one file is synced, those before it were tables. */
+  /**
+   * Writes the clean-exit marker and syncs LevelDB's current log file. LevelDB converts earlier log files to tables in
+   * the background, so the caller must also sync the store's files after closing it.
+   */
   finish(): Promise<void> {
     return markCleanExit(this.#store, this.#chain.number);
   }

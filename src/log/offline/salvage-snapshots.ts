@@ -1,4 +1,4 @@
-/** Copies the snapshots that stand on what was salvaged, each checked against its sha-256 on the way. */
+/** Copies the snapshots that the salvaged logs cover, and verifies the SHA-256 of each while copying. */
 import { faultOf } from '../format/fault.ts';
 import type { GroupId } from '../format/group.ts';
 import type { Salvage } from './salvage.ts';
@@ -10,7 +10,7 @@ export interface LeftSnapshot {
   readonly reason: string;
 }
 
-/** @returns what was not copied, and why. */
+/** Copies the snapshots of `groups`. Returns the snapshots that were skipped, each with the reason. */
 export async function copySnapshots(
   from: string,
   to: string,
@@ -38,7 +38,7 @@ async function copySnapshotsOf(
 
 const BEYOND = 'it depends on entries that were left out';
 
-/** @returns why it was not copied, if it was not */
+/** Copies one snapshot. Returns the error message on failure, or undefined on success. */
 async function copied(
   source: SnapshotStore,
   target: SnapshotStore,

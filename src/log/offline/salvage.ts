@@ -1,6 +1,6 @@
 /**
- * Salvage: of one group's log, the longest prefix that can be proved, and why it ends where it does.
- * Where a block is damaged its intact frames in front of the damage are kept.
+ * Salvages the longest verifiable prefix of one group's log, and reports why the prefix ends. In a damaged block, the
+ * intact frames before the damage are kept.
  */
 import {
   blockOf,
@@ -27,19 +27,22 @@ import { type Pair, pairs, type Store } from '../store/store.ts';
 import { blockKey } from '../read/stored-blocks.ts';
 import type { TakenBack } from './taken-back.ts';
 
-/** What became of one group. */
+/** The result of salvaging one group. */
 export interface Salvage {
   readonly group: GroupId;
   readonly first: number;
-  /** One below `first` where nothing could be kept. */
+  /** The last salvaged index, or `first - 1` if no entry was salvaged. */
   readonly last: number;
   readonly left_out: LeftOut | undefined;
-  /** `unproved`: intact, but a later one may be lost; the node must not vote on the strength of it. */
+  /**
+   * `unproved` means that the hard state is intact but a later one may be lost, so the node must not rely on it to
+   * vote.
+   */
   readonly hard_state: 'proved' | 'unproved' | 'none';
 }
 
 export interface LeftOut {
-  /** The first entry that is not in the new store. */
+  /** The first index that is missing from the new store. */
   readonly from: number;
   readonly reason: string;
 }
@@ -47,17 +50,17 @@ export interface LeftOut {
 export interface SalvageSource {
   readonly store: Store;
   readonly log: GroupLog;
-  /** Where the proved part of the chain says the group stands, if it says so. */
+  /** The group's last state in the verified part of the batch chain, if the chain mentions the group. */
   readonly standing: LastTouch | undefined;
   readonly takenBack: TakenBack;
-  /** Nothing that was written is known to be missing. */
+  /** True if no written data is known to be missing. */
   readonly complete: boolean;
 }
 
-/** Bytes of a block in the new store. */
+/** The maximum size of a block in the new store, in bytes of frames. */
 const BLOCK_BYTES = 1024 * 1024;
 
-/** Copies what can be proved of a group into a new store. */
+/** Copies the verifiable part of a group into a new store. */
 export async function salvage(source: SalvageSource, target: Rewriter): Promise<Salvage> {
   const { log, store } = source;
   const floor = await readFloor(source);
@@ -76,14 +79,14 @@ export async function salvage(source: SalvageSource, target: Rewriter): Promise<
 }
 
 /**
- * The newest value of a key. In a store whose manifest LevelDB made anew, `get` believes the newest file, and that may be a
- * merged one with older values: only a scan puts changes in their order.
+ * Returns the newest value of a key, using a scan. After LevelDB rebuilds a manifest, its own `Get` prefers the newest
+ * file, which may be a compacted table with older values. Only a scan orders the versions by sequence number.
  */
 async function newestOf(store: Store, key: Buffer): Promise<Buffer | undefined> {
   return (await store.first({ from: key, to: key }))?.[1];
 }
 
-/** A floor that is damaged is none: then nothing is kept but a log that begins at 1. */
+/** Reads the floor. A damaged floor is treated as absent, so the log is salvaged only if it begins at index 1. */
 async function readFloor({ store, log }: SalvageSource): Promise<Position> {
   const value = await newestOf(store, log.keys.floor);
   if (value === undefined) return ORIGIN;
@@ -94,7 +97,7 @@ function floorPut(log: GroupLog, floor: Position): Pair[] {
   return floor.index === 0 ? [] : [[log.keys.floor, encodeFloor(log.keys.floor, floor)]];
 }
 
-/** Follows the blocks of a group for as long as they can be proved. */
+/** Iterates over the blocks of a group until one fails verification. */
 class Proved {
   readonly #source: SalvageSource;
   readonly #limit: number;
@@ -107,7 +110,7 @@ class Proved {
     this.#end = floor;
   }
 
-  /** The last entry that was proved, so far. */
+  /** The position of the last entry verified so far. */
   get end(): Position {
     return this.#end;
   }
@@ -138,12 +141,12 @@ class Proved {
     return this.#end.index + 1;
   }
 
-  /** Where the chain says the log ends, if it says so. */
+  /** The last index according to the batch chain, or 0 if the chain does not mention the group. */
   get #expectedEnd(): number {
     return this.#source.standing?.last ?? 0;
   }
 
-  /** All of the block, its intact beginning, or nothing. */
+  /** Yields the verified prefix of a block, which may be the whole block or nothing. */
   *#provedPart([key, value]: Pair): Generator<Chunk> {
     const first = numberOf(key);
     if (first !== this.#next) return this.#stop(`the next block starts at ${first}`);
@@ -164,7 +167,7 @@ class Proved {
     yield block;
   }
 
-  /** The first reason stays. */
+  /** Records why the prefix ends. Only the first reason is kept. */
   #stop(reason: string): void {
     this.#leftOut ??= { from: this.#next, reason };
   }
@@ -179,7 +182,7 @@ function lastIntact(check: BlockCheck): number {
   return check.kind === 'whole' ? check.last.index : check.index - 1;
 }
 
-/** Pages that are intact and hold only entries that were kept. */
+/** Yields the outcome pages that are intact and cover only salvaged entries. */
 async function* intactPages(store: Store, log: GroupLog, last: number): AsyncGenerator<Pair> {
   const pages = Math.floor(last / PAGE_ENTRIES);
   if (pages === 0) return;

@@ -1,7 +1,6 @@
 /**
- * Looks at a stored block without believing it: frame after frame, naming the byte at which each one
- * that is not whole begins. A damaged frame is stepped over where its length is still possible, so one
- * flipped bit hides one entry and not its neighbours.
+ * Inspects a possibly damaged block frame by frame, and reports the offset of each damaged frame. A damaged frame is
+ * skipped if its length is plausible, so that one flipped bit hides only one entry.
  */
 import { decodeBlock } from '../store/block.ts';
 import {
@@ -15,13 +14,16 @@ import { numberOf } from '../store/keys.ts';
 import { SEAL_BYTES } from '../format/checked-value.ts';
 import type { BareSighting, SeenDamage } from '../format/audit-record.ts';
 
-/** Seal and count, in front of the frames. */
+/** The size of the checksum and the count that precede the frames. */
 const HEADER_BYTES = SEAL_BYTES + 4;
-/** Where the length stands in a frame's header, and what it does not count. */
+/** The offset of the length field in a frame header, and the number of header bytes that the length excludes. */
 const LENGTH_AT = 4;
 const UNCOUNTED_BYTES = 8;
 
-/** Walks over bytes that should be sealed frames, the first of them being the entry `index`. */
+/**
+ * Yields an audit record for each frame in `bytes`, the first of which should have `place.index`. Returns the next
+ * index.
+ */
 export function* sightFrames(
   bytes: Buffer,
   place: { readonly index: number; readonly where: string; readonly offset: number },
@@ -40,14 +42,14 @@ export function* sightFrames(
 type Spot = Pick<SeenDamage, 'index' | 'where' | 'offset'>;
 
 function sighted(read: FrameRead, { index, where, offset }: Spot): BareSighting {
-  // Spelt out, not spread: one of these is made for every entry of a log.
+  // Avoid object spread here, because this runs for every entry of a log.
   if (read.kind === 'frame')
     return { kind: 'entry', index: indexOf(read.frame), frame: read.frame, where, offset };
   const reason = read.kind === 'torn' ? 'the frame is cut off' : `the frame has a ${read.reason}`;
   return { kind: 'damage', what: 'entry', index, where, offset, reason };
 }
 
-/** The next frame, if the damaged one says a possible length; else the rest is out of reach. */
+/** Returns the offset after a damaged frame if its length is plausible. Otherwise returns the end of the buffer. */
 function afterDamage(bytes: Buffer, at: number): number {
   if (bytes.length - at < FRAME_HEADER_BYTES) return bytes.length;
   const length = bytes.readUInt32BE(at + LENGTH_AT);
@@ -55,7 +57,7 @@ function afterDamage(bytes: Buffer, at: number): number {
   return possible ? at + UNCOUNTED_BYTES + length : bytes.length;
 }
 
-/** Everything in one stored block, in order. */
+/** Returns the audit records of one stored block, in order. */
 export function sightBlock(key: Buffer, value: Buffer): readonly BareSighting[] {
   const first = numberOf(key);
   const spot: Spot = { index: first, where: `block ${first}`, offset: 0 };
@@ -67,7 +69,7 @@ export function sightBlock(key: Buffer, value: Buffer): readonly BareSighting[] 
   return explained || decodeBlock(key, value) !== undefined ? seen : [notAsWritten(spot), ...seen];
 }
 
-/** All frames are whole, and yet the block is not what was written: its count, its seal or its place. */
+/** Returns the damage record for a block whose frames are intact but whose count, checksum or key is wrong. */
 function notAsWritten(spot: Spot): SeenDamage {
   const reason = 'the block is not what was written under its key, though its frames are whole';
   return { ...spot, kind: 'damage', what: 'record', reason };

@@ -1,6 +1,7 @@
 /**
- * The blocks that a truncation took back, as the batch chain tells it. LevelDB keeps such a block in an older table until it
- * merges it with the one that removes it. If the disk loses the newer table, the block is there again, with every checksum right.
+ * The blocks that were removed by truncations, according to the batch chain. LevelDB keeps a deleted block in an older
+ * table until it compacts that table with the table that holds the deletion. If the disk loses the newer table, the
+ * block reappears with valid checksums.
  */
 import type { Link, TouchedGroup } from '../store/batch-chain.ts';
 import { type Chain, linksIn, touchKey } from '../recovery/chain-check.ts';
@@ -10,20 +11,20 @@ import { CHAIN_LINKS } from '../store/keys.ts';
 import type { Store } from '../store/store.ts';
 
 export class TakenBack {
-  /** Where the blocks of each group end, ascending. */
+  /** The end positions of each group's live blocks, in ascending order. */
   readonly #standing = new Map<string, Position[]>();
   readonly #gone = new Set<string>();
 
   static async read(store: Store, chain: Chain): Promise<TakenBack> {
     const takenBack = new TakenBack();
     const lap = Math.floor(chain.end.number / CHAIN_LINKS);
-    // The ring holds parts of two laps. Within one, links lie in the order of their batches.
+    // The ring holds parts of two laps. Within one lap, the links are stored in batch order.
     for (const wanted of [lap - 1, lap, lap + 1])
       for await (const link of linksIn(store)) takenBack.#take(link, wanted);
     return takenBack;
   }
 
-  /** Whether the block that ends in this entry was taken back. */
+  /** Reports whether the block that ends at `end` was truncated. */
   has(group: GroupId, end: Position): boolean {
     return this.#gone.has(nameOf(group, end));
   }

@@ -1,6 +1,6 @@
 /**
- * Reads the whole ring of links back and follows it: numbers contiguous, every link tied to the one
- * before. What comes out is where each group stood after the last batch that touched it.
+ * Reads and verifies the batch chain. The batch numbers must be contiguous, and each link must contain the checksum of
+ * its predecessor. The result gives the state of each group after the last batch that touched it.
  */
 import {
   CHAIN_START,
@@ -13,30 +13,30 @@ import { CHAIN_LINKS, EVERY_LINK } from '../store/keys.ts';
 import { pairs, type Store } from '../store/store.ts';
 
 export interface LastTouch extends TouchedGroup {
-  /** The number of the batch that said so. */
+  /** The number of the last batch that touched the group. */
   readonly batch: number;
 }
 
-/** The part of a link that following the chain needs. */
+/** The fields of a link that are needed to verify the chain. */
 type Knot = Pick<Link, 'number' | 'previous' | 'sum'>;
 
 export interface ChainBreak {
-  /** The first batch that cannot be proved. */
+  /** The number of the first batch that cannot be verified. */
   readonly batch: number;
   readonly reason: string;
 }
 
 export interface Chain {
-  /** The last batch that is proved. */
+  /** The last verified batch. */
   readonly end: ChainEnd;
   readonly links: number;
-  /** By `touchKey`; only what links up to `end` say. */
+  /** The last state of each group according to the links up to `end`, keyed by `groupMapKey`. */
   readonly lastTouches: ReadonlyMap<string, LastTouch>;
-  /** Where the chain breaks. Undefined: it is whole. */
+  /** The break in the chain, or undefined if the chain is intact. */
   readonly broken: ChainBreak | undefined;
 }
 
-/** A group as a key of a map. */
+/** Returns a string that identifies a group in a Map. */
 export function touchKey(group: { readonly id: string; readonly incarnation: number }): string {
   return `${group.incarnation}/${group.id}`;
 }
@@ -51,14 +51,14 @@ export async function readChain(store: Store): Promise<Chain> {
 }
 
 interface Gathered {
-  /** In the order of their batches. */
+  /** The link summaries, sorted by batch number. */
   readonly knots: readonly Knot[];
   readonly unreadable: number;
-  /** What all links together say. */
+  /** The last state of each group according to all readable links. */
   readonly lastTouches: ReadonlyMap<string, LastTouch>;
 }
 
-/** Of each link only its knot is kept: its batch may have touched hundreds of groups. */
+/** Reads all links. Keeps only a summary of each, because one batch may touch hundreds of groups. */
 async function gathered(store: Store): Promise<Gathered> {
   const knots: Knot[] = [];
   const lastTouches = new Map<string, LastTouch>();
@@ -71,12 +71,15 @@ async function gathered(store: Store): Promise<Gathered> {
   return { knots, unreadable, lastTouches };
 }
 
-/** Undefined: a value that is no link. */
+/** Yields all links in key order. Yields undefined for a link that cannot be decoded. */
 export async function* linksIn(store: Store): AsyncGenerator<Link | undefined> {
   for await (const [key, value] of pairs(store.scan(EVERY_LINK))) yield decodeLink(key, value);
 }
 
-/** Links come in the order of the ring, which is not that of their batches. */
+/**
+ * Records the group states of `link` and returns its summary. Links arrive in ring order and not in batch order, so a
+ * state is replaced only by that of a later batch.
+ */
 function tell(lastTouches: Map<string, LastTouch>, link: Link): Knot {
   const { number, previous, sum, touched } = link;
   for (const group of touched) {
@@ -88,7 +91,7 @@ function tell(lastTouches: Map<string, LastTouch>, link: Link): Knot {
   return { number, previous, sum };
 }
 
-/** What a chain that breaks says as far as it is proved. */
+/** Returns the last state of each group according to the links up to batch `end`. Used if the chain is broken. */
 async function lastTouchesUpTo(store: Store, end: number): Promise<ReadonlyMap<string, LastTouch>> {
   const lastTouches = new Map<string, LastTouch>();
   for await (const link of linksIn(store))
@@ -96,7 +99,7 @@ async function lastTouchesUpTo(store: Store, end: number): Promise<ReadonlyMap<s
   return lastTouches;
 }
 
-/** How many links, from the oldest on, hang together. */
+/** Returns the length of the longest prefix of `links` that forms an unbroken chain. */
 function followed(links: readonly Knot[]): number {
   let before: Knot | undefined;
   for (const [position, link] of links.entries()) {
@@ -126,7 +129,10 @@ function newestOf(links: readonly Knot[]): number {
   return links.at(-1)?.number ?? 0;
 }
 
-/** The ring always reaches back 65 536 batches, or to the first. */
+/**
+ * Returns a break if the oldest links are missing. The ring must hold the last 65 536 batches, or all if there are
+ * fewer.
+ */
 function shortRing(links: readonly Knot[]): ChainBreak | undefined {
   const newest = newestOf(links);
   if (links.length === Math.min(newest, CHAIN_LINKS)) return undefined;

@@ -1,17 +1,18 @@
 /**
- * The place of a data directory: a file that knows which file it is. A copy of it is another file, and by that a node
- * notices that its store was put here from a copy.
+ * Detects that a data directory was restored from a copy. The file `place` records its own inode and birth time, which
+ * a copy of the file does not share.
  *
  * ```
  *  place    {"store":"7d0c…","file":"2149580-1798010990930453218","log":"2149571-…"}
- *                             inode and time of birth of this very file, and of `log/`
+ *                             inode and birth time of this file, and of `log/`
  * ```
  *
- * A file keeps both when it is renamed, when its directory is, and when the disk is mounted elsewhere. `cp`, `tar` and
- * `rsync` make another file. `cp -al` links the file, but makes another `log/`. A disk that is set back as a whole keeps
- * everything, so that is not noticed here.
+ * Both values survive a rename of the file or its directory, and mounting the disk elsewhere. `cp`, `tar` and `rsync`
+ * create a new file. `cp -al` links the file but creates a new `log/`. Rolling back an entire disk preserves all values
+ * and is not detected here.
  *
- * The file is made anew at each start and stop. An older one that is written over it then names a file that is gone.
+ * The file is recreated at each start and stop. If an older version is copied over it, the recorded values therefore do
+ * not match.
  */
 import { open, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -34,10 +35,13 @@ function pathIn(directory: string): string {
   return join(directory, 'place');
 }
 
-/** `unmarked`: release 0.1.0 or a repair wrote the store, or it came here without its mark. */
+/**
+ * `unmarked` means that release 0.1.0 or a repair wrote the store, or that the store was moved here without its `place`
+ * file.
+ */
 export type Origin = 'here' | 'copied' | 'unmarked';
 
-/** Where the store was last used. */
+/** Reports whether the store was last used in this directory or was copied here. */
 export async function originOf(store: PlacedStore): Promise<Origin> {
   const marked = await placeIn(store.directory);
   if (marked?.store !== store.storeId) return 'unmarked';
@@ -51,7 +55,7 @@ async function placeAt(path: string, { directory, storeId }: PlacedStore): Promi
   return { store: storeId, file: await identityOf(path), log };
 }
 
-/** What cannot be read says nothing. */
+/** Reads the `place` file. Returns undefined if it is missing or unreadable. */
 async function placeIn(directory: string): Promise<Place | undefined> {
   try {
     return JSON.parse(await readFile(pathIn(directory), 'utf8')) as Place;
@@ -65,7 +69,7 @@ async function identityOf(path: string): Promise<string> {
   return `${ino}-${birthtimeNs}`;
 }
 
-/** From now on the store is at home here. Durable when it resolves. */
+/** Records this directory as the store's location. Resolves when the record is durable. */
 export async function markPlace(store: PlacedStore): Promise<void> {
   const { directory } = store;
   const path = pathIn(directory);

@@ -1,10 +1,10 @@
 /**
- * Opening: from a data directory to a store that may be believed, in an order that destroys no evidence.
+ * Opens and verifies the store in a data directory. The steps are ordered so that no evidence of damage is destroyed.
  *
  * ```
- *   scan LevelDB's files ─▶ open the store ─▶ whose is it ─▶ follow the chain ─▶ remove half-written snapshots
- *   (damage: stop here,     (in use,          (foreign,      (damage)
- *    nothing was changed)    read-only, full)  newer format)
+ *   scan LevelDB's files ─▶ open the store ─▶ check identity ─▶ verify the chain ─▶ remove partial snapshots
+ *   (damaged; no file       (in use,          (foreign,         (damaged)
+ *    has been modified)      read-only, full)  newer format)
  * ```
  */
 import { join } from 'node:path';
@@ -31,20 +31,20 @@ import { removeUnfinished } from '../snapshots/snapshot-file.ts';
 import type { Store, StoreFactory } from '../store/store.ts';
 import { assertNothingGone } from '../store/last-batch-marker.ts';
 
-/** What opening found out. For the log line, `/status` and the audit. */
+/** The findings of recovery, for the startup log message, `/status` and the audit. */
 export interface RecoveryReport {
-  /** There was no store: this node has no history, and must not vote as if it had. */
+  /** True if there was no store. The node then has no history and must not vote as if it had. */
   readonly startedEmpty: boolean;
-  /** The log was not closed before: a crash, a kill, a power cut. */
+  /** True if the log was not closed cleanly, for example after a crash, a kill or a power cut. */
   readonly uncleanExit: boolean;
   readonly groups: number;
   /** The number of the last batch. */
   readonly batches: number;
-  /** The end of LevelDB's own log that was cut off in the middle of a record, and was dropped. */
+  /** The incomplete record that was dropped from the end of LevelDB's own log, if any. */
   readonly tornTail?: TornTail;
-  /** Bytes of all torn ends together. */
+  /** The total size of all torn tails, in bytes. */
   readonly droppedBytes: number;
-  /** Bytes of table files whose data was not looked at, because the log was closed in order and they are old. */
+  /** The total size in bytes of the old tables whose data blocks were not verified because the last exit was clean. */
   readonly unreadBytes: number;
 }
 
@@ -66,26 +66,28 @@ export function snapshotDirectory(directory: string): string {
   return join(directory, 'snapshots');
 }
 
-/** Looks at the files of a store before it is opened. */
+/** Verifies the files of a store before it is opened. */
 export type Scan = (directory: string, bounds: ScanBounds) => Promise<StoreScan>;
 
-/** Who opens the log, on what, and who hears that it takes its time. */
+/** The expected identity, the storage implementations and the progress callback for opening a log. */
 export interface Opening extends Claim {
   readonly store: StoreFactory;
   readonly scan: Scan;
   readonly files: Files;
-  /** Told how many bytes of table files are read first, where that may take seconds. */
+  /** Called with the total size of the table files in bytes before a scan that may take seconds. */
   readonly onLongScan: (bytes: number) => void;
 }
 
 /**
- * How much data of table files is read before a store is opened that was closed in order: less than half a
- * second. Beyond it lies older history, of which only the frame is looked at; `quorate log verify` reads all
- * of it.
+ * The number of bytes of table data that is verified at startup after a clean exit, which takes less than half a
+ * second. For older tables, only the metadata is verified. `quorate log verify` verifies everything.
  */
 const DATA_BYTES_MAX = 256 * 1024 ** 2;
 
-/** @throws LogFault; the store is closed again then. */
+/**
+ * Scans, opens and recovers the store in `directory`.
+ * @throws LogError on failure, after closing the store.
+ */
 export async function openLog(directory: string, opening: Opening): Promise<Opened> {
   const bounds = { dataBytesMax: DATA_BYTES_MAX, onLong: opening.onLongScan };
   const scan = await opening.scan(storeDirectory(directory), bounds);
@@ -122,7 +124,10 @@ async function believed({ directory, store, scan, files }: Found, claim: Claim):
   return { directory, files, store, identity, logs, chain, report };
 }
 
-/** What cannot even be read as keys and values of ours is not what was written. */
+/**
+ * Rethrows a LogError unchanged. Any other error means that a key or value could not be parsed, and is rethrown as
+ * damage.
+ */
 export function asDamage(error: unknown): never {
   if (error instanceof LogFault) throw error;
   throw damaged(`the store holds invalid data (${String(error)})`, { cause: error });
@@ -138,7 +143,7 @@ function seen({
   return tornTail === undefined ? sums : { tornTail, ...sums };
 }
 
-/** Only a store that holds nothing, neither batches nor groups, may be given an identity. */
+/** Creates the identity of an empty store. A store that has batches or groups but no identity is damaged. */
 function founded(store: Store, claim: Claim, holdings: number): Promise<Identity> {
   if (holdings === 0) return foundIdentity(store, claim);
   throw damaged('the store has batches but no identity');

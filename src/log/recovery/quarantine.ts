@@ -1,21 +1,19 @@
 /**
- * Putting a damaged store aside, so that its node can begin a new one and its evidence stays.
+ * Quarantines a damaged store, so that the node can start with a new store and the evidence is preserved.
  *
  * ```
  *   data/                               data/
  *     log/  snapshots/  newest-batch      damaged-<time>/  log/  snapshots/  newest-batch  damage.json
- *     damage.json  ◀─ 1. marked     ──▶                                                 ▲
- *                                          2. snapshots, the log, its marker, the mark, in this order
+ *     damage.json  ◀─ 1. mark       ──▶
+ *                                       2. move snapshots/, log/, newest-batch and damage.json, in this order
  * ```
  *
- * A store that is marked is read as a whole before it is believed again (`store-check.ts`), or goes aside: so a
- * crash in between is followed by another start that goes on, and a run that stumbles over damage which a
- * start does not look for leaves it to its successor. One that is marked for certain is not read: nothing would
- * be found in it. What lies aside is laid out as a data directory, for
- * `quorate log`.
+ * At startup, a marked store is either verified in full (`store-check.ts`) or quarantined. The next start therefore
+ * resumes a move that a crash interrupted, and also handles damage that a running node found outside the range of the
+ * startup checks. A store marked as `certain` is not verified, because verification would find nothing. A quarantined
+ * store has the layout of a data directory, so `quorate log` can read it.
  *
- * The store moves to a folder inside the data directory, not beside it: the data directory may be the root of a volume,
- * which cannot be renamed.
+ * The store is moved to a subdirectory because the data directory may be the root of a volume, which cannot be renamed.
  */
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -25,16 +23,16 @@ import { snapshotDirectory, storeDirectory } from './open.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { lastBatchFile } from '../store/last-batch-marker.ts';
 
-/** In a data directory: the store is damaged. Aside: why it is there. */
+/** The file that marks the store in a data directory as damaged. In a quarantine directory it records the reason. */
 export const DAMAGE_FILE = 'damage.json';
 
-/** A disk that damaged so many stores is not given another: somebody has to look at it, and make room. */
+/** The maximum number of quarantined stores. Beyond it, an operator must check the disk and remove them. */
 export const SET_ASIDE_MAX = 3;
 
 export interface Damage {
   readonly found_at: Milliseconds;
   readonly reason: string;
-  /** Its bytes are those that were written, and what follows from them here is wrong all the same. */
+  /** True if the stored bytes are intact but the state that this node derives from them is wrong. */
   readonly certain?: boolean;
 }
 
@@ -42,34 +40,34 @@ export interface SetAside extends Damage {
   readonly directory: string;
 }
 
-/** Says, for the next start, that the store is damaged. What was said first stays. Durable when it resolves. */
+/** Marks the store as damaged for the next start. An existing mark is kept. Resolves when the mark is durable. */
 export async function markDamaged(directory: string, damage: Damage): Promise<void> {
   if ((await damageIn(directory)) !== undefined) return;
   await writeFile(join(directory, DAMAGE_FILE), `${JSON.stringify(damage)}\n`, { flush: true });
   await syncDirectory(directory);
 }
 
-/** What is known to be wrong with the store of a data directory, before it is opened. */
+/** Returns the damage mark of a data directory, or undefined if there is none. */
 export async function damageIn(directory: string): Promise<Damage | undefined> {
   try {
     return JSON.parse(await readFile(join(directory, DAMAGE_FILE), 'utf8')) as Damage;
   } catch (error) {
     if (isAbsence(error)) return undefined;
-    // Cut off by a crash, it still says that there was something to say.
+    // A file that was truncated by a crash still marks the store as damaged.
     if (error instanceof SyntaxError) return { found_at: 0, reason: 'the store is damaged' };
     throw faultOf(error);
   }
 }
 
-/** It was looked at again, and nothing was found. */
+/** Removes the damage mark after a full verification has found no damage. */
 export async function unmark(directory: string): Promise<void> {
   await rm(join(directory, DAMAGE_FILE), { force: true });
   await syncDirectory(directory);
 }
 
 /**
- * Moves a store that is marked out of the way. @returns where it is now
- * @throws LogFault `damaged` where too many lie aside already
+ * Moves a marked store to a quarantine directory and returns the path of that directory.
+ * @throws LogError `damaged` if too many stores are already quarantined.
  */
 export async function setAside(directory: string): Promise<string> {
   const damage = await damageIn(directory);
@@ -83,7 +81,7 @@ export async function setAside(directory: string): Promise<string> {
   return aside;
 }
 
-/** The stores that lie aside, oldest first. */
+/** Returns the quarantined stores, oldest first. */
 export async function allSetAside(directory: string): Promise<readonly SetAside[]> {
   const found: SetAside[] = [];
   for (const name of await namesAside(directory)) {
@@ -115,7 +113,7 @@ async function placeAside(directory: string, { found_at }: Damage): Promise<stri
   return aside;
 }
 
-/** What a crash has let through already is not there any more. */
+/** Renames a file or directory. Ignores a missing source, which may have been moved before a crash. */
 async function move(from: string, to: string): Promise<void> {
   try {
     await rename(from, to);

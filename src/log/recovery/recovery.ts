@@ -1,9 +1,9 @@
 /**
- * Recovery: what a store that was just opened may be believed about.
+ * Loads and verifies the groups of a store that was just opened.
  *
- * The batch chain is followed first. Then every group must stand where the chain says: its last entry,
- * its hard state, its floor; and its newest block must be whole, frame by frame. Anything else is damage,
- * named with group and index; the log is not opened, and nothing is truncated.
+ * The batch chain is verified first. Then each group's last entry and hard state must match the chain, and its floor
+ * and every frame of its newest block must be intact. Any mismatch is reported as damage, with the group and the index.
+ * The log is then not opened, and nothing is truncated.
  */
 import { type BlockCheck, checkBlock, type Chunk, decodeBlock } from '../store/block.ts';
 import { type Chain, readChain, type LastTouch, touchKey } from './chain-check.ts';
@@ -26,7 +26,10 @@ import { sealOf } from '../format/checked-value.ts';
 import { type Pair, pairs, type Store } from '../store/store.ts';
 import { blockKey, damage } from '../read/stored-blocks.ts';
 
-/** Reads all groups into `logs`. @throws LogFault `damaged`. */
+/**
+ * Loads all groups into `logs` and returns the batch chain.
+ * @throws LogError `damaged` if verification fails.
+ */
 export async function recoverGroups(store: Store, logs: GroupLogs): Promise<Chain> {
   const chain = await readChain(store);
   assertWhole(chain);
@@ -43,21 +46,24 @@ function assertWhole({ broken }: Chain): void {
   );
 }
 
-/** Kinds of keys by which groups are found. */
+/** The kinds of keys that are scanned to discover groups. */
 export const TELLING_KINDS: readonly Kind[] = [KIND.hardState, KIND.floor, KIND.block];
 
-/** Every group that has anything filed under it; some more than once. */
+/** Yields every group that has a hard state, a floor or a block. A group may be yielded more than once. */
 export async function* groupsIn(store: Store): AsyncGenerator<GroupId> {
   for (const kind of TELLING_KINDS) yield* groupsWith(store, kind);
 }
 
-/** @throws LogFault `damaged` at a key that was never written */
+/**
+ * Yields the groups that have keys of this kind.
+ * @throws LogError `damaged` if a key is invalid.
+ */
 export async function* groupsWith(store: Store, kind: Kind): AsyncGenerator<GroupId> {
   if (kind === KIND.block) return yield* groupsWithBlocks(store, kind);
   for await (const [key] of pairs(store.scan(everyGroup(kind)))) yield groupOfKey(key).group;
 }
 
-/** Leaps from group to group instead of walking through their blocks. */
+/** Yields the groups that have blocks. Seeks from group to group instead of scanning every block. */
 async function* groupsWithBlocks(store: Store, kind: Kind): AsyncGenerator<GroupId> {
   const { from, to } = everyGroup(kind);
   let pair = await store.first({ from, to });
@@ -70,7 +76,9 @@ async function* groupsWithBlocks(store: Store, kind: Kind): AsyncGenerator<Group
   }
 }
 
-/** A number, or a stretch, that nobody ever wrote would be found again and again. */
+/**
+ * Throws unless the seek made progress. A key with an invalid number or stretch would otherwise cause an endless loop.
+ */
 function assertBehind(before: Buffer, key: Buffer | undefined): void {
   if (key === undefined || before.compare(key) < 0) return;
   throw neverWritten(key);
@@ -92,7 +100,7 @@ async function recoverGroup(
   if (standing !== undefined) assertLastTouch(log, standing);
 }
 
-/** The last batch that touched the group removed it; a crash may have left some of its keys. */
+/** Reports whether the last batch that touched the group removed it. A crash may have left some of the group's keys. */
 export function isRemoved({ last, hardState }: LastTouch): boolean {
   return last === 0 && hardState === 0;
 }
@@ -123,7 +131,10 @@ function loadHardState(log: GroupLog, value: Buffer): void {
   log.committed = state.commit;
 }
 
-/** The last entry, after its block was read frame by frame. What lies below the floor is out of reach. */
+/**
+ * Verifies every frame of the newest block and returns the position of the last entry. Blocks below the floor are
+ * ignored.
+ */
 async function newestEntry(store: Store, log: GroupLog): Promise<Position> {
   const oldest = log.floor.index + 1;
   const pair = await store.last(numberedRange(log.keys.block, oldest, Number.MAX_SAFE_INTEGER));

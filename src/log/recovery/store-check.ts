@@ -1,9 +1,8 @@
 /**
- * Reading a store as a whole, before it is opened: every byte LevelDB has written, the batch chain, and every
- * block of every group down to its frames. Opening looks at the end of each log only; what lies before it is
- * looked at here, when a run has stumbled over it.
+ * Verifies an entire store before it is opened: all of LevelDB's files, the batch chain, and every frame of every
+ * group. A normal start verifies only the end of each log. This check runs after a node has hit damage at run time.
  *
- * A false alarm therefore costs a restart, and not the store.
+ * A false alarm therefore causes only a restart, and the store is kept.
  */
 import { checkBlock, type Chunk } from '../store/block.ts';
 import { fileSystem } from '../store/files.ts';
@@ -17,7 +16,10 @@ import type { Store } from '../store/store.ts';
 import { blocksBetween, damage } from '../read/stored-blocks.ts';
 import { assertNothingGone } from '../store/last-batch-marker.ts';
 
-/** @throws LogFault `damaged`, naming the first place */
+/**
+ * Verifies the store in a data directory.
+ * @throws LogError `damaged` with the location of the first damage.
+ */
 export async function examine(directory: string): Promise<void> {
   assertUnflawed(await scanStore(storeDirectory(directory)));
   const store = await openStore(storeDirectory(directory));
