@@ -1,4 +1,7 @@
-/** What a log is opened with: where it lies, whose it is, what it is told of, and every bound and part that a test may replace. */
+/**
+ * The options for opening a log: its directory, identity and callbacks, and the limits and dependencies that tests can
+ * replace.
+ */
 import { setImmediate } from 'node:timers/promises';
 import type { LogFault } from './format/fault.ts';
 import { type Files, fileSystem } from './store/files.ts';
@@ -17,38 +20,38 @@ import {
 import { WINDOW, type WindowBound } from './read/block-cache.ts';
 
 export interface LogOptions {
-  /** The data directory: LevelDB lies in `log`, snapshot files in `snapshots`. */
+  /** The data directory. LevelDB is in its subdirectory `log`, and the snapshot files are in `snapshots`. */
   readonly directory: string;
   readonly nodeId: string;
-  /** Undefined: the cluster of the store that is there, or a new one named by `drawId`. */
+  /** The expected cluster id. If undefined, an existing store keeps its id, and a new store gets one from `drawId`. */
   readonly clusterId: string | undefined;
-  /** False: an empty store belongs to no cluster until `belongTo`. True when not given. */
+  /** If false, a new store belongs to no cluster until `joinCluster` is called. Default: true. */
   readonly isNewCluster?: boolean;
   readonly drawId: () => string;
   readonly clock: Clock;
-  /** Where the entries lie; LevelDB when not given. */
+  /** Opens the store for the entries. Default: LevelDB. */
   readonly store?: StoreFactory;
-  /** Looks at the store's files before it is opened; LevelDB's when not given. */
+  /** Verifies the store's files before the store is opened. Default: the LevelDB scanner. */
   readonly scan?: Scan;
-  /** What lies beside the store; the operating system's when not given. */
+  /** The file system for the files outside the store. Default: the operating system's. */
   readonly files?: Files;
-  /** What is kept in memory of all groups together. */
+  /** The limits of the block cache, which all groups share. */
   readonly window?: WindowBound;
-  /** How full the disk may be. */
+  /** The disk usage thresholds for throttling and rejecting writes. */
   readonly disk?: DiskBounds;
-  /** Measures the disk; `statfs` when not given. */
+  /** Measures the disk usage. Default: `statfs`. */
   readonly diskGauge?: DiskGauge;
-  /** Ends the current turn of the event loop; what is appended within one turn shares a batch. */
+  /** Resolves at the end of the current event-loop turn. The appends of one turn share a batch. */
   readonly turn?: () => Promise<unknown>;
-  /** Told once when a write failed. Nothing is acknowledged any more; the node then exits. */
+  /** Called once when a write fails. No further write is acknowledged, and the node exits. */
   readonly onPoison: (cause: Error) => void;
-  /** Told of every batch that reached the disk. */
+  /** Called for each batch after it is durable. */
   readonly onBatch?: (report: BatchReport) => void;
-  /** Told when writes take seconds, and when they do not any more. */
+  /** Called with true when writes start to take seconds, and with false when they recover. */
   readonly onDiskSilent?: (isSilent: boolean) => void;
-  /** Told of damage that was found while reading what is on the disk. */
+  /** Called when a read from the disk detects damage. */
   readonly onDamage?: (fault: LogFault) => void;
-  /** Told, before opening, how many bytes of table files are read first, where that may take seconds. */
+  /** Called with the total size of the table files in bytes before a startup scan that may take seconds. */
   readonly onLongScan?: (bytes: number) => void;
 }
 
@@ -66,7 +69,7 @@ const DEFAULTS = {
   onLongScan: () => undefined,
 } as const satisfies Partial<LogOptions>;
 
-/** With what is usual where nothing is said. */
+/** Returns `options` with the defaults filled in. */
 export function completed(options: LogOptions): Required<LogOptions> {
   const store: StoreFactory = (directory) => openStore(directory, () => options.clock.now());
   return { ...DEFAULTS, store, ...options };

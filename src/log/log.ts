@@ -1,15 +1,16 @@
 /**
- * The log of a node: what happened, in all its groups, durable before anybody hears of it.
+ * The write-ahead log of a node. It stores the entries of all groups and makes them durable before they are
+ * acknowledged.
  *
  * ```
  *   append, saveHardState ──▶ queue ──▶ batch ──▶ LevelDB, fsync ──▶ promise resolves
  *                                         │            │
- *                                       window ───────▶└─▶ read, frame
+ *                                     block cache ────▶└─▶ read, frame
  * ```
  *
- * Frames are opaque and sealed before they come; the engine has given them their index. One writer
- * carries the batches of all groups (`writer.ts`), the batch chain proves that none went missing
- * (`batch-chain.ts`), and nothing is opened that recovery cannot vouch for (`recovery.ts`).
+ * The log treats frames as opaque. The engine assigns their indices and stamps them before they are appended. A single
+ * writer commits the batches of all groups (`writer.ts`), and the batch chain detects lost batches (`batch-chain.ts`).
+ * A store is opened only if it passes the checks in `recovery.ts`.
  */
 import assert from 'node:assert/strict';
 import {
@@ -52,19 +53,19 @@ import { LastBatchMarker } from './store/last-batch-marker.ts';
 import { Writer } from './write/writer.ts';
 
 export interface Bounds {
-  /** The oldest index that can be read; one past `last` in an empty log. */
+  /** The oldest readable index. It is `last + 1` if the log is empty. */
   readonly first: number;
-  /** The last index that is on the disk; where nothing follows a floor, the floor. */
+  /** The last durable index. It is the index of the floor if the log is empty. */
   readonly last: number;
   readonly lastTerm: number;
 }
 
 export interface ReadOptions {
-  /** The last index wanted; at most the last one that is committed and on the disk. */
+  /** The last index to read. It is capped at the last index that is both committed and durable. */
   readonly to?: number;
-  /** Budget of a chunk, in bytes of frames. */
+  /** The maximum size of a chunk, in bytes of frames. */
   readonly bytes?: number;
-  /** Also what is not committed: for replication only. */
+  /** Whether to include uncommitted entries. For replication only. */
   readonly uncommitted?: boolean;
 }
 
@@ -76,7 +77,7 @@ interface OpenedFor extends Opened {
 export class Log {
   readonly recovery: RecoveryReport;
   #identity: Identity;
-  /** Resolves when the last change of the identity is over. */
+  /** Resolves when the last change to the identity has completed. */
   #identified: Promise<void> = Promise.resolve();
   readonly #directory: string;
   readonly #files: Files;
@@ -102,7 +103,10 @@ export class Log {
     this.#marker = opened.marker;
   }
 
-  /** @throws LogFault, one clear line that says what to do. Nothing stays open then. */
+  /**
+   * Opens and recovers the log.
+   * @throws LogError with a one-line message that suggests a remedy. All resources are released in that case.
+   */
   static async open(options: LogOptions): Promise<Log> {
     const complete = completed(options);
     const { directory, clock, disk: bounds, diskGauge: gauge } = complete;
@@ -125,24 +129,27 @@ export class Log {
     return this.#identity;
   }
 
-  /** The store joins a cluster, if it belongs to none yet. @throws LogFault `foreign-store` */
+  /**
+   * Records the store's cluster, if it has none yet.
+   * @throws LogError `foreign-store` if the store belongs to another cluster.
+   */
   belongTo(clusterId: string): Promise<void> {
     return this.#identify((identity) => belonging(identity, clusterId));
   }
 
-  /** The cluster has taken the store in. */
+  /** Records that the cluster has accepted this store's join request. */
   taken(): Promise<void> {
     return this.#identify(taken);
   }
 
-  /** The store takes part in its cluster as it asked to. */
+  /** Records that this store has finished joining. */
   arrived(): Promise<void> {
     return this.#identify(arrived);
   }
 
   /**
-   * Durable when it resolves; one change after the other. The writer carries the identity like everything else: once a
-   * write has failed, LevelDB acknowledges later ones that a restart does not find.
+   * Changes the identity and resolves when the change is durable. Changes are serialized. They go through the writer
+   * like all other writes, because after a failed write LevelDB may acknowledge later writes that are lost on restart.
    */
   #identify(change: (identity: Identity) => Identity): Promise<void> {
     const identified = this.#identified.then(() => this.#changeIdentity(change));
@@ -158,7 +165,7 @@ export class Log {
     this.#identity = identity;
   }
 
-  /** Every group that has anything in this log. */
+  /** Returns all groups that have data in this log. */
   groups(): readonly GroupId[] {
     return [...this.#logs.all()].map(({ id }) => id);
   }
@@ -168,24 +175,28 @@ export class Log {
     return { first: floor.index + 1, last: durable.index, lastTerm: durable.term };
   }
 
-  /** What lies before the oldest: the place of a snapshot, or of what was trimmed; 0 at the beginning. */
+  /**
+   * Returns the position just before the oldest entry, which is that of a snapshot or of the last trimmed entry. Its
+   * index is 0 if the log starts at entry 1.
+   */
   floor(group: GroupId): Position {
     return this.#known(group).floor;
   }
 
-  /** The last one that is on the disk. */
+  /** Returns the last durable hard state of a group. */
   hardState(group: GroupId): HardState | undefined {
     return this.#logs.find(group)?.hardState;
   }
 
-  /** The worse of the queue's level and the disk's. */
+  /** Returns the backpressure level of the queue or of the disk, whichever is higher. */
   level(): Level {
     return worse(this.#writer.backpressure.level, this.#watermarks.level);
   }
 
   /**
-   * Whether a frame of this class and size may be appended. Asked before an index is given to it; a
-   * refusal is answered with `backpressure`. What has an index is always taken.
+   * Reports whether a frame of this traffic class and size may be appended. The caller must check this before it
+   * assigns an index, and reject the command with `backpressure` if the result is false. A frame that has an index is
+   * always accepted.
    */
   admits(group: GroupId, traffic: Traffic, bytes: number): boolean {
     const admitted =
@@ -215,73 +226,76 @@ export class Log {
   }
 
   /**
-   * Appends a sealed frame whose index is the next of its group. Resolves, in order, after the fsync of
-   * the batch that holds it. The frame must not be changed afterwards.
+   * Appends a stamped frame, which must have the next index of its group. Resolves after the fsync of its batch, in
+   * append order. The caller must not modify the frame afterwards.
    */
   append(group: GroupId, frame: Buffer, traffic: Traffic): Promise<void> {
     return this.appendAll(group, [frame], traffic);
   }
 
-  /** Appends frames that follow each other, one at least, as `append` does. Resolves when all are on the disk. */
+  /** Appends one or more consecutive frames, like `append`. Resolves when all of them are durable. */
   appendAll(group: GroupId, frames: readonly Buffer[], traffic: Traffic): Promise<void> {
     const log = this.#logs.of(group);
     log.extend(frames);
     return this.#writer.append(log, frames, traffic);
   }
 
-  /** The turn is over for all who append: what has gathered goes to the disk without waiting for its end. */
+  /** Writes the pending batch now, instead of at the end of this event-loop turn. */
   flushNow(): void {
     this.#writer.flushNow();
   }
 
-  /** Lets the appends that follow go into a second batch, if that costs little. */
+  /** Starts a second batch for later appends, if the disk is idle and fast. */
   splitBatch(): void {
     this.#writer.split();
   }
 
-  /** Durable when it resolves; rides in the same batches as the entries. */
+  /** Saves a hard state in the same batches as the entries. Resolves when it is durable. */
   saveHardState(group: GroupId, state: HardState): Promise<void> {
     return this.#writer.save(this.#logs.of(group), state);
   }
 
-  /** Rides in the next batch; may be lost in a crash, and is then derived again. The bytes must not change any more. */
+  /**
+   * Adds an outcome page to the next batch. A page that is lost in a crash is recomputed. The caller must not modify
+   * `bytes` afterwards.
+   */
   putOutcomePage(group: GroupId, page: number, bytes: Uint8Array): void {
     const { keys } = this.#logs.of(group);
     const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#writer.put(numbered(keys.page, page), value);
   }
 
-  /** Resolves when every outcome page handed over so far is on the disk. */
+  /** Resolves when all outcome pages submitted so far are durable. */
   flushOutcomes(): Promise<void> {
     return this.#writer.flush();
   }
 
-  /** Resolves when everything handed over so far is on the disk. */
+  /** Resolves when all writes submitted so far are durable. */
   flush(): Promise<void> {
     return this.#writer.flush();
   }
 
   /**
-   * Takes back the entries from `from` on: another leader's took their place. The next index is `from`.
-   * @param state holds from then on, in the same write
+   * Removes the entries from index `from` on, because they conflict with another leader's. The next index is `from`.
+   * @param state a hard state to save in the same write
    */
   truncate(group: GroupId, from: number, state?: HardState): Promise<void> {
     const log = this.#logs.of(group);
     assert(from > log.floor.index && from > log.committed, 'what is committed is never taken back');
     if (from > log.tail.index) return this.#holds(group, state);
-    // The term before is looked up when the edit has its turn; until then any term may follow.
+    // The preceding term is read only when the edit runs. Until then, term 0 allows an append with any term.
     log.tail = { index: from - 1, term: 0 };
     return this.#writer.submit(new Edit(log, () => truncated(this.#store, log, from), state));
   }
 
-  /** There is nothing to take back. */
+  /** Saves `state` if it is given, and otherwise flushes. Used when there are no entries to truncate. */
   #holds(group: GroupId, state: HardState | undefined): Promise<void> {
     return state === undefined ? this.#writer.flush() : this.saveHardState(group, state);
   }
 
   /**
-   * The log goes on after `floor`: an installed snapshot took the place of all entries.
-   * @param state holds from then on, in the same write
+   * Discards all entries and continues the log after `floor`. Called when a snapshot is installed.
+   * @param state a hard state to save in the same write
    */
   startAfter(group: GroupId, floor: Position, state?: HardState): Promise<void> {
     const log = this.#logs.of(group);
@@ -290,7 +304,7 @@ export class Log {
     return this.#writer.submit(new Edit(log, () => startedAfter(this.#store, log, floor), state));
   }
 
-  /** History from a peer lies before the log from then on, with its outcomes. */
+  /** Inserts older entries from a peer, with their outcomes, before the oldest entry of the log. */
   async prepend(group: GroupId, past: Prepended): Promise<void> {
     const log = this.#logs.of(group);
     await this.#writer.cleared;
@@ -298,8 +312,8 @@ export class Log {
   }
 
   /**
-   * Gives up whole blocks, and outcome pages, that end at or below `upTo`; never what is not committed. Resolves when they
-   * are gone. If the disk is nearly full, the snapshots from before the log go too: no start can use them.
+   * Deletes the blocks and outcome pages that end at or below `upTo`, but never uncommitted entries. Resolves when they
+   * are deleted. If the disk is nearly full, also deletes the snapshots below the floor, which a restart cannot use.
    */
   async trim(group: GroupId, upTo: number): Promise<void> {
     const log = this.#logs.of(group);
@@ -310,7 +324,7 @@ export class Log {
     await this.#writer.cleared;
   }
 
-  /** Removes everything of a group, its snapshots too. Its incarnation must never be used again. */
+  /** Deletes all data of a group, including its snapshots. The incarnation must never be used again. */
   async remove(group: GroupId): Promise<void> {
     const log = this.#logs.of(group);
     await this.#writer.submit(new Edit(log, () => Promise.resolve(removed(log))));
@@ -320,8 +334,9 @@ export class Log {
   }
 
   /**
-   * Reads stored entries from `from` to what is committed and on the disk now.
-   * @throws Compacted where `from` was trimmed; LogFault `damaged` where the disk gives something else
+   * Reads the entries from index `from` to the last entry that is currently committed and durable.
+   * @throws Compacted if `from` was trimmed.
+   * @throws LogError `damaged` if the stored data is corrupt.
    */
   async *read(group: GroupId, from: number, options: ReadOptions = {}): AsyncGenerator<Chunk> {
     const log = this.#known(group);
@@ -335,7 +350,10 @@ export class Log {
     }
   }
 
-  /** The frame of one entry that is on the disk, committed or not. */
+  /**
+   * Returns the frame of a durable entry, whether or not it is committed. Returns undefined if the log does not hold
+   * the entry.
+   */
   async frame(group: GroupId, index: number): Promise<Buffer | undefined> {
     const log = this.#known(group);
     if (!log.holds(index)) return undefined;
@@ -346,39 +364,44 @@ export class Log {
     return block === undefined ? undefined : frameIn(block, index);
   }
 
-  /** The bytes of a page as they were put; its reader checks them. */
+  /** Returns the stored bytes of an outcome page. The caller must verify them. */
   outcomePage(group: GroupId, page: number): Promise<Buffer | undefined> {
     return this.#store.get(numbered(this.#known(group).keys.page, page));
   }
 
-  /** The same, page after page, for a reader that goes forward and closes it. */
+  /** Returns a sequential reader of a group's outcome pages. The caller must close it. */
   outcomePages(group: GroupId): RecordedPages {
     return new RecordedPages(this.#store, this.#known(group).keys.page);
   }
 
-  /** Bytes on disk from this entry to the end, roughly; in a store of format 2 with their outcome pages. */
+  /**
+   * Returns the approximate size on disk of the entries from `index` on, in bytes. In format 2 it includes their
+   * outcome pages.
+   */
   bytesFrom(group: GroupId, index: number): Promise<number> {
     const { keys } = this.#known(group);
     return this.#store.approximateSize(numberedRange(keys.block, index, Number.MAX_SAFE_INTEGER));
   }
 
-  /** The engine's word. Readers never go past it. */
+  /** Advances the commit index of a group. The engine calls this, and readers do not read past the index. */
   setCommitted(group: GroupId, index: number): void {
     const log = this.#logs.of(group);
     log.committed = Math.max(log.committed, index);
   }
 
-  /** The snapshot files of a group. */
+  /** Returns the snapshot store of a group. */
   snapshots(group: GroupId): SnapshotStore {
     return new SnapshotStore(snapshotDirectory(this.#directory), group, this.#files);
   }
 
-  /** Sets what runs after the last write, while the lock still keeps other processes out of the directory. */
+  /** Sets a task that runs after the last write, while the directory is still locked against other processes. */
   beforeClose(task: () => Promise<void>): void {
     this.#beforeClose = task;
   }
 
-  /** Writes what was handed over, marks the exit as clean, lets go of everything. Again: the same promise. */
+  /**
+   * Flushes pending writes, writes the clean-exit marker and closes the store. Repeated calls return the same promise.
+   */
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
@@ -401,14 +424,14 @@ export class Log {
     return traffic === 'control' || this.#watermarks.level !== 'reject';
   }
 
-  /** One group among many takes no more than its share of the queue; `main` may take all of it. */
+  /** Reports whether a group is within its share of the queue. `main` and control traffic are exempt. */
   #leavesRoom(group: GroupId, traffic: Traffic): boolean {
     if (group.incarnation === 0 || traffic === 'control') return true;
     const { tail, durable } = this.#known(group);
     return tail.index - durable.index < GROUP_ENTRIES_MAX;
   }
 
-  /** A group nobody wrote to is an empty log, and is not remembered for having been asked about. */
+  /** Returns the log of a group. For an unknown group, returns an empty log without registering it. */
   #known(group: GroupId): GroupLog {
     return this.#logs.find(group) ?? new GroupLog(group);
   }

@@ -1,10 +1,10 @@
 /**
- * Merkle hashes as RFC 6962 §2.1 defines them: leaf = SHA-256(0x00 ‖ data), node = SHA-256(0x01 ‖ left ‖
- * right), root of nothing = SHA-256 of nothing; the left subtree of a tree of n leaves holds the largest
- * power of two below n.
+ * Merkle tree hashes as defined in RFC 6962 §2.1. A leaf is SHA-256(0x00 ‖ data), a node is SHA-256(0x01 ‖ left ‖
+ * right), and the root of an empty tree is the SHA-256 of the empty string. In a tree of n leaves, the size of the left
+ * subtree is the largest power of two below n.
  *
- * `MerkleRoot` takes leaves one after another and keeps one hash per complete subtree (the compact
- * range), so a root over a million rows needs twenty hashes of memory.
+ * `MerkleRoot` consumes leaves in order and keeps one hash per complete subtree (a compact range), so the root of a
+ * million rows needs memory for only twenty hashes.
  */
 import { hash } from 'node:crypto';
 
@@ -12,13 +12,13 @@ const LEAF = 0;
 const NODE = 1;
 const HASH_BYTES = 32;
 
-/** A hash as text of 32 characters, one for each byte: made five times as fast as an object of its own would be. */
+/** A hash as a string of 32 characters, one per byte. Creating it is five times as fast as creating a Buffer. */
 type HashText = string;
 
 const NOTHING = Buffer.alloc(0);
 const HASH_OF_NOTHING: HashText = hashOf(NOTHING);
 
-/** What is hashed is put together here; it grows to the longest leaf. */
+/** A scratch buffer for the input of a leaf hash. It grows to fit the longest leaf. */
 let leaf = Buffer.alloc(1_024);
 const pair = Buffer.alloc(1 + 2 * HASH_BYTES, NODE);
 
@@ -51,10 +51,10 @@ interface Subtree {
 }
 
 export class MerkleRoot {
-  /** Complete subtrees from left to right, each smaller than the one before. */
+  /** The complete subtrees from left to right, in decreasing size. */
   readonly #edge: Subtree[] = [];
 
-  /** Adds the next leaf's data, which may come in two parts. */
+  /** Adds the next leaf, whose content is `data` followed by `rest`. */
   add(data: Uint8Array, rest: Uint8Array = NOTHING): void {
     let right: Subtree = { leaves: 1, hash: hashOfLeaf(data, rest) };
     for (let left = this.#edge.at(-1); left?.leaves === right.leaves; left = this.#edge.at(-1)) {
@@ -64,7 +64,7 @@ export class MerkleRoot {
     this.#edge.push(right);
   }
 
-  /** The root over the leaves so far; more may follow. */
+  /** Returns the root of the leaves added so far. More leaves may be added afterwards. */
   root(): Buffer {
     const last = this.#edge.at(-1);
     const rest = this.#edge.slice(0, -1);

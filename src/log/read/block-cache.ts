@@ -1,9 +1,9 @@
 /**
- * The window: the newest blocks of all groups, as stored bytes, so that followers and subscribers that
- * keep up are served without touching the disk. Bounded over all groups together; the oldest blocks go
- * first, and whoever needs them reads LevelDB.
+ * The block cache holds the newest blocks of all groups in their stored encoding, so that followers and subscribers
+ * that keep up are served without disk reads. Its limits apply to all groups together. The oldest blocks are evicted
+ * first and must then be read from LevelDB.
  *
- * The window is small on purpose: it holds about one second of the busiest node, and minutes of a usual one.
+ * The cache is deliberately small. It holds about one second of writes at peak load, and minutes at a typical load.
  */
 import type { Chunk } from '../store/block.ts';
 import { Deque } from '../../base/deque.ts';
@@ -15,7 +15,7 @@ export interface WindowBound {
 
 export const WINDOW: WindowBound = { entries: 50_000, bytes: 8 * 1024 * 1024 };
 
-/** The blocks of one group that are in the window, ascending. */
+/** The cached blocks of one group, in ascending order. */
 export class RecentBlocks {
   readonly #blocks = new Deque<Chunk>();
 
@@ -23,24 +23,24 @@ export class RecentBlocks {
     this.#blocks.push(block);
   }
 
-  /** The block that holds this entry. */
+  /** Returns the cached block that contains `index`, if any. */
   find(index: number): Chunk | undefined {
     const block = this.#blocks.at(this.#firstEndingFrom(index));
     return block !== undefined && block.first <= index ? block : undefined;
   }
 
-  /** Forgets every block that is not wholly within `first` to `last`. */
+  /** Drops every block that is not entirely within `first` to `last`. */
   clip(first: number, last: number): void {
     while (starts(this.#blocks.at(0)) < first) this.#blocks.shift();
     while (ends(this.#blocks.at(-1)) > last) this.#blocks.pop();
   }
 
-  /** Forgets `block` if it is still the oldest. */
+  /** Drops `block` if it is still the oldest block. */
   evict(block: Chunk): void {
     if (this.#blocks.at(0) === block) this.#blocks.shift();
   }
 
-  /** The position of the first block that ends at `index` or later. */
+  /** Returns the position of the first block that ends at or after `index`. */
   #firstEndingFrom(index: number): number {
     let low = 0;
     let high = this.#blocks.length;

@@ -1,14 +1,14 @@
 /**
- * What the node knows of one group's log without asking the disk.
+ * The in-memory state of one group's log.
  *
  * ```
- *   trimmed   │ readable                       │ waiting for the disk
- *  ───────────┼────────────────┬───────────────┼───────────────────────
+ *   trimmed   │ readable       │ uncommitted   │ waiting for the disk
+ *  ───────────┼────────────────┼───────────────┼───────────────────────
  *           floor          committed        durable                  tail
  * ```
  *
- * `committed` is the engine's word and may run ahead of `durable` (a quorum without this node); readers
- * stop at whichever comes first. Only the writer moves `floor` and `durable`.
+ * The engine sets `committed`. It may be ahead of `durable` if a quorum formed without this node, so readers stop at
+ * the lower of the two. After recovery, only the writer changes `floor` and `durable`.
  */
 import assert from 'node:assert/strict';
 import { type Position, ORIGIN } from '../store/floor.ts';
@@ -27,7 +27,7 @@ export class GroupLog {
   tail: Position = ORIGIN;
   committed = 0;
   hardState: HardState | undefined;
-  /** Checksum of the stored hard state; 0 when there is none. */
+  /** The checksum of the stored hard state, or 0 if there is none. */
   hardStateSum = 0;
 
   constructor(id: GroupId) {
@@ -35,7 +35,7 @@ export class GroupLog {
     this.keys = groupKeys(id);
   }
 
-  /** The tail moves behind these. */
+  /** Advances the tail past `frames`. Their indices must be consecutive and their terms must not decrease. */
   extend(frames: readonly Buffer[]): void {
     let { index, term } = this.tail;
     for (const frame of frames) {
@@ -48,22 +48,24 @@ export class GroupLog {
     this.tail = { index, term };
   }
 
-  /** Whether this entry is on the disk and was not trimmed. */
+  /** Reports whether the entry at `index` is durable and has not been trimmed. */
   holds(index: number): boolean {
     return index > this.floor.index && index <= this.durable.index;
   }
 
-  /** The last index a reader may see. */
+  /** The last index that is both committed and durable. */
   get readable(): number {
     return Math.min(this.committed, this.durable.index);
   }
 }
 
-/** All groups of the node, found by id and incarnation without building a string. */
+/**
+ * The logs of all groups on this node. Nested maps allow lookups by id and incarnation without building a string key.
+ */
 export class GroupLogs {
   readonly #byId = new Map<string, Map<number, GroupLog>>();
 
-  /** The log of a group, empty if it was never seen. */
+  /** Returns the log of a group. Creates an empty log if the group is unknown. */
   of(id: GroupId): GroupLog {
     const known = this.find(id);
     if (known !== undefined) return known;

@@ -1,20 +1,20 @@
 /**
- * Reads a group's entries as they are stored, without decoding them, in chunks within a byte budget.
- * It never blocks appends and sees only what is on the disk.
+ * Reads a group's entries in their stored encoding, in chunks of limited size. Reading never blocks appends and returns
+ * only durable entries.
  */
 import { type Chunk, pieces, slice } from '../store/block.ts';
 
-/** The most bytes of frames in a chunk; a larger frame is a chunk of its own. */
+/** The default size limit of a chunk, in bytes of frames. A larger frame forms a chunk of its own. */
 export const CHUNK_BYTES = 256 * 1024;
 
 export interface Span {
   readonly from: number;
   readonly to: number;
-  /** Budget of one chunk. */
+  /** The size limit of a chunk, in bytes of frames. */
   readonly bytes: number;
 }
 
-/** Small blocks are gathered into one chunk, large ones cut. */
+/** Regroups blocks into chunks by merging small blocks and splitting large blocks. */
 export async function* chunks(blocks: AsyncIterable<Chunk>, span: Span): AsyncGenerator<Chunk> {
   const gathered = new Gathered();
   for await (const piece of cut(blocks, span)) {
@@ -29,7 +29,7 @@ async function* cut(blocks: AsyncIterable<Chunk>, span: Span): AsyncGenerator<Ch
   for await (const block of blocks) yield* pieces(slice(block, span.from, span.to), span.bytes);
 }
 
-/** Consecutive pieces that will be one chunk. */
+/** Accumulates consecutive pieces into one chunk. */
 class Gathered {
   #pieces: Chunk[] = [];
   #bytes = 0;
@@ -43,7 +43,9 @@ class Gathered {
     this.#bytes += piece.frames.length;
   }
 
-  /** What was gathered, as one chunk, if anything was; copied only where there is more than one piece. */
+  /**
+   * Yields the accumulated pieces as one chunk, if there are any, and resets the builder. A single piece is not copied.
+   */
   *take(): Generator<Chunk> {
     const [first] = this.#pieces;
     const last = this.#pieces.at(-1);

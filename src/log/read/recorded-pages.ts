@@ -1,7 +1,7 @@
 /**
- * The outcome pages of one group as they are stored, for a reader that goes forward: the first is got by
- * itself, those that follow come from a scan, which costs less. Wherever the reader turns to, and
- * whatever was written since the scan began, it is given what the store holds.
+ * A sequential reader of one group's stored outcome pages. The first page is fetched by key, and consecutive pages come
+ * from a scan, which is cheaper. A page that is requested out of order, or that the scan lacks because it was written
+ * later, is also fetched by key.
  */
 import { numbered, numberedRange, numberOf } from '../store/keys.ts';
 import { type Pair, pairs, type Store } from '../store/store.ts';
@@ -11,16 +11,19 @@ export class RecordedPages {
   readonly #prefix: Buffer;
   #following = -1;
   #scan: AsyncGenerator<Pair> | undefined;
-  /** What the scan came to, until it is asked for: pages may be missing before it. */
+  /**
+   * The pair that the scan has read ahead. It is kept until its page is requested, because earlier pages may be
+   * missing.
+   */
   #ahead: Pair | undefined;
 
-  /** @param prefix the keys of the group's pages begin with it */
+  /** @param prefix the key prefix of the group's pages */
   constructor(store: Store, prefix: Buffer) {
     this.#store = store;
     this.#prefix = prefix;
   }
 
-  /** The bytes of a page as they were put; whoever asks checks them. */
+  /** Returns the stored bytes of a page. The caller must verify them. */
   async at(page: number): Promise<Buffer | undefined> {
     const follows = page === this.#following;
     this.#following = page + 1;
@@ -29,7 +32,7 @@ export class RecordedPages {
     return scanned ?? this.#store.get(numbered(this.#prefix, page));
   }
 
-  /** Ends the scan; another begins where it is needed. */
+  /** Closes the current scan. A later read starts a new scan if necessary. */
   async close(): Promise<void> {
     this.#ahead = undefined;
     const scan = this.#scan;

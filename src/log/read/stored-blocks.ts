@@ -1,6 +1,6 @@
 /**
- * Blocks of one group, from the window where they are in it, otherwise from the disk. What comes from
- * the disk is checked against its key and its neighbours: a gap is damage, never a short answer.
+ * Reads the blocks of one group from the block cache, or from the disk on a miss. Blocks from the disk are checked
+ * against their key and their neighbours. A gap is reported as damage and never shortens the result silently.
  */
 import { type Chunk, decodeBlock } from '../store/block.ts';
 import { Compacted, damaged, type LogFault } from '../format/fault.ts';
@@ -14,8 +14,8 @@ export function damage(log: GroupLog, index: number, reason: string): LogFault {
 }
 
 /**
- * The block that holds an entry, or nothing where the log does not hold it any more: a trim or a
- * truncation may have taken it while the disk was asked.
+ * Returns the block that contains `index`. Returns undefined if a trim or truncation removed the entry, which can
+ * happen during the disk read.
  */
 export async function blockAt(
   store: Store,
@@ -36,9 +36,8 @@ function holding(log: GroupLog, index: number, pair: Pair | undefined): Chunk {
 }
 
 /**
- * The blocks from the one that holds `from` to the one that holds `to`. Ends early where the rest was
- * truncated meanwhile.
- * @throws Compacted where what comes next was trimmed
+ * Yields the blocks that contain the entries `from` to `to`. Ends early if the log is truncated concurrently.
+ * @throws Compacted if the next entry was trimmed.
  */
 export async function* blocksBetween(
   store: Store,
@@ -61,7 +60,10 @@ function assertReachable(log: GroupLog, index: number): void {
   if (index <= log.floor.index) throw new Compacted(log.floor.index + 1, undefined);
 }
 
-/** One block from the window, or all that a scan of the disk finds; nothing where they are gone. */
+/**
+ * Yields one block from the cache, or consecutive blocks from a disk scan. Yields nothing if the entry `from` was
+ * removed.
+ */
 async function* run(store: Store, log: GroupLog, from: number, to: number): AsyncGenerator<Chunk> {
   let block = await blockAt(store, log, from);
   if (block === undefined) return;
@@ -76,7 +78,7 @@ async function* run(store: Store, log: GroupLog, from: number, to: number): Asyn
 function following(log: GroupLog, expected: number, pair: Pair): Chunk {
   const first = numberOf(pair[0]);
   if (first === expected) return checked(log, pair);
-  // It may have been trimmed since the block before it was read.
+  // The expected block may have been trimmed since the previous block was read.
   assertReachable(log, expected);
   throw damage(log, expected, `the next block starts at ${first}`);
 }
@@ -87,12 +89,12 @@ function checked(log: GroupLog, [key, value]: Pair): Chunk {
   return block;
 }
 
-/** The keys of all blocks whose first entry is `from` or later. */
+/** Returns the keys of all blocks that start at or after `from`. */
 export async function blockKeysFrom(store: Store, log: GroupLog, from: number): Promise<Buffer[]> {
   return keysIn(store, numberedRange(log.keys.block, from, Number.MAX_SAFE_INTEGER));
 }
 
-/** The key of the block that starts at `first`. */
+/** Returns the key of the block that starts at `first`. */
 export function blockKey(log: GroupLog, first: number): Buffer {
   return numbered(log.keys.block, first);
 }

@@ -1,9 +1,8 @@
 /**
- * Retention: how much of the log stays on the disk. `all` is the default, because a log exists to be
- * audited; the memory of the node is another matter and follows the snapshots.
+ * Retention policies, which determine how much of the log is kept on disk. The default is `all`, so that the whole log
+ * can be audited. Retention does not affect the node's memory usage, which depends on snapshots.
  *
- * Whatever the policy, entries above the newest snapshot stay, and so do entries that retries may still
- * ask about.
+ * Every policy keeps the entries after the newest snapshot, and the entries that may be needed to respond to retries.
  */
 import { stampOf } from '../format/frame.ts';
 import type { GroupId } from '../format/group.ts';
@@ -15,11 +14,11 @@ export type Retention =
   | { readonly kind: 'bytes'; readonly bytes: number }
   | { readonly kind: 'duration'; readonly milliseconds: Milliseconds };
 
-/** What retention needs to see of a log. */
+/** The methods of a log that retention uses. */
 export interface RetainedLog {
   bounds(group: GroupId): { readonly first: number; readonly last: number };
   frame(group: GroupId, index: number): Promise<Buffer | undefined>;
-  /** Bytes on disk from this entry to the end, roughly; outcome pages may be counted too. */
+  /** Returns the approximate size on disk of the entries from `index` on, in bytes. It may include outcome pages. */
   bytesFrom(group: GroupId, index: number): Promise<number>;
 }
 
@@ -28,13 +27,13 @@ export interface RetentionRequest {
   readonly group: GroupId;
   readonly retention: Retention;
   readonly now: Milliseconds;
-  /** Index of the newest snapshot, 0 without one. */
+  /** The index of the newest snapshot, or 0 if there is none. */
   readonly snapshotIndex: number;
-  /** Indices that are still needed, by whomever. */
+  /** Indices that other components still need. */
   readonly held?: readonly number[];
 }
 
-/** The oldest index to be kept; everything below may be trimmed. */
+/** Returns the oldest index to keep. All entries below it may be trimmed. */
 export async function retainedFrom(request: RetentionRequest): Promise<number> {
   const { log, group, snapshotIndex, held = [] } = request;
   const wanted = await wantedFrom(request, request.retention);
@@ -59,7 +58,7 @@ const RULES: { readonly [Kind in Retention['kind']]: Rule<Kind> } = {
     }),
 };
 
-/** The oldest index the policy wants to keep. */
+/** Returns the oldest index that the policy alone would keep. */
 function wantedFrom<Kind extends Retention['kind']>(
   request: RetentionRequest,
   policy: Extract<Retention, { readonly kind: Kind }>,
@@ -68,7 +67,10 @@ function wantedFrom<Kind extends Retention['kind']>(
   return rule(request, policy);
 }
 
-/** The oldest index that is kept, where everything after a kept one is kept: one past the last if none is. */
+/**
+ * Returns the oldest index for which `kept` is true, or `last + 1` if there is none. Uses binary search, so `kept` must
+ * be monotonic.
+ */
 async function oldest(
   { log, group }: RetentionRequest,
   kept: (index: number) => Promise<boolean>,
@@ -84,7 +86,7 @@ async function oldest(
   return low;
 }
 
-/** The leader's stamp; an entry that is not there any more is older than all. */
+/** Returns the timestamp of an entry, or 0 if the entry is no longer in the log. */
 async function stampAt({ log, group }: RetentionRequest, index: number): Promise<Milliseconds> {
   const frame = await log.frame(group, index);
   return frame === undefined ? 0 : stampOf(frame);

@@ -1,5 +1,6 @@
 /**
- * Snapshots of one group, as files: `snapshots/<group>/<index>.snapshot`. What is inside is opaque here.
+ * Stores the snapshots of one group as files named `snapshots/<group>/<index>.snapshot`, and selects the snapshots to
+ * keep. The content is opaque to this module.
  *
  * ```
  *  ├──────────────────────────┼──────────────┼────────────┼─────────┐
@@ -10,16 +11,16 @@
  *
  *    <index>.writing ── finish: fsync, rename, fsync of the directory ──▶ <index>.snapshot
  *                    └─ hold ──▶ <index>.received ── publish ──────────────┘
- *                                        └─ dropHeld, where it was not wanted after all
- *    <index>.snapshot ── discard ┬ the disk damaged it ──▶ <index>.damaged, for whoever looks at the disk
- *                                └ it is of wrong tables ─▶ <index>.wrong, for whoever looks at the memory
+ *                                        └─ dropHeld, if it is not installed
+ *    <index>.snapshot ── discard ┬ the file is corrupt ──▶ <index>.damaged, kept to diagnose the disk
+ *                                └ its tables are wrong ─▶ <index>.wrong, kept to diagnose the memory
  * ```
  *
- * What came from a peer is held until the log goes on behind it: a finished snapshot never lies beyond
- * the log it belongs to.
+ * A snapshot from a peer is *held* until the log has been reset to its index, so a finished snapshot is never ahead of
+ * its log.
  *
- * A file under its final name is whole, unless the disk damaged it; what a crash left under the other
- * name is removed when the log is opened. Files never fill LevelDB or its compactions.
+ * A file with its final name is complete, unless the disk has damaged it. `.writing` files left by a crash are removed
+ * when the log is opened. Snapshots are stored outside LevelDB so that they add nothing to its size or its compactions.
  */
 import assert from 'node:assert/strict';
 import { createHash, type Hash } from 'node:crypto';
@@ -35,27 +36,27 @@ import { lostDirectory } from '../leveldb/unreadable.ts';
 export interface SnapshotInfo {
   readonly index: number;
   readonly path: string;
-  /** Bytes of the file. */
+  /** The size of the file in bytes. */
   readonly bytes: number;
 }
 
 const FINISHED = '.snapshot';
 const UNFINISHED = '.writing';
 const HELD = '.received';
-/** Why one is discarded, and how its name ends then. */
+/** The file extension for each reason to discard a snapshot. */
 const DISCARDED = { damaged: '.damaged', wrong: '.wrong' } as const;
 const MAGIC = Buffer.from('QSN1');
 const SHA_BYTES = 32;
 const TRAILER_BYTES = SHA_BYTES + 8 + MAGIC.length;
-/** How much of a file is read at once. */
+/** The number of bytes that are read from a file at a time. */
 const SLICE_BYTES = 256 * 1024;
 
-/** The directory of a group's snapshots: an id may hold slashes. */
+/** Returns the snapshot directory of a group. The id is URL-encoded because it may contain slashes. */
 export function groupDirectory(snapshots: string, { id, incarnation }: GroupId): string {
   return join(snapshots, `${encodeURIComponent(id)}@${incarnation}`);
 }
 
-/** Removes what a crash left half written, of all groups. */
+/** Removes the partially written snapshots of all groups, which a crash may have left. */
 export async function removeUnfinished(snapshots: string, files: Files): Promise<void> {
   const namesIn = (path: string): Promise<readonly string[]> =>
     files.names(path).catch(lostDirectory(path));
@@ -82,7 +83,7 @@ export class SnapshotStore {
     this.#files = files;
   }
 
-  /** Finished snapshots, newest first; not those that go while they are looked at. */
+  /** Returns the finished snapshots, newest first. Snapshots that are deleted concurrently are omitted. */
   async list(): Promise<readonly SnapshotInfo[]> {
     return this.#listed(await this.#files.names(this.#directory));
   }
@@ -94,7 +95,7 @@ export class SnapshotStore {
     return listed.sort((one, other) => other.index - one.index);
   }
 
-  /** Begins a snapshot of everything up to `index`. A second one of the same index replaces the first. */
+  /** Starts writing the snapshot at `index`. It replaces an existing snapshot with the same index. */
   async write(index: number): Promise<SnapshotWriter> {
     await this.#files.makeDirectory(this.#directory);
     return SnapshotWriter.create({
@@ -105,14 +106,17 @@ export class SnapshotStore {
     });
   }
 
-  /** @throws LogFault `damaged` where the file is not whole, or cannot be read; its content is checked while it is read. */
+  /**
+   * Opens a snapshot. Its content is verified while it is read.
+   * @throws LogError `damaged` if the file is incomplete or unreadable.
+   */
   open(index: number): Promise<SnapshotReader> {
     return SnapshotReader.open(this.#files, this.#path(index, FINISHED), () =>
       boundHash(this.#group, index),
     );
   }
 
-  /** Removes what is not to be kept. @returns the finished ones that were removed */
+  /** Deletes the snapshots that exceed the limits in `kept`. Returns the finished snapshots that were deleted. */
   async keep(kept: KeptSnapshots): Promise<readonly SnapshotInfo[]> {
     const listed = await this.list();
     await this.#dropHeldBefore(listed[0]?.index ?? 0);
@@ -121,7 +125,7 @@ export class SnapshotStore {
     return removed;
   }
 
-  /** Removes those of entries below `index`, but never the newest. */
+  /** Deletes the snapshots below `index`, except the newest snapshot. */
   async removeBefore(index: number): Promise<void> {
     const [, ...older] = await this.list();
     for (const { path } of older.filter((snapshot) => snapshot.index < index))
@@ -129,9 +133,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Takes one from the list. It stays beside the others, until another goes for the same reason. Harmless when it
-   * is gone already.
-   * @returns its path
+   * Renames a snapshot so that it is no longer listed, and returns its new path. The file is kept until another
+   * snapshot is discarded for the same reason. Does nothing if the snapshot does not exist.
    */
   async discard(index: number, why: keyof typeof DISCARDED): Promise<string> {
     const ending = DISCARDED[why];
@@ -148,7 +151,10 @@ export class SnapshotStore {
       await this.#files.remove(join(this.#directory, name));
   }
 
-  /** Gives a held snapshot its name, now that the log goes on behind it. Harmless when it has it already. */
+  /**
+   * Gives a held snapshot its final name, once the log has been reset to its index. Does nothing if it is already
+   * published.
+   */
   async publish(index: number): Promise<void> {
     const held = await this.#files.names(this.#directory);
     if (!held.includes(`${index}${HELD}`)) return;
@@ -156,15 +162,15 @@ export class SnapshotStore {
     await this.#files.syncDirectory(this.#directory);
   }
 
-  /** Removes a held snapshot that nothing will be built on. */
+  /** Deletes a held snapshot that will not be installed. */
   dropHeld(index: number): Promise<void> {
     return this.#files.remove(this.#path(index, HELD));
   }
 
   /**
-   * After a start: a held snapshot that the log stands on is published, any other was never installed. The
-   * directory is read once where nothing is held: a node may open a thousand groups that have no snapshot.
-   * @returns the finished ones, newest first
+   * Resolves held snapshots at startup and returns the finished snapshots, newest first. A held snapshot at `floor` is
+   * published. Any other was never installed and is deleted. If no snapshot is held, the directory is read only once,
+   * because a node may open a thousand groups without snapshots.
    */
   async settleHeld(floor: number): Promise<readonly SnapshotInfo[]> {
     const names = await this.#files.names(this.#directory);
@@ -174,7 +180,10 @@ export class SnapshotStore {
     return this.list();
   }
 
-  /** A second copy of one that is installed stays held until a newer one is finished: then nothing waits for it. */
+  /**
+   * Deletes the held snapshots below `index`. A duplicate of an installed snapshot stays held until a newer snapshot is
+   * finished, after which nothing can be waiting for it.
+   */
   async #dropHeldBefore(index: number): Promise<void> {
     const names = await this.#files.names(this.#directory);
     const held = names.filter((name) => name.endsWith(HELD));
@@ -182,7 +191,7 @@ export class SnapshotStore {
       await this.#files.remove(join(this.#directory, name));
   }
 
-  /** Removes all of them: the group is gone. */
+  /** Deletes all snapshots of the group. Called when the group is removed. */
   remove(): Promise<void> {
     return this.#files.remove(this.#directory);
   }
@@ -199,7 +208,7 @@ export class SnapshotStore {
   }
 }
 
-/** @returns false where there is none of that name */
+/** Renames a file. Returns false if `from` does not exist. */
 async function renamed(files: Files, from: string, to: string): Promise<boolean> {
   try {
     await files.rename(from, to);
@@ -210,7 +219,7 @@ async function renamed(files: Files, from: string, to: string): Promise<boolean>
   }
 }
 
-/** A file that is begun. */
+/** The parameters of a snapshot that is being written. */
 interface Begun {
   readonly files: Files;
   readonly directory: string;
@@ -240,26 +249,26 @@ export class SnapshotWriter {
     return new SnapshotWriter(begun, file);
   }
 
-  /** Appends content. Slices must be written one after another. */
+  /** Appends content. Calls must not overlap. */
   async write(slice: Uint8Array): Promise<void> {
     this.#hash.update(slice);
     this.#bytes += slice.length;
     await written(this.#file, slice);
   }
 
-  /** Bytes of content so far. */
+  /** The number of content bytes written so far. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Seals the file and gives it its name. It is on the disk when this resolves. */
+  /** Writes the trailer and gives the file its final name. Resolves when the snapshot is durable. */
   finish(): Promise<SnapshotInfo> {
     return this.#seal(FINISHED, this.#hash.digest());
   }
 
   /**
-   * Seals the file under the name of a held one.
-   * @returns false, and leaves nothing behind, where the content is not what `digest` says
+   * Writes the trailer and stores the file as a held snapshot. If the content does not match `digest`, deletes the file
+   * and returns false.
    */
   async hold(digest: Buffer): Promise<boolean> {
     const own = this.#hash.digest();
@@ -278,7 +287,7 @@ export class SnapshotWriter {
     return { index: this.#index, path, bytes: this.#bytes + TRAILER_BYTES };
   }
 
-  /** Leaves nothing behind. */
+  /** Closes and deletes the unfinished file. */
   async abandon(): Promise<void> {
     await this.#file.close();
     await this.#files.remove(this.#unfinished);
@@ -310,7 +319,7 @@ export class SnapshotReader implements AsyncIterable<Buffer> {
   readonly #path: string;
   readonly #hash: () => Hash;
   readonly #trailer: Buffer;
-  /** Bytes of content. */
+  /** The size of the content in bytes. */
   readonly bytes: number;
 
   private constructor(file: OpenFile, path: string, hash: () => Hash, trailer: Buffer) {
@@ -331,14 +340,15 @@ export class SnapshotReader implements AsyncIterable<Buffer> {
     }
   }
 
-  /** The sha-256 the content must have, bound to its group and index. */
+  /** The expected SHA-256 of the group, the index and the content. */
   get digest(): Buffer {
     return this.#trailer.subarray(0, SHA_BYTES);
   }
 
   /**
-   * A part of the content, unchecked: for sending it in chunks to a peer, who checks the whole.
-   * @throws LogFault `damaged` where the disk cannot read it
+   * Reads part of the content without verifying it. Used to send chunks to a peer, which verifies the complete
+   * snapshot.
+   * @throws LogError `damaged` if the disk cannot read the data.
    */
   readAt(offset: number, length: number): Promise<Buffer> {
     const end = Math.min(this.bytes, offset + length);
@@ -347,9 +357,9 @@ export class SnapshotReader implements AsyncIterable<Buffer> {
   }
 
   /**
-   * The content in slices; closes the file at the end. What was given may be used only once the iteration
-   * has ended without a throw.
-   * @throws LogFault `damaged`, after the last slice, where the content is not what was written
+   * Yields the content in slices and closes the file at the end. The caller must not rely on the data until the
+   * iteration has completed without an error.
+   * @throws LogError `damaged` after the last slice if the digest does not match.
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<Buffer> {
     const hash = this.#hash();
@@ -370,7 +380,10 @@ export class SnapshotReader implements AsyncIterable<Buffer> {
   }
 }
 
-/** @throws LogFault `damaged` where the file does not end in a trailer that fits its size */
+/**
+ * Reads the trailer of a snapshot file.
+ * @throws LogError `damaged` if the trailer is missing or does not match the file size.
+ */
 async function trailerOf(file: OpenFile, path: string): Promise<Buffer> {
   const content = (await file.size()) - TRAILER_BYTES;
   if (content < 0) throw damagedFile(path);
@@ -385,10 +398,13 @@ function fits(trailer: Buffer, content: number): boolean {
   );
 }
 
-/** What a disk says of a sector that is gone, and a file system of a block whose sum is another. */
+/** The error codes for a bad sector and for a checksum mismatch in the file system. */
 const UNREADABLE: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN', 'EREMOTEIO']);
 
-/** What cannot be read is damaged; whatever else went wrong says nothing of the file. */
+/**
+ * Returns an error handler that reports an unreadable file as damaged. Other errors do not imply damage and are
+ * rethrown.
+ */
 function unreadable(path: string): (error: unknown) => never {
   return (error) => {
     const isUnreadable = error instanceof Error && UNREADABLE.has(codeOf(error));
@@ -400,7 +416,7 @@ function damagedFile(path: string, options?: ErrorOptions): LogFault {
   return new LogFault('damaged', `the snapshot ${path} is damaged`, options);
 }
 
-/* Which snapshots of a group stay within their budget. */
+// Selection of the snapshots to keep within a group's size budget.
 
 interface Sized {
   readonly index: number;
@@ -408,13 +424,13 @@ interface Sized {
 }
 
 export interface KeptSnapshots {
-  /** The newest so many are kept whatever their size. */
+  /** The number of newest snapshots that are kept regardless of their size. */
   readonly newest: number;
-  /** What the older ones may take together, evenly spread. */
+  /** The total size limit for older snapshots, in bytes. The snapshots that are kept are spread evenly over the log. */
   readonly historyBytes: number;
 }
 
-/** What does not fit beside the newest. */
+/** Returns the older snapshots that must be deleted to stay within `historyBytes`. */
 export function surplus<Snapshot extends Sized>(
   newestFirst: readonly Snapshot[],
   { newest, historyBytes }: KeptSnapshots,
@@ -430,7 +446,9 @@ function totalBytes(snapshots: readonly Sized[]): number {
   return snapshots.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** The one whose neighbours are closest together: without it the rest is spread most evenly. */
+/**
+ * Returns the position of the snapshot whose neighbours are closest together. Deleting it leaves the most even spacing.
+ */
 function leastMissed(newestFirst: readonly Sized[]): number {
   const gaps = newestFirst.map((_, position) => gapWithout(newestFirst, position));
   return gaps.indexOf(Math.min(...gaps));
@@ -439,7 +457,7 @@ function leastMissed(newestFirst: readonly Sized[]): number {
 function gapWithout(newestFirst: readonly Sized[], position: number): number {
   const newer = newestFirst[position - 1];
   const older = newestFirst[position + 1];
-  // An end is missed only when nothing else is left: between it and nothing lies everything.
+  // Treat the gap at either end as infinite, so that the first and last snapshots are deleted last.
   if (newer === undefined || older === undefined) return Number.MAX_SAFE_INTEGER;
   return newer.index - older.index;
 }

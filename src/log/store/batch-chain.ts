@@ -1,9 +1,9 @@
 /**
- * The batch chain: proof that nothing which was acknowledged has silently gone.
+ * The batch chain detects the silent loss of acknowledged writes.
  *
- * LevelDB may lose fsynced data without saying so, and then opens with a shortened history and an older
- * vote. So every batch carries a link that names the batch before it, and says where each group it
- * touched stands afterwards. Recovery believes only what the chain says.
+ * LevelDB can lose fsynced data without reporting an error, and then opens with a shorter log and an older vote. Each
+ * batch therefore includes a link with the checksum of the previous link and the resulting state of each group that the
+ * batch touched. Recovery verifies the store against the chain.
  *
  * ```
  *   link 41            link 42            link 43
@@ -13,7 +13,7 @@
  *
  * key    b/[2: number mod 65 536]
  * value  [4: crc32 of key ‖ rest][8: number][4: crc32 of the previous link][touched]…
- * touched  [group][8: last index][8: term of it][4: crc32 of the hard state, 0 if there is none]
+ * touched  [group][8: last index][8: last term][4: crc32 of the hard state, 0 if there is none]
  * ```
  */
 import { type GroupId, readGroup } from '../format/group.ts';
@@ -21,9 +21,9 @@ import { readUint64, writeUint64 } from '../format/integer.ts';
 import { linkKey } from './keys.ts';
 import { seal, SEAL_BYTES, sealOf, unseal } from '../format/checked-value.ts';
 
-/** Where a group stands after a batch. */
+/** The state of a group after a batch. */
 export interface Touched {
-  /** The group's bytes, as in keys. */
+  /** The group, encoded as in keys. */
   readonly group: Buffer;
   readonly last: number;
   readonly term: number;
@@ -32,10 +32,10 @@ export interface Touched {
 
 export interface Link {
   readonly number: number;
-  /** Checksum of the link before; 0 in the first. */
+  /** The checksum of the previous link, or 0 in the first link. */
   readonly previous: number;
   readonly touched: readonly TouchedGroup[];
-  /** Checksum of this link. */
+  /** The checksum of this link. */
   readonly sum: number;
 }
 
@@ -51,7 +51,7 @@ const PREVIOUS_AT = NUMBER_AT + 8;
 const TOUCHED_AT = PREVIOUS_AT + 4;
 const STANDING_BYTES = 8 + 8 + 4;
 
-/** The end of the chain: what the next link is tied to. Number 0 is before the first batch. */
+/** The number and checksum of the last link. The number is 0 before the first batch. */
 export interface ChainEnd {
   readonly number: number;
   readonly sum: number;
@@ -65,7 +65,7 @@ export interface NextLink {
   readonly end: ChainEnd;
 }
 
-/** The link that follows `end`. */
+/** Encodes the link that follows `end`. */
 export function nextLink(end: ChainEnd, touched: readonly Touched[]): NextLink {
   const number = end.number + 1;
   const key = linkKey(number);
@@ -95,7 +95,7 @@ function writeTouched(value: Buffer, touched: readonly Touched[]): void {
   }
 }
 
-/** @returns nothing where the value is not a link that was written under this key. */
+/** Decodes a link. Returns undefined if the value is too short or fails its checksum. */
 export function decodeLink(key: Buffer, value: Buffer): Link | undefined {
   if (value.length < TOUCHED_AT || unseal(key, value) === undefined) return undefined;
   const touched = [...readTouched(value)];

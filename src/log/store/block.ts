@@ -1,13 +1,13 @@
 /**
- * A block: the consecutive frames of one group that were written in one batch, as one value. One value
- * per batch instead of one per entry halves the work of writing and makes a scan several times faster.
+ * A block holds the consecutive frames of one group that were written in one batch, as a single value. Storing one
+ * value per batch instead of one per entry halves the cost of writing and makes scans several times faster.
  *
  * ```
  * key    e/[group][8: first index]
  * value  [4: crc32 of key ‖ rest][4: count][frame][frame]…
  * ```
  *
- * Frames are served as they lie here, without being decoded.
+ * Frames are served in their stored encoding, without being decoded.
  */
 import assert from 'node:assert/strict';
 import { frameBytes, readFrame, placeOf, type Place } from '../format/frame.ts';
@@ -15,24 +15,27 @@ import { numberOf } from './keys.ts';
 import { seal, SEAL_BYTES, unseal } from '../format/checked-value.ts';
 
 /**
- * Room for bytes that are kept for long, cut from slabs in which nothing else lies.
+ * The size in bytes of the dedicated slabs from which long-lived buffers are allocated.
  *
  * ```
  *  slab, 64 KiB   [ block 17–21 │ block 22 │ block 23–40 │ free … ]
  * ```
  *
- * Node cuts small buffers from 8 KiB that everybody shares: whoever keeps a block of 700 bytes keeps the whole of it,
- * with messages that left long ago. What is cut from one slab here comes and goes together, so that what is kept
- * weighs what it says.
+ * Node allocates small buffers from shared 8 KiB pools, so a retained block of 700 bytes would pin a whole pool,
+ * including unrelated messages. The buffers in one slab have similar lifetimes, so the retained memory stays close to
+ * their total size.
  */
 const SLAB_BYTES = 64 * 1024;
-/** What is larger has a buffer of its own: so much of a slab may be given up at its end. */
+/**
+ * The largest allocation from a slab, in bytes. Larger buffers are allocated separately, which bounds the waste per
+ * slab.
+ */
 const SHARED_BYTES_MAX = SLAB_BYTES / 8;
 
 export class Slab {
   #free: Buffer = Buffer.alloc(0);
 
-  /** @returns so many bytes, with anything in them */
+  /** Allocates `bytes` bytes of uninitialized memory. */
   take(bytes: number): Buffer {
     if (bytes > SHARED_BYTES_MAX) return Buffer.allocUnsafeSlow(bytes);
     if (bytes > this.#free.length) this.#free = Buffer.allocUnsafeSlow(SLAB_BYTES);
@@ -42,7 +45,7 @@ export class Slab {
   }
 }
 
-/** Consecutive sealed frames, concatenated. */
+/** Consecutive stamped frames, concatenated. */
 export interface Chunk {
   readonly first: number;
   readonly last: number;
@@ -51,10 +54,10 @@ export interface Chunk {
 
 const FRAMES_AT = SEAL_BYTES + 4;
 
-/** Of the blocks this process writes: the newest stay in memory (`block-cache.ts`). */
+/** The allocator for newly written blocks, which stay in memory in the block cache (`block-cache.ts`). */
 const slab = new Slab();
 
-/** The value to be stored under `key` for frames that are `bytes` long together. */
+/** Encodes `frames` as the value of a block. `bytes` is their total length. */
 export function encodeBlock(key: Buffer, frames: readonly Buffer[], bytes: number): Buffer {
   const value = slab.take(FRAMES_AT + bytes);
   value.writeUInt32BE(frames.length, SEAL_BYTES);
@@ -66,7 +69,7 @@ export function encodeBlock(key: Buffer, frames: readonly Buffer[], bytes: numbe
   return seal(key, value);
 }
 
-/** The value to be stored under `key` for frames that already lie one after another. */
+/** Encodes a chunk as the value of a block. */
 export function encodeChunk(key: Buffer, { first, last, frames }: Chunk): Buffer {
   const value = Buffer.allocUnsafe(FRAMES_AT + frames.length);
   value.writeUInt32BE(last - first + 1, SEAL_BYTES);
@@ -74,27 +77,27 @@ export function encodeChunk(key: Buffer, { first, last, frames }: Chunk): Buffer
   return seal(key, value);
 }
 
-/** The frames of a value this process made itself. */
+/** Returns the frames of a block value without verifying its checksum. */
 export function blockOf(key: Buffer, value: Buffer): Chunk {
   const first = numberOf(key);
   const last = first + value.readUInt32BE(SEAL_BYTES) - 1;
   return { first, last, frames: value.subarray(FRAMES_AT) };
 }
 
-/** Checks a value that comes from the disk. @returns nothing where it is not what was written. */
+/** Verifies and decodes a block that was read from the disk. Returns undefined if it is damaged. */
 export function decodeBlock(key: Buffer, value: Buffer): Chunk | undefined {
   if (value.length <= FRAMES_AT || unseal(key, value) === undefined) return undefined;
   return blockOf(key, value);
 }
 
-/** Where the frame with this index starts. */
+/** Returns the byte offset of the frame with this index. */
 function offsetOf(block: Chunk, index: number): number {
   let offset = 0;
   for (let at = block.first; at < index; at++) offset += frameBytes(block.frames, offset);
   return offset;
 }
 
-/** The part of a block from index `first` to `last`, without copying. */
+/** Returns the entries `first` to `last` of a block, without copying. */
 export function slice(block: Chunk, first: number, last: number): Chunk {
   if (first <= block.first && last >= block.last) return block;
   const low = Math.max(first, block.first);
@@ -105,7 +108,7 @@ export function slice(block: Chunk, first: number, last: number): Chunk {
   return { first: low, last: high, frames: rest.frames.subarray(0, end) };
 }
 
-/** Cuts a chunk into pieces of at most `budget` bytes; a frame larger than that is a piece of its own. */
+/** Splits a chunk into pieces of at most `budget` bytes. A larger frame forms a piece of its own. */
 export function* pieces(chunk: Chunk, budget: number): Generator<Chunk> {
   let rest = chunk;
   while (rest.frames.length > budget) {
@@ -117,7 +120,7 @@ export function* pieces(chunk: Chunk, budget: number): Generator<Chunk> {
   yield rest;
 }
 
-/** The last index whose frame ends within `budget`; at least the first. */
+/** Returns the last index whose frame ends within `budget` bytes, but at least the first index. */
 function lastWithin(chunk: Chunk, budget: number): number {
   let last = chunk.first;
   let end = frameBytes(chunk.frames, 0);
@@ -129,18 +132,18 @@ function lastWithin(chunk: Chunk, budget: number): number {
   return last;
 }
 
-/** The frame of one entry. */
+/** Returns the frame of the entry at `index`. */
 export function frameIn(block: Chunk, index: number): Buffer {
   assert(index >= block.first && index <= block.last, 'the block holds this entry');
   return slice(block, index, index).frames;
 }
 
-/** The place of the first entry of a block that was checked. */
+/** Returns the stamp of the first entry of a verified block. */
 export function firstPlace(block: Chunk): Place {
   return placeOf(block.frames);
 }
 
-/** The place of the last entry of a block that was checked. */
+/** Returns the stamp of the last entry of a verified block. */
 export function lastPlace(block: Chunk): Place {
   return placeOf(frameIn(block, block.last));
 }
@@ -154,7 +157,10 @@ export type BlockCheck =
       readonly reason: string;
     };
 
-/** Reads every frame of a block: checksums, contiguous indices, terms that never fall, the right count. */
+/**
+ * Verifies that a block has the stated number of frames, with valid checksums, contiguous indices and non-decreasing
+ * terms.
+ */
 export function checkBlock(block: Chunk): BlockCheck {
   const places: Place[] = [];
   let offset = 0;

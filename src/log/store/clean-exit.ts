@@ -1,6 +1,6 @@
 /**
- * The mark of a clean exit: the number of the last batch, written when the log is closed. The next batch
- * makes it stale, so nobody has to take it away; a mark ahead of the chain means that batches are gone.
+ * The clean-exit marker holds the number of the last batch and is written when the log is closed. The next batch makes
+ * it stale, so it never needs to be deleted. A marker that is ahead of the batch chain means that batches were lost.
  *
  * ```
  * key    x
@@ -22,8 +22,8 @@ export async function markCleanExit(store: Store, batch: number): Promise<void> 
 }
 
 /**
- * Whether the log was closed after `batch`, the last one that is there.
- * @throws LogFault `damaged` when it was closed after a later one.
+ * Reports whether the log was closed cleanly after `batch`, the last batch in the store.
+ * @throws LogError `damaged` if the marker names a later batch.
  */
 export async function wasCleanExit(store: Store, batch: number): Promise<boolean> {
   const marked = await readMark(store);
@@ -34,7 +34,7 @@ export async function wasCleanExit(store: Store, batch: number): Promise<boolean
   return marked === batch;
 }
 
-/** @returns 0 where there is no mark, which is right for a store without batches. */
+/** Returns the batch number in the marker. Returns 0 if there is no marker, which matches a store without batches. */
 async function readMark(store: Store): Promise<number> {
   const value = await store.get(CLEAN_EXIT_KEY);
   if (value === undefined) return 0;

@@ -1,10 +1,10 @@
-/** Directories: their names, and making a change of names durable. */
+/** Helpers to list, create and sync directories. */
 import { mkdir, open, readdir } from 'node:fs/promises';
 import { platform } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { faultOf } from '../format/fault.ts';
 
-/** The names in a directory; none where it does not exist. */
+/** Returns the names in a directory, or an empty list if the directory does not exist. */
 export async function namesIn(directory: string): Promise<readonly string[]> {
   try {
     return await readdir(directory);
@@ -14,12 +14,12 @@ export async function namesIn(directory: string): Promise<readonly string[]> {
   }
 }
 
-/** The same without `lost+found`, which the root of a new ext4 volume has already. */
+/** Returns the names in a directory except `lost+found`, which exists in the root of a new ext4 volume. */
 export async function contentsOf(directory: string): Promise<readonly string[]> {
   return (await namesIn(directory)).filter((name) => name !== 'lost+found');
 }
 
-/** Creates a directory and those above it that are missing. Their names are durable when it resolves. */
+/** Creates a directory and any missing parents. Resolves when the new directory entries are durable. */
 export async function makeDirectory(directory: string): Promise<void> {
   const path = resolve(directory);
   const first = await mkdir(path, { recursive: true });
@@ -30,23 +30,23 @@ export async function makeDirectory(directory: string): Promise<void> {
 
 const ABSENT: ReadonlySet<unknown> = new Set(['ENOENT', 'ENOTDIR']);
 
-/** Whether a file operation failed only because there is no such file. */
+/** Reports whether a file operation failed because the file does not exist. */
 export function isAbsence(error: unknown): boolean {
   return error instanceof Error && 'code' in error && ABSENT.has(error.code);
 }
 
-/** For what may be gone: then there is nothing; whatever else went wrong is thrown. */
+/** Ignores the error for a missing file and rethrows any other error. */
 export function unlessAbsent(error: unknown): undefined {
   if (!isAbsence(error)) throw error;
 }
 
-/** A file that was created or renamed is durable only when its directory is. */
+/** Syncs a directory. Creating or renaming a file is durable only after its directory is synced. */
 export async function syncDirectory(directory: string): Promise<void> {
   // Windows cannot sync a directory.
   if (platform() !== 'win32') await synced(directory);
 }
 
-/** What the files of a directory hold, and their names, are on the disk when it resolves. */
+/** Syncs all files in a directory, and then the directory itself. */
 export async function syncFiles(directory: string): Promise<void> {
   for (const name of await namesIn(directory)) await synced(join(directory, name));
   await syncDirectory(directory);

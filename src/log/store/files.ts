@@ -1,10 +1,9 @@
 /**
- * The files beside the store, as the log sees them: few operations, each of which the operating system
- * makes durable only when it is asked to. A log is given those of the operating system unless it is told
- * otherwise, as in a simulated machine.
+ * The file system interface that the log uses for files outside the store. Changes are durable only after an explicit
+ * sync. The default implementation uses the operating system, and the simulator supplies its own.
  *
  * ```
- *  create ─▶ append … ─▶ sync ─▶ close        the bytes are durable
+ *  create ─▶ append … ─▶ sync ─▶ close        the contents are durable
  *  rename ─▶ syncDirectory                    the name is durable
  * ```
  */
@@ -12,37 +11,37 @@ import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import { makeDirectory, namesIn, syncDirectory } from './directory.ts';
 
 export interface OpenFile {
-  /** Bytes that are in it. */
+  /** Returns the size of the file in bytes. */
   size(): Promise<number>;
-  /** Up to `length` bytes from `offset` on; fewer where the file ends. */
+  /** Reads `length` bytes at `offset`, or fewer if the file ends first. */
   read(offset: number, length: number): Promise<Buffer>;
-  /** Calls must follow one another. */
+  /** Appends `bytes`. Calls must not overlap. */
   append(bytes: Uint8Array): Promise<void>;
   sync(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** A few bytes that are written in place, again and again. */
+/** A small file that is repeatedly overwritten in place. */
 export interface Note {
-  /** Calls must follow one another. Not durable before the operating system sees to it. */
+  /** Overwrites the start of the file without syncing. Calls must not overlap. */
   write(bytes: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
 
 export interface Files {
-  /** The names in a directory; none where it does not exist. */
+  /** Returns the names in a directory, or an empty list if the directory does not exist. */
   names(directory: string): Promise<readonly string[]>;
-  /** With those above it, where they are not there yet. Their names are durable when it resolves. */
+  /** Creates a directory and any missing parents. Resolves when the new directory entries are durable. */
   makeDirectory(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
-  /** An empty file; one that was there is emptied. */
+  /** Creates an empty file, truncating any existing file. */
   create(path: string): Promise<OpenFile>;
   open(path: string): Promise<OpenFile>;
-  /** One that is there. */
+  /** Opens an existing file for overwriting in place. */
   note(path: string): Promise<Note>;
   size(path: string): Promise<number>;
   rename(from: string, to: string): Promise<void>;
-  /** A file, or a directory with all that is in it. Nothing happens where there is none. */
+  /** Removes a file or a directory tree. Does nothing if the path does not exist. */
   remove(path: string): Promise<void>;
 }
 
@@ -70,7 +69,7 @@ async function noteAt(path: string): Promise<Note> {
   };
 }
 
-/** Those of the operating system. */
+/** The operating system's file system. */
 export const fileSystem: Files = {
   names: namesIn,
   makeDirectory,

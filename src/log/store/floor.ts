@@ -1,24 +1,25 @@
 /**
- * The floor of a group's log: the last entry that is no longer there, because retention trimmed it or a
- * snapshot took its place. Its term is kept, since the entry above it can only be checked against that.
+ * The floor of a group's log is the position of the last entry that was trimmed by retention or replaced by a snapshot.
+ * Its term is stored because the consistency check for the next entry needs it.
  *
  * ```
  * key    f/[group]
  * value  [4: crc32 of key ‖ rest][8: index][8: term]
  * ```
  *
- * The floor is moved before anything below it is deleted, so what a crash leaves below is only rubbish.
+ * The floor is advanced before the entries below it are deleted, so any data that a crash leaves below the floor is
+ * garbage.
  */
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import { seal, SEAL_BYTES, unseal } from '../format/checked-value.ts';
 
-/** An index and the term its entry has. */
+/** The index and term of an entry. */
 export interface Position {
   readonly index: number;
   readonly term: number;
 }
 
-/** Before the first entry. */
+/** The position before the first entry. */
 export const ORIGIN: Position = { index: 0, term: 0 };
 
 export function encodeFloor(key: Buffer, { index, term }: Position): Buffer {
@@ -28,7 +29,7 @@ export function encodeFloor(key: Buffer, { index, term }: Position): Buffer {
   return seal(key, value);
 }
 
-/** @returns nothing where the value is not what was written under this key. */
+/** Decodes a floor. Returns undefined if the value is damaged. */
 export function decodeFloor(key: Buffer, value: Buffer): Position | undefined {
   const payload = unseal(key, value);
   if (payload?.length !== 16) return undefined;

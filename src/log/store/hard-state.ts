@@ -1,7 +1,7 @@
 /**
- * What a member of a group must never forget: its term, its vote, and who the members are: those last
- * known to be committed, and every change above them that the log holds. Saved before any message that
- * depends on it leaves the node.
+ * The state that a member of a group must persist: its term, its vote and the membership. The membership consists of
+ * the last configuration known to be committed and all later configurations in the log. The hard state is saved before
+ * the node sends any message that depends on it.
  *
  * ```
  * key    h/[group]
@@ -14,9 +14,9 @@ import { sealed, unseal } from '../format/checked-value.ts';
 
 export interface HardState {
   readonly term: number;
-  /** Who got this node's vote in `term`; empty when nobody did. */
+  /** The candidate that this node voted for in `term`, or empty if it has not voted. */
   readonly vote: string;
-  /** A hint: the commit index when this was saved. */
+  /** The commit index at the time of saving. It is only a hint. */
   readonly commit: number;
   readonly members: readonly MembersAt[];
 }
@@ -26,7 +26,7 @@ export function encodeHardState(key: Buffer, state: HardState): Buffer {
   return sealed(key, packr.pack({ term, vote, commit, members }));
 }
 
-/** @returns nothing where the value is not what was written under this key. */
+/** Decodes a hard state. Returns undefined if the value fails its checksum. */
 export function decodeHardState(key: Buffer, value: Buffer): HardState | undefined {
   const payload = unseal(key, value);
   return payload === undefined ? undefined : (packr.unpack(payload) as HardState);

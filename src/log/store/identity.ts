@@ -1,16 +1,15 @@
 /**
- * Whose store this is. A store of another cluster or node is refused, so that a directory mounted in the
- * wrong place cannot vote twice or mix histories. `storeId` is drawn anew for every store: a node that
- * lost its disk and begins again is not the voter it was.
+ * The identity of a store. A store of another cluster or node is rejected, so that a wrongly mounted directory cannot
+ * cause a double vote or mix histories. Each new store gets a newly generated `storeId`.
  *
  * ```
  * key    n
  * value  [4: crc32 of key ‖ rest][JSON {clusterId, nodeId, storeId, formatVersion, createdAt, isJoining?, isTaken?}]
  * ```
  *
- * Members of a group, votes and answers name a node *and* its store. A node that lost its disk has a new store, so
- * nobody counts the promises of the old one, and the node needs no special recovery mode: it joins as a learner and
- * becomes a voter again once it holds what the others hold.
+ * Group members, votes and responses identify both a node and its store. A node that lost its disk has a new store, so
+ * the votes and acknowledgements of the old store do not count for it. The node needs no special recovery mode: it
+ * joins as a learner and becomes a voter again once it has caught up.
  */
 import { damaged, LogFault } from '../format/fault.ts';
 import { IDENTITY_KEY } from './keys.ts';
@@ -19,12 +18,12 @@ import type { Store } from './store.ts';
 import type { Milliseconds } from '../../base/time.ts';
 
 /**
- * The format of the keys and values that this build writes into a new store. In 1, keys lay in LevelDB as they are; in
- * 2 they are interleaved (`interleaving.ts`). A store keeps its format for as long as it lives.
+ * The format version of new stores. Format 1 writes keys to LevelDB unchanged, and format 2 interleaves them
+ * (`interleaving.ts`). An existing store never changes its format.
  */
 export const FORMAT_VERSION = 2;
 
-/** The cluster of a store that belongs to none yet: it will found one, or join one. */
+/** The cluster id of a store that has not yet founded or joined a cluster. */
 export const NO_CLUSTER = '';
 
 export interface Identity {
@@ -33,26 +32,26 @@ export interface Identity {
   readonly storeId: string;
   readonly formatVersion: number;
   readonly createdAt: Milliseconds;
-  /** It is not yet in its cluster what it wants to be: another life of the node goes on asking. */
+  /** True until the store has its requested role in the cluster. After a restart, the node continues to join. */
   readonly isJoining?: boolean;
-  /** Its cluster took it in when it asked: where it is no member any more, it was removed. */
+  /** True once the cluster has accepted the store's join request. If such a store is not a member, it was removed. */
   readonly isTaken?: boolean;
 }
 
-/** Who wants the store. */
+/** The identity that a node expects of its store, and the inputs for creating a new identity. */
 export interface Claim {
   readonly nodeId: string;
-  /** Undefined: whatever cluster the store belongs to, or a new one. */
+  /** The expected cluster id. If undefined, any cluster is accepted, and an empty store may get a new cluster id. */
   readonly clusterId: string | undefined;
-  /** An empty store begins a cluster of its own; else it belongs to none until it is told. */
+  /** Whether an empty store founds a new cluster. If false, the store has no cluster until it joins one. */
   readonly isNewCluster?: boolean | undefined;
   readonly drawId: () => string;
   readonly now: Milliseconds;
 }
 
 /**
- * @returns the identity of the store, or nothing in an empty one
- * @throws LogFault `damaged`, or `newer-format`: whoever reads on would take the store for an empty one
+ * Returns the identity of the store, or undefined if it has none.
+ * @throws LogError `damaged` or `newer-format`. Continuing could mistake the store for an empty store.
  */
 export async function readIdentity(store: Store): Promise<Identity | undefined> {
   const value = await store.get(IDENTITY_KEY);
@@ -64,7 +63,7 @@ export async function readIdentity(store: Store): Promise<Identity | undefined> 
   return identity;
 }
 
-/** Gives an empty store its identity. Durable when it resolves. */
+/** Creates and writes the identity of a new store. Resolves when it is durable. */
 export async function foundIdentity(store: Store, claim: Claim): Promise<Identity> {
   const identity: Identity = {
     clusterId: claim.clusterId ?? newCluster(claim),
@@ -82,19 +81,22 @@ function newCluster({ isNewCluster, drawId }: Claim): string {
   return isNewCluster === false ? NO_CLUSTER : drawId();
 }
 
-/** The identity once a cluster has taken the store in. */
+/** Returns the identity with `isTaken` set. */
 export function taken(identity: Identity): Identity {
   return identity.isTaken === true ? identity : { ...identity, isTaken: true };
 }
 
-/** The identity once the store has its place in a cluster, for good. @throws LogFault `foreign-store` */
+/**
+ * Returns the identity with its cluster id set. The cluster id can be set only once.
+ * @throws LogError `foreign-store` if the store belongs to another cluster.
+ */
 export function belonging(identity: Identity, clusterId: string): Identity {
   if (identity.clusterId === clusterId) return identity;
   if (identity.clusterId !== NO_CLUSTER) throw foreign('cluster', identity.clusterId, clusterId);
   return { ...identity, clusterId };
 }
 
-/** The identity once the store is in its cluster what it asked to be. */
+/** Returns the identity with `isJoining` cleared. */
 export function arrived(identity: Identity): Identity {
   return identity.isJoining === true ? { ...identity, isJoining: false } : identity;
 }
@@ -109,14 +111,14 @@ export function identityValue(identity: Identity): Buffer {
   return sealed(IDENTITY_KEY, Buffer.from(JSON.stringify(identity)));
 }
 
-/** @throws LogFault `foreign-store` where the store is not the claimant's. */
+/** @throws LogError `foreign-store` if the store belongs to another node or cluster. */
 export function assertClaim(identity: Identity, claim: Claim): void {
   const { nodeId, clusterId = identity.clusterId } = claim;
   if (identity.nodeId !== nodeId) throw renamed(identity.nodeId, nodeId);
   if (!isOf(identity, clusterId)) throw foreign('cluster', identity.clusterId, clusterId);
 }
 
-/** A store that belongs to no cluster yet is free for any. */
+/** Reports whether the store belongs to this cluster or to no cluster yet. */
 function isOf(identity: Identity, clusterId: string): boolean {
   return [clusterId, NO_CLUSTER].includes(identity.clusterId);
 }
@@ -138,7 +140,7 @@ function foreign(what: string, owner: string, claimant: string, remedy = RIGHT_P
 
 const RIGHT_PLACE = 'name the right directory with --data-dir';
 
-/** A node that is not told its name takes that of its host, which may have another by now. */
+/** Returns the error for a node id mismatch. The node id defaults to the host name, which may have changed. */
 function renamed(owner: string, claimant: string): LogFault {
   return foreign('node', owner, claimant, `start it with --node-id ${owner}, or ${RIGHT_PLACE}`);
 }

@@ -1,10 +1,10 @@
 /**
- * The keys of the store: one LevelDB holds all groups of a node, so that one fsync commits entries of
- * many groups. Integers are big-endian, so the order of the keys is the order of the indices.
+ * The keys of the store. One LevelDB holds all groups of a node, so that one fsync commits the entries of many groups.
+ * Integers are big-endian, so keys sort in index order.
  *
  * ```
  * n                               identity of the store
- * x                               the mark of a clean exit: number of the last batch
+ * x                               clean-exit marker: number of the last batch
  * b/[2: batch number mod 65 536]  batch chain, a ring of links
  * h/[group]                       hard state
  * f/[group]                       floor: index and term of the last entry that was trimmed
@@ -12,7 +12,7 @@
  * o/[group][8: page number]       outcome page
  * ```
  *
- * `[group]` is drawn in `group.ts`. Where keys lie in LevelDB is drawn in `interleaving.ts`.
+ * See `group.ts` for the encoding of `[group]`, and `interleaving.ts` for the mapping to physical keys in LevelDB.
  */
 import { damaged, type LogFault } from '../format/fault.ts';
 import { type GroupId, groupBytes, readGroup } from '../format/group.ts';
@@ -22,17 +22,17 @@ import type { Range } from './store.ts';
 export const IDENTITY_KEY = Buffer.from('n');
 export const CLEAN_EXIT_KEY = Buffer.from('x');
 
-/** How many links of the batch chain are kept; the oldest is overwritten. */
+/** The number of links in the ring of the batch chain. Each new link overwrites the oldest. */
 export const CHAIN_LINKS = 65_536;
 
 const PREFIX_BYTES = 2;
 const LINK_PREFIX = Buffer.from('b/');
 
-/** Kinds of keys that are filed under a group. */
+/** The prefixes of the per-group keys. */
 export const KIND = { hardState: 'h/', floor: 'f/', block: 'e/', page: 'o/' } as const;
 export type Kind = (typeof KIND)[keyof typeof KIND];
 
-/** The key prefixes of one group, made once and kept with it. */
+/** The keys and key prefixes of one group. They are computed once and cached with the group. */
 export interface GroupKeys {
   readonly group: Buffer;
   readonly hardState: Buffer;
@@ -53,7 +53,7 @@ export function groupKeys(id: GroupId): GroupKeys {
   };
 }
 
-/** A key of a group that ends in a number: a block's first index, a page's number. */
+/** Returns `prefix` followed by a number, such as the first index of a block or the number of a page. */
 export function numbered(prefix: Buffer, number: number): Buffer {
   const key = Buffer.allocUnsafe(prefix.length + 8);
   key.set(prefix);
@@ -61,17 +61,17 @@ export function numbered(prefix: Buffer, number: number): Buffer {
   return key;
 }
 
-/** The number a key made by `numbered` ends in. */
+/** Returns the number at the end of a block key or page key. */
 export function numberOf(key: Buffer): number {
   return readUint64(key, key.length - 8);
 }
 
-/** All numbered keys of `prefix` from `low` to `high`, both included. */
+/** Returns the range of keys with `prefix` and a number from `low` to `high`, inclusive. */
 export function numberedRange(prefix: Buffer, low: number, high: number): Range {
   return { from: numbered(prefix, low), to: numbered(prefix, high) };
 }
 
-/** Everything a group filed under one kind of key. */
+/** Returns the range of all numbered keys with `prefix`. */
 export function everyNumber(prefix: Buffer): Range {
   return numberedRange(prefix, 0, Number.MAX_SAFE_INTEGER);
 }
@@ -85,12 +85,18 @@ export function linkKey(batch: number): Buffer {
 
 export const EVERY_LINK: Range = { from: linkKey(0), to: linkKey(CHAIN_LINKS - 1) };
 
-/** All keys of one kind, of every group: `0` follows `/`, and no key is called that. */
+/**
+ * Returns the range of all keys of one kind, in all groups. The upper bound replaces `/` with the next byte, `0`, and
+ * is not itself a key.
+ */
 export function everyGroup(kind: Kind): Range {
   return { from: Buffer.from(kind), to: Buffer.from(kind.replace('/', '0')) };
 }
 
-/** The group a key is filed under, and where its bytes end in the key. @throws LogFault `damaged` where it names none */
+/**
+ * Returns the group of a key and the offset just past the encoded group.
+ * @throws LogError `damaged` if the key contains no group.
+ */
 export function groupOfKey(key: Buffer): { readonly group: GroupId; readonly next: number } {
   const read = readGroup(key, PREFIX_BYTES);
   if (read === undefined) throw neverWritten(key);

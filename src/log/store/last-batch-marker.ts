@@ -1,12 +1,12 @@
 /**
- * The marker: the number of the newest batch on the disk, once more, in a file beside the store.
+ * The last-batch marker is a file outside the store that holds the number of the newest durable batch.
  *
- * A disk may lose the newest of what it said it kept. LevelDB's own log then ends earlier, as it does after any
- * crash, and nothing in the store can tell. Who had acknowledged what is gone would vote, and lead, without it. So
- * the number is also kept where such a loss does not reach:
+ * A disk may lose its most recent writes after confirming them. LevelDB's own log then ends early, just as after a
+ * crash, so the store alone cannot reveal the loss. The node could then vote or become leader without entries that it
+ * had acknowledged. The marker detects this case:
  *
  * ```
- *  batch 41, fsync ─▶ "41"    42, 43, … 57, fsync ─▶ "57"       at once, then at most every 20 ms
+ *  batch 41, fsync ─▶ "41"    42, 43, … 57, fsync ─▶ "57"       immediately, then at most every 20 ms
  *
  *  newest-batch    0        4        12
  *                  ├────────┼────────┤     crc32 = CRC-32 of store id ‖ number, big-endian
@@ -14,9 +14,10 @@
  *                  └────────┴────────┘
  * ```
  *
- * It is written after its batch, so what it says was on the disk; and not synced, so that no batch waits for it. It may
- * say less: what the last 20 ms before a crash wrote, or the kernel had still to write before a power cut, is not
- * marked. One that cannot be written, or read, or is of another store, says nothing.
+ * The marker is written after its batch, so the batch that it names was durable. Updates are not synced, so no batch
+ * waits for them. The marker may therefore lag by the last 20 ms before a crash, or by the writes that the kernel had
+ * not flushed before a power cut. Write errors are ignored, as is a marker that is unreadable or belongs to another
+ * store.
  */
 import { join } from 'node:path';
 import { damaged } from '../format/fault.ts';
@@ -33,14 +34,14 @@ const REST_MS: Milliseconds = 20;
 const BYTES = SEAL_BYTES + 8;
 const NOTHING = (): void => undefined;
 
-/** The store that is spoken of, and where its data directory is. */
+/** The data directory and the store to which a marker belongs. */
 export interface MarkedDirectory {
   readonly directory: string;
   readonly files: Files;
   readonly storeId: string;
 }
 
-/** @throws LogFault `damaged` where a batch after `batch`, the last one there, was on the disk */
+/** @throws LogError `damaged` if the marker names a later batch than `batch`, the last batch in the store. */
 export async function assertNothingGone(marked: MarkedDirectory, batch: number): Promise<void> {
   const newest = await newestMarked(marked);
   if (newest <= batch) return;
@@ -49,7 +50,7 @@ export async function assertNothingGone(marked: MarkedDirectory, batch: number):
   );
 }
 
-/** @returns 0 where nobody says anything */
+/** Returns the batch number in the marker, or 0 if there is no valid marker. */
 async function newestMarked({ directory, files, storeId }: MarkedDirectory): Promise<number> {
   try {
     const file = await files.open(lastBatchFile(directory));
@@ -67,7 +68,7 @@ function numberIn(payload: Buffer | undefined): number {
   return payload?.length === 8 ? readUint64(payload, 0) : 0;
 }
 
-/** In another file than before: copies of the directory that share its bytes keep theirs. */
+/** Creates the marker as a new file and opens it, so that hard-linked copies of the directory keep their own marker. */
 async function noteOf(marked: MarkedDirectory, batch: number): Promise<Note> {
   const { directory, files } = marked;
   const path = lastBatchFile(directory);
@@ -91,7 +92,7 @@ function sealedNumber({ storeId }: MarkedDirectory, batch: number): Buffer {
 export class LastBatchMarker {
   readonly #marked: MarkedDirectory;
   readonly #clock: Clock;
-  /** Undefined until the first batch, and for as long as the disk has no room for it. */
+  /** The open marker file. Undefined before the first batch, and while the disk is too full to create the file. */
   #note: Note | undefined;
   #newest = 0;
   #written = 0;
@@ -104,13 +105,13 @@ export class LastBatchMarker {
     this.#clock = clock;
   }
 
-  /** The disk has confirmed this batch. */
+  /** Records that `batch` is durable, and schedules an update of the marker. */
   saw(batch: number): void {
     this.#newest = batch;
     if (this.#written < batch) this.#writing ??= this.#keepUp();
   }
 
-  /** What was seen last is written when it resolves. */
+  /** Writes the last recorded batch number and closes the file. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#endRest();

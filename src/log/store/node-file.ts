@@ -1,6 +1,6 @@
 /**
- * `node.json` in a data directory: which process uses it, and where that listens. For commands on the same machine, and
- * for whoever would open a log that is in use. A node that was killed leaves it behind.
+ * The file `node.json` records the pid and URL of the process that uses a data directory. It is read by commands on the
+ * same machine, and to report which process has a log open. A killed node leaves the file behind.
  *
  * ```
  * {"pid":4711,"url":"http://127.0.0.1:8770"}
@@ -20,7 +20,7 @@ function pathIn(directory: string): string {
   return join(directory, 'node.json');
 }
 
-/** @throws LogFault */
+/** @throws LogError if the file cannot be written. */
 export async function writeNodeFile(directory: string, node: RunningNode): Promise<void> {
   await writeFile(pathIn(directory), `${JSON.stringify(node)}\n`).catch((error: unknown) => {
     throw faultOf(error);
@@ -31,13 +31,13 @@ export async function readNodeFile(directory: string): Promise<RunningNode | und
   try {
     return JSON.parse(await readFile(pathIn(directory), 'utf8')) as RunningNode;
   } catch (error) {
-    // A file cut off by a crash says as little as none.
+    // Treat a file that was truncated by a crash as missing.
     if (isAbsence(error) || error instanceof SyntaxError) return undefined;
     throw faultOf(error);
   }
 }
 
-/** What cannot be removed names a process that is gone: it says as little as none. */
+/** Removes `node.json`. Errors are ignored, because a leftover file only names a process that has exited. */
 export function removeNodeFile(directory: string): Promise<void> {
   return rm(pathIn(directory), { force: true }).catch(() => undefined);
 }

@@ -1,12 +1,12 @@
 /**
- * The store as the log sees it: an ordered map from bytes to bytes that writes a batch at once or not at
- * all, and says when it is on the disk. One suite of tests holds for every implementation.
+ * The storage interface of the log: an ordered map from byte keys to byte values, with atomic batches that can be
+ * synced. All implementations must pass the same test suite.
  *
- * Faults are thrown as `LogFault`. Reads may go on after a write failed; writes may not, but that is the
- * writer's rule, not the store's.
+ * Errors are thrown as `LogError`. Reads may continue after a failed write. Writes must not, but the writer enforces
+ * that and not the store.
  */
 
-/** Both ends are included. */
+/** A key range that includes both bounds. */
 export interface Range {
   readonly from: Buffer;
   readonly to: Buffer;
@@ -14,11 +14,11 @@ export interface Range {
 
 export type Pair = readonly [key: Buffer, value: Buffer];
 
-/** Gathers changes; nothing happens before `write`. Not used again afterwards. */
+/** Buffers changes until `write` applies them atomically. A batch must not be reused. */
 export interface StoreBatch {
   put(key: Buffer, value: Buffer): void;
   delete(key: Buffer): void;
-  /** Resolves when the changes are visible and, with `sync`, on the disk. */
+  /** Applies the changes. Resolves when they are visible and, if `sync` is set, durable. */
   write(options: { readonly sync: boolean }): Promise<void>;
 }
 
@@ -26,20 +26,23 @@ export interface Store {
   batch(): StoreBatch;
   get(key: Buffer): Promise<Buffer | undefined>;
   getMany(keys: readonly Buffer[]): Promise<readonly (Buffer | undefined)[]>;
-  /** Pairs in ascending order, in pages that are never empty, as they were when the scan began. */
+  /**
+   * Yields the pairs of a range in ascending order, in non-empty pages. It reads from a snapshot taken when the scan
+   * begins.
+   */
   scan(range: Range): AsyncIterable<readonly Pair[]>;
   first(range: Range): Promise<Pair | undefined>;
   last(range: Range): Promise<Pair | undefined>;
-  /** Removes a range, in pieces: after a crash some of it may still be there. */
+  /** Deletes a range. The deletion is not atomic, so part of the range may remain after a crash. */
   clear(range: Range): Promise<void>;
-  /** Gives the disk space of what was removed from a range back. Without it that happens some time, or never. */
+  /** Frees the disk space of the deleted keys in a range. Without this call, the space may be freed late or never. */
   reclaim(range: Range): Promise<void>;
-  /** Bytes on disk, roughly; what is not yet in a table file is not counted. */
+  /** Returns the approximate size on disk in bytes. Data that is not yet in a table file is not counted. */
   approximateSize(range: Range): Promise<number>;
   close(): Promise<void>;
 }
 
-/** The pairs of a scan one by one. */
+/** Flattens the pages of a scan into single pairs. */
 export async function* pairs(pages: AsyncIterable<readonly Pair[]>): AsyncGenerator<Pair> {
   for await (const page of pages) yield* page;
 }
@@ -50,8 +53,8 @@ export async function keysIn(store: Store, range: Range): Promise<Buffer[]> {
   return keys;
 }
 
-/** Opens the store in `directory`, creating it where there is none. */
+/** Opens the store in `directory`, creating it if necessary. */
 export type StoreFactory = (directory: string) => Promise<Store>;
 
-/** The most pairs one page of a scan holds. */
+/** The maximum number of pairs in one page of a scan. */
 export const SCAN_PAGE_PAIRS = 1_000;

@@ -1,23 +1,22 @@
 /**
- * How full the queue in front of the writer is, and who may still join it. The table of who is shed when
- * stands in `traffic.ts`; this file computes it.
+ * Admission control for the writer's queue. It implements the table in `traffic.ts`.
  *
- * Nine tenths of the queue are for everybody; levels are shares of those. The last tenth is for CONTROL
- * alone. Whoever is not admitted is refused with `backpressure` before an index is given to the command.
+ * All traffic classes share nine tenths of the queue, and the levels are fractions of that shared part. The last tenth
+ * is reserved for CONTROL. A command that is not admitted is rejected with `backpressure` before it gets an index.
  */
 import { type Level, LEVELS, type Traffic } from '../format/traffic.ts';
 
-/** Entries that may wait for the disk; beyond it everything is refused. */
+/** The maximum number of entries that may wait for the disk. Beyond it, all traffic is rejected. */
 export const QUEUE_ENTRIES_MAX = 10_000;
 /**
- * Entries of one group besides `main` that may wait for the disk: a batch full. Beyond it that group alone
- * is refused, so that a busy one leaves the queue to `main` and to its neighbours.
+ * The maximum number of queued entries of a group other than `main`, which equals one full batch. Beyond it only that
+ * group is rejected, so that a busy group cannot crowd out `main` or other groups.
  */
 export const GROUP_ENTRIES_MAX = 1_000;
-/** Bytes of frames that may wait for the disk; beyond it everything is refused. */
+/** The maximum size of the frames that may wait for the disk, in bytes. Beyond it, all traffic is rejected. */
 export const QUEUE_BYTES_MAX = 64 * 1024 * 1024;
 
-/** The nine tenths of the queue that are not CONTROL's own. */
+/** The shared part of the queue, which excludes the tenth that is reserved for CONTROL. */
 const SHARED_ENTRIES = 0.9 * QUEUE_ENTRIES_MAX;
 const SHARED_BYTES = 0.9 * QUEUE_BYTES_MAX;
 
@@ -27,7 +26,7 @@ const LOWER_BOUNDS: readonly (readonly [share: number, level: Level])[] = [
   [0.7, 'throttle'],
 ];
 
-/** The level at a share of the nine tenths; a boundary belongs to the level above it. */
+/** Returns the level for a used fraction of the shared part of the queue. A boundary belongs to the higher level. */
 export function levelAt(share: number): Level {
   const reached = LOWER_BOUNDS.find(([bound]) => share >= bound);
   return reached === undefined ? 'none' : reached[1];
@@ -37,14 +36,17 @@ export function worse(one: Level, other: Level): Level {
   return LEVELS.indexOf(one) >= LEVELS.indexOf(other) ? one : other;
 }
 
-/** From which level on a class is shed. DISPATCH is accepted to the end of the nine tenths. */
+/**
+ * The lowest level at which each traffic class is shed. DISPATCH is accepted until the shared part of the queue is
+ * full.
+ */
 const SHED_FROM: { readonly [T in Exclude<Traffic, 'control'>]: number } = {
   telemetry: LEVELS.indexOf('batch'),
   data: LEVELS.indexOf('reject'),
   dispatch: LEVELS.length,
 };
 
-/** Counts what waits for the disk. */
+/** Counts the entries and bytes that are waiting for the disk. */
 export class Backpressure {
   #entries = 0;
   #bytes = 0;
@@ -58,7 +60,7 @@ export class Backpressure {
     return this.#bytes;
   }
 
-  /** The most entries that ever waited. */
+  /** The highest number of entries that have been queued at once. */
   get peak(): number {
     return this.#peak;
   }
@@ -78,7 +80,7 @@ export class Backpressure {
     this.#bytes -= bytes;
   }
 
-  /** Whether a frame of this class and size may still join. */
+  /** Reports whether a frame of this traffic class and size may be queued. */
   admits(traffic: Traffic, bytes: number): boolean {
     if (traffic === 'control') return this.#fits(bytes);
     if (this.#share(1, bytes) > 1) return false;
@@ -89,7 +91,7 @@ export class Backpressure {
     return this.#entries < QUEUE_ENTRIES_MAX && this.#bytes + bytes <= QUEUE_BYTES_MAX;
   }
 
-  /** The share of the nine tenths in use, if this much more were in the queue. */
+  /** Returns the fraction of the shared part that would be in use after adding `entries` and `bytes`. */
   #share(entries: number, bytes: number): number {
     const byCount = (this.#entries + entries) / SHARED_ENTRIES;
     return Math.max(byCount, (this.#bytes + bytes) / SHARED_BYTES);

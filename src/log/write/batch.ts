@@ -1,6 +1,9 @@
 /**
- * A batch: the frames, hard states and outcome pages that one fsync will carry. It fills while the batch
- * before it is being written. Everything in it becomes durable together, so all of it shares one promise.
+ * The units of work of the writer. Each `Work` becomes durable atomically, in submission order. It is either a `Batch`
+ * or an `Edit` (`edit.ts`), which restructures one group's log.
+ *
+ * A batch holds the frames, hard states and outcome pages for one fsync. It fills while the previous batch is being
+ * written. Its contents become durable together and share one promise.
  */
 import type { Touched } from '../store/batch-chain.ts';
 import { blockOf, type Chunk, encodeBlock } from '../store/block.ts';
@@ -13,12 +16,7 @@ import { sealOf } from '../format/checked-value.ts';
 import type { Pair, Range, StoreBatch } from '../store/store.ts';
 import type { Window } from '../read/block-cache.ts';
 
-/*
- * Work for the writer: something that becomes durable at once or not at all, in the order it was handed
- * over. A `Batch` gathers what arrives (`batch.ts`); an `Edit` rearranges one group's log (`edit.ts`).
- */
-
-/** A promise and the means to settle it. Nobody need listen: a rejection without listeners is no crash. */
+/** A promise with its resolve and reject functions. Rejecting it never causes an unhandled rejection. */
 export class Settlement {
   readonly promise: Promise<void>;
   resolve: () => void = () => undefined;
@@ -37,22 +35,25 @@ export interface Work {
   readonly durable: Settlement;
   readonly entries: number;
   readonly bytes: number;
-  /** Lays its changes into `writes`. @returns where the groups it touches will stand. */
+  /** Adds the changes to `writes`. Returns the resulting state of each group that they touch. */
   lay(writes: StoreBatch): Promise<readonly Touched[]>;
-  /** What may be long comes behind the link of the batch: LevelDB copies all it has been given when more is added. */
+  /**
+   * Adds potentially large values after the link of the batch, because LevelDB copies the whole write batch when it
+   * grows.
+   */
   layLast?(writes: StoreBatch): void;
-  /** It is on the disk: memory follows. */
+  /** Updates the in-memory state after the work is durable. */
   settle(window: Window): void;
-  /** Ranges nobody can reach any more, cleared some time after the work is on the disk. */
+  /** Key ranges that the work makes unreachable. They are deleted in the background after the work is durable. */
   readonly leftovers: readonly Range[];
 }
 
-/** Entries in one batch; what is beyond waits for the next. */
+/** The maximum number of entries in a batch. Further entries go into the next batch. */
 export const BATCH_ENTRIES_MAX = 1_000;
-/** Bytes in one batch; what is beyond waits for the next. */
+/** The maximum size of a batch in bytes. Further data goes into the next batch. */
 export const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 
-/** What a batch holds for one group. */
+/** The contents of a batch for one group. */
 interface Part {
   readonly frames: Buffer[];
   bytes: number;
@@ -84,7 +85,7 @@ export class Batch implements Work {
     return this.#bytes === 0 || this.#bytes + bytes <= BATCH_BYTES_MAX;
   }
 
-  /** Adds the next entries of a group: those from `from` on, one at least, as far as there is room. */
+  /** Adds as many frames as fit, starting at `frames[from]`. Always adds at least one frame. */
   append(log: GroupLog, frames: readonly Buffer[], from: number): void {
     const part = this.#part(log);
     if (part.frames.length === 0) part.first = indexOf(frames[from] as Buffer);
@@ -94,7 +95,7 @@ export class Batch implements Work {
     part.last = placeOf(frames[at - 1] as Buffer);
   }
 
-  /** Of several hard states of a group only the last one is written. */
+  /** Sets the hard state of a group. Only the last hard state of each group in a batch is written. */
   save(log: GroupLog, state: HardState): void {
     this.#part(log).hardState = state;
   }
@@ -158,7 +159,7 @@ export class Batch implements Work {
 }
 
 function layFrames(writes: StoreBatch, log: GroupLog, part: Part): void {
-  // Without frames the group stands where the batch before left it, which is known only now.
+  // Without frames, the group keeps its position from the previous batch, which is known only at this point.
   if (part.frames.length === 0) {
     part.last = log.durable;
     return;
@@ -169,7 +170,10 @@ function layFrames(writes: StoreBatch, log: GroupLog, part: Part): void {
   part.block = blockOf(key, value);
 }
 
-/** The hard state that a write brings, or the sum of the one that stays. */
+/**
+ * Adds the new hard state, if any, to `writes`. Sets `part.hardStateSum` to the checksum of the hard state that will
+ * apply.
+ */
 export function layHardState(
   writes: StoreBatch,
   log: GroupLog,

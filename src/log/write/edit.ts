@@ -1,17 +1,18 @@
 /**
- * Edits: what rearranges the log of one group instead of adding to it. Each is one write that happens
- * wholly or not at all, in its place among the appends.
+ * Edits restructure the log of one group instead of appending to it. Each edit is one atomic write and is ordered with
+ * the appends.
  *
  * ```
- *  truncated from 8   [1 … 5][6 … 10][11 …]  →  [1 … 5][6 … 7]      the block it cuts is rewritten
- *  trimmed up to 8    [1 … 5][6 … 10][11 …]  →  floor 5, [6 … 10][11 …]      whole blocks only
- *  started after 20   [1 … 5][6 … 10]        →  floor 20      a snapshot took the place of the entries
- *  prepended 3 … 5     floor 5, [6 … 10]     →  floor 2, [3 … 5][6 … 10]      history from a peer
- *  removed            [1 … 5][6 … 10]        →  nothing, not even a hard state
+ *  truncate from 8    [1 … 5][6 … 10][11 …]  →  [1 … 5][6 … 7]      the split block is rewritten
+ *  trim up to 8       [1 … 5][6 … 10][11 …]  →  floor 5, [6 … 10][11 …]      whole blocks only
+ *  start after 20     [1 … 5][6 … 10]        →  floor 20      a snapshot replaces the entries
+ *  prepend 3 … 5       floor 5, [6 … 10]     →  floor 2, [3 … 5][6 … 10]      history from a peer
+ *  remove             [1 … 5][6 … 10]        →  nothing, not even a hard state
  * ```
  *
- * What lies below a floor is cleared afterwards, while others write: a crash may leave some of it, out of reach. So nothing
- * that is written later may lie there, but for history from a peer, which waits for it.
+ * Data below the floor is deleted afterwards, concurrently with other writes. A crash may leave some of it, but it is
+ * unreachable. Later writes must therefore stay above the floor. The exception is a prepend, which waits for the
+ * deletion to finish.
  */
 import assert from 'node:assert/strict';
 import { layHardState, Settlement, type Work } from './batch.ts';
@@ -25,7 +26,7 @@ import { PAGE_ENTRIES } from '../format/outcome-page.ts';
 import { keysIn, type Pair, type Range, type Store, type StoreBatch } from '../store/store.ts';
 import { blockAt, blockKey, blockKeysFrom } from '../read/stored-blocks.ts';
 
-/** What an edit changes, worked out when everything before it is on the disk. */
+/** The changes of an edit. They are computed once all earlier work is durable. */
 export interface Plan {
   readonly puts: readonly Pair[];
   readonly deletes: readonly Buffer[];
@@ -41,7 +42,10 @@ export class Edit implements Work {
   readonly bytes = 0;
   readonly #log: GroupLog;
   readonly #draw: () => Promise<Plan>;
-  /** What is to hold with the edit: members whose entries it takes back must not outlive them. */
+  /**
+   * A hard state to save atomically with the edit. A stored configuration must not outlive its entry if the edit
+   * removes the entry.
+   */
   readonly hardState: HardState | undefined;
   hardStateSum = 0;
   #plan: Plan;
@@ -83,14 +87,14 @@ function unchanged(log: GroupLog): Plan {
   return { puts: [], deletes: [], leftovers: [], floor, last: durable, hardState: 'kept' };
 }
 
-/** Edits wait for each other: what is held when one has its turn stays until it is done. */
+/** Returns the block that contains `index`. Edits are serialized, so the block cannot be removed during an edit. */
 async function heldBlock(store: Store, log: GroupLog, index: number): Promise<Chunk> {
   const block = await blockAt(store, log, index);
   assert(block !== undefined, 'an edit looks only at what the log holds');
   return block;
 }
 
-/** Entries from `from` on are gone. */
+/** Plans the removal of the entries from index `from` on. */
 export async function truncated(store: Store, log: GroupLog, from: number): Promise<Plan> {
   if (from > log.durable.index) return unchanged(log);
   const deletes = await blockKeysFrom(store, log, from);
@@ -104,7 +108,7 @@ export async function truncated(store: Store, log: GroupLog, from: number): Prom
   return { ...whole, puts: [[key, encodeChunk(key, kept)]], last };
 }
 
-/** Whole blocks that end at or below `upTo` are gone, and the outcome pages of their entries. */
+/** Plans the removal of the blocks that end at or below `upTo`, and of their outcome pages. */
 export async function trimmed(store: Store, log: GroupLog, upTo: number): Promise<Plan> {
   const index = await lastWholeBlock(store, log, upTo);
   if (index <= log.floor.index) return unchanged(log);
@@ -114,7 +118,7 @@ export async function trimmed(store: Store, log: GroupLog, upTo: number): Promis
   return { ...unchanged(log), puts, leftovers, floor };
 }
 
-/** The outcome pages of which every entry is at or below `index`. */
+/** Returns the key range of the outcome pages that end at or below `index`. */
 function wholePages(log: GroupLog, index: number): Range[] {
   const pages = Math.floor(index / PAGE_ENTRIES);
   return pages === 0 ? [] : [numberedRange(log.keys.page, 0, pages - 1)];
@@ -127,17 +131,17 @@ async function lastWholeBlock(store: Store, log: GroupLog, upTo: number): Promis
 }
 
 export interface Prepended {
-  /** One or more, each ending where the next begins, the last of them at the floor of now. */
+  /** One or more contiguous chunks. The last chunk must end at the current floor. */
   readonly chunks: readonly Chunk[];
-  /** What lies before them. */
+  /** The new floor, which is the position just before the first chunk. */
   readonly floor: Position;
-  /** The outcome pages that they fill. */
+  /** The outcome pages that the chunks complete. */
   readonly pages: readonly { readonly page: number; readonly encoded: Buffer }[];
 }
 
 /**
- * Entries that end at the floor lie before the log again, and `floor` before them. Nothing changes where they do not
- * end there any more: the log may have been replaced or trimmed since they were asked for.
+ * Plans the insertion of older entries before the log, and lowers the floor. The plan is empty if the entries do not
+ * end at the current floor, which happens if the log was replaced or trimmed after they were requested.
  */
 export async function prepended(
   store: Store,
@@ -146,7 +150,7 @@ export async function prepended(
 ): Promise<Plan> {
   const [oldest] = chunks;
   if (oldest === undefined || !isAtFloor(chunks.at(-1), log.floor)) return unchanged(log);
-  // What a crash left of what lay there before must not come back between.
+  // Delete any old blocks that a crash left in this range, or they would reappear among the new blocks.
   const below = numberedRange(log.keys.block, oldest.first, log.floor.index);
   const deletes = await keysIn(store, below);
   const puts = chunks.map((chunk): Pair => {
@@ -163,7 +167,7 @@ function isAtFloor(newest: Chunk | undefined, floor: Position): boolean {
   return last?.index === floor.index && last.term === floor.term;
 }
 
-/** The log is empty and goes on after `floor`: a snapshot holds what the entries said. */
+/** Plans emptying the log and continuing after `floor`, because a snapshot replaces the entries. */
 export async function startedAfter(store: Store, log: GroupLog, floor: Position): Promise<Plan> {
   const deletes = await blockKeysAbove(store, log, floor.index);
   deletes.push(...(await pageKeysAbove(store, log, floor.index)));
@@ -175,22 +179,23 @@ export async function startedAfter(store: Store, log: GroupLog, floor: Position)
   return { ...unchanged(log), puts, deletes, leftovers, floor, last: floor };
 }
 
-/** Keys of the blocks that hold anything above `index`, the one that straddles it included. */
+/** Returns the keys of the blocks that contain entries above `index`, including a block that straddles it. */
 async function blockKeysAbove(store: Store, log: GroupLog, index: number): Promise<Buffer[]> {
   if (index >= log.durable.index) return [];
   const straddling = await heldBlock(store, log, Math.max(index, log.floor.index) + 1);
   return blockKeysFrom(store, log, straddling.first);
 }
 
-/** Keys of the outcome pages that end above `index`: there they are written anew. */
+/** Returns the keys of the outcome pages that end above `index`. These pages will be rewritten. */
 function pageKeysAbove(store: Store, log: GroupLog, index: number): Promise<Buffer[]> {
   const first = Math.floor(index / PAGE_ENTRIES);
   return keysIn(store, numberedRange(log.keys.page, first, Number.MAX_SAFE_INTEGER));
 }
 
 /**
- * The group is no longer here. Its floor stands above all it had until that is cleared: should the chain have forgotten
- * by then that the group was removed, its log is found empty, and not without its beginning.
+ * Plans the removal of a group. The stored floor is raised to the last entry until the blocks are deleted. If the
+ * removal has left the batch chain before the deletion completes, recovery then finds an empty log instead of a log
+ * with missing blocks.
  */
 export function removed({ keys, durable }: GroupLog): Plan {
   return {
@@ -203,7 +208,7 @@ export function removed({ keys, durable }: GroupLog): Plan {
   };
 }
 
-/** What a removed group leaves, the floor last. */
+/** Returns the key ranges to delete for a removed group. The floor comes last. */
 export function everythingOf({ block, page, floor }: GroupKeys): Range[] {
   return [...[block, page].map(everyNumber), { from: floor, to: floor }];
 }

@@ -1,33 +1,36 @@
 /**
- * Clears ranges of a store, and gives their disk space back. LevelDB drops removed keys only when new writes make it merge
- * their tables, and a node with a full disk takes no new work.
+ * Deletes key ranges and frees their disk space. LevelDB drops deleted keys only when new writes trigger a compaction
+ * of their tables, but a node with a full disk accepts no new work.
  *
- * A merge also rewrites the tables at both ends of its range. So small ranges, such as the logs of removed groups, are
- * gathered until they are worth it together, and neighbours share one merge.
+ * A compaction also rewrites the tables at both ends of its range. Small ranges, such as the logs of removed groups,
+ * are therefore accumulated until a compaction is worthwhile, and adjacent ranges are compacted together.
  */
 import type { Range, Store } from '../store/store.ts';
 
-/** The size of LevelDB's tables. */
+/** The size of a LevelDB table in bytes. */
 const TABLE_BYTES = 2 * 1024 * 1024;
-/** Less than a few tables is not worth rewriting their neighbours. */
+/** The minimum number of bytes to reclaim at once. Freeing less does not justify rewriting the adjacent tables. */
 const RECLAIMED_BYTES_MIN = 4 * TABLE_BYTES;
 const GATHERED_MAX = 4_096;
 
 interface Cleared extends Range {
-  /** What it still takes on the disk. */
+  /** The disk space that the deleted range still occupies, in bytes. */
   readonly bytes: number;
 }
 
 export class Reclaimer {
   readonly #store: Store;
-  /** By their first key: each trim of a log clears from the same one, and includes the trims before it. */
+  /**
+   * The pending ranges, by their first key. All trims of a log start at the same key, so each replaces the previous
+   * trim.
+   */
   readonly #gathered = new Map<string, Cleared>();
 
   constructor(store: Store) {
     this.#store = store;
   }
 
-  /** Calls must follow one another. */
+  /** Deletes a range, and compacts the pending ranges if enough have accumulated. Calls must not overlap. */
   async clear(range: Range): Promise<void> {
     await this.#store.clear(range);
     const bytes = await this.#store.approximateSize(range);
@@ -58,7 +61,10 @@ export class Reclaimer {
     return spans;
   }
 
-  /** A range holds keys of one kind, which their first byte names (`keys.ts`). */
+  /**
+   * Reports whether two ranges are of the same kind and less than a table apart. The first byte of a key is its kind
+   * (`keys.ts`).
+   */
   async #areNeighbours(one: Range, next: Range): Promise<boolean> {
     if (one.from[0] !== next.from[0]) return false;
     return (await this.#store.approximateSize({ from: one.to, to: next.from })) < TABLE_BYTES;

@@ -1,32 +1,33 @@
 /**
- * Notices a disk that does not answer: a write that takes seconds. Everybody who waits for it sees nothing else.
+ * Detects an unresponsive disk, on which a write takes seconds. Without this, callers would see only the delay and not
+ * its cause.
  *
  * ```
- *             a write takes 5 s
- *   answers ────────────────────▶ silent
- *      ▲                            │ for 5 s no write took so long
- *      └────────────────────────────┘
+ *                a write takes 5 s
+ *   responsive ────────────────────▶ silent
+ *       ▲                              │ no slow write for 5 s
+ *       └──────────────────────────────┘
  * ```
  *
- * It is looked at every second while there are writes, however many they are.
+ * The state is checked once per second while there are writes, regardless of their number.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
-/** Longer than an honest disk needs for the largest batch. */
+/** The duration from which a write is slow. A healthy disk writes the largest batch in less time. */
 const SLOW_MS: Milliseconds = 5_000;
 const LOOK_MS: Milliseconds = 1_000;
 
 export class SlowWrites {
   readonly #clock: Clock;
   readonly #tell: (isSilent: boolean) => void;
-  /** When the write began that is under way. */
+  /** The start time of the write in progress, if any. */
   #since: Milliseconds | undefined;
-  /** When the last one ended that took so long. */
+  /** The end time of the last slow write. */
   #endedAt = Number.NEGATIVE_INFINITY;
   #cancel: (() => void) | undefined;
   #isSilent = false;
 
-  /** @param tell hears of each change */
+  /** @param tell called whenever the state changes */
   constructor(clock: Clock, tell: (isSilent: boolean) => void) {
     this.#clock = clock;
     this.#tell = tell;
@@ -36,7 +37,7 @@ export class SlowWrites {
     return this.#isSilent;
   }
 
-  /** How long the write takes already that is under way; 0 where there is none. */
+  /** The elapsed time of the write in progress, or 0 if there is none. */
   get waited(): Milliseconds {
     return this.#since === undefined ? 0 : this.#clock.monotonic() - this.#since;
   }

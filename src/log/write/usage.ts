@@ -1,27 +1,27 @@
-/** What the log tells `/status` and the metrics about its queue and its disk. Plain data, wire names. */
+/** Queue and disk statistics of the log, for `/status` and the metrics. The field names are those of the API. */
 import type { Level, Traffic } from '../format/traffic.ts';
 
 export interface Usage {
-  /** Entries and bytes of frames that wait for the disk now. */
+  /** The number of entries that are waiting for the disk. `bytes` is their size. */
   readonly entries: number;
   readonly bytes: number;
   readonly capacity: { readonly entries: number; readonly bytes: number };
   readonly level: Level;
-  /** The share of the file system in use, 0 to 1; 0 until it was measured. */
+  /** The used fraction of the file system, from 0 to 1. It is 0 before the first measurement. */
   readonly disk_fraction: number;
   readonly disk_level: Level;
   readonly totals: Totals;
   readonly peak_queue: number;
   readonly peak_batch: number;
   readonly last_fsync_ms: number;
-  /** How long the write takes already that is under way; 0 where there is none. */
+  /** The elapsed time of the write in progress, or 0 if there is none. */
   readonly write_waits_ms: number;
-  /** Whether writes take seconds, or took them a moment ago. */
+  /** Whether a write is taking seconds or recently did. */
   readonly disk_is_silent: boolean;
 }
 
 export interface Totals {
-  /** Entries handed over, written, and refused admission. */
+  /** The numbers of entries that were submitted, written, and rejected by admission control. */
   readonly submitted: number;
   readonly written: number;
   readonly rejected: number;
@@ -31,16 +31,16 @@ export interface Totals {
   readonly submitted_by_traffic: Readonly<Record<Traffic, number>>;
 }
 
-/** One batch that reached the disk: for histograms. */
+/** The statistics of one durable batch, for histograms. */
 export interface BatchReport {
-  /** Its place in the batch chain. */
+  /** The number of the batch in the batch chain. */
   readonly number: number;
   readonly entries: number;
   readonly bytes: number;
   readonly milliseconds: number;
 }
 
-/** Counts since the start of the process. */
+/** Write counters since the start of the process. */
 export class Tally {
   readonly #submitted: Record<Traffic, number> = { control: 0, dispatch: 0, data: 0, telemetry: 0 };
   #written = 0;

@@ -1,13 +1,12 @@
 /**
- * Watches how full the file system is. From 85 % on the level is THROTTLE; from 92 % on everything but
- * CONTROL is refused, so that completions, expiry and trimming can still go on; only a failed write
- * stops the node.
+ * Monitors the usage of the file system. At 85% the level becomes THROTTLE. At 92% all traffic except CONTROL is
+ * rejected, so that completions, expiry and trimming can continue. Only a failed write stops the node.
  */
 import { statfs } from 'node:fs/promises';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Level } from '../format/traffic.ts';
 
-/** Shares of the file system, 0 to 1. */
+/** Usage thresholds, as fractions of the file system from 0 to 1. */
 export interface DiskBounds {
   readonly throttle: number;
   readonly refuse: number;
@@ -15,13 +14,13 @@ export interface DiskBounds {
 
 export const DISK_BOUNDS: DiskBounds = { throttle: 0.85, refuse: 0.92 };
 
-/** How long a measurement is believed. */
+/** The interval between measurements of the disk usage. */
 export const DISK_POLL_MS: Milliseconds = 5_000;
 
-/** The share in use of the file system that holds `directory`, 0 to 1. */
+/** Returns the used fraction, from 0 to 1, of the file system that contains `directory`. */
 export type DiskGauge = (directory: string) => Promise<number>;
 
-/** As `df` counts: what is reserved for root is not available to us. */
+/** Computes the usage as `df` does, so space that is reserved for root does not count as available. */
 export const fileSystemShare: DiskGauge = async (directory) => {
   const { blocks, bfree, bavail } = await statfs(directory);
   const used = blocks - bfree;
@@ -46,7 +45,9 @@ export class Watermarks {
     this.#options = options;
   }
 
-  /** The last measured share. It stays when a measurement fails: a write would tell. */
+  /**
+   * The last measured fraction. A failed measurement leaves it unchanged, because a failing disk is detected by writes.
+   */
   get share(): number {
     return this.#share;
   }
@@ -57,13 +58,13 @@ export class Watermarks {
     return this.#share >= throttle ? 'throttle' : 'none';
   }
 
-  /** Measures now, then every DISK_POLL_MS until `stop`. */
+  /** Measures now, and then every DISK_POLL_MS until `stop` is called. */
   start(): Promise<void> {
     this.#measuring = this.#measure();
     return this.#measuring;
   }
 
-  /** Leaves no timer and no measurement behind. */
+  /** Cancels the timer and waits for any measurement in progress. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#cancel();

@@ -1,6 +1,7 @@
 /**
- * The writer: group commit. One batch is in flight; what arrives meanwhile joins the next, so the slower
- * the disk, the larger the batches. An idle writer adds no delay but the rest of the current turn.
+ * The writer implements group commit. One batch is in flight at a time, and writes that arrive meanwhile join the next
+ * batch, so batches grow as the disk gets slower. An idle writer delays a write only until the end of the current
+ * event-loop turn.
  *
  * ```
  *            work arrives            queue empty
@@ -9,15 +10,15 @@
  *   └──────┘              └────┬────┘
  *                              │ a write fails
  *                              ▼
- *                         ┌──────────┐  everything in the queue and everything later
- *                         │ poisoned │  is rejected with the cause; there is no way back
+ *                         ┌──────────┐  all queued and later work is rejected
+ *                         │ poisoned │  with the cause; this state is final
  *                         └──────────┘
  * ```
  *
- * After a failed write nobody knows what is on the disk, and trying again could acknowledge what a crash
- * then takes away. So the node ends instead.
+ * After a failed write the state of the disk is unknown, and a retry could acknowledge data that is then lost in a
+ * crash. The node exits instead.
  *
- * What an edit left behind is cleared beside all that, since a long log takes seconds: nobody can reach it any more.
+ * Key ranges that an edit made unreachable are deleted in the background, because deleting a long log takes seconds.
  */
 import { Backpressure } from './backpressure.ts';
 import { type ChainEnd, nextLink } from '../store/batch-chain.ts';
@@ -39,24 +40,27 @@ export interface WriterOptions {
   readonly window: Window;
   readonly clock: Clock;
   readonly chain: ChainEnd;
-  /** Resolves when the current turn of the event loop is over: all its appends share a batch. */
+  /** Resolves at the end of the current event-loop turn. The appends of one turn share a batch. */
   readonly turn: () => Promise<unknown>;
   readonly onPoison: (cause: Error) => void;
   readonly onBatch: (report: BatchReport) => void;
   readonly onDiskSilent: (isSilent: boolean) => void;
 }
 
-/** Work the disk has been given. */
+/** Work that is being written to the disk. */
 interface Begun {
   readonly work: Work;
-  /** How long it took, in milliseconds. */
+  /** Resolves with the duration of the write, in milliseconds. */
   readonly written: Promise<number>;
 }
 
 const NOTHING = (): void => undefined;
-/** On a slower disk, a second flush costs more than applying beside it wins. */
+/**
+ * The write time below which a batch may be split. On a slower disk, the second flush costs more than is gained by
+ * applying entries during it.
+ */
 const QUICK_WRITE_MS = 2;
-/** By so much the estimate of a write rises with each write that took longer. */
+/** The most by which one slower write raises the estimated write time, in milliseconds. */
 const RISE_MS = 0.1;
 
 export class Writer {
@@ -70,16 +74,18 @@ export class Writer {
   #newest: Promise<void> = Promise.resolve();
   #cleared: Promise<void> = Promise.resolve();
   #writing = false;
-  /** Why nothing is accepted any more: the log was closed, or a write failed. */
+  /** The error with which new work is rejected after the log was closed or a write failed. */
   #refusal: LogFault | undefined;
   #poisoned = false;
-  /** Ends the turn that is waited for. */
+  /** Ends the wait for the current event-loop turn early. */
   #endTurn = NOTHING;
-  /** A batch that takes nothing more, although it has room. */
+  /** A batch that `split` closed to further writes although it is not full. */
   #closed: Work | undefined;
-  /** Whether the queue holds only values from `put`, which nobody waits for. */
+  /** Whether the queue holds only values from `put`, which no caller waits for. */
   #onlyRiders = false;
-  /** The least of the recent writes: the others include time in which the event loop was busy. */
+  /**
+   * The estimated write time. It tracks the minimum of recent writes, because slower samples include event-loop delay.
+   */
   #writeMs = Number.POSITIVE_INFINITY;
 
   constructor(options: WriterOptions) {
@@ -89,7 +95,7 @@ export class Writer {
     this.slowWrites = new SlowWrites(options.clock, options.onDiskSilent);
   }
 
-  /** The number and checksum of the last batch on the disk. */
+  /** The number and checksum of the last durable batch. */
   get chain(): ChainEnd {
     return this.#chain;
   }
@@ -98,12 +104,12 @@ export class Writer {
     return this.#poisoned;
   }
 
-  /** Resolves when what was left behind so far is cleared. Only who writes where it lay has to wait for that. */
+  /** Resolves when all unreachable ranges so far are deleted. Only a write into such a range needs to wait for this. */
   get cleared(): Promise<void> {
     return this.#cleared;
   }
 
-  /** Frames of one group that follow each other, one at least. @returns what resolves when the last is on the disk */
+  /** Queues one or more consecutive frames of a group. Resolves when the last frame is durable. */
   append(log: GroupLog, frames: readonly Buffer[], traffic: Traffic): Promise<void> {
     if (this.#refusal !== undefined) return refused(this.#refusal);
     for (let taken = 0; taken < frames.length;) taken = this.#take(log, frames, taken);
@@ -120,7 +126,7 @@ export class Writer {
     return batch.durable.promise;
   }
 
-  /** Rides in the next batch and does not cause one, until it fills one. */
+  /** Adds a value to the next batch. This triggers a write only if the batch becomes full. */
   put(key: Buffer, value: Buffer): void {
     if (this.#refusal !== undefined) return;
     if (this.#queue.length === 0) this.#onlyRiders = true;
@@ -130,7 +136,7 @@ export class Writer {
     if (!batch.hasRoomFor(value.length)) this.#wake();
   }
 
-  /** Work of its own, after everything handed over before. */
+  /** Queues `work` as a separate write, after all previously submitted work. */
   submit(work: Work): Promise<void> {
     if (this.#refusal !== undefined) return refused(this.#refusal);
     this.#enqueue(work);
@@ -138,35 +144,38 @@ export class Writer {
     return work.durable.promise;
   }
 
-  /** What is in the queue begins now, if the disk is idle; it would have begun at the end of this turn. */
+  /** Starts the queued work now instead of at the end of this event-loop turn, if no write is in progress. */
   flushNow(): void {
     this.#endTurn();
   }
 
-  /** If the disk is quick and idle, what is appended from now on goes into a second batch. */
+  /** Starts a second batch for later appends, if the disk is idle and fast. */
   split(): void {
     const isIdle = this.#endTurn !== NOTHING && this.#queue.length === 1;
     if (isIdle && this.#writeMs < QUICK_WRITE_MS) this.#closed = this.#queue.at(-1);
   }
 
-  /** Resolves when everything handed over so far is on the disk. */
+  /** Resolves when all work submitted so far is durable. */
   flush(): Promise<void> {
     if (this.#refusal !== undefined) return refused(this.#refusal);
     this.#wake();
     return this.#newest;
   }
 
-  /** Refuses everything later with `refusal`; what was handed over is still written. */
+  /** Writes the queued work, and rejects all later work with `refusal`. */
   async close(refusal: LogFault): Promise<void> {
     this.#wake();
     this.#refusal ??= refusal;
-    // Those who wait for a failed batch hear of it themselves.
+    // A failed batch is reported to its own callers.
     await this.#newest.catch(() => undefined);
     await this.#cleared;
     this.slowWrites.stop();
   }
 
-  /** The batch that forms takes what it has room for. @returns how many have been taken by now */
+  /**
+   * Adds as many frames as fit to the open batch, starting at `from`. Returns the position of the first remaining
+   * frame.
+   */
   #take(log: GroupLog, frames: readonly Buffer[], from: number): number {
     const batch = this.#forming((frames[from] as Buffer).length);
     const { entries, bytes } = batch;
@@ -203,7 +212,7 @@ export class Writer {
     while (begun !== undefined) {
       const { work } = begun;
       const isDurable = await this.#ended(begun);
-      // What waits already goes to the disk before anybody is answered: both work at the same time.
+      // Start the next write before resolving this one, so that the disk and the callers work in parallel.
       begun = this.#begin();
       if (isDurable) work.durable.resolve();
       begun ??= await this.#beginLater();
@@ -217,7 +226,10 @@ export class Writer {
     return work === undefined ? undefined : { work, written: this.#write(work) };
   }
 
-  /** Whoever was just answered may come back within this turn and join the next batch. */
+  /**
+   * Starts the next write at the end of this event-loop turn, so that callers that were just resolved can join its
+   * batch.
+   */
   async #beginLater(): Promise<Begun | undefined> {
     await this.#turn();
     return this.#begin();
@@ -225,7 +237,7 @@ export class Writer {
 
   #turn(): Promise<void> {
     return new Promise((resolve) => {
-      // Once: Node looks into every promise that is resolved twice.
+      // Resolve only once, because Node does extra work for every promise that is resolved twice.
       const end = (): void => {
         if (this.#endTurn !== end) return;
         this.#endTurn = NOTHING;
@@ -236,7 +248,9 @@ export class Writer {
     });
   }
 
-  /** @returns whether the work is on the disk; its callers are not told yet. */
+  /**
+   * Waits for a write and reports whether it succeeded. On success, the caller must still resolve the work's promise.
+   */
   async #ended({ work, written }: Begun): Promise<boolean> {
     try {
       const milliseconds = await written;
@@ -254,7 +268,9 @@ export class Writer {
     }
   }
 
-  /** Behind a write that failed nobody knows what the disk can give back. */
+  /**
+   * Throws if the writer is poisoned. After a failed write, later writes may not be recoverable even if they succeed.
+   */
   #assertWell(): void {
     if (this.#poisoned && this.#refusal !== undefined) throw this.#refusal;
   }
@@ -270,7 +286,7 @@ export class Writer {
     for (const range of leftovers) if (!this.#poisoned) await this.#reclaimer.clear(range);
   }
 
-  /** @returns how long the write took, in milliseconds. */
+  /** Writes and syncs `work` with the next link of the batch chain. Returns the duration in milliseconds. */
   async #write(work: Work): Promise<number> {
     const { store, clock } = this.#options;
     const writes = store.batch();
@@ -304,7 +320,10 @@ export class Writer {
   }
 }
 
-/** Of many that are refused together, whoever handed them over may listen to one. */
+/**
+ * Returns a rejected promise that never causes an unhandled rejection, because a caller may await only one of many
+ * writes.
+ */
 function refused(cause: LogFault): Promise<void> {
   const { promise, reject } = new Settlement();
   reject(cause);
