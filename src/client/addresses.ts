@@ -1,5 +1,6 @@
 /**
- * The nodes that a client knows. All of them take every request, so one is used until it fails, and then the next.
+ * The node addresses of a client. Every node accepts every request, so the client uses one address until it fails and
+ * then moves to the next.
  */
 import { parseList } from '../base/quantities.ts';
 import { QuorateError } from './errors.ts';
@@ -10,7 +11,7 @@ export class Addresses {
   readonly #urls: readonly string[];
   #current = 0;
 
-  /** @throws QuorateError where a text is no address */
+  /** @throws QuorateError if a string is not an HTTP or HTTPS URL, or if there are no addresses or too many. */
   constructor(urls: string | readonly string[]) {
     this.#urls = parseList([urls].flat().join(',')).map(readAddress);
     if (this.#urls.length === 0 || this.#urls.length > ADDRESSES_MAX)
@@ -22,16 +23,16 @@ export class Addresses {
   }
 
   get current(): string {
-    // There is at least one, and the place stays within them.
+    // The list is never empty, and the index stays in range.
     return this.#urls[this.#current] as string;
   }
 
-  /** Moves on, unless another request that failed there has done so already. */
+  /** Moves to the next address, unless another request that failed at `url` has already done so. */
   leave(url: string): void {
     if (this.current === url) this.#current = (this.#current + 1) % this.#urls.length;
   }
 
-  /** The same nodes, for one who goes from one to the next by himself. */
+  /** Returns a copy that starts at the current address and fails over independently. */
   copy(): Addresses {
     const { current } = this;
     return new Addresses([current, ...this.#urls.filter((url) => url !== current)]);

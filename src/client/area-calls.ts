@@ -1,4 +1,4 @@
-/** Locks, job assignments, groups and the log: each method is one command or one read of the service. */
+/** Client methods for locks, job assignments, groups and the log. Each method sends one command or one read. */
 import {
   type Calls,
   type ListOptions,
@@ -25,11 +25,11 @@ import type {
 interface Acquisition {
   readonly owner: string;
   readonly ttl_seconds?: number;
-  /** How long the lock stays unavailable after its lease ran out. */
+  /** How long the lock stays unavailable after its lease expires. */
   readonly lock_delay_seconds?: number;
 }
 
-/** A lock, as its holder names it. */
+/** The owner and fencing token of a held lock. */
 export interface HeldLock {
   readonly owner: string;
   readonly token: number;
@@ -42,7 +42,10 @@ export class LockCalls {
     this.#calls = calls;
   }
 
-  /** Takes a free lock. The answer holds the fencing token. @throws QuorateError `already-claimed` */
+  /**
+   * Acquires a free lock. The response contains the fencing token.
+   * @throws QuorateError `already-claimed` if the lock is held.
+   */
   async acquire(
     name: string,
     acquisition: Acquisition,
@@ -53,7 +56,7 @@ export class LockCalls {
     return { ...written, owner: acquisition.owner, token: written.token as number };
   }
 
-  /** Starts the lease anew. */
+  /** Restarts the lease. */
   renew(name: string, { owner, token }: HeldLock, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('POST', path`/v1/locks/${name}/renew`, { owner, token }, options);
   }
@@ -62,7 +65,7 @@ export class LockCalls {
     return this.#calls.command('DELETE', path`/v1/locks/${name}`, { owner, token }, options);
   }
 
-  /** @returns undefined where the lock is free */
+  /** Returns the lock, or undefined if it is free. */
   get(name: string, options?: ReadOptions): Promise<Lock | undefined> {
     return this.#calls.find(path`/v1/locks/${name}`, options);
   }
@@ -71,7 +74,7 @@ export class LockCalls {
     return this.#calls.page('/v1/locks', which, options);
   }
 
-  /** Every lock, however many pages the list has. */
+  /** Iterates over the locks on all pages. */
   each(which: { readonly owner?: string } = {}, options?: ListOptions): AsyncGenerator<Lock> {
     return this.#calls.each('/v1/locks', which, options);
   }
@@ -85,7 +88,7 @@ interface Job {
   readonly config?: Readonly<Record<string, unknown>>;
 }
 
-/** An assignment, as its node names it. */
+/** The job id and fencing token of a held assignment. */
 export interface HeldJob {
   readonly job_id: string;
   readonly token: number;
@@ -103,12 +106,12 @@ export class AssignmentCalls {
     this.#calls = calls;
   }
 
-  /** Gives a new job to a node. The answer holds the fencing token. */
+  /** Assigns a new job to a node. The response contains the fencing token. */
   assign(job: Job & { readonly node_id: string }, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('POST', '/v1/assignments', job, options);
   }
 
-  /** Gives a new job to the best of the candidates. */
+  /** Assigns a new job to the best candidate. */
   place(
     job: Job & { readonly candidates: readonly Candidate[] },
     options?: WriteOptions,
@@ -116,7 +119,7 @@ export class AssignmentCalls {
     return this.#calls.command('POST', '/v1/assignments', job, options);
   }
 
-  /** Says that the job runs. */
+  /** Marks the job as running. */
   start(held: HeldJob, options?: WriteOptions): Promise<Written> {
     return this.#say('start', held, options);
   }
@@ -137,16 +140,16 @@ export class AssignmentCalls {
     return this.#say('reassign', held, options);
   }
 
-  /** @returns undefined where there is no such assignment */
+  /** Returns the assignment, or undefined if it does not exist. */
   async get(job_id: string, options?: ReadOptions): Promise<Assignment | undefined> {
     if (!['stats', '.', '..'].includes(job_id))
       return this.#calls.find(path`/v1/assignments/${job_id}`, options);
-    // In a path, these ids mean something else.
+    // These ids have a special meaning in a URL path, so they are passed in the query.
     const fresh = { consistency: 'linearizable', ...options } as const;
     return (await this.#calls.page<Assignment>('/v1/assignments', { job: job_id }, fresh)).items[0];
   }
 
-  /** The candidates that were considered, and the choice. @returns undefined where the job was not placed */
+  /** Returns the candidates and the placement decision, or undefined if the job was not placed. */
   explain(
     job_id: string,
     options?: ReadOptions,
@@ -158,7 +161,7 @@ export class AssignmentCalls {
     return this.#calls.page('/v1/assignments', { ...which }, options);
   }
 
-  /** Every assignment, however many pages the list has. */
+  /** Iterates over the assignments on all pages. */
   each(which: AssignmentListing = {}, options?: ListOptions): AsyncGenerator<Assignment> {
     return this.#calls.each('/v1/assignments', { ...which }, options);
   }
@@ -173,7 +176,7 @@ export class AssignmentCalls {
   }
 }
 
-/** A group that was created; its incarnation tells it from others of its name. */
+/** A created group. The incarnation distinguishes it from earlier groups with the same name. */
 interface CreatedGroup {
   readonly group: string;
   readonly incarnation: number;
@@ -186,7 +189,7 @@ export class GroupCalls {
     this.#calls = calls;
   }
 
-  /** Creates a group, a replicated log of its own, such as `job/training-7`. */
+  /** Creates a group, such as `job/training-7`. Each group has its own replicated log. */
   async create(
     group: {
       readonly id: string;
@@ -197,32 +200,32 @@ export class GroupCalls {
   ): Promise<CreatedGroup> {
     const body = { type: 'create_group', data: group };
     const { results } = await this.#calls.command('POST', '/v1/commands', body, options);
-    // `create_group` answers with the group.
+    // The first result of `create_group` is the group.
     return results?.[0] as unknown as CreatedGroup;
   }
 
-  /** Ends a group, with everything it holds. */
+  /** Destroys a group and all its data. */
   destroy(id: string, options?: WriteOptions): Promise<Written> {
     const body = { type: 'destroy_group', data: { id } };
     return this.#calls.command('POST', '/v1/commands', body, options);
   }
 
-  /** Ends a group, and keeps its log for audits. */
+  /** Ends a group and keeps its log for audits. */
   seal(group: string, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('POST', '/v1/commands', { group, type: 'seal', data: {} }, options);
   }
 
-  /** The sealed groups whose logs are kept. */
+  /** Iterates over the sealed groups whose logs are retained. */
   sealed(options?: ListOptions): AsyncGenerator<SealedGroup> {
     return this.#calls.each('/v1/groups/sealed', {}, options);
   }
 
-  /** How many jobs each group has in each status. It wakes no group. */
+  /** Iterates over the job counts of each group, by status. Does not load any group into memory. */
   summaries(options?: ListOptions): AsyncGenerator<GroupSummary> {
     return this.#calls.each('/v1/groups/summaries', {}, options);
   }
 
-  /** The groups of the node that is asked. */
+  /** Lists the groups hosted by the node that receives the request. */
   async list(options?: ReadOptions): Promise<readonly Group[]> {
     const { items } = await this.#calls.read<{ readonly items: readonly Group[] }>(
       '/v1/groups',
@@ -235,9 +238,9 @@ export class GroupCalls {
 interface Range {
   readonly after?: number;
   readonly limit?: number;
-  /** Only these types; `*` stands for anything. */
+  /** The command types to return. `*` is a wildcard. */
   readonly types?: readonly string[];
-  /** Waits so long for news when there is none. */
+  /** How long to wait for new entries if there are none. */
   readonly waitSeconds?: number;
   readonly group?: string;
 }
@@ -245,7 +248,7 @@ interface Range {
 const RANGE = ['after', 'limit', 'types', 'waitSeconds', 'group'] satisfies (keyof Range)[];
 
 interface SnapshotPart {
-  /** Left out: the newest. */
+  /** The index of the snapshot. Default: the newest snapshot. */
   readonly index?: number;
   readonly offset: number;
 }
@@ -257,7 +260,7 @@ export class LogCalls {
     this.#calls = calls;
   }
 
-  /** Entries with their outcomes, from behind an index. To follow the log, `subscribe` is better. */
+  /** Reads entries and their outcomes after an index. To follow the log, use `subscribe`. */
   async read(range: Range = {}, options?: ReadOptions) {
     checkOptions(range, RANGE);
     const { after, limit, types, waitSeconds, group } = range;
@@ -266,22 +269,22 @@ export class LogCalls {
     return this.#calls.read<LogRange>(logOf(group), { ...options, waitMs }, query);
   }
 
-  /** @returns undefined where there is no such entry yet */
+  /** Returns the entry, or undefined if it does not exist yet. */
   get(index: number, { group }: Pick<Range, 'group'> = {}, options?: ReadOptions) {
     return this.#calls.find<LogEntry>(`${logOf(group)}/${index}`, options);
   }
 
-  /** Entries and outcomes as they are stored, for audits. */
+  /** Reads entries and outcomes in their stored binary form, for audits. */
   frames({ after, limit, group }: Pick<Range, 'after' | 'limit' | 'group'>, options?: ReadOptions) {
     return this.#calls.bytes(logOf(group), options, { after, limit });
   }
 
-  /** A part of the newest snapshot of a group, as it is stored. */
+  /** Reads a part of a group's snapshot in its stored binary form. */
   snapshot(group: string, part: SnapshotPart, options?: ReadOptions) {
     return this.#calls.bytes(path`/v1/groups/${group}/snapshot`, options, { ...part });
   }
 
-  /** The extent of the log, and the digest of its outcomes. */
+  /** Returns the index range of the log and the digest of its outcomes. */
   stats({ group }: Pick<Range, 'group'> = {}, options?: ReadOptions) {
     return this.#calls.read<LogStats>(`${logOf(group)}/stats`, options);
   }

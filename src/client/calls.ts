@@ -1,4 +1,4 @@
-/** The forms that typed calls have in common: commands, reads, lists, and their options. */
+/** Shared request helpers for the typed client methods: commands, reads, paged lists and their options. */
 import { checkOptions } from './checks.ts';
 import type { Call, CallOptions, CommandCall, Requests } from './requests.ts';
 import { QuorateError } from './errors.ts';
@@ -6,37 +6,46 @@ import type { Shortcut } from './proposal.ts';
 import type { Page, Written } from './types.ts';
 
 export interface WriteOptions extends CallOptions {
-  /** The idempotency key; by default the client generates one. Pass one to repeat a call, also that of another process. */
+  /**
+   * The idempotency key. By default the client generates one. Pass the key of an earlier call to retry that call, even
+   * from another process.
+   */
   readonly key?: string | undefined;
-  /** Only if it has not changed since this index; `absent`: only if it does not exist. */
+  /**
+   * Writes only if the resource has not changed since this index. With `absent`, writes only if the resource does not
+   * exist.
+   */
   readonly ifMatch?: number | 'absent' | undefined;
-  /** Decides without writing anything. */
+  /** Evaluates the command without writing anything. */
   readonly dryRun?: boolean | undefined;
 }
 
 export interface ReadOptions extends CallOptions {
-  /** `local` takes the nearest answer, which may be old; else the answer holds every command that was answered. */
+  /**
+   * A `local` read is served by the receiving node and may be stale. A `linearizable` read reflects every acknowledged
+   * command.
+   */
   readonly consistency?: 'linearizable' | 'local' | undefined;
-  /** Waits until this entry is applied where it is read. */
+  /** Makes the serving node wait until it has applied this index. */
   readonly minIndex?: number | undefined;
 }
 
 export interface ListOptions extends ReadOptions {
-  /** Items of a page, up to 1000. */
+  /** The number of items per page, up to 1000. */
   readonly limit?: number | undefined;
-  /** The `cursor` of the page before. */
+  /** The `cursor` of the previous page. */
   readonly cursor?: string | undefined;
 }
 
-/** Options of the client's own calls. */
+/** Write options, plus the options that only the client itself uses. */
 export type CommandOptions = WriteOptions & Pick<CommandCall, 'waitMs' | 'onUnknown'>;
 
-/** Every release reads these tables over a websocket. */
+/** Paths that nodes of every release serve over a websocket. */
 const STREAMED_READS = /^\/v1\/(?:work|queues|locks|assignments)(?:\/|$)/;
 
 type Query = NonNullable<Call['query']>;
 
-/** Of all kinds of calls: one object may serve reads and writes. */
+/** The option names of all kinds of calls, so that a caller can pass one object to both reads and writes. */
 const OPTIONS = [
   'signal',
   'timeoutMs',
@@ -59,12 +68,12 @@ export class Calls {
     this.#group = group;
   }
 
-  /** The same calls, to another group than `main`. */
+  /** Returns a `Calls` that targets `group` instead of `main`. */
   in(group: string | undefined): Calls {
     return new Calls(this.#requests, group);
   }
 
-  /** Sends one command. Its body is its fields without those of the path. */
+  /** Sends one command. `body` holds the command's fields, except those in the path. */
   async command<Answer = Written>(
     method: 'PUT' | 'POST' | 'DELETE',
     path: string,
@@ -81,7 +90,10 @@ export class Calls {
       : this.#requests.streamed(call, options);
   }
 
-  /** As `command`, for a POST that has a shortcut. Conditions, keys and dry runs need the headers and the query of a call. */
+  /**
+   * Like `command`, for a POST that has a `Shortcut`. Skips the shortcut for conditions, explicit keys and dry runs,
+   * which need headers or a query.
+   */
   async frequent(
     path: string,
     body: object,
@@ -97,7 +109,7 @@ export class Calls {
     );
   }
 
-  /** Sends a request that writes no entry, and so needs no session. */
+  /** Sends a request that writes no log entry and therefore needs no session. */
   async post<Answer>(path: string, body: object, options: CallOptions = {}): Promise<Answer> {
     checkOptions(options, OPTIONS);
     return this.#requests.json({ method: 'POST', path, body }, options);
@@ -116,7 +128,7 @@ export class Calls {
       : this.#requests.json(call, options);
   }
 
-  /** What a path has besides JSON. */
+  /** Reads the binary representation of a path. */
   async bytes(
     path: string,
     { consistency, minIndex, ...options }: ReadOptions = {},
@@ -129,7 +141,7 @@ export class Calls {
     return Buffer.from(body);
   }
 
-  /** @returns undefined where there is no such thing */
+  /** Like `read`, but returns undefined on `not-found`. */
   async find<Answer>(path: string, options?: ReadOptions): Promise<Answer | undefined> {
     try {
       return await this.read<Answer>(path, options);
@@ -144,7 +156,7 @@ export class Calls {
     return this.read(path, options, { ...query, limit, cursor });
   }
 
-  /** Every item, page by page. */
+  /** Iterates over all items, fetching one page at a time. */
   async *each<Item>(path: string, query: Query, options: ListOptions = {}): AsyncGenerator<Item> {
     let cursor: string | null | undefined = options.cursor;
     do {
@@ -166,7 +178,7 @@ function trueOrNothing(flag: boolean | undefined): true | undefined {
   return flag === true ? true : undefined;
 }
 
-/** A command by name has its group in the body. */
+/** Returns the target group. A request to `/v1/commands` has the group in its body. */
 function groupOf(path: string, body: object, group: string | undefined): string | undefined {
   return path === '/v1/commands' ? (body as { readonly group?: string }).group : group;
 }
@@ -180,12 +192,15 @@ function conditionOf(ifMatch: WriteOptions['ifMatch']): Readonly<Record<string, 
   return ifMatch === 'absent' ? { 'if-none-match': '*' } : { 'if-match': `"${ifMatch}"` };
 }
 
-/** A path of the service; its names are escaped. */
+/** Template tag that builds a URL path and escapes the interpolated names. */
 export function path(parts: TemplateStringsArray, ...names: readonly string[]): string {
   return names.reduce((text, name, at) => text + partOf(name) + parts[at + 1], String(parts[0]));
 }
 
-/** `fetch` would take `.` and `..` out of the path. A missing name stays empty, so that the service refuses it. */
+/**
+ * Encodes a name as a path segment. `.` and `..` are escaped because `fetch` would remove them. A missing name stays
+ * empty, so the service rejects the request.
+ */
 function partOf(name: string | number | undefined): string {
   return typeof name === 'string' && PLAIN_NAME.test(name) ? name : escaped(name);
 }
@@ -193,7 +208,7 @@ function partOf(name: string | number | undefined): string {
 const PLAIN_NAME = /^\w[\w.-]*$/;
 
 function escaped(name: string | number | undefined): string {
-  // Half a character becomes U+FFFD.
+  // The round trip through UTF-8 replaces lone surrogates with U+FFFD.
   const text = Buffer.from(String(name ?? '')).toString();
   return /^(?:\.\.?$|~)/.test(text) ? `~${encodeURIComponent(text)}` : encodeURIComponent(text);
 }

@@ -1,4 +1,4 @@
-/** Follows the log for a worker, and stops cancelled items at once. Extending a lease would report them only later. */
+/** Follows the log for a worker and stops cancelled items immediately, without waiting for the next lease extension. */
 import { Recent } from '../base/lru-map.ts';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { Lease } from './lease.ts';
@@ -7,7 +7,7 @@ import type { LogEntry } from './types.ts';
 import { passed } from './waiting.ts';
 
 const RESUBSCRIBE_MS: Milliseconds = 2_000;
-/** Older cancellations are learned from the next extension of the lease. */
+/** The number of early cancellations to keep. The worker finds evicted ones at the next lease extension. */
 const EARLY_MAX = 1000;
 
 export type Subscribe = (options: SubscribeOptions) => AsyncGenerator<LogEntry, never>;
@@ -20,25 +20,25 @@ interface CancelRequested {
 
 /** A cancellation of an item that the worker did not hold. */
 interface Early {
-  /** The entry that cancelled it. */
+  /** The index of the entry that cancelled the item. */
   readonly index: number;
   readonly reason: string;
 }
 
 export class Cancellations {
   readonly #held = new Map<string, Lease>();
-  /** By work id. A claim in progress may have been granted the item. */
+  /** Early cancellations by work id. A claim in flight may already have been granted the item. */
   readonly #early = new Recent<Early>(EARLY_MAX);
 
   get leases(): Iterable<Lease> {
     return this.#held.values();
   }
 
-  /** Stops the lease if its item was cancelled before the response to the claim was read. */
+  /** Tracks a lease. Stops it at once if its item was cancelled before the claim's response was read. */
   watch(lease: Lease, grantedIn: number): void {
     const early = this.#early.get(lease.item.work_id);
     this.#held.set(lease.item.work_id, lease);
-    // After an older cancellation, the item was offered again.
+    // A cancellation from before the grant is obsolete, because the item has been requeued since.
     if (early !== undefined && early.index > grantedIn) lease.stop('cancelled', early.reason);
   }
 
@@ -48,10 +48,10 @@ export class Cancellations {
     if (this.#held.get(work_id) === lease) this.#held.delete(work_id);
   }
 
-  /** Resolves after the signal is aborted. Never rejects. */
+  /** Follows cancellations until the signal is aborted. Never rejects. */
   async follow(subscribe: Subscribe, clock: Clock, signal: AbortSignal): Promise<void> {
     do {
-      // A new subscription starts at the head. Extensions report the cancellations in between.
+      // A new subscription starts at the head of the log. Lease extensions report any cancellations in the gap.
       await this.#read(subscribe({ types: ['cancel_work'], signal })).catch(() => undefined);
     } while (await passed(clock, RESUBSCRIBE_MS, signal));
   }

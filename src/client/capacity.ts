@@ -1,8 +1,8 @@
 /**
- * The resources of a machine, and the part that its current items leave free.
+ * Tracks the resources of a machine and how much of them its running items leave free.
  *
- * Whole GPUs go to an item that asks for GPUs. An item that asks for a share of one gets the fullest GPU that still has
- * room for it, so that whole ones stay whole.
+ * An item that requires whole GPUs gets unused GPUs. An item that requires a share of a GPU gets the fullest GPU that
+ * still fits it, which keeps unused GPUs available.
  */
 import type { ClaimedWork, ClaimFilter } from './types.ts';
 
@@ -11,21 +11,21 @@ const WHOLE_MILLI = 1000;
 const NOTHING_SAID = { cpu_milli: 0, memory_mib: 0 } as const;
 const NO_GPU = { count: 0 } as const;
 
-/** Which work a worker may claim. The worker itself decides how many items at once. */
+/** Selects the items that a worker may claim. The worker sets `max` itself. */
 export type WorkFilter = Omit<ClaimFilter, 'max'>;
 
 type Requirements = ClaimedWork['requires'];
 
-/** The resources of one item. */
+/** The resources allocated to one item. */
 export interface Taken {
-  /** Places of its GPUs, from 0. */
+  /** The zero-based indexes of the allocated GPUs. */
   readonly gpus: readonly number[];
   readonly giveBack: () => void;
 }
 
 export class Capacity {
   readonly #filter: WorkFilter;
-  /** Thousandths that are free of each GPU. */
+  /** The free capacity of each GPU, in thousandths. */
   readonly #gpus: number[];
   #cpuMilli: number;
   #memoryMib: number;
@@ -38,12 +38,15 @@ export class Capacity {
     this.#memoryMib = memory_mib;
   }
 
-  /** Whether the filter names GPUs or resources, so that items use them up. */
+  /** Reports whether the filter specifies GPUs or resources that running items consume. */
   get isCounted(): boolean {
     return Boolean(this.#filter.gpu ?? this.#filter.resources);
   }
 
-  /** The filter for a claim of up to `max` items. The service deducts each item from the free resources before it chooses the next. */
+  /**
+   * Returns the filter for a claim of up to `max` items. The service deducts each item from the free resources before
+   * it chooses the next.
+   */
   free(max: number): ClaimFilter {
     const { gpu, resources, ...filter } = this.#filter;
     return {
@@ -68,7 +71,10 @@ export class Capacity {
     return { gpus, giveBack: () => change(-1) };
   }
 
-  /** As the service counts them: wholly free ones, or what is left of the best. */
+  /**
+   * Returns the number of unused GPUs or, if there are none, the largest free share of one GPU. The service expects
+   * this form.
+   */
   #freeGpus(): { readonly count: number; readonly milli: number } {
     const whole = this.#gpus.filter((free) => free === WHOLE_MILLI).length;
     if (whole > 0) return { count: whole, milli: WHOLE_MILLI };
@@ -93,6 +99,6 @@ function gpusOf({
   count = 1,
   milli = WHOLE_MILLI,
 }: Omit<NonNullable<WorkFilter['gpu']>, 'model'>): number[] {
-  // Where even the best is partly taken, it is the only one to have.
+  // A `milli` below 1000 describes the free share of a single GPU.
   return milli < WHOLE_MILLI ? [milli] : Array.from({ length: count }, () => WHOLE_MILLI);
 }

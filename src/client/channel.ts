@@ -1,8 +1,8 @@
 /**
- * The websockets of a client: one for each node in use, opened by the first request and closed when idle.
+ * The websockets of a client. Each node in use has one, which is opened by the first request and closed when idle.
  *
- * An idle websocket does not keep the process alive; the timer of each request does. If a node gives no websocket, as behind
- * some proxies, requests use HTTP while the channel dials again in the background.
+ * An idle websocket does not keep the process alive, but the timer of each request does. If a websocket cannot be
+ * opened, as behind some proxies, requests use HTTP while the channel redials in the background.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Milliseconds } from '../base/time.ts';
@@ -13,15 +13,18 @@ import type { Message } from './stream.ts';
 import { ended } from './subscription.ts';
 import { type Attempt, jsonOverHttp, type Transport, type TransportOptions } from './transport.ts';
 
-/** A websocket is closed after one to two such periods without a request. */
+/** A websocket is closed after it has been idle for one to two of these periods. */
 const IDLE_MS: Milliseconds = 15_000;
-/** The pause after a failed dial doubles between these bounds. */
+/** The backoff after a failed dial doubles between these bounds. */
 const REDIAL_MS_MIN: Milliseconds = 1_000;
 const REDIAL_MS_MAX: Milliseconds = 60_000;
-/** A node of the first release is tried again after this long, because it may have been upgraded. */
+/** How long to wait before redialing a node of the first release, which may have been upgraded by then. */
 export const OLDER_NODE_MS: Milliseconds = 10 * 60_000;
 
-/** Sends an attempt over a line. Sends it over HTTP, in the time that is left, if there is no line or it declines. */
+/**
+ * Sends an attempt over the websocket. Falls back to HTTP, with the remaining time, if there is no connection or the
+ * connection declines the attempt.
+ */
 export async function sendOver(
   line: Line | undefined,
   attempt: Attempt,
@@ -33,7 +36,10 @@ export async function sendOver(
   return json === DECLINED ? http({ ...attempt, within: until - clock.monotonic() }) : json;
 }
 
-/** A call would wait for a leader, and point at the faults of a request as the caller wrote it. */
+/**
+ * Error codes after which a `propose` message is resent as a `call`. A call waits for a leader, and its validation
+ * errors point into the request as the caller wrote it.
+ */
 const BETTER_AS_CALL: ReadonlySet<unknown> = new Set([
   'no-leader',
   'not-leader',
@@ -66,7 +72,7 @@ class Dialer {
   readonly #url: string;
   readonly #options: TransportOptions;
   #line: Line | undefined;
-  /** The pause after the last dial; 0 if that dial succeeded. */
+  /** The backoff after the last dial, or 0 if that dial succeeded. */
   #pauseMs: Milliseconds = 0;
   #redialAt: Milliseconds = Number.NEGATIVE_INFINITY;
 
@@ -75,7 +81,10 @@ class Dialer {
     this.#options = options;
   }
 
-  /** Returns undefined if the request should use HTTP. After a failed dial, requests do not wait for the next one. */
+  /**
+   * Returns the connection, or undefined if the request should use HTTP. After a failed dial, requests do not wait for
+   * the redial.
+   */
   line(): Line | undefined {
     if (this.#line === undefined && this.#now >= this.#redialAt) this.#line = this.#dial();
     return this.#pauseMs === 0 ? this.#line : undefined;

@@ -1,4 +1,7 @@
-/** Refuses what would be lost before the service could see it: unknown options, and values that JSON or a header cannot carry. */
+/**
+ * Client-side validation of input that would never reach the service: unknown options, and values that JSON or an HTTP
+ * header cannot represent.
+ */
 import { JSON_DEPTH_MAX } from '../base/json.ts';
 import { nearest } from '../base/nearest.ts';
 import type { RequestFault } from '../api/wire/problem.ts';
@@ -9,7 +12,7 @@ function invalid(fault: RequestFault): QuorateError {
   return new QuorateError({ code: 'validation-failed', detail, problem: { errors: [fault] } });
 }
 
-/** @throws QuorateError where an option is not one of these */
+/** @throws QuorateError if an option is not in `known`. */
 export function checkOptions(options: object, known: readonly string[]): void {
   const name = Object.keys(options).find((one) => !known.includes(one));
   if (name === undefined) return;
@@ -23,14 +26,18 @@ export function checkOptions(options: object, known: readonly string[]): void {
   });
 }
 
-/** @throws QuorateError if a worker would never claim anything */
+/** @throws QuorateError if `slots` is not positive, because the worker would never claim an item. */
 export function checkSlots(slots: number): void {
   if (slots > 0) return;
   const detail = `a worker cannot have ${slots} slots; give it at least 1`;
   throw invalid({ pointer: '/options/slots', code: 'too-small', detail });
 }
 
-/** `fetch` would throw as if the node did not answer. The value may be a secret. @throws QuorateError */
+/**
+ * Checks that header values are printable ASCII. Otherwise `fetch` would throw an error that looks like a network
+ * failure. The error omits the value, which may be a secret.
+ * @throws QuorateError if a value is invalid.
+ */
 export function checkHeaders(headers: Readonly<Record<string, string>>): void {
   for (const [name, value] of Object.entries(headers))
     if (/[^\x20-\x7e]/.test(value))
@@ -41,7 +48,10 @@ export function checkHeaders(headers: Readonly<Record<string, string>>): void {
       });
 }
 
-/** @throws QuorateError where `JSON.stringify` would throw, or put `null` or `{}` in place of a value */
+/**
+ * Serializes a request body as JSON.
+ * @throws QuorateError if `JSON.stringify` would throw, or would replace a value with `null` or `{}`.
+ */
 export function jsonOf(body: unknown): string {
   checkValue(body, []);
   return JSON.stringify(body);

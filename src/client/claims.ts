@@ -1,4 +1,7 @@
-/** The claims of a worker. A claim with an unknown outcome is repeated with its key, because it may have been granted. */
+/**
+ * Sends the claims of a worker. A claim with an unknown outcome may have been granted, so it is retried with the same
+ * key.
+ */
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { CommandOptions } from './calls.ts';
 import { QuorateError } from './errors.ts';
@@ -12,7 +15,7 @@ export const NO_GRANT: Grant = { index: 0, items: [] };
 interface Unanswered {
   readonly request: ClaimRequest;
   readonly key: string;
-  /** The service may forget the key after this time. */
+  /** The monotonic time after which the service may have expired the key. */
   readonly until: Milliseconds;
 }
 
@@ -26,12 +29,12 @@ export class Claims {
     this.#clock = clock;
   }
 
-  /** The most items that `next` can return for this request. */
+  /** Returns the maximum number of items that `next` can return for this request. */
   sizeOf(request: ClaimRequest): number {
     return maxOf(this.#unanswered?.request ?? request);
   }
 
-  /** Repeats the unanswered claim if there is one, and otherwise sends `request`. */
+  /** Retries the unresolved claim if there is one, and otherwise sends `request`. */
   next(request: ClaimRequest, signal: AbortSignal): Promise<Grant> {
     const now = this.#clock.monotonic();
     if (this.#unanswered !== undefined && now < this.#unanswered.until)
@@ -43,7 +46,7 @@ export class Claims {
     return this.#send(request, { signal, onUnknown });
   }
 
-  /** Releases the items of a claim that draining interrupted. Never rejects. */
+  /** Releases the items of a claim that was interrupted by a drain. Never rejects. */
   async takeBack(): Promise<void> {
     if (this.#unanswered === undefined) return;
     const { request, key } = this.#unanswered;
@@ -51,7 +54,7 @@ export class Claims {
       const claimed = await this.#calls.claim(request, { key, timeoutMs: TAKE_BACK_MS });
       await Promise.all(claimed.map((item) => this.#calls.release(item)));
     } catch {
-      // No node answered. If items were granted, their leases run out.
+      // No node responded. If items were granted, their leases will expire.
     }
   }
 
@@ -71,7 +74,10 @@ function maxOf({ filter }: ClaimRequest): number {
   return filter?.max ?? 1;
 }
 
-/** The outcome can no longer be learned. If items were granted, their leases run out. */
+/**
+ * Reports whether the claim's key has expired, so its outcome cannot be retrieved. If items were granted, their leases
+ * will expire.
+ */
 function isForgotten(error: unknown): boolean {
   return error instanceof QuorateError && error.code === 'idempotency-expired';
 }

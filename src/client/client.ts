@@ -7,7 +7,7 @@
  * for await (const entry of quorate.subscribe({ after: 0, types: ['*_work'] })) console.log(entry);
  * ```
  *
- * Nothing is opened before it is needed. Calls share one websocket to one node until that fails, and then use the next.
+ * Connections are opened on demand. Calls share one websocket to one node, and move to the next node if that one fails.
  */
 import { Recent } from '../base/lru-map.ts';
 import type { Milliseconds } from '../base/time.ts';
@@ -45,17 +45,17 @@ import { WebhookCalls } from './webhook-calls.ts';
 const TIMEOUT_MS: Milliseconds = 30_000;
 
 export interface ConnectOptions {
-  /** Sent with every request, as `Authorization: Bearer`. */
+  /** The bearer token for the `Authorization` header of every request. */
   readonly token?: string | undefined;
-  /** How long a call may take with all its repetitions, unless it says so itself; 30 s. */
+  /** The default timeout of a call, including retries. Default: 30 s. */
   readonly timeoutMs?: Milliseconds | undefined;
-  /** Replaces parts of the outside world, for tests. */
+  /** Overrides for the clock, the network and other external dependencies, mainly for tests. */
   readonly environment?: Partial<Environment> | undefined;
 }
 
 const CONNECT_OPTIONS = ['token', 'timeoutMs', 'environment'] satisfies (keyof ConnectOptions)[];
 
-/** Clients of one cluster share a link, so that a program may call `connect` for each of its requests. */
+/** Clients of the same cluster share a link, so a program can call `connect` once per request. */
 const LINKS = new Recent<Link>(100);
 
 function linkFor(parts: RequestsOptions, replaced: ConnectOptions['environment']): Link {
@@ -67,25 +67,28 @@ function linkFor(parts: RequestsOptions, replaced: ConnectOptions['environment']
   return link;
 }
 
-/** A program that brings its own `fetch`, as for a proxy, expects its calls to go through it. */
+/**
+ * Reports whether the caller supplied `fetch` but not `dial`, for example to use a proxy. All calls then go through
+ * that `fetch`.
+ */
 function usesOwnHttp({ fetch, dial }: Partial<Environment>): boolean {
   return fetch !== undefined && dial === undefined;
 }
 
 export class Client {
-  /** Commands and reads of single items; called itself, it is a worker. */
+  /** Commands and reads for work items. Calling `work` itself runs a worker. */
   readonly work: WorkCalls & RunWork;
   readonly queues: QueueCalls;
   readonly locks: LockCalls;
   readonly assignments: AssignmentCalls;
-  /** Jobs across datacenters, and who manages them where. */
+  /** Jobs that span datacenters, and their manager in each datacenter. */
   readonly jobs: JobCalls;
   readonly groups: GroupCalls;
   readonly nodes: NodeCalls;
   readonly training: TrainingCalls;
   readonly webhooks: WebhookCalls;
   readonly log: LogCalls;
-  /** For operators: the node in use, voters, leadership, upgrades. */
+  /** Operator calls: node status, voters, leadership and upgrades. */
   readonly cluster: ClusterCalls;
   readonly #requests: Requests;
   readonly #calls: Calls;
@@ -95,7 +98,7 @@ export class Client {
     checkOptions(options, CONNECT_OPTIONS);
     const { token, timeoutMs = TIMEOUT_MS } = options;
     const environment = { ...realEnvironment, ...options.environment };
-    // A token from a file ends with a line break.
+    // A token read from a file often ends with a newline.
     const headers = token === undefined ? {} : { authorization: `Bearer ${token.trim()}` };
     checkHeaders(headers);
     const addresses = new Addresses(urls);
@@ -115,7 +118,7 @@ export class Client {
     this.cluster = new ClusterCalls(this.#requests);
   }
 
-  /** The address in use: the one that answered last, or the next after one that failed. */
+  /** The address in use. It changes to the next address after a failure. */
   get url(): string {
     return this.#parts.addresses.current;
   }
@@ -141,13 +144,16 @@ export class Client {
     };
   }
 
-  /** Gathers measurements of jobs in the name of a node, and writes them every 5 seconds. Stop it at the end. */
+  /**
+   * Starts collecting job measurements on behalf of a node, and writes them every 5 seconds. Call `stop` on the result
+   * when done.
+   */
   measure(nodeId: string, to: GroupNamed = {}): Measuring {
     const { environment } = this.#parts;
     return new Measuring(nodeId, (type, data) => this.propose(type, data, to), environment);
   }
 
-  /** Proposes any command by its name; `GET /v1/commands` lists them. */
+  /** Proposes any command by name. `GET /v1/commands` lists the names. */
   propose(
     type: string,
     data: Readonly<Record<string, unknown>>,
@@ -157,41 +163,44 @@ export class Client {
   }
 
   /**
-   * Follows the log: every committed entry once and in order, with what it led to. Goes on by itself, also at another
-   * node, when a connection breaks. To go on after a restart, pass the `index` and the `history` of the last entry that you
-   * dealt with.
+   * Follows the log. Yields every committed entry with its outcome, once and in order. Reconnects automatically, to
+   * another node if necessary. To resume after a restart, pass the `index` and `history` of the last entry that you
+   * processed.
    */
   subscribe(options: SubscribeOptions = {}): AsyncGenerator<FollowedEntry, never> {
     const messages = (address: StreamAddress) => messagesFrom(this.#parts.environment, address);
     return subscription({ ...this.#parts, messages }, options);
   }
 
-  /** Any other request. @returns the JSON of its answer */
+  /** Sends an arbitrary request and returns the JSON body of the response. */
   request<Answer>(call: Call, options?: CallOptions): Promise<Answer> {
     return this.#requests.json(call, options);
   }
 
-  /** Any other request. @returns the headers and the bytes of its answer */
+  /** Sends an arbitrary request and returns the headers and raw body of the response. */
   reply(call: Call, options?: CallOptions): Promise<Reply> {
     return this.#requests.reply(call, options);
   }
 }
 
 /**
- * Works until it is told to stop: claims items that the filter allows, hands each to the handler while it extends the lease,
- * and completes it with what the handler returns, or fails it with what it throws. SIGTERM drains. Resolves when nothing
- * is held any more.
+ * Runs a worker until it is stopped. The worker claims items that match the filter, and calls the handler for each item
+ * while it extends the lease. It completes the item with the handler's return value, or fails it with the thrown error.
+ * SIGTERM starts draining. Resolves when the worker holds no more items.
  */
 type RunWork = (filter: WorkFilter, handler: WorkHandler, options?: WorkOptions) => Promise<void>;
 
 interface GroupNamed {
-  /** A group besides `main`. */
+  /** The target group. Default: `main`. */
   readonly group?: string | undefined;
-  /** Tells the group from an older one of its name. */
+  /** Distinguishes the group from earlier groups with the same name. */
   readonly incarnation?: number | undefined;
 }
 
-/** A client of the nodes at these addresses. @throws QuorateError where one is no address */
+/**
+ * Creates a client for the nodes at these addresses.
+ * @throws QuorateError if an address is invalid.
+ */
 export function connect(urls: string | readonly string[], options?: ConnectOptions): Client {
   return new Client(urls, options);
 }

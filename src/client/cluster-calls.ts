@@ -1,6 +1,6 @@
 /**
- * The cluster, for its operators. Reads and snapshots are of the node in use, and are not repeated, since that would hide
- * what this node answers. Changes are carried out by the leader, whichever node is asked.
+ * Operator calls for the cluster. Reads and snapshots apply to the node in use. They are not retried, because a retry
+ * would hide that node's response. Changes are executed by the leader, regardless of which node receives them.
  */
 import type { Ready } from '../api/responses/log.ts';
 import type { GroupRaftStatus, Membership, RaftStatus } from '../api/responses/raft.ts';
@@ -15,22 +15,25 @@ export class ClusterCalls {
     this.#requests = requests;
   }
 
-  /** The state of this node. */
+  /** Returns the status of the node in use. */
   status(options?: CallOptions): Promise<Status> {
     return this.#get('/status', {}, options);
   }
 
-  /** Whether this node takes every command. @throws QuorateError where it does not, with the reason */
+  /**
+   * Checks that the node in use accepts all commands.
+   * @throws QuorateError with the reason if it does not.
+   */
   ready(options?: CallOptions): Promise<Ready> {
     return this.#get('/readyz', {}, options);
   }
 
-  /** The leader and the members as this node sees them, and how far the followers are. */
+  /** Returns this node's view of the leader, the members and the followers' progress. */
   raft(options?: CallOptions): Promise<RaftStatus> {
     return this.#get('/v1/raft', {}, options);
   }
 
-  /** The same of one group. If it rests, it is brought into memory for this. */
+  /** Like `raft`, for one group. Loads the group if it is unloaded. */
   raftOf(group: string, options?: CallOptions): Promise<GroupRaftStatus> {
     return this.#get('/v1/raft', { group }, options);
   }
@@ -41,7 +44,7 @@ export class ClusterCalls {
     return this.#requests.json(call, { retry: false, ...options });
   }
 
-  /** Sets who votes. Left out, `learners` are those of before that do not vote now. */
+  /** Sets the voters. If `learners` is omitted, it defaults to the current learners that do not become voters. */
   setVoters(
     members: { readonly voters: readonly string[]; readonly learners?: readonly string[] },
     options?: CallOptions,
@@ -49,17 +52,17 @@ export class ClusterCalls {
     return this.#change('PUT', '/v1/voters', members, options);
   }
 
-  /** Hands leadership to a voter, or to the one that is furthest. */
+  /** Transfers leadership to the given voter, or by default to the most up-to-date voter. */
   transfer(to?: string, options?: CallOptions): Promise<Membership> {
     return this.#change('POST', '/v1/raft/transfer', { to }, options);
   }
 
-  /** The rules version in force, and the newest one that each node supports. */
+  /** Returns the active rules version and the newest version that each node supports. */
   upgrade(options?: CallOptions): Promise<Upgrade> {
     return this.#requests.json({ method: 'GET', path: '/v1/upgrade' }, options);
   }
 
-  /** Puts the newest rules version in force. No node can go back to the last release then. */
+  /** Activates the newest rules version. Afterwards no node can be downgraded to the previous release. */
   finishUpgrade(options?: CallOptions): Promise<Upgrade> {
     return this.#change('POST', '/v1/upgrade', {}, options);
   }

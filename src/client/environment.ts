@@ -6,7 +6,10 @@ import { WebSocket } from 'ws';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import { realClock } from '../base/real-clock.ts';
 
-/** The used part of a websocket. With it, programs that import the client need no types of `ws`. */
+/**
+ * The subset of a websocket that the client uses. Declared here so that programs that import the client do not need the
+ * types of `ws`.
+ */
 export interface Socket extends EventEmitter {
   readonly isPaused: boolean;
   pause(): void;
@@ -22,15 +25,15 @@ interface DialOptions {
 
 export interface Environment {
   readonly clock: Clock;
-  /** A number from 0 up to, but not including, 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
-  /** A unique idempotency key. */
+  /** Returns a unique idempotency key. */
   readonly newKey: () => string;
   readonly fetch: typeof fetch;
   readonly dial: (url: string, options: DialOptions) => Socket;
   /** Runs a task after a delay, unless the process has ended by then. The timer does not keep the process alive. */
   readonly inBackground: (delay: Milliseconds, task: () => void) => void;
-  /** Calls a task at each request to end this process. @returns a function that removes the task */
+  /** Registers a task that runs on every SIGTERM. Returns a function that unregisters the task. */
   readonly onTerminate: (task: () => void) => () => void;
   readonly hostName: () => string;
 }

@@ -1,20 +1,20 @@
-/** The one error that the client throws, whatever went wrong: programs read `code`, people read the message. */
+/** The error type of the client. Programs should branch on `code`. The message is human-readable. */
 import type { ProblemCode, RequestFault } from '../api/wire/problem.ts';
 
 /**
- * A code of the service (`GET /docs` lists them), or:
- * - `unreachable`: no address answered.
- * - `not-understood`: something answered that is not a Quorate node.
- * - `closed`: this client, or this connection of it, was closed.
+ * An error code of the service (see `GET /docs`), or one of these client-side codes:
+ * - `unreachable`: no address responded.
+ * - `not-understood`: the response did not come from a Quorate node.
+ * - `closed`: the client or its connection was closed.
  */
 export type ErrorCode = ProblemCode | 'unreachable' | 'not-understood' | 'closed';
 
 export interface ErrorParts {
   readonly code: ErrorCode;
   readonly detail: string;
-  /** The HTTP status, where there was one. */
+  /** The HTTP status, if there was a response. */
   readonly status?: number;
-  /** All members of the problem, such as `holder`, `token` or `limit`. */
+  /** All fields of the problem document, such as `holder`, `token` or `limit`. */
   readonly problem?: Readonly<Record<string, unknown>>;
   readonly cause?: unknown;
 }
@@ -24,7 +24,7 @@ export class QuorateError extends Error {
   readonly code: ErrorCode;
   readonly detail: string;
   readonly status: number | undefined;
-  /** All members of the problem, such as `holder`, `token` or `limit`. */
+  /** All fields of the problem document, such as `holder`, `token` or `limit`. */
   readonly problem: Readonly<Record<string, unknown>>;
 
   constructor({ code, detail, status, problem = {}, cause }: ErrorParts) {
@@ -35,7 +35,7 @@ export class QuorateError extends Error {
     this.problem = problem;
   }
 
-  /** Each fault of the request, with a JSON pointer to it; empty unless `code` is `validation-failed`. */
+  /** The validation errors of the request, each with a JSON pointer. Empty unless `code` is `validation-failed`. */
   get faults(): readonly RequestFault[] {
     return faultsIn(this.problem);
   }
@@ -49,7 +49,7 @@ function faultLines(problem: Readonly<Record<string, unknown>>): readonly string
   return faultsIn(problem).map(({ pointer, detail }) => `${pointer}: ${detail}`);
 }
 
-/** Reads a problem (RFC 9457). @returns undefined where the value is none */
+/** Converts a problem document (RFC 9457) to an error. Returns undefined if the value is not a problem document. */
 export function errorOfProblem(value: unknown): QuorateError | undefined {
   if (!isProblem(value)) return undefined;
   const { code, detail, status } = value;
@@ -58,7 +58,7 @@ export function errorOfProblem(value: unknown): QuorateError | undefined {
 }
 
 interface ProblemLike {
-  /** A newer service may have codes that this build does not know. */
+  /** A newer service may send codes that this build does not define. */
   readonly code: ProblemCode;
   readonly detail: string;
   readonly [member: string]: unknown;

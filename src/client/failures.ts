@@ -1,8 +1,8 @@
-/** What a failed attempt means: whether anything was sent, whether something is there, and what a caller can do. */
+/** Classifies failed attempts: whether the request was sent, whether a server responded, and what the caller can do. */
 import { errorOfProblem, QuorateError } from './errors.ts';
 import { TooLate } from './waiting.ts';
 
-/** Reasons for which there was no connection. */
+/** Error codes which mean that no connection was established. */
 const NOT_CONNECTED: ReadonlySet<string> = new Set([
   'ECONNREFUSED',
   'ENOTFOUND',
@@ -13,7 +13,7 @@ const NOT_CONNECTED: ReadonlySet<string> = new Set([
   'bad port',
 ]);
 
-/** Reasons for which a certificate is turned down: a server is there, and was sent nothing. */
+/** Error codes of certificate verification. A server is listening, but no request was sent to it. */
 const UNTRUSTED: ReadonlySet<string> = new Set([
   'SELF_SIGNED_CERT_IN_CHAIN',
   'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -26,24 +26,24 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
 ]);
 const TRUST_IT = 'name the file of its authority in NODE_EXTRA_CA_CERTS';
 
-/** Whether an attempt that failed for this reason can have changed nothing. */
+/** Reports whether an attempt that failed for this reason was certainly not sent. */
 export function isNeverSent(reason: string): boolean {
   return NOT_CONNECTED.has(reason) || UNTRUSTED.has(reason);
 }
 
-/** Whether a server answered, with a certificate that is not trusted here. */
+/** Reports whether the server presented an untrusted certificate. */
 export function isUntrusted(reason: string): boolean {
   return UNTRUSTED.has(reason);
 }
 
-/** The code of an error of the network, or its message. */
+/** Returns the code of a network error, or its message if it has no code. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const { code, cause } = error as NodeJS.ErrnoException;
   return code ?? (cause === undefined ? error.message : reasonOf(cause));
 }
 
-/** The refusal of a node, or `unreachable` with the reason. */
+/** Wraps a network error or timeout in an `unreachable` error. Returns a QuorateError unchanged. */
 export function failureAt(url: string, error: unknown): QuorateError {
   if (error instanceof QuorateError) return error;
   const reason = error instanceof TooLate ? error.message : reasonOf(error);
@@ -53,7 +53,7 @@ export function failureAt(url: string, error: unknown): QuorateError {
   return new QuorateError({ code: 'unreachable', detail, cause: error });
 }
 
-/** Reads a refusal. It may come from a proxy instead of a node. */
+/** Parses an error response, which may come from a proxy instead of a node. */
 export function refusalOf(url: string, status: number, text: string): QuorateError {
   const found = errorOfProblem(parsed(text));
   if (found !== undefined) return found;
@@ -61,13 +61,13 @@ export function refusalOf(url: string, status: number, text: string): QuorateErr
 }
 
 export function notUnderstood(url: string, status: number): QuorateError {
-  // A gateway that reaches no node is like a node that does not answer.
+  // A gateway error (502 to 504) is treated like an unreachable node.
   const code = status >= 502 && status <= 504 ? 'unreachable' : 'not-understood';
   const detail = `${url} answers ${status}, but not as a Quorate node does; check the address`;
   return new QuorateError({ code, status, detail });
 }
 
-/** @returns undefined where the text is no JSON */
+/** Parses JSON. Returns undefined if the text is not valid JSON. */
 export function parsed(text: string): unknown {
   try {
     return JSON.parse(text);

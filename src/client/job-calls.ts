@@ -1,4 +1,7 @@
-/** Jobs across datacenters: what gates and managers say of them, and who manages them where. */
+/**
+ * Client methods for jobs that span datacenters: reports from gates and managers, job leadership, and the manager of
+ * each datacenter.
+ */
 import {
   type Calls,
   type ListOptions,
@@ -9,11 +12,11 @@ import {
 import type { DcManager, Job, Page, Written } from './types.ts';
 
 interface Led {
-  /** The fencing token of the gate that leads the job. The command is refused if that gate was replaced. */
+  /** The fencing token of the gate that leads the job. The command is rejected if that gate was replaced. */
   readonly token?: number;
 }
 
-/** What a gate says of a job; what is left out stays as it is. */
+/** A gate's update to a job. Omitted fields keep their values. */
 interface JobReport extends Led {
   readonly status?: Job['status'];
   readonly target_dcs?: readonly string[];
@@ -34,12 +37,12 @@ interface Manager extends Led {
   readonly manager_addr?: string;
 }
 
-/** The token of a claim, as it was read before it is taken over. */
+/** The token of the current claim, as read before a takeover. */
 interface Seen {
   readonly seen_token: number;
 }
 
-/** A datacenter of a job. */
+/** Identifies a job in one datacenter. */
 interface Place {
   readonly job_id: string;
   readonly dc_id: string;
@@ -52,11 +55,14 @@ interface DcReport {
   readonly rate_milli?: number;
   readonly elapsed_ms?: number;
   readonly errors?: readonly string[];
-  /** The token of the manager, or of the gate that leads the job. The report is refused if its holder was replaced. */
+  /**
+   * The token of the manager, or of the gate that leads the job. The report is rejected if the token's holder was
+   * replaced.
+   */
   readonly token?: number;
 }
 
-/** A command that always grants a token. */
+/** The response to a command that always grants a token. */
 type Granted = Written & { readonly token: number };
 
 export class JobCalls {
@@ -66,28 +72,34 @@ export class JobCalls {
     this.#calls = calls;
   }
 
-  /** The same calls for the jobs of a group, such as `job/7`; undefined: of `main`. */
+  /** Returns the same calls for the jobs of a group, such as `job/7`. Undefined selects `main`. */
   in(group: string | undefined): JobCalls {
     return new JobCalls(this.#calls.in(group));
   }
 
-  /** Adds a job, or says how far it is. */
+  /** Creates a job or updates its progress. */
   set(job_id: string, report: JobReport = {}, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('PUT', path`/v1/jobs/${job_id}`, report, options);
   }
 
-  /** Deletes a job. With `{ job_id, token }`, only while that token leads it. */
+  /** Deletes a job. With `{ job_id, token }`, deletes it only if `token` belongs to its current leader. */
   delete(job: string | (Led & Pick<Place, 'job_id'>), options?: WriteOptions): Promise<Written> {
     const { job_id, ...led } = typeof job === 'string' ? { job_id: job } : job;
     return this.#calls.command('DELETE', path`/v1/jobs/${job_id}`, led, options);
   }
 
-  /** Makes a gate the leader of a job that nobody leads. @throws QuorateError `already-claimed` */
+  /**
+   * Makes a gate the leader of a job that has no leader.
+   * @throws QuorateError `already-claimed` if the job has a leader.
+   */
   lead(job_id: string, leader: Leader, options?: WriteOptions): Promise<Granted> {
     return this.#calls.command('PUT', path`/v1/jobs/${job_id}/leader`, leader, options);
   }
 
-  /** Makes a gate the leader in place of the one whose token it saw. @throws QuorateError `stale-token` */
+  /**
+   * Makes a gate the leader in place of the holder of `seen_token`.
+   * @throws QuorateError `stale-token` if that token is no longer current.
+   */
   takeOverLead(job_id: string, leader: Leader & Seen, options?: WriteOptions): Promise<Granted> {
     return this.#calls.command('POST', path`/v1/jobs/${job_id}/leader/takeover`, leader, options);
   }
@@ -97,8 +109,8 @@ export class JobCalls {
   }
 
   /**
-   * Claims a datacenter of a job for a manager; with `seen_token` it takes the place of the manager that has it.
-   * @throws QuorateError `already-claimed`, and `stale-token` where it has changed since it was read
+   * Claims a datacenter of a job for a manager. With `seen_token`, replaces the current manager.
+   * @throws QuorateError `already-claimed`, or `stale-token` if the claim has changed since it was read.
    */
   manage(
     { job_id, dc_id }: Place,
@@ -113,17 +125,17 @@ export class JobCalls {
     );
   }
 
-  /** Reports how the job ended in a datacenter. The last datacenter that reports ends the job. */
+  /** Reports the job's result in one datacenter. The job ends when the last datacenter has reported. */
   report({ job_id, dc_id }: Place, result: DcReport, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('PUT', path`/v1/jobs/${job_id}/results/${dc_id}`, result, options);
   }
 
-  /** @returns undefined where nobody manages the job there */
+  /** Returns the job's manager in a datacenter, or undefined if there is none. */
   manager({ job_id, dc_id }: Place, options?: ReadOptions): Promise<DcManager | undefined> {
     return this.#calls.find(path`/v1/jobs/${job_id}/dc-managers/${dc_id}`, options);
   }
 
-  /** The DC-manager map: all of it, or that of one job. */
+  /** Iterates over the datacenter managers of all jobs, or of one job. */
   managers(
     which: { readonly job?: string } = {},
     options?: ListOptions,
@@ -131,7 +143,7 @@ export class JobCalls {
     return this.#calls.each('/v1/dc-managers', which, options);
   }
 
-  /** @returns undefined where there is no such job */
+  /** Returns the job, or undefined if it does not exist. */
   get(job_id: string, options?: ReadOptions): Promise<Job | undefined> {
     return this.#calls.find(path`/v1/jobs/${job_id}`, options);
   }
@@ -140,7 +152,7 @@ export class JobCalls {
     return this.#calls.page('/v1/jobs', which, options);
   }
 
-  /** Every job, however many pages the list has. */
+  /** Iterates over the jobs on all pages. */
   each(
     which: { readonly status?: Job['status'] } = {},
     options?: ListOptions,

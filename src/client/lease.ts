@@ -1,11 +1,11 @@
 /**
- * The lease of one claimed item: extended in the background, until it is given up, lost or cancelled.
+ * The lease of one claimed item. It is extended in the background until the item is reported or the lease is lost.
  *
  * ```
  *  claimed ─▶ a third of the lease passes ─▶ extend ─▶ extended ─┐
  *                 ▲                            │  └─▶ cancel ────┼─▶ the signal is aborted
  *                 └────────────────────────────┼─────────────────┘            ▲
- *                                              └─▶ refused, or no answer until it ends
+ *                                              └─▶ rejected, or no response before expiry
  * ```
  */
 import type { Clock, Milliseconds } from '../base/time.ts';
@@ -13,7 +13,7 @@ import { QuorateError } from './errors.ts';
 import type { ClaimedWork } from './types.ts';
 import type { WorkCalls } from './work-calls.ts';
 
-/** Why a handler is told to stop: the reason of its signal. */
+/** The abort reason of a handler's signal. */
 export class WorkStopped extends Error {
   override readonly name = 'WorkStopped';
   readonly why: 'cancelled' | 'lease-lost' | 'draining';
@@ -32,26 +32,26 @@ interface LeaseParts {
 
 const LOST: ReadonlySet<string> = new Set(['stale-token', 'illegal-transition', 'not-found']);
 
-/** Whether a refusal says that the item is not ours any more. */
+/** Reports whether an error means that this worker no longer holds the item. */
 export function isLoss(error: unknown): boolean {
   return error instanceof QuorateError && LOST.has(error.code);
 }
 
-/** The service tells whole seconds, rounded up. */
+/** The service rounds the remaining time up to whole seconds. */
 const ROUNDING_MS: Milliseconds = 1000;
 const LOOK_AGAIN_MS: Milliseconds = 1000;
 
 export class Lease {
   readonly item: ClaimedWork;
   readonly #parts: LeaseParts;
-  /** Controllers are created on demand, because they cost more than the rest of a short job. */
+  /** The abort controllers are created on demand, because creating one costs more than the rest of a short job. */
   #stop: AbortController | undefined;
   #extension: AbortController | undefined;
   #stopped: WorkStopped | undefined;
   #cancelTimer: () => void;
   #isEnded = false;
   #until: Milliseconds;
-  /** When the time-out of the item passes, at the latest. */
+  /** An upper bound for the time at which the item times out, on the monotonic clock. */
   readonly #timeoutAt: Milliseconds;
   #isHandled = false;
 
@@ -60,25 +60,25 @@ export class Lease {
     this.#parts = parts;
     const left = (item.expires_in ?? parts.leaseSeconds) * 1000 - ROUNDING_MS;
     this.#until = parts.clock.monotonic() + left;
-    // Items without a time-out have 0.
+    // A `timeout_seconds` of 0 means no timeout.
     this.#timeoutAt = parts.clock.monotonic() + (item.timeout_seconds * 1000 || Infinity);
     this.#obey(item.directive);
     this.#cancelTimer = this.#extendAfter(Math.min((parts.leaseSeconds * 1000) / 3, left / 2));
   }
 
-  /** Aborted with a `WorkStopped` when the work is to stop. */
+  /** A signal that is aborted with a `WorkStopped` when the handler should stop. */
   get signal(): AbortSignal {
     this.#stop ??= new AbortController();
     if (this.#stopped !== undefined) this.#stop.abort(this.#stopped);
     return this.#stop.signal;
   }
 
-  /** The reason for which the handler was told to stop, if it was. */
+  /** The reason why the handler was stopped, if it was. */
   get stopped(): WorkStopped | undefined {
     return this.#stopped;
   }
 
-  /** Whether the lease is still being extended. */
+  /** Reports whether the lease is still being extended. */
   get isHeld(): boolean {
     return !this.#isEnded;
   }
@@ -89,12 +89,15 @@ export class Lease {
     this.#stop?.abort(this.#stopped);
   }
 
-  /** The handler has ended, so there is nothing left to stop. The item stays held until this is reported. */
+  /**
+   * Records that the handler has returned, which makes `stop` a no-op. The lease is extended until the result is
+   * reported.
+   */
   handled(): void {
     this.#isHandled = true;
   }
 
-  /** Extends it no longer. */
+  /** Stops extending the lease. */
   end(): void {
     this.#isEnded = true;
     this.#cancelTimer();
@@ -112,13 +115,19 @@ export class Lease {
     );
   }
 
-  /** Never rejects. A stopped handler may need a while to end: the item stays held until then. */
+  /**
+   * Extends the lease and schedules the next extension. This continues after `stop`, because a handler may take time to
+   * return. Never rejects.
+   */
   async #keep(): Promise<void> {
     const delay = (await this.#extend()) ? (this.#parts.leaseSeconds * 1000) / 3 : LOOK_AGAIN_MS;
     if (!this.#isEnded) this.#cancelTimer = this.#extendAfter(delay);
   }
 
-  /** The service decides on the time-out. Asking it at that moment stops the handler before another attempt gets far. */
+  /**
+   * Shortens a delay so that an extension is sent when the item times out. The service enforces the timeout, and its
+   * rejection stops the handler before the next attempt gets far.
+   */
   #beforeTimeout(delay: Milliseconds): Milliseconds {
     const left = this.#timeoutAt - this.#parts.clock.monotonic();
     return Math.min(delay, left > 0 ? left : LOOK_AGAIN_MS);
@@ -129,7 +138,7 @@ export class Lease {
     const asked = { work_id: this.item.work_id, token: this.item.token };
     this.#extension = new AbortController();
     const options = { signal: this.#extension.signal, timeoutMs: Math.max(1, this.#left) };
-    // The lease begins when the service decides, which is not before it is asked.
+    // The new lease cannot start before the request is sent, so the send time is a safe lower bound.
     const sentAt = clock.monotonic();
     try {
       const { results } = await work.extend({ ...asked, lease_seconds: leaseSeconds }, options);

@@ -1,14 +1,14 @@
 /**
- * A Line multiplexes requests over one websocket to one node. The requests of one event-loop turn share a frame.
+ * Multiplexes requests over one websocket to one node. The requests of one event-loop turn share a frame.
  *
  * ```
- *  connecting ── open ──▶ open ── closed ──▶ ended: requests in progress fail, and may have been applied
- *      │ ▲                  └── the node does not know calls ──▶ ended: requests are declined
+ *  connecting ── open ──▶ open ── closed ──▶ ended: requests in flight fail, and may have been applied
+ *      │ ▲                  └── the node does not support calls ──▶ ended: requests are declined
  *      ▼ │ open
  *   too slow, or the dial failed: requests are declined
  * ```
  *
- * A declined request was not applied. Its caller sends it over HTTP.
+ * A declined request was not applied. The caller resends it over HTTP.
  */
 import { FRAME_BYTES_MAX } from '../base/json.ts';
 import type { Clock, Milliseconds } from '../base/time.ts';
@@ -19,17 +19,17 @@ import type { Message } from './stream.ts';
 import type { Attempt } from './transport.ts';
 import { TooLate } from './waiting.ts';
 
-/** Requests wait this long for the websocket to open. Some proxies never answer an upgrade. */
+/** How long requests wait for the websocket to open. Some proxies never respond to an upgrade. */
 export const CONNECT_MS: Milliseconds = 2_000;
-/** The limits of a node: calls in progress on one connection, and characters of a path. */
+/** A node's limits on concurrent calls per connection and on the path length in characters. */
 const REQUESTS_MAX = 1000;
 const PATH_LENGTH_MAX = 4096;
-/** Nodes of the first release close the connection without a reason when a frame is larger. */
+/** Nodes of the first release close the connection, without a reason, on a larger frame. */
 const BATCH_BYTES_MAX = 256 * 1024;
-/** Abandoned requests add a message each, and a node takes 1 000 in a frame. */
+/** A node accepts 1000 messages per frame, and each abandoned request adds a message. */
 const BATCH_MESSAGES_MAX = 500;
 
-/** The result of a request that the line does not carry. */
+/** The result of a request that this connection cannot carry. */
 export const DECLINED: unique symbol = Symbol('declined');
 
 interface Pending {
@@ -59,10 +59,10 @@ export class Line {
   #lastRef = 0;
   #framesReceived = 0;
   #frameBytesMax = BATCH_BYTES_MAX;
-  /** Unsent messages by the ref of their request; negative for `abandon`. */
+  /** Unsent messages, keyed by the ref of their request. An `abandon` message uses the negated ref. */
   readonly #outbox = new Map<number, string>();
   #isFlushing = false;
-  /** The node is of the first release, and rejected a call. */
+  /** True if the node rejected a call frame, which means that it runs the first release. */
   isRejected = false;
 
   constructor(url: string, clock: Clock, onSlow: () => void = () => undefined) {
@@ -110,7 +110,7 @@ export class Line {
     });
   }
 
-  /** Settles the requests that a frame responds to. Returns false if the frame is of a subscription. */
+  /** Settles the requests that a frame responds to. Returns false if the frame belongs to a subscription. */
   receive(frame: Message | readonly Message[]): boolean {
     this.#framesReceived += 1;
     if (!Array.isArray(frame)) return this.#receiveOne(frame as Message);
@@ -142,11 +142,13 @@ export class Line {
   #timeOut(ref: number, { within, received }: { within: Milliseconds; received: number }): void {
     const late = new TooLate(`no answer within ${Math.round(within)} ms`);
     this.#abandon(ref, late);
-    // A short limit of one caller is no sign of a dead connection.
+    // Close a silent connection, unless the caller's timeout was too short to show that the connection is dead.
     if (within > CONNECT_MS && received === this.#framesReceived) this.end(late);
   }
 
-  /** Without `abandon`, a claim would go on waiting at the node, and be granted to nobody. */
+  /**
+   * Rejects a request and cancels it on the node. Otherwise a waiting claim could be granted after its caller has gone.
+   */
   #abandon(ref: number, reason: unknown): void {
     this.#take(ref)?.reject(reason);
     if (!this.#outbox.delete(ref)) this.#enqueue(-ref, `{"kind":"abandon","ref":${ref}}`);
@@ -227,7 +229,7 @@ class Batch {
   readonly texts: string[] = [];
   #bytes = 1;
 
-  /** Returns false if the frame is full. An empty frame takes any message. */
+  /** Adds a message, or returns false if the batch is full. An empty batch accepts a message of any size. */
   add(text: string): boolean {
     this.#bytes += Buffer.byteLength(text) + 1;
     const isFull = this.#bytes > BATCH_BYTES_MAX || this.texts.length === BATCH_MESSAGES_MAX;
@@ -248,7 +250,7 @@ function isSuccess({ kind, status = 200 }: Response): boolean {
 function jsonIn(response: Response): unknown {
   if (response.kind !== 'proposed') return response.body;
   const { index, term, outcome, facts, token } = response;
-  // Neither command of a shortcut has results, and only one has a token.
+  // Neither shortcut command has results, and only one of them has a token.
   return token === undefined
     ? { index, term, outcome, facts }
     : { index, term, outcome, facts, token };

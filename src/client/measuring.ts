@@ -1,28 +1,31 @@
 /**
- * Gathers measurements of jobs, and writes them every few seconds as one entry for all jobs.
+ * Collects job measurements and writes them every few seconds, as one entry for all jobs.
  *
  * ```
- *  add ─▶ the open window ── every 5 s ─▶ waiting windows ── written ─▶ forgotten
- *                                              └─ not written: tried again, in order, with the same sequence
+ *  add ─▶ open window ── every 5 s ─▶ pending windows ── written ─▶ discarded
+ *                                           └─ write failed: retried in order, with the same sequence number
  * ```
  *
- * A crash loses the open window and those that wait.
+ * A crash loses the open window and the pending windows.
  */
 import { DDSketch } from '@datadog/sketches-js';
 import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
 
 const WINDOW_MS: Milliseconds = 5_000;
-/** Five minutes without a leader, or so many bytes; beyond, the oldest window is lost. */
+/**
+ * Limits on pending windows. 60 windows cover five minutes without a leader. Beyond either limit, the oldest window is
+ * dropped.
+ */
 const WAITING_MAX = 60;
 const WAITING_BYTES_MAX = 32 * 1024 * 1024;
 /** A window that reaches this size, or this many buckets of one job, is closed early. */
 const OPEN_BYTES_MAX = WAITING_BYTES_MAX / 2;
 const BUCKETS_MAX = 2000;
-/** Of one entry; a larger window is written in parts. */
+/** Limits of one log entry. A larger window is written in parts. */
 const PART_BYTES_MAX = 255 * 1024;
 const PART_JOBS_MAX = 1000;
-/** Roughly, as JSON. */
+/** Approximate JSON sizes of a job and of a bucket. */
 const JOB_BYTES = 140;
 const BUCKET_BYTES = 34;
 /** Sums of larger values could overflow. */
@@ -30,8 +33,8 @@ const LARGEST = 1e100;
 const NAME = /^[A-Za-z0-9._:-]{1,128}$/;
 
 /**
- * The buckets of DDSketch. Only those with values are kept and written, since the library's own store is dense.
- * The accuracy leaves room within 1 % for writing five digits.
+ * The bucket mapping of DDSketch. Only non-empty buckets are stored and written, because the library's own store is
+ * dense. The accuracy of 0.99 % keeps the error within 1 % after rounding to five digits.
  */
 const BUCKETS = new DDSketch({ relativeAccuracy: 0.0099 }).mapping;
 
@@ -51,13 +54,16 @@ interface Closed {
   readonly parts: { readonly count: number; readonly data: Readonly<Record<string, unknown>> }[];
 }
 
-/** All collectors round to the same values, so that their counts add up. */
+/** Rounds a value to its bucket. All collectors use the same buckets, so their counts can be added. */
 function rounded(value: number): number {
   const size = Math.abs(value);
   return size < BUCKETS.minPossible ? 0 : Math.sign(value) * BUCKETS.value(BUCKETS.key(size));
 }
 
-/** A node would refuse the whole entry, with the measurements of all other jobs. */
+/**
+ * Validates a name. One invalid name would make a node reject the whole entry, including the measurements of other
+ * jobs.
+ */
 function checked(name: string): string {
   if (NAME.test(name)) return name;
   throw new RangeError(
@@ -98,17 +104,22 @@ export class Measuring {
     this.#cancel = this.#later();
   }
 
-  /** Measurements that were given up: they waited too long, or were no finite numbers. */
+  /**
+   * The number of dropped measurements: those that overflowed the pending limits, were not finite, or were too large.
+   */
   get lost(): number {
     return this.#lost;
   }
 
-  /** Why the last write failed; undefined where it succeeded. Look at it after `stop`. */
+  /** The error of the last write, or undefined if it succeeded. Check this after `stop`. */
   get error(): unknown {
     return this.#error;
   }
 
-  /** Notes a measurement, such as a latency. Writes nothing yet. @throws RangeError where the id is no valid name */
+  /**
+   * Buffers a measurement, such as a latency.
+   * @throws RangeError if `job_id` is not a valid name.
+   */
   add(job_id: string, value: number): void {
     if (Number.isFinite(value) && Math.abs(value) <= LARGEST) this.#note(job_id, value);
     else this.#lost += 1;
@@ -129,14 +140,17 @@ export class Measuring {
     return window;
   }
 
-  /** Writes what was gathered. Resolves when it is written, or when it has to wait for the next time. */
+  /**
+   * Writes the buffered measurements. Resolves when they are written, or when a write has failed and is left for the
+   * next flush.
+   */
   flush(): Promise<void> {
     this.#close();
     if (this.#waiting.length > 0) this.#writing ??= this.#write();
     return this.#writing ?? Promise.resolve();
   }
 
-  /** Writes the rest, and gathers no more. */
+  /** Stops the timer and flushes the remaining measurements. */
   stop(): Promise<void> {
     this.#cancel();
     this.#cancel = () => undefined;
@@ -178,7 +192,7 @@ export class Measuring {
     }
   }
 
-  /** In order, up to the first part that is not written. */
+  /** Writes the pending windows in order, and stops at the first failure. */
   async #write(): Promise<void> {
     try {
       for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0])

@@ -1,4 +1,4 @@
-/** The nodes of the fleet: each method is one command or one read of the service. */
+/** Client methods for fleet nodes. Each method sends one command or one read. */
 import {
   type Calls,
   type ListOptions,
@@ -29,17 +29,17 @@ export class NodeCalls {
     this.#calls = calls;
   }
 
-  /** Makes a node known, or says anew what it has. */
+  /** Registers a node, or updates its registration. */
   register(node: NewNode, options?: WriteOptions): Promise<Written> {
     return this.#propose('register_node', node, options);
   }
 
-  /** Says that a registered node is alive, and how loaded it is. The answer says when to report again. */
+  /** Sends a heartbeat with the load of a registered node. The response specifies when to report again. */
   report(node_id: string, report: NodeReport, options?: CallOptions): Promise<HeardReport> {
     return this.#calls.post(path`/v1/nodes/${node_id}/heartbeat`, report, options);
   }
 
-  /** Gives the node no new work; its holders are told to finish what they have. */
+  /** Stops giving work to the node, and instructs its workers to finish their current items. */
   drain(node_id: string, options?: WriteOptions): Promise<Written> {
     return this.#propose('drain_node', { node_id }, options);
   }
@@ -49,7 +49,7 @@ export class NodeCalls {
     return this.#propose('undrain_node', { node_id }, options);
   }
 
-  /** @returns undefined where no such node is registered */
+  /** Returns the node, or undefined if it is not registered. */
   get(node_id: string, options?: ReadOptions): Promise<FleetNode | undefined> {
     return this.#calls.find(path`/v1/nodes/${node_id}`, options);
   }
@@ -58,12 +58,12 @@ export class NodeCalls {
     return this.#calls.page('/v1/nodes', { ...which }, options);
   }
 
-  /** Every node, however many pages the list has. */
+  /** Iterates over the nodes on all pages. */
   each(which: NodeListing = {}, options?: ListOptions): AsyncGenerator<ListedNode> {
     return this.#calls.each('/v1/nodes', { ...which }, options);
   }
 
-  /** What happened to a node, newest first. */
+  /** Returns a page of the node's events, newest first. */
   history(node_id: string, options?: ListOptions): Promise<Page<NodeEvent>> {
     return this.#calls.page(path`/v1/nodes/${node_id}/history`, {}, options);
   }

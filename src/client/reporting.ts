@@ -1,4 +1,4 @@
-/** Reports to the service how a handler ended. */
+/** Runs a work handler and reports its result to the service. */
 import type { CommandOptions } from './calls.ts';
 import { QuorateError } from './errors.ts';
 import type { Lease, WorkStopped } from './lease.ts';
@@ -8,13 +8,16 @@ import type { Failure, HeldWork, WorkCalls } from './work-calls.ts';
 type Result = Readonly<Record<string, unknown>>;
 
 export interface WorkContext {
-  /** Aborted with a `WorkStopped` when the work is to stop. What is returned afterwards does not count. */
+  /** Aborted with a `WorkStopped` when the handler should stop. A value returned after that is ignored. */
   readonly signal: AbortSignal;
-  /** The GPUs that are this item's, by their place on the machine, from 0. */
+  /** The zero-based indexes of the GPUs allocated to this item. */
   readonly gpus: readonly number[];
 }
 
-/** @returns the result of the item. Throwing fails the item; a `WorkFailure` also says whether and when to try again */
+/**
+ * Processes an item and returns its result. Throwing fails the item. Throw a `WorkFailure` to control whether and when
+ * the item is retried.
+ */
 export type WorkHandler = (
   item: ClaimedWork,
   context: WorkContext,
@@ -38,9 +41,9 @@ export interface WorkEvent {
     | 'cancelled'
     | 'released'
     | 'lost'
-    /** The worker has a connection, to the node that `detail` names. */
+    /** The worker has connected to the node named in `detail`. */
     | 'connected'
-    /** No node answers. The worker goes on trying. */
+    /** No node responds. The worker keeps retrying. */
     | 'unreachable';
   readonly work_id?: string;
   readonly detail?: string;
@@ -50,10 +53,10 @@ type Report =
   | { readonly kind: 'completed'; readonly result: Result }
   | { readonly kind: 'failed'; readonly failure: Failure };
 
-/** The service takes up to 4096 characters. */
+/** The service accepts up to 4096 characters. */
 const ERROR_LENGTH_MAX = 4000;
 
-/** Runs a handler to its end. Never rejects. */
+/** Runs a handler and returns its result or failure. Never rejects. */
 export async function reportOf(handler: () => ReturnType<WorkHandler>): Promise<Report> {
   try {
     return { kind: 'completed', result: (await handler()) ?? {} };
@@ -65,11 +68,11 @@ export async function reportOf(handler: () => ReturnType<WorkHandler>): Promise<
 
 function textOf(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);
-  // The service refuses halves of characters, which a cut may leave.
+  // Truncation can leave a lone surrogate, which the service rejects.
   return text.slice(0, ERROR_LENGTH_MAX).replaceAll(/[\ud800-\udfff]/gu, '\ufffd');
 }
 
-/** Sends one command of a holder, and repeats it for as long as that can succeed. */
+/** Sends one command for a held item, and retries it as long as it can still succeed. */
 export type Insist = (send: (options: CommandOptions) => Promise<unknown>) => Promise<unknown>;
 
 interface Reporting {
@@ -77,7 +80,7 @@ interface Reporting {
   readonly insist: Insist;
 }
 
-/** Reports how the handler ended, and returns what became of the item. Never rejects. */
+/** Sends the handler's result to the service and returns the resulting event. Never rejects. */
 export async function reported(
   { item, stopped }: Lease,
   report: Report,
@@ -93,7 +96,7 @@ export async function reported(
   }
 }
 
-/** A stopped handler has not finished the work, whatever it returned. */
+/** Releases the item of a stopped handler. The work counts as unfinished, regardless of the return value. */
 async function giveBack(
   held: HeldWork,
   { why, message }: WorkStopped,
@@ -101,7 +104,7 @@ async function giveBack(
 ): Promise<WorkEvent> {
   const event = { work_id: held.work_id, detail: message };
   if (why === 'lease-lost') return { kind: 'lost', ...event };
-  // An item that was cancelled ends with this; any other is offered again.
+  // Releasing a cancelled item finishes its cancellation. Any other item is requeued.
   await insist((options) => calls.release(held, options));
   return { kind: why === 'cancelled' ? 'cancelled' : 'released', ...event };
 }
@@ -115,7 +118,7 @@ async function handIn(held: HeldWork, report: Report, reporting: Reporting): Pro
     return { kind: 'completed', work_id };
   } catch (error) {
     if (!isRefusedResult(error)) throw error;
-    // Another attempt would come to the same.
+    // Another attempt would produce the same invalid result.
     return fail(held, { error: textOf(error), retryable: false }, reporting);
   }
 }

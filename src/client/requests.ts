@@ -1,15 +1,15 @@
 /**
- * Sends requests, and retries them until they are answered.
+ * Sends requests and retries them until they get a final response.
  *
  * ```
- *  request ─▶ address ─▶ response, or a refusal that was decided ────────────▶ the caller
+ *  request ─▶ address ─▶ response, or a final rejection ──────────────────────▶ the caller
  *               ▲  └──▶ no connection, no leader, commit-unknown … ─┐
- *               └────── the next address, the same key ◀────────────┘        until the time is up
+ *               └────── the next address, the same key ◀────────────┘        until the timeout
  * ```
  *
- * Every write carries an idempotency key, so it is applied once however often it is sent. A write changes its key only if
- * the key itself was refused and no attempt can have been applied. If the time is up and an attempt may have been applied,
- * the caller gets `commit-unknown`.
+ * Every write carries an idempotency key, so it is applied once however often it is sent. A write changes its key only
+ * if the key itself was rejected and no attempt can have been applied. If the call times out and an attempt may have
+ * been applied, the caller gets `commit-unknown`.
  */
 import { Recent } from '../base/lru-map.ts';
 import type { Milliseconds } from '../base/time.ts';
@@ -32,20 +32,21 @@ import { pause, TooLate } from './waiting.ts';
 
 export type { Reply };
 
-/** Groups whose sessions are remembered. A forgotten session is replaced by a new one. */
+/** The number of groups whose sessions are cached. An evicted session is replaced by a new one. */
 const GROUPS_MAX = 1000;
-/** Commands wait while a session is opened, and use ordinary keys if that takes longer. */
+/** The timeout for opening a session. Commands wait for the session, and use ordinary keys after a timeout. */
 const OPEN_MS: Milliseconds = 5_000;
 
-/** How a call is treated. */
+/** Options that every call accepts. */
 export interface CallOptions {
-  /** Gives up when it is aborted; a write that was sent may be applied all the same. */
+  /** Aborts the call. A write that was already sent may still be applied. */
   readonly signal?: AbortSignal | undefined;
-  /** How long the call may take, with all its repetitions. */
+  /** The timeout of the call, including retries. */
   readonly timeoutMs?: Milliseconds | undefined;
   /**
-   * `false`: the first answer counts, also if it is a refusal that may pass. The next address is asked only where none
-   * came, and no address twice. For questions about one node, and for callers that repeat them in their own way.
+   * If `false`, the first response is final, even if it is a transient error. The next address is tried only if a node
+   * does not respond, and each address is tried at most once. Use this to query one specific node, or to implement your
+   * own retries.
    */
   readonly retry?: boolean | undefined;
 }
@@ -58,18 +59,18 @@ export interface Call {
   readonly query?: Readonly<Record<string, QueryValue>>;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  /** How long the node is asked to wait for news before it answers. */
+  /** How long the node may hold the request while it waits for new data (long polling). */
   readonly waitMs?: Milliseconds | undefined;
-  /** The node takes no idempotency key for it, so it is not repeated once it may have been applied. */
+  /** True if the route takes no idempotency key. Such a call is not retried once it may have been applied. */
   readonly isKeyless?: boolean;
 }
 
 /** A call that proposes exactly one command. */
 export interface CommandCall extends Call {
-  /** Undefined: `main`. */
+  /** The target group, or undefined for `main`. */
   readonly group: string | undefined;
   readonly shortcut?: Shortcut | undefined;
-  /** Receives the key to repeat the call with, if the call ends while its outcome is unknown. */
+  /** Called with the idempotency key if the call ends with an unknown outcome, so that the caller can retry it. */
   readonly onUnknown?: ((key: string) => void) | undefined;
 }
 
@@ -80,9 +81,9 @@ export interface RequestsOptions extends TransportOptions {
 
 /** The state that clients of one cluster can share. */
 export interface Link {
-  /** Carries commands and reads of tables. */
+  /** The transport for commands and table reads. */
   readonly transport: Transport<unknown>;
-  /** By group. */
+  /** Sessions by group name. */
   readonly sessions: Recent<Session>;
 }
 
@@ -103,22 +104,25 @@ export class Requests {
     this.#replyOverHttp = replyOverHttp(options);
   }
 
-  /** Sends any request over HTTP. @throws QuorateError for a refusal, or when the time is up */
+  /**
+   * Sends a request over HTTP and returns the raw response.
+   * @throws QuorateError if the request is rejected or times out.
+   */
   async reply(call: Call, options: CallOptions = {}): Promise<Reply> {
     return this.#run(new Trial(call, options, this.#options), this.#replyOverHttp);
   }
 
-  /** As `reply`, but returns the JSON of the response. */
+  /** Like `reply`, but returns the JSON body of the response. */
   async json<Answer>(call: Call, options: CallOptions = {}): Promise<Answer> {
     return this.#run(new Trial(call, options, this.#options), this.#jsonOverHttp) as Answer;
   }
 
-  /** As `json`, but prefers the websocket. */
+  /** Like `json`, but prefers the websocket. */
   async streamed<Answer>(call: Call, options: CallOptions): Promise<Answer> {
     return this.#run(new Trial(call, options, this.#options), this.#link.transport) as Answer;
   }
 
-  /** As `streamed`, with a key from the session of the command's group. */
+  /** Like `streamed`, but takes the idempotency key from the session of the command's group. */
   async command<Answer>(call: CommandCall, options: CallOptions): Promise<Answer> {
     const trial = new Trial(call, options, this.#options);
     const session = this.#sessionOf(call.group);
@@ -141,7 +145,10 @@ export class Requests {
     return sessions.get(group) as Session;
   }
 
-  /** Sent without a key, because the table of keys may be full. A duplicate only opens a session that nobody uses. */
+  /**
+   * Opens a session. The request has no idempotency key, because the key table may be full. A duplicate only opens an
+   * unused session.
+   */
   async #open(group: string | undefined, nonce: number): Promise<number> {
     const body = { group, type: 'open_client_session', data: { nonce } };
     const call = { method: 'POST', path: '/v1/commands', body } as const;
@@ -150,7 +157,10 @@ export class Requests {
     return clientIn(await this.#run(trial, this.#link.transport));
   }
 
-  /** Returns the refusal, instead of throwing it, if the command may be sent again with another key. */
+  /**
+   * Runs the call with one ticket. Returns the error instead of throwing it if the command may be resent with another
+   * key.
+   */
   async #runWith(ticket: Ticket, trial: Trial, { onUnknown }: CommandCall): Promise<unknown> {
     try {
       const answer = await this.#run(trial, this.#link.transport);
@@ -170,7 +180,7 @@ export class Requests {
       try {
         return await transport(attempt);
       } catch (error) {
-        // The caller gave up, so the node did not fail.
+        // An abort by the caller does not count as a failure of the node.
         trial.signal?.throwIfAborted();
         await this.#pause(trial.pauseAfter(this.#failed(attempt.url, error)), trial);
       }

@@ -1,10 +1,10 @@
 /**
- * When to try again, and for how long.
+ * The retry policy: which errors are transient, and how long to back off.
  *
  * ```
- *  failed ─▶ an address is left in this round ─▶ at once
- *     └────▶ none is left ─▶ 50 ms, 100 ms, … 1 s, each cut by chance ─▶ the next round
- *     └────▶ time or attempts are used up ─▶ the caller is told
+ *  failed ─▶ an address is left in this round ─▶ retry immediately
+ *     ├────▶ no address is left ─▶ 50 ms, 100 ms, … 1 s, with jitter ─▶ next round
+ *     └────▶ timeout or attempt limit reached ─▶ the caller gets the error
  * ```
  */
 import type { Milliseconds } from '../base/time.ts';
@@ -14,10 +14,10 @@ import { QuorateError } from './errors.ts';
 const PAUSE_MS_MIN: Milliseconds = 50;
 const PAUSE_MS_MAX: Milliseconds = 1_000;
 const ATTEMPTS_MAX = 200;
-/** Nobody is made to wait longer between two attempts, whatever an answer asks for. */
+/** The upper bound on a retry delay that a response requests. */
 const ASKED_MS_MAX: Milliseconds = 60_000;
 
-/** Refusals after which nothing was decided: the same request may succeed at another node, or later. */
+/** Transient error codes. The same request may succeed later or on another node. */
 const PASSING: ReadonlySet<string> = new Set([
   'unreachable',
   'not-leader',
@@ -31,14 +31,17 @@ const PASSING: ReadonlySet<string> = new Set([
   'internal',
 ]);
 
-/** Refusals that ask for patience. A rule that refuses for the same reason has decided: then there is an index. */
+/**
+ * Overload error codes. They are transient unless the error has an `index`, which means that a rule rejected the
+ * command and the rejection is in the log.
+ */
 const CROWDED: ReadonlySet<string> = new Set(['backpressure', 'rate-limited']);
 
 export function isCrowded({ code, problem }: QuorateError): boolean {
   return CROWDED.has(code) && problem['index'] === undefined;
 }
 
-/** Whether the same request, with the same key, may still succeed. */
+/** Reports whether the same request, with the same key, may still succeed. */
 export function isPassing(error: QuorateError): boolean {
   return PASSING.has(error.code) || isCrowded(error);
 }
@@ -47,12 +50,15 @@ export function isPassingError(error: unknown): error is QuorateError {
   return error instanceof QuorateError && isPassing(error);
 }
 
-/** Whether a worker waits after this error. Unlike other callers, it also waits out backpressure that a rule decided. */
+/**
+ * Reports whether a worker retries after this error. Unlike other callers, a worker also retries after backpressure
+ * from a rule.
+ */
 export function isWorthWaiting(error: unknown): error is QuorateError {
   return error instanceof QuorateError && (PASSING.has(error.code) || CROWDED.has(error.code));
 }
 
-/** The pause that a refusal asks for; 0 where it asks for none. */
+/** Returns the retry delay that an error requests, or 0 if it requests none. */
 function askedPause(error: QuorateError): Milliseconds {
   const seconds = error.problem['retry_after_seconds'];
   const isAsked = isCrowded(error) && typeof seconds === 'number';
@@ -71,7 +77,7 @@ export class Backoff {
     this.#addresses = addresses;
   }
 
-  /** Every address has failed as often as the others. */
+  /** Reports whether every address has failed in the current round. */
   get isRoundOver(): boolean {
     return this.#failures % this.#addresses === 0;
   }
@@ -80,7 +86,7 @@ export class Backoff {
     return this.#failures >= ATTEMPTS_MAX;
   }
 
-  /** Counts a failure. @returns how long to wait before the next attempt */
+  /** Records a failure and returns the delay before the next attempt. */
   next(error: QuorateError): Milliseconds {
     this.#failures += 1;
     if (!this.isRoundOver) return askedPause(error);

@@ -1,9 +1,10 @@
 /**
- * Gives each command its idempotency key, and limits how many commands are in progress.
+ * Assigns an idempotency key to each command, and limits the number of commands in flight.
  *
- * The first commands to a group get ordinary keys, so a short script writes nothing but its commands. After them the client
- * opens a session (`projections/machine/client-sessions.ts`), whose keys need no room in the table of keys. It does so at
- * once if an ordinary key is refused. Clusters before rules version 3 have no sessions, and get ordinary keys throughout.
+ * The first commands to a group get ordinary keys, so a short script writes no extra entries. After that the client
+ * opens a session (`projections/machine/client-sessions.ts`), whose keys take no space in the key table. It opens the
+ * session immediately if an ordinary key is rejected. Clusters below rules version 3 have no sessions and always get
+ * ordinary keys.
  */
 import { SESSION_SLOTS, sessionKey } from '../base/session-key.ts';
 import { Deque } from '../base/deque.ts';
@@ -14,26 +15,29 @@ import { isPassingError } from './retrying.ts';
 import { limited } from './waiting.ts';
 
 const KEYS_BEFORE_SESSION = 16;
-/** Further commands wait for their turn. Claims that wait for work do not count. */
+/** The limit on commands in flight. Further commands are queued. Long-polling claims do not count. */
 const IN_PROGRESS_MAX = 512;
 const WAITING_MAX = 1_000_000;
-/** How long ordinary keys are used after a session could not be opened: for a passing reason, and for any other. */
+/**
+ * How long to use ordinary keys after opening a session has failed with a transient error (`REOPEN_MS`) or with any
+ * other error (`UNSUPPORTED_MS`).
+ */
 const REOPEN_MS: Milliseconds = 1_000;
 const UNSUPPORTED_MS: Milliseconds = 60_000;
 const NONCES = 2 ** 32;
 
-/** The key of one command. */
+/** The idempotency key of one command. */
 export interface Ticket {
   readonly key: string;
   readonly isInSession: boolean;
-  /** Ends the command. If its outcome is unknown, the key stays valid for a later retry. */
+  /** Releases the ticket. If the command's outcome is unknown, the key stays valid for a later retry. */
   readonly end: (isUnknown: boolean) => void;
-  /** Returns whether the refusal is about the key alone, so that a command with a new ticket may succeed. */
+  /** Reports whether the error concerns only the key, so the command may succeed with a new ticket. */
   readonly isRefusedBy: (error: QuorateError) => boolean;
 }
 
 export interface TicketRequest {
-  /** The command may wait at the node for a long time. */
+  /** True if the node may hold the command for a long time. */
   readonly isLongPoll: boolean;
   /** Proposes `open_client_session`, and resolves with its token. */
   readonly open: (nonce: number) => Promise<number>;
@@ -81,12 +85,15 @@ export class Session {
     this.#environment = environment;
   }
 
-  /** Returns undefined if the command has to `wait`. */
+  /** Returns a ticket, or undefined if the caller must use `wait`. */
   take(request: TicketRequest): Ticket | undefined {
     return this.#waiting.length === 0 && this.#admits(request) ? this.#issue(request) : undefined;
   }
 
-  /** Resolves in the order of the calls. @throws TooLate, or the reason of the signal */
+  /**
+   * Waits for a ticket. Callers are served in FIFO order.
+   * @throws DeadlineError, or the abort reason of the signal.
+   */
   wait(
     request: TicketRequest,
     limits: { readonly within: Milliseconds; readonly signal: AbortSignal | undefined },
@@ -116,7 +123,7 @@ export class Session {
     return !this.#isOpening && this.#environment.clock.monotonic() >= this.#reopenAt;
   }
 
-  /** Never rejects. */
+  /** Opens a session and then admits the queued commands. Never rejects. */
   async #open(open: TicketRequest['open']): Promise<void> {
     const { clock, random } = this.#environment;
     const nonce = Math.floor(random() * NONCES);
@@ -162,7 +169,7 @@ export class Session {
 
   #isKeyRefused({ detail, problem }: QuorateError): boolean {
     const isTooOld = problem['window_seconds'] !== undefined;
-    // Released nodes name a full table only in the text.
+    // Released builds report a full key table only in the error text.
     if (!isTooOld && !detail.startsWith('too many idempotency keys')) return false;
     this.#isClockTrusted &&= !isTooOld;
     this.#keysLeft = 0;
@@ -175,7 +182,8 @@ export class Session {
       key,
       isInSession: true,
       end: (isUnknown) => {
-        // The slot of a command with an unknown outcome is never used again, so its key can still be repeated.
+        // The slot of a command with an unknown outcome is never reused, so the command can still be retried with its
+        // key.
         if (!isUnknown) slots.free(slot);
         this.#ended(weight);
       },
@@ -197,7 +205,10 @@ function tooMany(): QuorateError {
 
 const UUID_V4 = /^[0-9a-f]{8}-[0-9a-f]{4}-4/;
 
-/** Turns a random UUID into a UUIDv7 (RFC 9562, section 5.7), which nodes refuse once it is old, even if they forgot it. */
+/**
+ * Converts a random UUID to a UUIDv7 (RFC 9562, section 5.7). Nodes reject an old UUIDv7 key even after they have
+ * deleted its record.
+ */
 function withTime(key: string, now: Milliseconds): string {
   if (!UUID_V4.test(key)) return key;
   const time = Math.floor(now).toString(16).padStart(12, '0');

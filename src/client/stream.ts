@@ -1,8 +1,9 @@
 /**
- * One websocket to one node, as an iterator of what the node says.
+ * Exposes one websocket to one node as an iterator of messages.
  *
- * While the caller is busy, the socket is paused: then the node notices a slow subscriber and reads from its disk at the
- * subscriber's pace. A node speaks at least every five seconds, so a longer silence is the end of the connection.
+ * The socket is paused while the caller is busy. The node then detects a slow subscriber and reads from disk at the
+ * subscriber's pace. A node sends a message or ping at least every five seconds, so a long silence means that the
+ * connection is dead.
  */
 import { on, once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
@@ -12,12 +13,12 @@ import type { Environment, Socket } from './environment.ts';
 import { QuorateError } from './errors.ts';
 import { failureAt, refusalOf } from './failures.ts';
 
-/** A node that is behind waits up to ten seconds for the entries before it accepts. */
+/** A lagging node waits up to ten seconds for the requested entries before it accepts the connection. */
 const HANDSHAKE_MS: Milliseconds = 12_000;
 const SILENCE_MS_MAX: Milliseconds = 15_000;
-/** The node closes with this when the token of the connection has been taken away, or has expired. */
+/** The close code that a node sends when the connection's token has been revoked or has expired. */
 const TOKEN_GONE = 4401;
-/** Frames that are read ahead of the caller. */
+/** The number of frames to read ahead of the caller. */
 const FRAMES_MAX = 16;
 
 export interface Message {
@@ -26,15 +27,18 @@ export interface Message {
 }
 
 export interface StreamAddress {
-  /** The node, as `http://…`. */
+  /** The node's base URL, such as `http://127.0.0.1:8770`. */
   readonly url: string;
-  /** With its query. */
+  /** The path, including the query string. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
 }
 
-/** Ends when the connection does. @throws QuorateError where there is no connection */
+/**
+ * Connects and yields messages until the connection closes.
+ * @throws QuorateError if the connection fails.
+ */
 export async function* messagesFrom(
   { dial, clock }: Pick<Environment, 'dial' | 'clock'>,
   { url, path, headers, signal }: StreamAddress,
@@ -42,7 +46,7 @@ export async function* messagesFrom(
   const address = `${url.replace(/^http/, 'ws')}${path}`;
   const socket = dial(address, { headers, handshakeTimeout: HANDSHAKE_MS });
   const stopWatching = cutWhenSilent(socket, clock);
-  // Before it is open: the first messages may come together with the acceptance.
+  // Listen before the socket opens, because the first messages may arrive together with the handshake response.
   const frames = on(socket, 'message', {
     signal,
     close: ['close'],
@@ -60,13 +64,16 @@ export async function* messagesFrom(
   } finally {
     stopWatching();
     await frames.return?.();
-    // Later errors of this socket do not matter.
+    // Ignore any later errors from this socket.
     socket.on('error', () => undefined);
     socket.terminate();
   }
 }
 
-/** @returns to be called when the connection has ended; throws where another one would be refused */
+/**
+ * Returns a function to call after the connection has closed. That function throws if the node no longer accepts the
+ * token.
+ */
 function watchEnd(socket: Socket, url: string): () => void {
   let code: unknown;
   socket.once('close', (closedWith: unknown) => (code = closedWith));
@@ -77,7 +84,10 @@ function watchEnd(socket: Socket, url: string): () => void {
   };
 }
 
-/** Waits until the node accepts. @throws QuorateError what it says instead */
+/**
+ * Waits until the node accepts the connection.
+ * @throws QuorateError if the node responds with an error.
+ */
 async function opened(socket: Socket, url: string, signal: AbortSignal): Promise<void> {
   const refused = new Promise<never>((_resolve, reject) => {
     socket.once('unexpected-response', (_request, response: IncomingMessage) => {
@@ -96,12 +106,12 @@ function messageIn(url: string, frame: string): Message {
   }
 }
 
-/** @returns what ends the watch */
+/** Terminates the socket after a long silence. Returns a function that cancels the timer. */
 function cutWhenSilent(socket: Socket, clock: Clock): () => void {
   let heardAt = clock.monotonic();
   let cancel = (): void => undefined;
   const look = (): void => {
-    // Nothing is heard of a paused socket, and that is our own doing.
+    // A paused socket receives nothing, so that time does not count as silence.
     if (socket.isPaused) heardAt = clock.monotonic();
     const left = heardAt + SILENCE_MS_MAX - clock.monotonic();
     if (left <= 0) socket.terminate();

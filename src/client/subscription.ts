@@ -1,9 +1,9 @@
 /**
- * Follows a log across connections and nodes: every entry once, in order.
+ * Follows a log across connections and nodes, and yields every entry once and in order.
  *
  * ```
- *  position ─▶ a node's stream ─▶ entries ─▶ the caller       every frame names where the one before it ended
- *     ▲                └──────▶ broken, silent, cut off… ─▶ the next node, from the position
+ *  position ─▶ a node's stream ─▶ entries ─▶ the caller       each frame has the last index of the previous frame
+ *     ▲                └──────▶ broken, silent, closed … ─▶ the next node, from the position
  *     └──────────────────────────────────────────────────────────┘
  * ```
  */
@@ -20,19 +20,22 @@ import { pause } from './waiting.ts';
 const UNSERVED_MS_MAX: Milliseconds = 10 * 60_000;
 
 export interface SubscribeOptions {
-  /** The index to go on behind: that of the last entry you have. 0: from the beginning; `head`, the default: only what is new. */
+  /**
+   * The index to resume after, usually that of your last entry. Use 0 to start at the beginning. The default, `head`,
+   * yields only new entries.
+   */
   readonly after?: number | 'head' | undefined;
-  /** The history that `after` is of: that of the same entry. Then entries that were lost are noticed. */
+  /** The `history` of the entry at `after`. With it, the subscription detects entries that were lost in a restore. */
   readonly history?: string | undefined;
-  /** Only these types of commands; `*` stands for anything. */
+  /** The command types to yield. `*` is a wildcard. */
   readonly types?: readonly string[] | undefined;
-  /** A group besides `main`. */
+  /** The group to follow. Default: `main`. */
   readonly group?: string | undefined;
-  /** Ends the subscription: the iterator throws the signal's reason. */
+  /** Ends the subscription. The iterator then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** How long it looks for a node that serves it before it gives up; 10 minutes. */
+  /** How long to keep reconnecting while no node serves the subscription. Default: 10 minutes. */
   readonly timeoutMs?: Milliseconds | undefined;
-  /** Called when a node fails or refuses the subscription, before the next address is tried. */
+  /** Called when a node fails or rejects the subscription, before the next address is tried. */
   readonly onRetry?: ((error: QuorateError, url: string) => void) | undefined;
 }
 
@@ -54,7 +57,10 @@ export interface SubscriptionParts extends Pick<
   readonly messages: (address: StreamAddress) => AsyncGenerator<Message>;
 }
 
-/** @throws QuorateError `compacted` where entries that come next are no longer kept, `diverged` where the log is another one */
+/**
+ * Yields log entries, and reconnects after transient errors.
+ * @throws QuorateError `compacted` if the next entries were trimmed, or `diverged` if the log has a different history.
+ */
 export async function* subscription(
   parts: SubscriptionParts,
   { signal = new AbortController().signal, ...options }: SubscribeOptions,
@@ -88,7 +94,7 @@ async function* entriesFrom(
   for await (const message of messages) {
     reconnects.served();
     yield* position.take(message);
-    // The node may close the connection while the caller is busy. That time is no outage.
+    // The node may close the connection while the caller is busy. That time does not count toward the timeout.
     reconnects.served();
   }
 }
@@ -97,7 +103,7 @@ export function ended(url: string): QuorateError {
   return new QuorateError({ code: 'unreachable', detail: `${url} ended the connection` });
 }
 
-/** How far the caller is, and what a message means for that. */
+/** Tracks the subscriber's position in the log as messages arrive. */
 class Position {
   readonly #query: Readonly<Record<string, string | undefined>>;
   #after: number | 'head';
@@ -113,13 +119,16 @@ class Position {
     return `/v1/stream${queryOf({ ...this.#query, after: this.#after })}`;
   }
 
-  /** Nodes of the first release would refuse it in the path. */
+  /** The history is sent as a header, because nodes of the first release would reject it as a query parameter. */
   get headers(): Readonly<Record<string, string>> {
     const isCursor = this.#after !== 'head' && this.#history !== undefined;
     return isCursor ? { 'quorate-history': this.#history as string } : {};
   }
 
-  /** @returns the entries that a message brings. @throws QuorateError where it ends the subscription, or this connection */
+  /**
+   * Advances the position and returns the entries in a message.
+   * @throws QuorateError if the message ends the subscription or this connection.
+   */
   take(message: Message): readonly FollowedEntry[] {
     if (message.kind === 'entries') return this.#entries(message as unknown as Entries);
     const failure = failureIn(message);
@@ -151,7 +160,10 @@ interface Entries {
   readonly items: readonly LogEntry[];
 }
 
-/** Messages that say how far the subscription is, and where in them. What a filter leaves out is passed, too. */
+/**
+ * Maps the kinds of progress messages to the field that holds the position. The position also advances past filtered
+ * entries.
+ */
 const PLACES: Readonly<Record<string, string>> = { subscribed: 'after', progress: 'covered' };
 
 function placeIn(message: Message): number | undefined {
@@ -159,7 +171,7 @@ function placeIn(message: Message): number | undefined {
   return place === undefined ? undefined : Number(message[place]);
 }
 
-/** Nodes of the first release do not say it. */
+/** Returns the history in a `subscribed` message. Nodes of the first release do not send it. */
 function historyIn({ kind, history }: Message): string | undefined {
   return kind === 'subscribed' && typeof history === 'string' ? history : undefined;
 }
@@ -201,7 +213,7 @@ function failureIn(message: Message): QuorateError | undefined {
   return FAILURES[message.kind]?.(message);
 }
 
-/** Whether and when a broken subscription is taken up again. */
+/** Decides whether and when a broken subscription reconnects. */
 class Reconnects {
   readonly #parts: SubscriptionParts;
   readonly #timeoutMs: Milliseconds;
@@ -227,7 +239,10 @@ class Reconnects {
     this.#backoff.reset();
   }
 
-  /** @throws what went wrong, where trying again is in vain */
+  /**
+   * Records a failure and moves to the next address.
+   * @throws the error if it is not transient, or if the timeout has passed.
+   */
   failed(url: string, error: unknown): void {
     if (!isPassingError(error)) throw error;
     const unserved = this.#parts.environment.clock.monotonic() - this.#servedAt;

@@ -1,4 +1,4 @@
-/** Training: each method is one command or one read of the service. */
+/** Client methods for training. Each method sends one command or one read. */
 import type { z } from 'zod';
 import type { TrainingView } from '../projections/training/training-queries.ts';
 import type { REPORT, SETUP } from '../projections/training/training.ts';
@@ -27,12 +27,12 @@ export class TrainingCalls {
     return this.#calls.command('POST', path`/v1/training/${config}/report`, report, options);
   }
 
-  /** Describes future runs. What is left out goes back to its default. */
+  /** Sets the configuration of future runs. Omitted fields are reset to their defaults. */
   configure(config: string, setup: TrainingSetup, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('PUT', path`/v1/training/${config}`, setup, options);
   }
 
-  /** Ends the pause after stagnant runs. */
+  /** Resumes training that was paused after stagnant runs. */
   resume(config: string, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('POST', path`/v1/training/${config}/resume`, {}, options);
   }
@@ -41,7 +41,7 @@ export class TrainingCalls {
     return this.#calls.command('DELETE', path`/v1/training/${config}`, {}, options);
   }
 
-  /** @returns undefined where there is no such configuration */
+  /** Returns the configuration, or undefined if it does not exist. */
   get(config: string, options?: ReadOptions): Promise<Training | undefined> {
     return this.#calls.find(path`/v1/training/${config}`, options);
   }

@@ -1,4 +1,4 @@
-/** One attempt of a request at one node, and how it travels over HTTP. */
+/** The transport interface, which sends one attempt of a request to one node, and its HTTP implementation. */
 import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
 import { notUnderstood, parsed, refusalOf } from './failures.ts';
@@ -9,14 +9,14 @@ export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 export interface Attempt {
   readonly url: string;
   readonly method: Method;
-  /** Includes the query. */
+  /** The path, including the query string. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** JSON text. */
+  /** The body as JSON text. */
   readonly body: string | undefined;
-  /** The members of a `propose` message that has the same effect, if there is one. */
+  /** The JSON fields of an equivalent `propose` message, if there is one. */
   readonly proposal: string | undefined;
-  /** The attempt fails after this long without a response. */
+  /** The timeout of this attempt. */
   readonly within: Milliseconds;
   readonly signal: AbortSignal | undefined;
 }
@@ -26,12 +26,15 @@ export interface Reply {
   readonly body: Uint8Array;
 }
 
-/** Resolves with a successful response. Rejects with a refusal, a network error, or the reason of the signal. */
+/**
+ * Resolves with a successful response. Rejects with the node's error, a network error, or the abort reason of the
+ * signal.
+ */
 export type Transport<Result> = (attempt: Attempt) => Promise<Result>;
 
 export interface TransportOptions {
   readonly environment: Environment;
-  /** Sent with every request. */
+  /** Headers to send with every request. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -61,7 +64,7 @@ async function fetchReply(
     method,
     signal,
     headers: { accept: 'application/json', ...type, ...common, ...headers },
-    // A redirect would turn a write into a read, and show the token to another host.
+    // A redirect could turn a write into a read, and leak the token to another host.
     redirect: 'error',
     ...(body === undefined ? {} : { body }),
   });

@@ -1,4 +1,4 @@
-/** A Trial is one call with all its attempts. It decides whether and when to retry, and which error the caller gets. */
+/** One call with all its attempts. Decides whether and when to retry, and which error the caller gets. */
 import type { Clock, Milliseconds } from '../base/time.ts';
 import { checkHeaders, jsonOf } from './checks.ts';
 import { QuorateError } from './errors.ts';
@@ -8,9 +8,12 @@ import type { Call, CallOptions, RequestsOptions } from './requests.ts';
 import { Backoff, isPassing } from './retrying.ts';
 import type { Attempt } from './transport.ts';
 
-/** How long one node may take. It gives up itself after five seconds, and its answer says more than our silence. */
+/**
+ * The timeout of one attempt. It exceeds the node's own timeout of five seconds, because the node's error is more
+ * informative.
+ */
 const ATTEMPT_MS: Milliseconds = 7_000;
-/** Keys are kept for ten minutes: whatever is repeated later would be refused. */
+/** The maximum timeout of a call. Idempotency keys are kept for ten minutes, so a later retry would be rejected. */
 export const TIMEOUT_MS_MAX: Milliseconds = 9 * 60_000;
 
 const KEY = 'idempotency-key';
@@ -20,7 +23,7 @@ export class Trial {
   readonly signal: AbortSignal | undefined;
   readonly #call: Call;
   readonly #newKey: () => string;
-  /** Encoded once: every attempt has to send the same bytes. */
+  /** The path and body are encoded once, because every attempt must send the same bytes. */
   readonly #path: string;
   readonly #body: string | undefined;
   readonly #clock: Clock;
@@ -33,7 +36,7 @@ export class Trial {
   #keyRefusal: QuorateError | undefined;
   #newKeys = 0;
   #isSent = false;
-  /** Whether an attempt may have been applied without an answer. */
+  /** True if an attempt may have been applied without being acknowledged. */
   #isUnknown = false;
 
   /** @throws QuorateError if the call cannot be encoded */
@@ -60,20 +63,25 @@ export class Trial {
     return this.#until - this.#clock.monotonic();
   }
 
-  /** Sets the key of the following attempts. Without this, a write has the key of its caller, or a random one. */
+  /** Sets the idempotency key for the following attempts. By default a write uses the caller's key or a random key. */
   useKey(key: string | undefined, isKeyRefusal = this.#isKeyRefusal): void {
     const { headers } = this.#call;
     this.#headers = key === undefined ? { ...headers } : { [KEY]: key, ...headers };
     this.#isKeyRefusal = isKeyRefusal;
   }
 
-  /** Lets the next attempt take a shortcut. Retries go as calls, for which a node waits out an election. */
+  /**
+   * Sends the next attempt as a `propose` message. Retries are sent as calls, which a node holds during an election.
+   */
   useShortcut(shortcut: Shortcut): void {
     const members = proposalOf(shortcut, this.#body ?? '');
     this.#proposal = members && `"key":"${this.#key}",${members}`;
   }
 
-  /** @throws the reason of the signal if it is aborted */
+  /**
+   * Builds the next attempt for a node.
+   * @throws the abort reason if the signal is aborted.
+   */
   attemptAt(url: string): Attempt {
     this.signal?.throwIfAborted();
     this.#isSent = true;
@@ -90,7 +98,10 @@ export class Trial {
     };
   }
 
-  /** Returns the pause before the next attempt with the same key. @throws QuorateError if there is none */
+  /**
+   * Returns the delay before the next attempt with the same key.
+   * @throws QuorateError if the call must not be retried with this key.
+   */
   pauseAfter(error: QuorateError): Milliseconds {
     this.#proposal = undefined;
     this.#isUnknown ||= mayBeApplied(error);
@@ -99,20 +110,23 @@ export class Trial {
     return this.#pauseIf(() => this.#isRepeatable(error), error);
   }
 
-  /** Whether the command may have been applied, although its call ended with this error. */
+  /** Reports whether the command may have been applied although the call ended with this error. */
   isUnknownAfter(error: unknown): boolean {
     if (error instanceof QuorateError)
       return error.code === 'commit-unknown' || error.code === 'internal';
     return this.#isSent;
   }
 
-  /** Returns the error if the command may be sent again with another key. @throws the error otherwise */
+  /** Returns the error if the command may be resent with another key, and throws it otherwise. */
   refusalOfKey(error: unknown): QuorateError {
     if (error instanceof QuorateError && this.#mayChangeKey(error)) return error;
     throw error;
   }
 
-  /** Returns the pause before an attempt with another key. @throws the refusal if there is none */
+  /**
+   * Returns the delay before an attempt with a new key.
+   * @throws QuorateError if the call must not be retried.
+   */
   pauseBeforeNewKey(refusal: QuorateError): Milliseconds {
     this.#newKeys += 1;
     return this.#newKeys === 1 ? 0 : this.#pauseIf(() => this.#retries, refusal);
@@ -127,7 +141,7 @@ export class Trial {
     return error === this.#keyRefusal && !this.#isUnknown;
   }
 
-  /** Counts the failure before it calls `isRepeatable`. */
+  /** Returns the retry delay, or throws the final error. Records the failure before it calls `isRepeatable`. */
   #pauseIf(isRepeatable: () => boolean, error: QuorateError): Milliseconds {
     const delay = this.#backoff.next(error);
     if (isRepeatable() && !this.#backoff.isUsedUp && delay < this.leftMs) return delay;
@@ -157,7 +171,7 @@ export class Trial {
     return this.#headers?.[KEY];
   }
 
-  /** Whether an attempt may have been applied, and the last failure does not settle that. */
+  /** Reports whether an attempt may have been applied and the last error leaves the outcome unknown. */
   #isUnsure(last: QuorateError): boolean {
     if (!this.#isUnknown) return false;
     if (last === this.#keyRefusal) return true;

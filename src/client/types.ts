@@ -1,4 +1,4 @@
-/** Types of requests and answers. Importing them loads nothing of the server. */
+/** Request and response types. Importing them loads no server code. */
 import type { z } from 'zod';
 import type { Groups } from '../api/responses/log.ts';
 import type { HeardReport as Heard } from '../api/routes/heartbeat.ts';
@@ -21,32 +21,32 @@ export type { LogEntry, LogRange, LogStats } from '../api/responses/log.ts';
 export type { Written } from '../api/responses/parts.ts';
 export type { ClaimedWork, Queue, WorkItem, WorkStats } from '../api/responses/work.ts';
 
-/** A group as the node that was asked knows it. */
+/** A group, as reported by the node that served the request. */
 export type Group = Groups['items'][number];
 export type Candidate = z.input<typeof candidateSchema>;
-/** A job across datacenters. */
+/** A job that spans datacenters. */
 export type Job = JobView;
 export type DcManager = DcManagerView;
 export type FleetNode = NodeView;
-/** With the load that it reported last, where the node that answers knows it. */
+/** A fleet node with its last reported load, if the serving node has that load. */
 export type ListedNode = ListedFleetNode;
 export type NodeEvent = EventOfNode;
-/** What a node says in a heartbeat. */
+/** The body of a heartbeat. */
 export type NodeReport = Readonly<z.input<typeof REPORT>>;
 export type HeardReport = Heard;
-/** An entry of a subscription. */
+/** A log entry yielded by a subscription. */
 export type FollowedEntry = LogEntry & {
-  /** The history it is of; store it with the index. Nodes of the first release do not say it. */
+  /** The history that the entry belongs to. Store it with the index. Nodes of the first release do not send it. */
   readonly history?: string;
 };
 
 export interface Page<Item> {
   readonly items: readonly Item[];
-  /** Pass it on for the next page; null: this is the last. */
+  /** The cursor for the next page, or null on the last page. */
   readonly cursor: string | null;
 }
 
-/** Lists may be read-only: the client does not change what it is given. */
+/** Makes array fields read-only, because the client never modifies its input. */
 type Given<Fields> = {
   readonly [Name in keyof Fields]: Fields[Name] extends (infer Item)[] | undefined
     ? readonly Item[] | undefined
@@ -55,12 +55,12 @@ type Given<Fields> = {
 
 type Named = { readonly work_id?: string };
 
-/** An item of work to add. Without `work_id` the client draws one. */
+/** A work item to add. If `work_id` is omitted, one is generated. */
 export type NewWork = Given<Omit<z.input<typeof WORK_ITEM>, 'work_id' | 'config'>> &
   Named & { readonly config?: Readonly<Record<string, unknown>> };
 
-/** Which work a claimer may have. */
+/** Selects the items that a claim may be granted. */
 export type ClaimFilter = Given<z.input<typeof CLAIM_FILTER>>;
 
-/** A node to register, with what it has. */
+/** A node to register, with its resources. */
 export type NewNode = Given<z.input<typeof REGISTRATION>>;

@@ -1,7 +1,7 @@
-/** Waiting that an AbortSignal and a deadline end. */
+/** Delays and deadlines that an AbortSignal can cancel. */
 import type { Clock, Milliseconds } from '../base/time.ts';
 
-/** Resolves after `delay`. @throws the reason of the signal when it is aborted */
+/** Resolves after `delay`. Rejects with the abort reason if the signal is aborted. */
 export function pause(clock: Clock, delay: Milliseconds, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
@@ -17,7 +17,7 @@ export function pause(clock: Clock, delay: Milliseconds, signal?: AbortSignal): 
   });
 }
 
-/** @returns whether the time passed before the signal was aborted */
+/** Waits for `delay`. Returns false if the signal was aborted first. */
 export async function passed(
   clock: Clock,
   delay: Milliseconds,
@@ -31,7 +31,7 @@ export async function passed(
   }
 }
 
-/** The reason of signals that a deadline aborts. */
+/** The abort reason when a deadline expires. */
 export class TooLate extends Error {
   override readonly name = 'TooLate';
 }
@@ -42,7 +42,10 @@ interface Limits {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Runs a task with a signal that is aborted with the caller's, or after a while, and not kept afterwards. */
+/**
+ * Runs a task with a signal that is aborted when the caller's signal is aborted or the deadline expires. Removes the
+ * timer and the listener afterwards.
+ */
 export async function limited<Value>(
   { clock, within, signal }: Limits,
   task: (signal: AbortSignal) => Promise<Value>,

@@ -1,4 +1,4 @@
-/** Webhooks: each method is one command or one read of the service. */
+/** Client methods for webhooks. Each method sends one command or one read. */
 import type { z } from 'zod';
 import type { WebhookView } from '../projections/webhooks/webhook-queries.ts';
 import type { NEW_WEBHOOK } from '../projections/webhooks/webhooks.ts';
@@ -21,7 +21,7 @@ export class WebhookCalls {
     this.#calls = calls;
   }
 
-  /** Creates or replaces a webhook. Events that wait for it are kept. */
+  /** Creates or replaces a webhook. Its pending events are kept. */
   put(id: string, setup: WebhookSetup, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('PUT', path`/v1/webhooks/${id}`, setup, options);
   }
@@ -31,7 +31,7 @@ export class WebhookCalls {
     return this.#calls.command('POST', path`/v1/webhooks/${id}/test`, {}, options);
   }
 
-  /** Gives up the waiting events up to a sequence number. */
+  /** Discards the pending events up to and including a sequence number. */
   skip(id: string, through: number, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('POST', path`/v1/webhooks/${id}/skip`, { through }, options);
   }
@@ -40,7 +40,7 @@ export class WebhookCalls {
     return this.#calls.command('DELETE', path`/v1/webhooks/${id}`, {}, options);
   }
 
-  /** @returns undefined where there is no such webhook */
+  /** Returns the webhook, or undefined if it does not exist. */
   get(id: string, options?: ReadOptions): Promise<Webhook | undefined> {
     return this.#calls.find(path`/v1/webhooks/${id}`, options);
   }

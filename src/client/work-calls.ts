@@ -1,4 +1,4 @@
-/** Work and its queues: each method is one command or one read of the service. */
+/** Client methods for work items and queues. Each method sends one command or one read. */
 import {
   type Calls,
   type ListOptions,
@@ -17,7 +17,7 @@ import type {
   Written,
 } from './types.ts';
 
-/** A grant, as its holder names it. */
+/** The id and fencing token of a claimed item. */
 export interface HeldWork {
   readonly work_id: string;
   readonly token: number;
@@ -27,40 +27,43 @@ export interface ClaimRequest {
   /** The name of the claimer. */
   readonly node_id: string;
   readonly filter?: ClaimFilter;
-  /** Claims only this item. */
+  /** Restricts the claim to this item. */
   readonly work_id?: string;
   readonly lease_seconds?: number;
-  /** The number that this process reports as: when it dies and its node lives on, others get the items. */
+  /**
+   * The process number that this process sends in its heartbeats. If the process dies while its node stays alive, its
+   * items are requeued.
+   */
   readonly process?: number | undefined;
-  /** Waits up to 60 s for work when there is none. */
+  /** How long to wait for work if there is none, up to 60 s. */
   readonly wait_seconds?: number;
 }
 
 export interface Failure {
   readonly error?: string;
-  /** false: it is not tried again. */
+  /** If false, the item is not retried. */
   readonly retryable?: boolean;
-  /** Until the next attempt. */
+  /** The delay before the next attempt. */
   readonly delay_seconds?: number;
 }
 
 interface WorkListing {
   readonly status?: WorkItem['status'];
   readonly queue?: string;
-  /** The node that holds the items. */
+  /** Selects the items held by this node. */
   readonly holder?: string;
 }
 
 interface Claimed {
   readonly index?: number;
-  /** The entry whose answer this is again. */
+  /** For a replayed response, the index of the original entry. */
   readonly of?: number;
   readonly claimed: readonly ClaimedWork[];
   readonly results?: readonly Pick<ClaimedWork, 'token'>[];
 }
 
 export interface Grant {
-  /** 0: there was no work. */
+  /** The index of the entry that granted the items, or 0 if there was no work. */
   readonly index: number;
   readonly items: readonly ClaimedWork[];
 }
@@ -72,18 +75,21 @@ function entryOf({ of, index = 0 }: Claimed): number {
 }
 
 /**
- * Callers may pass a whole item; the service refuses fields that it does not know. Without a token the other fields go
- * along, since one of them may be the token under a wrong name.
+ * Extracts the id and the token. Callers may pass a whole item, but the service rejects unknown fields. If there is no
+ * `token`, all fields are sent, so that the service can report a misspelled one.
  */
 function gripOf(held: HeldWork): HeldWork {
   const { work_id, token } = held;
   return 'token' in held ? { work_id, token } : held;
 }
 
-/** Names that callers give a result by mistake. An item has no such fields. */
+/** Field names that callers often use for `result` by mistake. An item has none of these fields. */
 const RESULT_LIKE = ['output', 'results', 'returnValue', 'return_value', 'value', 'data'];
 
-/** `gripOf` would drop such a field. It is sent instead, so that the service refuses it. */
+/**
+ * Returns a misnamed result field, which `idAndTokenOf` would silently drop. The field is sent so that the service
+ * rejects it.
+ */
 function misnamedResultOf(held: object): object {
   const name = RESULT_LIKE.find((one) => one in held);
   return name === undefined ? {} : { [name]: held[name as keyof object] };
@@ -95,7 +101,7 @@ function isGiven(value: unknown): boolean {
   return value !== undefined && value !== null;
 }
 
-/** The body of `complete`. */
+/** Builds the request body of `complete`. */
 function completionOf(held: Completion): object {
   const { token, result } = held;
   const hasResult = isGiven(result);
@@ -104,10 +110,10 @@ function completionOf(held: Completion): object {
   return { ...gripOf(held), work_id: undefined, result: undefined, ...said };
 }
 
-/** Ids that mean something else in a path. */
+/** Ids that have a special meaning in a URL path. */
 const PATH_WORDS: ReadonlySet<string> = new Set(['stats', '.', '..']);
 
-/** Its methods are members of its own, so that `client.work` can be a function that has them. */
+/** The methods are own properties, so that they can be copied onto the function `client.work`. */
 export class WorkCalls {
   readonly #calls: Calls;
   readonly #newId: () => string;
@@ -117,12 +123,13 @@ export class WorkCalls {
     this.#newId = newId;
   }
 
-  /** Adds an item. The answer holds its id. */
+  /** Adds an item. The response contains its id. */
   readonly add = async (
     item: NewWork,
     options?: WriteOptions,
   ): Promise<Written & Pick<HeldWork, 'work_id'>> => {
-    // The body of a call leaves a missing id to the service, so that a repetition with the same key is the same request.
+    // Only the shortcut gets a generated id. A call leaves that to the service, so a retry with the same key has the
+    // same body.
     const shortcut = {
       type: 'add_work',
       work_id: Object(item).work_id === undefined ? this.#newId() : undefined,
@@ -132,7 +139,10 @@ export class WorkCalls {
     return Object.assign(written, { work_id });
   };
 
-  /** A repetition that reached the log has no facts, but names the entry that has them. */
+  /**
+   * Returns the id that was generated for an item. A duplicate that reached the log has no facts, so they are read from
+   * the original entry.
+   */
   async #idDrawnFor({ facts, of }: Written, { signal }: WriteOptions = {}): Promise<string> {
     const first: Pick<Written, 'facts'> =
       of === undefined
@@ -141,15 +151,15 @@ export class WorkCalls {
     return String(first.facts.find(({ type }) => type === 'work_added')?.['work_id']);
   }
 
-  /** Adds up to 1000 items; `results` has an answer for each. */
+  /** Adds up to 1000 items. `results` has one element per item. */
   readonly addAll = (items: readonly NewWork[], options?: WriteOptions): Promise<Written> => {
     const named = items.map((item) => ({ work_id: this.#newId(), ...item }));
     return this.#calls.command('POST', '/v1/work/batch', { items: named }, options);
   };
 
   /**
-   * Claims the best items that the filter allows. Empty where there is no work, and also, before the wait is over, where
-   * another claimer was faster.
+   * Claims the best items that match the filter. Returns an empty list if there is no work. It may also return an empty
+   * list before the wait ends, if another claimer got the item first.
    */
   readonly claim = async (
     request: ClaimRequest,
@@ -159,23 +169,23 @@ export class WorkCalls {
     return items;
   };
 
-  /** A claim with the entry that granted it. */
+  /** Like `claim`, but also returns the index of the granting entry. */
   readonly grant = async (request: ClaimRequest, options?: WriteOptions): Promise<Grant> => {
     const waitMs = (request.wait_seconds ?? 0) * 1000;
     const call = { ...options, waitMs };
     const answer = await this.#calls.command<Claimed>('POST', '/v1/work/claim', request, call);
     const granted = new Set(answer.results?.map(({ token }) => token));
-    // The answer to a repeated claim shows the current items. Another worker may hold them since.
+    // The response to a retried claim shows the items' current state. Another worker may hold them by now.
     const items = answer.claimed.filter(({ token }) => granted.has(token));
     return { index: entryOf(answer), items };
   };
 
-  /** Says that a claimed item runs. */
+  /** Marks a claimed item as running. */
   readonly start = (held: HeldWork, options?: WriteOptions): Promise<Written> => {
     return this.#say('start', gripOf(held), options);
   };
 
-  /** Starts the lease anew. `results` says in `directive` whether to cancel. */
+  /** Restarts the lease. The `directive` in `results` indicates whether the item was cancelled. */
   readonly extend = (
     { lease_seconds, ...held }: Extension,
     options?: WriteOptions,
@@ -194,7 +204,7 @@ export class WorkCalls {
     );
   };
 
-  /** The item is tried again while it has attempts left. */
+  /** Fails the current attempt. The item is retried if it has attempts left. */
   readonly fail = (
     { error, retryable, delay_seconds, ...held }: HeldWork & Failure,
     options?: WriteOptions,
@@ -202,17 +212,17 @@ export class WorkCalls {
     return this.#say('fail', { ...gripOf(held), error, retryable, delay_seconds }, options);
   };
 
-  /** Gives the item back, and its attempt with it. */
+  /** Returns the item to its queue without using up an attempt. */
   readonly release = (held: HeldWork, options?: WriteOptions): Promise<Written> => {
     return this.#say('release', gripOf(held), options);
   };
 
-  /** Cancels an item; its holder, if it has one, is told to stop. */
+  /** Cancels an item. If a worker holds the item, the worker is instructed to stop. */
   readonly cancel = (work_id: string, reason = '', options?: WriteOptions): Promise<Written> => {
     return this.#say('cancel', { work_id, reason }, options);
   };
 
-  /** Revives an item that failed, timed out or was cancelled. */
+  /** Requeues an item that failed, timed out or was cancelled. */
   readonly retry = (
     work_id: string,
     changes: { readonly excluded_nodes?: readonly string[] } = {},
@@ -221,7 +231,7 @@ export class WorkCalls {
     return this.#say('retry', { work_id, ...changes }, options);
   };
 
-  /** @returns undefined where there is no such item */
+  /** Returns the item, or undefined if it does not exist. */
   readonly get = async (work_id: string, options?: ReadOptions): Promise<WorkItem | undefined> => {
     if (!PATH_WORDS.has(work_id)) return this.#calls.find(path`/v1/work/${work_id}`, options);
     const { items } = await this.#calls.page<WorkItem>(
@@ -236,7 +246,7 @@ export class WorkCalls {
     return this.#calls.page('/v1/work', { ...which }, options);
   };
 
-  /** Every item of the list, however many pages it has. */
+  /** Iterates over the items on all pages. */
   readonly each = (which: WorkListing = {}, options?: ListOptions): AsyncGenerator<WorkItem> => {
     return this.#calls.each('/v1/work', { ...which }, options);
   };
@@ -261,7 +271,7 @@ export class QueueCalls {
     this.#calls = calls;
   }
 
-  /** @returns undefined where nothing was ever added to it or set for it */
+  /** Returns the queue, or undefined if it was never used or configured. */
   get(queue: string, options?: ReadOptions): Promise<Queue | undefined> {
     return this.#calls.find(path`/v1/queues/${queue}`, options);
   }
@@ -270,12 +280,12 @@ export class QueueCalls {
     return this.#calls.page('/v1/queues', {}, options);
   }
 
-  /** Every queue, however many pages the list has. */
+  /** Iterates over the queues on all pages. */
   each(options?: ListOptions): AsyncGenerator<Queue> {
     return this.#calls.each('/v1/queues', {}, options);
   }
 
-  /** Sets how much may wait in it. */
+  /** Sets the queue's limits on waiting items. */
   set(
     queue: string,
     limits: { readonly soft?: number; readonly hard?: number; readonly recovery?: number },
@@ -284,7 +294,7 @@ export class QueueCalls {
     return this.#calls.command('PUT', path`/v1/queues/${queue}`, limits, options);
   }
 
-  /** Nothing of it is claimed until it is resumed. */
+  /** Pauses the queue. Its items cannot be claimed until it is resumed. */
   pause(queue: string, options?: WriteOptions): Promise<Written> {
     return this.#calls.command('POST', path`/v1/queues/${queue}/pause`, {}, options);
   }
@@ -293,7 +303,7 @@ export class QueueCalls {
     return this.#calls.command('POST', path`/v1/queues/${queue}/resume`, {}, options);
   }
 
-  /** Removes up to 1000 items; `results` says how many remain. */
+  /** Removes up to 1000 items. `results` has the number of remaining items. */
   purge(
     queue: string,
     which: { readonly statuses?: readonly WorkItem['status'][] } = {},

@@ -1,8 +1,8 @@
 /**
- * The one websocket of a worker. It carries the worker's requests and its subscription to cancellations.
+ * The websocket of a worker. It carries the worker's requests and its subscription to cancellations.
  *
- * The subscription dials, and dials again. When a request fails over to the next node, the websocket follows it. While no
- * node gives a websocket, requests use HTTP.
+ * The subscription dials and redials. When a request fails over to the next node, the websocket moves with it. While no
+ * node accepts a websocket, requests use HTTP.
  */
 import type { Milliseconds } from '../base/time.ts';
 import type { Addresses } from './addresses.ts';
@@ -17,19 +17,19 @@ import { jsonOverHttp, type Transport, type TransportOptions } from './transport
 
 interface WorkerChannelOptions extends TransportOptions {
   readonly addresses: Addresses;
-  /** Called when the worker has a connection, and when no node gives one. */
+  /** Called when the worker connects, and when it cannot connect to any node. */
   readonly onEvent: (event: WorkEvent) => void;
 }
 
 export class WorkerChannel {
   readonly #options: WorkerChannelOptions;
   readonly #fallback: Fallback;
-  /** The line to the node in use. Requests may create it before the subscription dials. */
+  /** The connection to the node in use. A request may create it before the subscription dials. */
   #line: Line | undefined;
-  /** Failed dials since the last one that succeeded. */
+  /** The number of consecutive failed dials. */
   #failures = 0;
   #usesHttp = false;
-  /** Nodes of the first release, and until when requests to them use HTTP. */
+  /** Maps the URL of each first-release node to the time until which requests to it use HTTP. */
   readonly #older = new Map<string, Milliseconds>();
 
   constructor(options: WorkerChannelOptions) {
@@ -68,7 +68,7 @@ export class WorkerChannel {
     }
   }
 
-  /** Ends a line that was never dialled, whose timer would keep the process alive. */
+  /** Closes the connection. Otherwise the timer of a connection that was never dialed would keep the process alive. */
   close(): void {
     this.#line?.end(ended(this.#line.url));
   }

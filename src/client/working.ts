@@ -1,15 +1,16 @@
 /**
- * A worker: claims items, hands each to a handler, and says how it went.
+ * A worker claims items, passes each item to a handler, and reports the result.
  *
  * ```
  *  free slots ──▶ claim, waiting for work ─▶ handler ─▶ returns ─▶ complete
  *     ▲                                         ├─────▶ throws ──▶ fail
- *     │        told to stop, or the lease lost ─┴─────▶ ends ────▶ release
+ *     │             stopped, or the lease lost ─┴─────▶ ends ────▶ release
  *     └────────────────────────────────────────────────────────────┘
  *  draining: no more claims; handlers that take too long are stopped
  * ```
  *
- * A slot is free as soon as its handler has ended. So one frame carries the results of a turn and one claim for all free slots.
+ * A slot is free as soon as its handler returns. One frame can therefore carry the results of an event-loop turn
+ * together with one claim for all free slots.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Milliseconds } from '../base/time.ts';
@@ -26,20 +27,26 @@ import { passed } from './waiting.ts';
 import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
 
 export interface WorkOptions {
-  /** The name that items are claimed under: that of the machine, unless it is said. */
+  /** The name under which items are claimed. Default: the host name. */
   readonly node_id?: string | undefined;
-  /** How many items are handled at a time; 1. */
+  /** The number of items to handle concurrently. Default: 1. */
   readonly slots?: number | undefined;
   /**
-   * After how many seconds without a word of this worker its items are given to others; 60. The worker stops them itself
-   * when it can reach no node for so long.
+   * The lease length in seconds. Default: 60. If the worker cannot reach any node for this long, it stops its handlers,
+   * and the service requeues the items.
    */
   readonly lease_seconds?: number | undefined;
-  /** The number that this process reports to `nodes.report`, for its claims; undefined while it is not heard. */
+  /**
+   * Returns the process number to attach to claims, as sent to `nodes.report`. Resolves with undefined while no
+   * heartbeat is being accepted.
+   */
   readonly process?: (() => Promise<number | undefined>) | undefined;
-  /** Begins to drain, as SIGTERM does. */
+  /** Starts draining when aborted, like SIGTERM. */
   readonly signal?: AbortSignal | undefined;
-  /** How long handlers may go on while it drains; 20 s. After it they are told to stop, and their items are given back. */
+  /**
+   * How long handlers may keep running during a drain. Default: 20 s. After that they are stopped and their items are
+   * released.
+   */
   readonly drainMs?: Milliseconds | undefined;
   readonly onEvent?: ((event: WorkEvent) => void) | undefined;
 }
@@ -63,13 +70,16 @@ export interface WorkingParts {
 
 const LEASE_SECONDS = 60;
 const DRAIN_MS: Milliseconds = 20_000;
-/** Shorter than what proxies take for a dead connection. */
+/** The long-poll time of a claim. It is shorter than the usual idle timeout of proxies. */
 const WAIT_SECONDS = 30;
 const SIZED_WAIT_SECONDS = 2;
 const UNSERVED_PAUSE_MS: Milliseconds = 2_000;
-/** The most items that the service grants in one claim. */
+/** The maximum number of items that the service grants in one claim. */
 const CLAIM_MAX = 100;
-/** Handlers that start in one turn. With two such cohorts, the worker handles one while the node applies the other. */
+/**
+ * The number of handlers started per event-loop turn. With two such cohorts, the worker handles one while the node
+ * applies the results of the other.
+ */
 const COHORT = 32;
 const REPORT_MS_MIN: Milliseconds = 30_000;
 
@@ -86,16 +96,16 @@ export class Working {
   readonly #capacity: Capacity;
   readonly #cancellations = new Cancellations();
   readonly #draining = new AbortController();
-  /** Aborted when the time for draining is over. */
+  /** Aborted when the drain timeout expires. */
   readonly #stopping = new AbortController();
-  /** Handlers that have not ended. */
+  /** The number of running handlers. */
   #running = 0;
-  /** Items that have not been reported, those of running handlers included. */
+  /** The number of items whose result has not been reported, including those of running handlers. */
   #unreported = 0;
-  /** Slots that claims in progress have asked for. */
+  /** The number of slots reserved by claims in flight. */
   #reserved = 0;
   #waiting: (() => void)[] = [];
-  /** Set by the first request to drain. */
+  /** Cancels the drain timer. Set by the first drain request. */
   #cancelStop: (() => void) | undefined;
 
   constructor(parts: WorkingParts, { filter, handler, options }: WorkingOrder) {
@@ -105,7 +115,10 @@ export class Working {
     this.#capacity = new Capacity(filter);
   }
 
-  /** Resolves when it has drained. @throws QuorateError where the service refuses its claims */
+  /**
+   * Runs the worker and resolves when it has drained.
+   * @throws QuorateError if the service rejects its claims.
+   */
   async run(): Promise<void> {
     checkOptions(this.#options, OPTIONS);
     checkSlots(this.#slots);
@@ -137,7 +150,7 @@ export class Working {
     };
   }
 
-  /** A second request stops the handlers at once. */
+  /** Starts draining. A second call stops the handlers immediately. */
   #drain(): void {
     const { drainMs = DRAIN_MS } = this.#options;
     const within = this.#cancelStop === undefined ? drainMs : 0;
@@ -161,7 +174,10 @@ export class Working {
     while (this.#waiting.length > 0) this.#waiting.pop()?.();
   }
 
-  /** The free resources are not known while a claim is in progress, so a worker that counts them claims in one loop. */
+  /**
+   * Runs one or two claim loops. A worker that tracks resources uses one loop, because its free resources are unknown
+   * while a claim is in flight.
+   */
   async #claimUntilDrained(): Promise<void> {
     const isPipelined = this.#slots >= 2 * COHORT && !this.#capacity.isCounted;
     const loops = Array.from({ length: isPipelined ? 2 : 1 }, () => this.#claimLoop());
@@ -174,7 +190,7 @@ export class Working {
     try {
       while (!this.#draining.signal.aborted) await this.#claimNext(claims);
     } finally {
-      // After a refusal this ends the other loop, too. Running handlers keep their time.
+      // After a rejected claim, this also ends the other loop. Running handlers are not stopped.
       this.#draining.abort();
       this.#wake();
     }
@@ -185,7 +201,10 @@ export class Working {
     return Math.ceil(this.#options.slots ?? 1);
   }
 
-  /** While results are not accepted, the worker holds at most twice its slots. */
+  /**
+   * The number of items to claim next. If reports are delayed, the worker holds at most twice as many items as it has
+   * slots.
+   */
   get #freeSlots(): number {
     const free = Math.min(this.#slots - this.#running, 2 * this.#slots - this.#unreported);
     return Math.min(free - this.#reserved, CLAIM_MAX);
@@ -216,7 +235,7 @@ export class Working {
     }
   }
 
-  /** Returns no items if there is no work, or if no node takes the claim. */
+  /** Sends a claim. Returns no items if there is no work, or if no node accepts the claim. */
   async #claim(claims: Claims, request: ClaimRequest): Promise<Grant> {
     const { signal } = this.#draining;
     try {
@@ -232,7 +251,7 @@ export class Working {
 
   #request(): ClaimRequest {
     const filter = this.#capacity.free(this.#freeSlots);
-    // When an item ends, more is free than this claim says. So it waits only briefly.
+    // The claim's resources become outdated when a running item ends, so the claim waits only briefly.
     const isSized = this.#capacity.isCounted && this.#running > 0;
     return {
       node_id: this.#nodeId,
@@ -281,7 +300,7 @@ export class Working {
     this.#wake();
   }
 
-  /** Repeats a report until it is decided, the lease is lost, or the time for draining is over. */
+  /** Retries a report until it gets a final response, the lease is lost, or the drain timeout expires. */
   async #insist(lease: Lease, send: Parameters<Insist>[0]): Promise<unknown> {
     const timeoutMs = Math.max(this.#leaseSeconds * 1000, REPORT_MS_MIN);
     let key: string | undefined;
@@ -295,7 +314,7 @@ export class Working {
     }
   }
 
-  /** Pauses before a report is repeated. @throws the error if it is not repeated */
+  /** Waits before a report is retried. Throws the error if the report must not be retried. */
   async #waitOut(error: unknown, lease: Lease): Promise<void> {
     if (!isWorthWaiting(error) || !lease.isHeld) throw error;
     const { clock } = this.#parts.environment;
@@ -311,7 +330,7 @@ function stopForDrain(lease: Lease): void {
   lease.stop('draining', 'this worker is stopping');
 }
 
-/** Resolves after all promises that are ready, so that the handlers that end together have all freed their slots. */
+/** Resolves after all pending microtasks, so that handlers that end together have all freed their slots. */
 function endOfTurn(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }
