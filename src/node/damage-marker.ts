@@ -1,9 +1,10 @@
 /**
- * What a node that ends of a fault leaves for its next start, where it may learn everything anew from others.
+ * Writes a damage marker when a node stops on a fatal error and can be repaired from its peers. The next start reads
+ * the marker.
  *
  * ```
- *  the disk gave back something else ─▶ marked: the next start reads everything, and puts it aside if that is so
- *  it decides otherwise than most    ─▶ marked for certain: the bytes are whole, so reading them would show nothing
+ *  a read returned corrupt data       ─▶ marked: the next start scans the store, and moves it aside if it is damaged
+ *  outcomes differ from the majority  ─▶ marked as certain: the data is intact, so a scan would find nothing
  * ```
  */
 import { type Place, repairsFromOthers } from './engines/known-peers.ts';
@@ -18,7 +19,7 @@ export async function markDamage(fault: Error, place: Place): Promise<void> {
   await markDamaged(place.dataDir, { found_at: realClock.now(), reason: fault.message, ...mark });
 }
 
-/** Undefined: another life may go on from the same store. */
+/** Returns the marker fields for an error, or undefined if the store is still usable after a restart. */
 function markOf(fault: Error): Pick<Damage, 'certain'> | undefined {
   if (fault instanceof Divergence) return { certain: true };
   return isDamage(fault) ? {} : undefined;

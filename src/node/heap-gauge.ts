@@ -1,8 +1,10 @@
 /**
- * Measures how full the heap is. The memory limit of a node rests on estimates; this gauge catches what they miss.
+ * Measures heap usage, and computes the share of the heap that tables may use. A node's memory limit is based on
+ * estimates, and the gauge catches what they miss.
  *
- * Garbage looks like data, and a node that refuses work may not collect it for a long time. So the gauge collects before it
- * reports a high level. That pauses the node, but only close to the end of its heap, and for a tenth of the time at most.
+ * Heap usage includes garbage, and a node that rejects work may not run a collection for a long time. The gauge
+ * therefore forces a collection before it reports a high level. That pauses the node, but only near the heap limit and
+ * for at most a tenth of the time.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -10,13 +12,13 @@ import type { Clock } from '../base/time.ts';
 import type { HeapLevel } from '../protocols/group/node-memory.ts';
 
 const MIB = 1024 * 1024;
-/** The part of V8's limit that is for young objects, at most. */
+/** The maximum size of V8's young generation, which is included in the heap limit. */
 const YOUNG_BYTES = 48 * MIB;
-/** Room for the results of running work, and for a snapshot. */
+/** Headroom for the results of running work and for a snapshot. */
 const RESERVE_BYTES = 80 * MIB;
 const RESERVE_SHARE = { least: 1 / 8, most: 1 / 3 };
 const SAMPLE_MS = 10;
-/** The time between two collections, as a multiple of the last one. */
+/** The minimum time between forced collections, as a multiple of the last collection's duration. */
 const REST_FACTOR = 9;
 
 export interface Heap {
@@ -76,23 +78,21 @@ export class HeapGauge {
   }
 }
 
-/*
- * How much of a node's heap the rows of its tables may take.
- *
- * ```
- *  --max-old-space-size    256 MiB     4 GiB
- *  rows                     72 MiB     2 GiB        finished items come on top: 96 MiB at most
- * ```
- *
- * The other half is for what grows between two collections, for copies while a snapshot is read or written, and for work
- * that ends while nothing more may begin: its results are still taken.
- */
+// The share of a node's heap that table rows may use.
+//
+// ```
+//  --max-old-space-size    256 MiB     4 GiB
+//  rows                     72 MiB     2 GiB        plus up to 96 MiB of finished items
+// ```
+//
+// The other half is for garbage between collections, for copies while a snapshot is read or written, and for the
+// results of running work, which are still accepted at the limit.
 
-/** The program itself, what is young, recent entries and answers on their way. */
+/** The baseline for code, the young generation, recent entries and responses in flight. */
 const OWN_BYTES = 64 * MIB;
-/** What is kept of finished items, whoever has how much memory. */
+/** The memory for retained finished items. It is the same for every heap size. */
 const FINISHED_BYTES = 96 * MIB;
-/** A heap too small for the program still takes some work: whether it lives is for whoever chose it to see. */
+/** The minimum share. A node with a heap that is too small still accepts some work, at the operator's risk. */
 const LEAST_BYTES = 16 * MIB;
 
 export function stateShare(heapBytes = getHeapStatistics().heap_size_limit): number {

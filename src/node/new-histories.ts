@@ -1,21 +1,24 @@
 /**
- * Whether the log of this node goes on from an older copy, and so begins a new history (`projections/machine/histories.ts`).
+ * Detects whether this node's log was restored from an older copy and must therefore begin a new history
+ * (`projections/machine/histories.ts`).
  *
  * ```
- *  the store was put here from a copy ─┐
- *  it has no mark of its place ────────┤
+ *  the store was copied here ──────────┐
+ *  the store has no location marker ───┤
  *  started with --restored ────────────┴▶ pending ─┬─ leads main ───────▶ begin_history comes first in its term ─┐
- *                                                  └─ follows a leader that has all it ever confirmed ────────────┴▶ settled
+ *                                                  └─ follows a leader that has all entries it acknowledged ─────┴▶ settled
  * ```
  *
- * A directory that was only moved has lost nothing: then every cursor is at or below the entry where the histories part,
- * and goes on. So to take a move for a copy does no harm.
+ * Mistaking a moved directory for a copy is harmless. A move loses no entries, so every cursor is at or below the entry
+ * where the histories diverge and stays valid.
  *
- * Every build that knows rules version 2 marks the place. So an unmarked store with these rules was repaired, or copied
- * without its mark. With older rules it is a store of release 0.1.0, and begins nothing.
+ * Every build that supports rules version 2 writes the location marker. An unmarked store with these rules was
+ * therefore repaired, or copied without its marker. An unmarked store with older rules comes from release 0.1.0 and
+ * begins no history.
  *
- * Other groups follow `main`: whoever leads one that was there before the newest history of `main` begins one, too. A
- * group may elect its leader before `main` does. A node that is still pending therefore begins one in each group that it leads.
+ * Other groups follow `main`. If a group predates the newest history of `main`, its leader also begins a new history. A
+ * group may elect a leader before `main` does, so a node that is still pending begins a history in each group that it
+ * leads.
  */
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
@@ -61,7 +64,7 @@ export class NewHistories implements Check {
     this.#isPending = origin !== 'here';
   }
 
-  /** Looks where the store is, before anything is written to it. */
+  /** Determines the origin of the store. Must run before anything is written to the store. */
   static async examine(options: NewHistoriesOptions): Promise<NewHistories> {
     const { log } = options;
     const origin = log.bounds(MAIN).last > 0 ? await examinedOrigin(options) : 'here';
@@ -71,7 +74,7 @@ export class NewHistories implements Check {
     return histories;
   }
 
-  /** For the group `main`. */
+  /** Returns the history that `main` must begin, if any. */
   readonly ofMain = (tables: ReadonlyTables): NewHistory | undefined => {
     if (!this.#begins(tables)) return undefined;
     const { config, log } = this.#options;
@@ -79,12 +82,12 @@ export class NewHistories implements Check {
     return {
       history: this.#history,
       base: baseHistory(log.identity.clusterId, MAIN),
-      // Nobody goes back to the last release with a log that was put back on purpose.
+      // A standalone node that was restored on purpose will not be downgraded, so it may raise the rules version.
       raisesRules: isAlone && config.restored && rulesInForce(tables) < 2,
     };
   };
 
-  /** For any other group. */
+  /** Returns the equivalent of `ofMain` for another group. */
   ofGroup(id: GroupId): (tables: ReadonlyTables) => NewHistory | undefined {
     return (tables) => {
       const { clusterId } = this.#options.log.identity;
@@ -100,18 +103,21 @@ export class NewHistories implements Check {
     return this.#isAheadOf(main) ? historyOfGroupIn(this.#history, id) : historyOfGroup(main, id);
   }
 
-  /** Whether `main` may still begin a history that this node has not seen. */
+  /** Reports whether `main` may still begin a history that this node has not applied. */
   #isAheadOf(main: ReadonlyTables | undefined): boolean {
     return this.#isPending && main !== undefined && rulesInForce(main) >= 2;
   }
 
-  /** The group is open. */
+  /** Starts tracking `main`, which must be open. */
   async follow(main: Group): Promise<void> {
     this.#main = main;
     await this.look();
   }
 
-  /** Settled once this node has what a leader had committed in its term, and that is where a new history begins. */
+  /**
+   * Clears the pending state once this node has applied what a leader committed in its term. A new history would have
+   * begun by that point.
+   */
   async look(): Promise<void> {
     const main = this.#main;
     if (!this.#isPending || main === undefined || !(await isCurrent(main))) return;
@@ -131,13 +137,16 @@ export class NewHistories implements Check {
     else if (isLeader && this.#origin === 'copied') logger.warn(NOT_BEGUN, 'history_not_begun');
   }
 
-  /** A copy that was taken during this run holds the mark of its start. One that was put here meanwhile stays a copy. */
+  /**
+   * Rewrites the marker at shutdown, so that a copy taken during this run has an outdated marker. Does nothing if the
+   * store has been replaced by a copy in the meantime.
+   */
   async #renew(): Promise<void> {
     const origin = await originOf(placeOf(this.#options)).catch(() => undefined);
     if (origin === 'here') await this.#mark();
   }
 
-  /** Where the disk does not take it, the next start looks again. */
+  /** Writes the location marker. If the write fails, the next start examines the store again. */
   async #mark(): Promise<void> {
     if (this.#isPending) return;
     await markPlace(placeOf(this.#options)).catch((err: unknown) =>
@@ -146,7 +155,7 @@ export class NewHistories implements Check {
   }
 }
 
-/** Whether it has applied what its leader had committed. */
+/** Reports whether `main` has applied everything that its leader had committed. */
 async function isCurrent(main: Group): Promise<boolean> {
   if (main.leader === undefined) return false;
   const point = await main.read();

@@ -1,4 +1,6 @@
-/** Opens the groups of a real node: `main`, and the host of all others. */
+/**
+ * Opens the groups of a real node (`main` and the host of all other groups), and applies the configured queue limits.
+ */
 import type { Logger } from 'pino';
 import type { Config } from '../config/config.ts';
 import type { Log } from '../log/log.ts';
@@ -44,7 +46,7 @@ export async function openMain(parts: OpenMain): Promise<Group> {
   return main;
 }
 
-/** The groups besides `main`, with the node's own ways of opening them. */
+/** Creates the host for all groups except `main`. */
 export function hostGroups(parts: OpenMain, main: Group): Groups {
   const { config, logger, log, cluster } = parts;
   return new Groups({
@@ -90,12 +92,10 @@ function openGroup({ config, logger, log, faults }: MainParts, own: OwnOfGroup):
   });
 }
 
-/* The limits of a queue that the settings of a node say. */
-
-/** The queue that work goes to when nobody says which; the one the settings speak of. */
+/** The queue for items that specify none. The configured limits apply to this queue. */
 const DEFAULT_QUEUE = 'default';
 
-/** Limits said in the configuration become an entry, so that every replay decides with them. */
+/** Writes the configured queue limits to the log, so that every replay uses the same limits. */
 export async function putQueueLimits(main: Group, { workQueue: limits }: Config): Promise<void> {
   const { soft, hard, recovery } = queueRow(main.machine.tables, DEFAULT_QUEUE);
   if (limits === undefined || isDeepStrictEqual(limits, { soft, hard, recovery })) return;

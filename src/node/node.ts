@@ -1,14 +1,13 @@
 /**
- * A node, built from its parts: the only place where the real clock, disk and sockets meet the rules.
+ * Assembles a node from its parts, and connects the real clock, disk and sockets to the rules.
  *
  * ```
- *  config ─▶ log ─▶ [other nodes] ─▶ group main (snapshot, log above it, engine) ─▶ server listens ─▶ serving
- *                                                                                                       │ stop, or a fault
- *   ended { clean | fault } ◀── log closed ◀── [other nodes] ◀── group stopped ◀── all requests answered ◀┘
+ *  config ─▶ log ─▶ [peer network] ─▶ group main (snapshot, log replay, engine) ─▶ server listens ─▶ serving
+ *                                                                                                      │ stop, or an error
+ *   ended { clean | fault } ◀── log closed ◀── [peer network] ◀── group stopped ◀── requests drained ◀─┘
  * ```
  *
- * A fault of the log or of the rules ends the node: it stops serving, and nothing is acknowledged any
- * more.
+ * A fatal error in the log or the rules stops the node. It stops serving and acknowledges nothing further.
  */
 import { randomUUID } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
@@ -41,7 +40,7 @@ import { thresholdsLoop } from './services/training-thresholds.ts';
 import { VERSION } from '../base/version.ts';
 import { WebhookSide } from './services/webhooks.ts';
 
-/** How a node's life ended. */
+/** The reason why a node stopped. */
 export type NodeEnd =
   { readonly kind: 'clean' } | { readonly kind: 'fault'; readonly fault: Error };
 
@@ -54,7 +53,7 @@ interface Parts {
   readonly main: Group;
   readonly groups: Groups;
   readonly batches: Feed<BatchReport>;
-  /** Undefined: no other node reaches this one. */
+  /** The cluster runtime, or undefined for a standalone node. */
   readonly cluster: ClusterSide | undefined;
   readonly clients: ClientAccess;
 }
@@ -62,7 +61,7 @@ interface Parts {
 export class Node {
   readonly nodeId: string;
   readonly main: Group;
-  /** Resolves once, when nothing of the node is left. */
+  /** Resolves when the node has stopped and released all its resources. */
   readonly ended: Promise<NodeEnd>;
   readonly #parts: Parts;
   readonly #servedNode: ServedNode;
@@ -98,9 +97,9 @@ export class Node {
   }
 
   /**
-   * Starts a node: resolves when it serves.
-   * @param prepare runs before the node listens; it must not reject
-   * @throws LogFault and others with one clear line; nothing is left open then
+   * Starts a node and resolves when it is serving.
+   * @param prepare runs before the node listens, and must not reject.
+   * @throws LogError or another error with a one-line message. All resources are closed first.
    */
   static async start(config: Config, logger: Logger, prepare?: Prepare): Promise<Node> {
     const faults = new Feed<Error>();
@@ -131,14 +130,16 @@ export class Node {
     }
   }
 
-  /** @throws what went wrong before there was a node that could end of it */
+  /** Stops the node and throws if a fatal error occurred before the node was constructed. */
   async #assertWell([fault]: readonly Error[]): Promise<void> {
     if (fault === undefined) return;
     await this.stop();
     throw fault;
   }
 
-  /** Alone it leads at once; with others it first has to take part. */
+  /**
+   * Starts listening and starts the services. A standalone node leads immediately, but a cluster node must join first.
+   */
   async #serve(prepare: Prepare | undefined): Promise<void> {
     const { cluster, main, groups, config } = this.#parts;
     if (cluster === undefined) await putQueueLimits(main, config);
@@ -151,7 +152,7 @@ export class Node {
     this.#thresholds.start().poke();
   }
 
-  /** Where it listens, like http://127.0.0.1:8770. */
+  /** The URL that the node listens on, such as http://127.0.0.1:8770. */
   get url(): string {
     return this.#url;
   }
@@ -164,12 +165,12 @@ export class Node {
     return this.#stopping !== undefined;
   }
 
-  /** Returns why `/readyz` answers 503, or undefined if it answers 200. */
+  /** Returns the reason why `/readyz` responds with 503, or undefined if it responds with 200. */
   unreadiness(): Promise<string | undefined> {
     return unreadiness(this.#servedNode);
   }
 
-  /** Refuses what is new, finishes what is under way, lets go of everything. Idempotent. */
+  /** Rejects new requests, finishes requests in flight, and releases all resources. Idempotent. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop();
     return this.#stopping;
@@ -181,7 +182,7 @@ export class Node {
       this.#url = await this.#server.listen({ host, port });
       await writeNodeFile(dataDir, { pid: process.pid, url: this.#url });
     } catch (fault) {
-      // The group already has its loops and duties, and may be served: a node that cannot begin leaves nothing behind.
+      // The group's loops and duties are already running, so a failed start must stop them.
       await this.stop();
       throw fault;
     }
@@ -202,7 +203,7 @@ export class Node {
     await groups.stop();
     await main.stop();
     await unwatched;
-    // Only now may connections end by which other nodes came in over the server.
+    // Peer connections that came in through the HTTP server must stay open until this point.
     await cluster?.stop();
     await closed;
     clearTimeout(cut);
@@ -215,11 +216,11 @@ export class Node {
   #fail(fault: Error): void {
     this.#fault ??= fault;
     this.#parts.logger.fatal({ err: fault }, 'node_fault');
-    // Whoever waits for a reply is cut off rather than told something that may not be so.
+    // Disconnect waiting clients instead of sending responses that may be wrong.
     this.#server.server.closeAllConnections();
     const { config, logger } = this.#parts;
     void markDamage(fault, config)
-      // Without the marker, the next start has to find the damage by itself.
+      // Without the marker, the next start has to detect the damage itself.
       .catch((error: unknown) => logger.error({ err: error }, 'damage_marker_not_written'))
       .then(() => this.stop())
       .catch((error: unknown) => this.#end({ kind: 'fault', fault: error as Error }));
@@ -257,7 +258,10 @@ export class Node {
   }
 }
 
-/** What a request did is in its answer; only its failures are worth a line, unless somebody is looking. */
+/**
+ * Returns the HTTP logger. At the default level it logs only failures, because the response already reports each
+ * request's result.
+ */
 function httpLogger(logger: Logger): Logger {
   const level = logger.level === 'info' ? 'warn' : logger.level;
   return logger.child({ part: 'http' }, { level });
@@ -289,7 +293,7 @@ function openLog({ config, logger, faults, batches }: LogParts): Promise<Log> {
     window,
     disk,
     onPoison: (fault) => faults.tell(fault),
-    // Who has nobody to learn from serves what is whole.
+    // Damage is fatal only if peers can repair it. Otherwise the node keeps serving its intact data.
     onDamage: (fault) => void repairsFromOthers(config).then((can) => can && faults.tell(fault)),
     onBatch: (report) => batches.tell(report),
     onDiskSilent: (isSilent) =>
@@ -298,7 +302,7 @@ function openLog({ config, logger, faults, batches }: LogParts): Promise<Log> {
   });
 }
 
-/** Whatever goes wrong from here on, the log is not left open. */
+/** Returns an error handler that closes the log and rethrows the error. */
 function closing(log: Log, clients?: ClientAccess): (fault: unknown) => Promise<never> {
   return async (fault) => {
     clients?.stop();

@@ -1,17 +1,16 @@
 /**
- * Starting a node whose store may be damaged. One of a cluster does not need it: what was acknowledged is held
- * by a majority, so it puts the store aside and comes back as another store, which has no vote before it holds
- * what the others hold.
+ * Starts a node whose store may be damaged. A cluster node can do without its store, because a majority holds every
+ * acknowledged entry. It moves the store aside and rejoins with a new store, which has no vote until it has caught up.
  *
  * ```
- *  start ── fine ─────────────────────────────────────────────▶ serving
- *    │ damaged; or so marked by the run before, and examined       ▲
- *    │ unless that was certain: it decided otherwise than most     │
- *    ▼                                                             │
- *  others confirm that they can do without it ── put aside ── start, empty
- *    │ nobody does within CONFIRM_MS, it is alone, or the settings forbid it
+ *  start ── ok ───────────────────────────────────────────────────────▶ serving
+ *    │ damaged, or marked by the previous run and confirmed by a scan     ▲
+ *    │ (no scan if the node diverged from the majority)                   │
+ *    ▼                                                                    │
+ *  peers confirm that they do not need the store ── move aside ── start empty
+ *    │ no confirmation within CONFIRM_MS, no peers, or disabled in the settings
  *    ▼
- *  ends with the line that says what is damaged; nothing was changed
+ *  exits with a message that names the damage; nothing was changed
  * ```
  */
 import { randomUUID } from 'node:crypto';
@@ -36,21 +35,30 @@ import { upgradeAlone } from '../protocols/upgrade/upgrade.ts';
 import { realClock } from '../base/real-clock.ts';
 import { VERSION } from '../base/version.ts';
 
-/** A cluster that was started as a whole has elected somebody by then; a supervisor asks again later. */
+/**
+ * Long enough for a restarted cluster to elect a leader. After a timeout, a supervisor can restart the node to try
+ * again.
+ */
 const CONFIRM_MS: Milliseconds = 10_000;
-/** Whether a day has passed is no matter of seconds. */
+/** The interval of the upgrade check. It can be coarse, because the upgrade delay is a day. */
 const UPGRADE_LOOK_MS: Milliseconds = 60_000;
 
-/** @throws as `Node.start`; LogFault `damaged` where the store stays in its place */
+/**
+ * Starts a node, and first repairs its store if necessary.
+ * @throws the errors of `Node.start`, or LogError `damaged` if the store is damaged and was not moved aside.
+ */
 export async function startRepairing(config: Config, logger: Logger): Promise<Node> {
   const { cluster } = config;
-  // A node of a cluster has to ask the others for their rules versions (`raft.ts`).
+  // A cluster node upgrades in `engines/raft.ts`, because it must query the rules versions of its peers.
   if (cluster === undefined)
     return Node.start(config, logger, (node) => keepRulesNew(node, logger));
   return startOrRepair({ config, cluster, logger });
 }
 
-/** A node alone has the newest rules at once on a new log, and after a day on one that an older build wrote. */
+/**
+ * Upgrades a standalone node to the newest rules: immediately on a new log, and after a day on a log written by an
+ * older build.
+ */
 async function keepRulesNew(node: Node, logger: Logger): Promise<void> {
   const { nodeId, main: group } = node;
   const upgrade = upgradeAlone({ nodeId, build: VERSION, clock: realClock, group });
@@ -78,7 +86,10 @@ async function startOrRepair({ config, cluster, logger }: Repairing): Promise<No
   }
 }
 
-/** A node whose store went aside had others, so it joins them, whatever it began as. */
+/**
+ * Adds the cached peers to the join addresses. A node whose store was moved aside must rejoin them, even if it founded
+ * the cluster.
+ */
 async function joining(config: Config): Promise<Config> {
   const { cluster, dataDir } = config;
   if (cluster === undefined) return config;
@@ -86,7 +97,10 @@ async function joining(config: Config): Promise<Config> {
   return { ...config, cluster: { ...cluster, join } };
 }
 
-/** @throws LogFault `damaged` where an earlier run has seen damage, and it is there, or need not be looked for */
+/**
+ * Checks for a damage marker from an earlier run, and removes the marker if a scan finds no damage.
+ * @throws LogError `damaged` if the marker is certain, or if the scan confirms it.
+ */
 async function assertUnmarked({ dataDir }: Config, logger: Logger): Promise<void> {
   const damage = await damageIn(dataDir);
   if (damage === undefined) return;
@@ -96,7 +110,7 @@ async function assertUnmarked({ dataDir }: Config, logger: Logger): Promise<void
   await unmark(dataDir);
 }
 
-/** The fault, where it is damage; whatever else was wrong is not repaired. */
+/** Returns the error if it indicates damage. Rethrows any other error, which a repair would not fix. */
 function damageOf(error: unknown): LogFault {
   if (isDamage(error)) return error;
   throw error;
@@ -121,7 +135,10 @@ async function repair(damage: LogFault, repairing: Repairing): Promise<void> {
   logger.error({ reason, directory }, 'store_set_aside');
 }
 
-/** The store is not asked whose it is: the others know who we are. */
+/**
+ * Requests confirmation from the peers. Uses a random store id instead of reading the damaged store, because peers
+ * identify this node by its node id.
+ */
 async function confirmed({ config, cluster, logger }: Repairing): Promise<Confirmation> {
   const { nodeId, clusterId } = config;
   const { exchange, network } = await startNetwork({
@@ -129,7 +146,7 @@ async function confirmed({ config, cluster, logger }: Repairing): Promise<Confir
     storeId: randomUUID(),
     clusterId: () => clusterId,
     cluster,
-    // Nobody is expected: this is not where the others look for us.
+    // No incoming connections are expected, so any loopback port will do.
     listen: { host: '127.0.0.1', port: 0 },
     logger,
   });

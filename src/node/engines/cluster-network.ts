@@ -1,4 +1,4 @@
-/** The network of a node towards others, with the settings of its cluster and the real clock. */
+/** Starts a node's peer network with its cluster settings and the real clock, and dials websockets to peers. */
 import type { Logger } from 'pino';
 import type { ClusterConfig } from '../../config/cluster.ts';
 import { readTls } from '../../config/tls-files.ts';
@@ -13,7 +13,7 @@ import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
 export interface ClusterNetworkOptions {
   readonly nodeId: string;
   readonly storeId: string;
-  /** Undefined until the store has learned it. */
+  /** Returns the cluster id, or undefined if the store does not have one yet. */
   readonly clusterId: () => string | undefined;
   readonly cluster: ClusterConfig;
   readonly listen: { readonly host: string; readonly port: number };
@@ -25,7 +25,7 @@ export interface ClusterNetwork {
   readonly network: TcpNetwork;
 }
 
-/** @throws TlsFault, or where the port is taken or the address is not ours */
+/** @throws TlsFileError, or a listen error if the port is in use or the address is not local. */
 export async function startNetwork(options: ClusterNetworkOptions): Promise<ClusterNetwork> {
   const { nodeId, cluster, logger } = options;
   const exchange = new Exchange({
@@ -62,9 +62,9 @@ function tlsOf(options: ClusterNetworkOptions): { readonly tls?: TlsSource } {
   };
 }
 
-/* Opens websockets to peers: the form of the transport between nodes that passes where only HTTP does. */
+// Websockets carry peer traffic across networks that only allow HTTP.
 
-/** Nodes send each other messages of at most 128 KiB (`websocket-stream.ts`); a longer one ends the connection. */
+/** Peer messages are at most 128 KiB (`websocket-stream.ts`). A message above this limit closes the connection. */
 const MESSAGE_BYTES_MAX = 256 * 1024;
 
 export function dialWebsocket(url: string, route?: Route): Websocket {

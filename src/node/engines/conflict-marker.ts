@@ -1,5 +1,5 @@
 /**
- * `second-cluster.json` in a data directory records that its store began a second cluster
+ * The file `second-cluster.json` in a data directory records that its store founded a second cluster
  * (`protocols/membership/second-cluster.ts`). The node does not start on that store again, even if no member of the
  * first cluster is running.
  */
@@ -21,7 +21,7 @@ const CONFLICT = z.object({
 });
 export type Conflict = z.output<typeof CONFLICT>;
 
-/** Durable when it resolves. */
+/** Writes the marker atomically. It is durable when the promise resolves. */
 export async function markConflict(directory: string, conflict: Conflict): Promise<void> {
   const path = join(directory, FILE_NAME);
   await writeFile(`${path}.new`, `${JSON.stringify(conflict)}\n`, { flush: true });
@@ -29,7 +29,7 @@ export async function markConflict(directory: string, conflict: Conflict): Promi
   await syncDirectory(directory);
 }
 
-/** @throws LogFault `foreign-store` if the store is marked, or the marker cannot be parsed */
+/** @throws LogError `foreign-store` if the store is marked, or if the marker cannot be parsed. */
 export async function assertNoConflict(directory: string, storeId: string): Promise<void> {
   const text = await readMarker(directory);
   if (text === undefined) return;

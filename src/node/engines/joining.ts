@@ -1,4 +1,4 @@
-/** Builds `Joining` from the settings, the store and the network of a real node. */
+/** Wires the join protocol to the settings, the store and the network of a real node. */
 import type { Logger } from 'pino';
 import type { ClusterConfig } from '../../config/cluster.ts';
 import type { Config } from '../../config/config.ts';
@@ -9,7 +9,10 @@ import type { LinkStatus } from '../../protocols/transport/network.ts';
 import { addressesOf, mustJoin } from './known-peers.ts';
 import { realClock } from '../../base/real-clock.ts';
 
-/** Members of every release dial a lost member at least every 2 s. The third second is for the handshake. */
+/**
+ * How long to listen for an existing cluster. Members of every release redial a lost member at least every 2 s, and the
+ * third second allows for the handshake.
+ */
 const LISTEN_MS: Milliseconds = 3_000;
 
 interface JoiningParts extends Pick<JoiningOptions, 'self' | 'engine' | 'exchange'> {
@@ -42,7 +45,10 @@ export function createJoining(parts: JoiningParts): Joining {
   });
 }
 
-/** Whether a link to an existing cluster can come up. No member knows a port that the system has just chosen. */
+/**
+ * Reports whether this node can get a link to an existing cluster. Members cannot dial a port that the OS has just
+ * assigned.
+ */
 function isFindable({ port, advertised, peers }: ClusterConfig): boolean {
   return port !== 0 || advertised.length > 0 || peers.length > 0;
 }

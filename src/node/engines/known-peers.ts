@@ -1,13 +1,13 @@
 /**
- * `others.json` in a data directory: where the other members were reached when this node last knew. For a node whose store
- * has to go aside: its settings may name nodes that are long gone, or nobody.
+ * The file `others.json` in a data directory caches the last known addresses of the other members. A node needs them
+ * after its store is moved aside, because its settings may list no peers or only removed ones.
  *
  * ```
- *  takes part ──────────▶ {"addresses":["10.0.0.2:4321","10.0.0.3:4321"]}
- *  its store goes aside ─▶ {"addresses":[…],"must_join":true}       until it takes part again: it founds nothing
+ *  is a member ──────────▶ {"addresses":["10.0.0.2:4321","10.0.0.3:4321"]}
+ *  store is moved aside ─▶ {"addresses":[…],"must_join":true}       the node must rejoin, and may not found a cluster
  * ```
  *
- * `must_join` is also set when members of an existing cluster reach a node with an empty store.
+ * `must_join` is also set when members of an existing cluster connect to a node with an empty store.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ function pathIn(directory: string): string {
   return join(directory, 'others.json');
 }
 
-/** Nobody where nothing that can be read says so. */
+/** Reads the file. Returns no addresses if the file is missing or invalid. */
 async function remembered(directory: string): Promise<Remembered> {
   try {
     return FILE.parse(JSON.parse(await readFile(pathIn(directory), 'utf8')));
@@ -33,21 +33,21 @@ async function remembered(directory: string): Promise<Remembered> {
   }
 }
 
-/** A crash leaves the old word or the new one. */
+/** Replaces the file atomically, so a crash leaves either the old or the new content. */
 async function remember(directory: string, text: string): Promise<void> {
   const path = pathIn(directory);
   await writeFile(`${path}.new`, text, { flush: true });
   await rename(`${path}.new`, path);
 }
 
-/** Where a node is, and whom its settings name. */
+/** The data directory of a node and the peers in its settings. */
 export interface Place {
   readonly dataDir: string;
-  /** Undefined: it is alone. */
+  /** The cluster settings, or undefined for a standalone node. */
   readonly cluster: Pick<ClusterConfig, 'repairsFromPeers' | 'peers' | 'join'> | undefined;
 }
 
-/** Where others may be reached: as the settings say, and as an earlier life knew. */
+/** Returns the peer addresses from the settings and from `others.json`. */
 export async function addressesOfOthers({ dataDir, cluster }: Place): Promise<readonly string[]> {
   if (cluster === undefined) return [];
   const { peers, join: joinAddresses } = cluster;
@@ -55,18 +55,24 @@ export async function addressesOfOthers({ dataDir, cluster }: Place): Promise<re
   return [...new Set([...peers.flatMap((peer) => peer.addresses), ...joinAddresses, ...addresses])];
 }
 
-/** Whether a damaged store may be taken anew from others: there are some, and nobody forbids it. */
+/**
+ * Reports whether a damaged store may be repaired from peers. The settings must allow it, and at least one peer address
+ * must be known.
+ */
 export async function repairsFromOthers(place: Place): Promise<boolean> {
   return place.cluster?.repairsFromPeers === true && (await addressesOfOthers(place)).length > 0;
 }
 
-/** From now on an empty store joins the remembered nodes and those at `more`, and founds no cluster. */
+/**
+ * Sets `must_join`, so that an empty store joins the cached addresses and those in `more` instead of founding a
+ * cluster.
+ */
 export async function mustJoin(directory: string, more: readonly string[] = []): Promise<void> {
   const addresses = [...new Set([...(await remembered(directory)).addresses, ...more])];
   await remember(directory, `${JSON.stringify({ addresses, must_join: true })}\n`);
 }
 
-/** Whom to join, besides those whom the settings name. */
+/** Returns the cached addresses to join in addition to those in the settings. Empty unless `must_join` is set. */
 export async function toBeJoined(directory: string): Promise<readonly string[]> {
   const { addresses, must_join: must } = await remembered(directory);
   return must ? addresses : [];
@@ -75,7 +81,7 @@ export async function toBeJoined(directory: string): Promise<readonly string[]> 
 export interface KnownPeersOptions {
   readonly directory: string;
   readonly nodeId: string;
-  /** Of `main`, those that are committed; none while it takes no part. */
+  /** Returns the committed members of `main`, or `NO_MEMBERS` before this node has joined. */
   readonly members: () => Members;
 }
 
@@ -87,7 +93,7 @@ export class KnownPeers {
     this.#options = options;
   }
 
-  /** Writes down who has come, moved or gone. */
+  /** Rewrites the file if the members' addresses have changed. */
   async look(): Promise<void> {
     const members = this.#options.members();
     if (members === NO_MEMBERS) return;
@@ -98,7 +104,7 @@ export class KnownPeers {
   }
 }
 
-/** The addresses of all members except `nodeId`. */
+/** Returns the addresses of all members except `nodeId`. */
 export function addressesOf(
   { voters, outgoing, learners }: Members,
   nodeId: string,

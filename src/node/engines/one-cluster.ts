@@ -1,4 +1,4 @@
-/** Connects the defences against a second cluster to the settings, the data directory and the network of a node. */
+/** Wires the second-cluster check to the settings, the data directory and the network of a node. */
 import type { Logger } from 'pino';
 import type { ClusterConfig } from '../../config/cluster.ts';
 import type { Config } from '../../config/config.ts';
@@ -75,7 +75,7 @@ export class OneCluster implements Check {
       listen: { host: '127.0.0.1', port: 0 },
       logger,
     });
-    // A claim that does not arrive is repeated in the next round.
+    // A lost claim is resent in the next round.
     await Promise.allSettled(
       addresses.map((address) => exchange.askNode({ address }, CLAIM_TOPIC, values)),
     );

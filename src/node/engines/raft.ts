@@ -1,11 +1,11 @@
 /**
- * The side of a node that faces other nodes: the network between them, who takes part in `main`, and how
- * this node came to. Only a node that is one of a cluster has it.
+ * The cluster-facing parts of a node: the peer network, the Raft engines, the membership of `main`, and joining. A
+ * standalone node has none of them.
  *
  * ```
  *  network ◀─▶ exchange ◀─▶ engine of main ─▶ group
- *     ▲                        │ who takes part
- *     └── whom to connect ◀────┴─▶ joining (founds, or asks to be let in)
+ *     ▲                        │ members
+ *     └── peers to dial ◀──────┴─▶ joining (founds a cluster, or requests to join one)
  * ```
  */
 import type { Logger } from 'pino';
@@ -54,7 +54,9 @@ import { VERSION } from '../../base/version.ts';
 
 const MAIN = { id: 'main', incarnation: 0 } as const;
 
-/** Elections and members are news; what commits is in the log itself. */
+/**
+ * The log level of each Raft trace. Commits are logged at debug level, because the replicated log already records them.
+ */
 const LEVELS: Readonly<Record<Trace['kind'], 'debug' | 'info' | 'warn'>> = {
   became: 'info',
   commit: 'debug',
@@ -68,7 +70,7 @@ export interface ClusterSideOptions {
   readonly cluster: ClusterConfig;
   readonly logger: Logger;
   readonly log: Log;
-  /** What else is to be looked after from time to time. */
+  /** Additional checks to run periodically. */
   readonly checks: readonly Check[];
   readonly onFault: (fault: Error) => void;
 }
@@ -77,15 +79,15 @@ export class ClusterSide {
   readonly #options: ClusterSideOptions;
   readonly #exchange: Exchange;
   readonly #network: TcpNetwork;
-  /** By which entries are stamped. */
+  /** The clock that timestamps entries, checked against the clocks of peers. */
   readonly #clocks: PeerClocks;
-  /** Whether this node still takes part in `main`. */
+  /** Detects whether this node has been removed from `main`. */
   readonly #removalCheck: RemovalCheck;
   readonly #leaderReason: LeaderReason;
   readonly #leaderIntake: LeaderIntake;
-  /** Which rules versions the nodes can decide by, and the next one put in force. */
+  /** Tracks the rules versions that the nodes support, and activates the next version. */
   readonly upgrade: Upgrade;
-  /** Asks the others what only they know, and tells them what they have to know. */
+  /** The loop that runs the periodic checks, most of which exchange state with peers. */
   readonly #checks: Loop;
   #engine: RaftEngine | undefined;
   #main: Group | undefined;
@@ -129,7 +131,10 @@ export class ClusterSide {
     this.#checks = loopOf([...checks, this.upgrade, ...options.checks], realClock);
   }
 
-  /** Listens for other nodes. @throws TlsFault, or where the port is taken or the address is not ours */
+  /**
+   * Starts listening for peers.
+   * @throws TlsFileError, or a listen error if the port is in use or the address is not local.
+   */
   static async start(options: ClusterSideOptions): Promise<ClusterSide> {
     const { config, cluster, log, logger } = options;
     const { exchange, network } = await startNetwork({
@@ -143,7 +148,7 @@ export class ClusterSide {
     return new ClusterSide(options, exchange, network);
   }
 
-  /** Starts the engine of a group of this cluster. */
+  /** Starts the Raft engine of `main`. */
   readonly startEngine: StartEngine = async (start): Promise<Engine> => {
     const { config, cluster, log, logger, onFault } = this.#options;
     const engine = await RaftEngine.start({
@@ -167,7 +172,10 @@ export class ClusterSide {
     return engine;
   };
 
-  /** Starts the engine of any other group, with the members that `main` says it begins with. */
+  /**
+   * Returns the engine starter for a group other than `main`. `voters` are the group's initial members, as recorded in
+   * `main`.
+   */
   startGroupEngine(voters: readonly Member[]): StartEngine {
     const { config, cluster, log, logger, onFault } = this.#options;
     return (start) =>
@@ -189,7 +197,7 @@ export class ClusterSide {
       });
   }
 
-  /** Asks for this node's vote in a group whose log it lost. */
+  /** Requests to rejoin a group whose log this node has lost. */
   async askToReturn(group: GroupId, others: readonly string[]): Promise<void> {
     const asked = { exchange: this.#exchange, self: this.#self(), group, others };
     const answer = await askToReturn(asked);
@@ -197,12 +205,12 @@ export class ClusterSide {
     this.#options.logger[level]({ group: group.id, ...answer }, 'returning_to_group');
   }
 
-  /** Where messages for groups come in, and questions about nodes. */
+  /** The router for group messages and node-level requests. */
   get groupDirectory(): GroupDirectory & NodeQuestions {
     return this.#exchange;
   }
 
-  /** Founds the cluster or joins it, where the store is empty; `main` is open. */
+  /** Founds or joins the cluster if the store is empty, and starts the background loops. `main` must be open. */
   takePart(): void {
     this.#joining = createJoining({
       ...this.#options,
@@ -217,12 +225,15 @@ export class ClusterSide {
     this.#compareVoters();
   }
 
-  /** Port of other nodes, for whoever asked for any. */
+  /** The actual peer port, which the OS assigns if the configured port is 0. */
   get port(): number {
     return this.#network.port;
   }
 
-  /** Takes in a node that came over the HTTP port; undefined: what it comes by would prove nothing. */
+  /**
+   * The handler for peer connections on the HTTP port. Undefined if peers authenticate only by TLS certificate, which
+   * such a connection cannot prove.
+   */
   get accept(): ((websocket: Websocket, remoteAddress: string) => void) | undefined {
     const { secret, tls } = this.#options.cluster;
     if (tls !== undefined && secret === undefined) return undefined;
@@ -234,7 +245,7 @@ export class ClusterSide {
     return [this.#joining, this.#clocks, this.#checks].map((loop) => loop.status());
   }
 
-  /** Undefined: this node takes part, or nobody has said otherwise. */
+  /** The removal of this node from the cluster, or undefined if none has been detected. */
   get removal(): Removal | undefined {
     return this.#removalCheck.removal;
   }
@@ -247,7 +258,7 @@ export class ClusterSide {
     return this.#clocks.report();
   }
 
-  /** Undefined where the settings name no voters, or the log does not yet. */
+  /** Compares the configured voters with the committed voters. Undefined if either list is missing. */
   get voterConfig(): VoterConfig | undefined {
     return this.#heldAgainst(this.#committedMembers.at(-1)?.configuration ?? NO_MEMBERS);
   }
@@ -284,7 +295,10 @@ export class ClusterSide {
     return saysVoters && ids.length > 0 ? voterConfig(voters, ids) : undefined;
   }
 
-  /** Once, at the start: the log rules, with the newest members in it; only a leader says whether they are committed. */
+  /**
+   * Warns at startup if the configured voters differ from those in the log, which take precedence. Uses the newest
+   * configuration, because the commit index is unknown until there is a leader.
+   */
   #compareVoters(): void {
     const config = this.#heldAgainst(this.#engineOfMain.members());
     if (config?.matches === false)
@@ -338,7 +352,10 @@ export class ClusterSide {
     return { id: config.nodeId, store: log.identity.storeId, addresses };
   }
 
-  /** There may be thousands of groups: only what somebody has to do something about is told. */
+  /**
+   * Logs a trace of a group other than `main`. There may be thousands of groups, so everything except warnings is
+   * logged at debug level.
+   */
   #noteOfGroup({ id: group }: GroupId, trace: Trace): void {
     const level = LEVELS[trace.kind] === 'warn' ? 'warn' : 'debug';
     this.#options.logger[level]({ group, ...trace }, `raft_${trace.kind}`);
@@ -350,11 +367,11 @@ export class ClusterSide {
     if (trace.kind === 'became' && trace.role === 'leader') void this.upgrade.begin();
   }
 
-  /** To everybody who takes part, and to everybody we were told of. */
+  /** Connects to all members and all configured peers. */
   #connect({ voters, outgoing, learners }: Members): void {
     const { config, cluster } = this.#options;
     const known = new Map<string, Set<string>>();
-    // What a person says now comes before what was said when the member joined.
+    // Configured addresses take precedence over the addresses recorded when the member joined.
     for (const { id, addresses } of [...cluster.peers, ...voters, ...learners, ...outgoing])
       known.set(id, new Set([...(known.get(id) ?? []), ...addresses]));
     const peers = [...known].map(([nodeId, addresses]) => ({ nodeId, addresses: [...addresses] }));

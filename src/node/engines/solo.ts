@@ -1,4 +1,4 @@
-/** The engine of a node of its own, on a log that no other node has a say in. */
+/** Starts the engine of a standalone node, whose log has no other members. */
 import type { Config } from '../../config/config.ts';
 import { LogFault } from '../../log/format/fault.ts';
 import type { Log } from '../../log/log.ts';
@@ -21,7 +21,7 @@ export function startAlone({ config, log }: Alone): StartEngine {
   };
 }
 
-/** @throws LogFault where others have a say in this log: alone, the node would decide what they do not know. */
+/** @throws LogError if the log has other members, because this node would commit entries without them. */
 function assertAlone(log: Log): void {
   const others = membersOf(log).filter((id) => id !== log.identity.nodeId);
   if (others.length === 0) return;

@@ -1,4 +1,4 @@
-/** Who may use this node over HTTP, as the settings say: a file of tokens that is read again when it changes. */
+/** Sets up HTTP authentication and TLS from the settings. The tokens file is reloaded when it changes. */
 import { hkdfSync, randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
 import { type Access, LOCAL_ACCESS, TokenAccess } from '../../api/access/access.ts';
@@ -15,12 +15,12 @@ const NONCE_BYTES = 12;
 
 export interface ClientAccess {
   readonly access: Access;
-  /** Undefined: requests are not encrypted. */
+  /** The server certificate, or undefined if HTTP is not encrypted. */
   readonly certificate: HttpCertificate | undefined;
   stop(): void;
 }
 
-/** @throws FileFault where the tokens or the certificate cannot be used */
+/** @throws SettingFileError if the tokens file or the certificate is unusable. */
 export async function openClientAccess(config: Config, logger: Logger): Promise<ClientAccess> {
   const { tokensFile, tls: files, names } = config.http;
   const certificate = files && (await HttpCertificate.open(files, logger));
@@ -50,7 +50,7 @@ interface TokenParts {
   readonly config: Config;
   readonly logger: Logger;
   readonly path: string;
-  /** Under which this node is reached. */
+  /** The host names under which clients reach this node. */
   readonly names: readonly string[];
 }
 
@@ -111,7 +111,10 @@ function accessTo(credentials: readonly Credential[], { config, names }: TokenPa
   });
 }
 
-/** Nodes that share a secret accept each other's cookies; any other node only those of its own life. */
+/**
+ * Returns the key for session cookies. Nodes that share a cluster secret accept each other's cookies. Without a secret,
+ * cookies are valid only on this node and until it restarts.
+ */
 function sessionKey({ cluster }: Config): Buffer {
   const secret = cluster?.secret;
   if (secret === undefined) return randomBytes(KEY_BYTES);

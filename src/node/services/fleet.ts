@@ -1,4 +1,4 @@
-/** How a node takes part in watching the fleet: it hears the reports of others, and reports itself. */
+/** The fleet service of a node. It receives the heartbeats of other machines and sends this node's own. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ServedNode } from '../../api/state/served-node.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
@@ -12,11 +12,11 @@ import { Machine } from './host-load.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 
-/** The rules version that knows nodes. */
+/** The first rules version that supports fleet nodes. */
 const RULES_MIN = 2;
 
 export interface FleetSideOptions extends GossipSideOptions {
-  /** Where this node serves, once it does. */
+  /** Returns this node's URL once it is listening. */
   readonly url: () => string;
 }
 
@@ -51,7 +51,7 @@ export class FleetSide {
       clock: realClock,
       interval,
       run: async () => {
-        // Until an upgrade is finished, nodes are not known.
+        // Nodes cannot be registered until the upgrade to `RULES_MIN` is finished.
         if (rulesInForce(main.machine.tables) >= RULES_MIN) await reporter.beat();
       },
       onError,
@@ -70,7 +70,7 @@ export class FleetSide {
     this.#reporting.start();
   }
 
-  /** Resolves when nothing is proposed any more: without a majority, only once the group has stopped. */
+  /** Resolves when no proposal is in flight. Without a quorum, that happens only after the group has stopped. */
   async stop(): Promise<void> {
     await Promise.all([this.#fleet.stop(), this.#reporting.stop(), this.#swim.stop()]);
   }
@@ -89,7 +89,7 @@ export class FleetSide {
     });
   }
 
-  /** Restarting a node writes nothing, unless it has changed. */
+  /** Registers this node. Writes nothing if the registration is unchanged, as after a plain restart. */
   async #register(): Promise<void> {
     const { config, main } = this.#options;
     const known = main.machine.tables.of(NODES).get(config.nodeId);

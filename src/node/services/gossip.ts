@@ -1,4 +1,4 @@
-/** How a node of the cluster takes part in gossip: it derives the keys, finds the other nodes, and invites agents. */
+/** The gossip service of a node. It derives the keys, finds the other nodes, and invites agents. */
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
 import type { ServedSwim } from '../../api/state/served-node.ts';
@@ -18,14 +18,14 @@ import type { NodeQuestions } from '../../protocols/transport/router.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { startGossip, withoutWildcard } from './real-gossip.ts';
 
-/** How often a node tries to start gossip, and then checks that its leader is a member. */
+/** The interval for trying to start gossip and, once it runs, for checking that the leader is a gossip member. */
 const LOOK_MS = 1_000;
 
 export interface GossipSideOptions {
   readonly config: Config;
   readonly log: Pick<Log, 'identity'>;
   readonly main: Group;
-  /** Undefined: there are no other nodes. */
+  /** The channel for requests to peers, or undefined for a standalone node. */
   readonly exchange: NodeQuestions | undefined;
   readonly logger: Logger;
 }
@@ -52,7 +52,7 @@ export class GossipSide implements ServedSwim {
     if (options.exchange !== undefined) answerWithSeed(options.exchange, () => this.gossip?.self);
   }
 
-  /** Undefined in the mode `http`. */
+  /** The gossip view of the members, or undefined in `http` mode. */
   get view(): GossipView | undefined {
     const { mode } = this.config;
     return mode === 'http' ? undefined : { mode, members: () => this.gossip?.members() };
@@ -68,7 +68,7 @@ export class GossipSide implements ServedSwim {
 
   async stop(): Promise<void> {
     await Promise.all([this.gossip?.stop(), this.#loop.stop()]);
-    // The last run of the loop may have started it.
+    // The last run of the loop may have started gossip.
     await this.gossip?.stop();
   }
 
@@ -115,7 +115,7 @@ export class GossipSide implements ServedSwim {
 
 function secretsOf(config: Config): readonly string[] {
   const { cluster } = config;
-  // A node alone draws a key at each start. Its agents get it with their next heartbeat.
+  // A standalone node generates a key at each start. Its agents receive the key with their next heartbeat.
   if (cluster === undefined) return [randomUUID()];
   if (cluster.secret !== undefined)
     return [cluster.secret, cluster.formerSecret].filter((secret) => secret !== undefined);
@@ -135,7 +135,7 @@ function advertisedBy(config: Config): readonly string[] {
   return (host === undefined ? knownHosts(config) : [host]).flatMap(withoutWildcard);
 }
 
-/** The hosts by which other nodes, or else clients, know this node. */
+/** Returns the hosts that this node advertises to peers, or the HTTP host of a standalone node. */
 function knownHosts({ cluster, host }: Config): readonly string[] {
   if (cluster === undefined) return [host];
   const named = cluster.advertised.flatMap((address) => parseAddress(address)?.host ?? []);

@@ -1,4 +1,4 @@
-/** What this machine has, and how loaded it is. */
+/** Reads the resources and the current load of this machine. */
 import { randomInt } from 'node:crypto';
 import { statfs } from 'node:fs/promises';
 import * as os from 'node:os';
@@ -9,12 +9,15 @@ interface Ticks {
   readonly all: number;
 }
 
-/** What is read of the operating system; tests say something else. */
+/** The OS functions that this module uses. Tests replace them. */
 export type System = Pick<
   typeof os,
   'cpus' | 'freemem' | 'totalmem' | 'loadavg' | 'hostname' | 'networkInterfaces'
 > & {
-  /** Tells this process from those before it. Its id does not: in a container it is the same after each start. */
+  /**
+   * A random number that distinguishes this process from earlier ones. The PID cannot, because it is the same after
+   * each start in a container.
+   */
   readonly process: number;
 };
 
@@ -24,7 +27,7 @@ const MIB = 2 ** 20;
 
 export class Machine {
   readonly #system: System;
-  /** On the disk whose space is told. */
+  /** A path on the disk whose usage is reported. */
   readonly #path: string;
   #ticks: Ticks;
 
@@ -34,7 +37,7 @@ export class Machine {
     this.#ticks = ticksOf(system);
   }
 
-  /** Where reports come from. */
+  /** Identifies the machine and the process in heartbeats. */
   get origin(): Pick<Report, 'machine' | 'process'> {
     const { process } = this.#system;
     return { machine: this.#name, process };
@@ -51,7 +54,7 @@ export class Machine {
     };
   }
 
-  /** The processors count since the last reading. */
+  /** Returns the current load. CPU usage is averaged since the previous call. */
   async load(): Promise<Load> {
     const { freemem, totalmem, loadavg } = this.#system;
     const before = this.#ticks;
@@ -66,7 +69,7 @@ export class Machine {
     };
   }
 
-  /** Cloned machines may have one host name, but not one address. */
+  /** The machine's name. It includes an IP address, because cloned machines may share a host name. */
   get #name(): string {
     const { hostname, networkInterfaces } = this.#system;
     const addresses = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
@@ -89,7 +92,7 @@ async function diskPercent(path: string): Promise<number> {
     const { blocks, bavail } = await statfs(path);
     return percent(blocks - bavail, blocks);
   } catch {
-    // Nobody can tell: that is no reason to say nothing of the rest.
+    // Report 0 if the disk cannot be measured, so that the other values are still sent.
     return 0;
   }
 }

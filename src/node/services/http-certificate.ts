@@ -1,6 +1,6 @@
 /**
- * The certificate by which clients know this node. Its files are read again when one of them changes, so that a renewed
- * certificate needs no restart. While the two do not fit together, the certificate in use stays.
+ * The TLS certificate of the HTTP server. It is reloaded when the certificate file or the key file changes, so a
+ * renewal needs no restart. While the two files do not match, the current certificate stays in use.
  */
 import type { Logger } from 'pino';
 import { type HttpTls, type HttpTlsFiles, readHttpTls } from '../../config/tls-files.ts';
@@ -29,7 +29,7 @@ export class HttpCertificate {
     );
   }
 
-  /** @throws FileFault where the certificate cannot be used */
+  /** @throws SettingFileError if the certificate is unusable. */
   static async open(files: HttpTlsFiles, logger: Logger): Promise<HttpCertificate> {
     const certificate = new HttpCertificate(files, await readHttpTls(files), logger);
     await Promise.all(certificate.#watched.map((file) => file.start()));
@@ -40,7 +40,7 @@ export class HttpCertificate {
     return this.#current;
   }
 
-  /** Gives each renewed certificate to `follow`. */
+  /** Registers the callback that receives each renewed certificate. */
   follow(follow: (renewed: HttpTls) => void): void {
     this.#follow = follow;
   }

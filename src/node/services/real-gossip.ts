@@ -1,4 +1,7 @@
-/** Gossip on a real machine, for nodes, agents and workers: its addresses, its port, and websockets to relays. */
+/**
+ * Starts gossip on a real network for nodes, agents and workers. Resolves the addresses, opens the port, and dials
+ * relays.
+ */
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
@@ -21,11 +24,14 @@ export interface RealGossipOptions extends Pick<
   GossipOptions,
   'node_id' | 'keys' | 'timing' | 'listener'
 > {
-  /** `host` or `host:port` each, best first. Empty: no port is opened. */
+  /**
+   * The addresses to advertise, as `host` or `host:port`, in order of preference. If the list is empty, no port is
+   * opened.
+   */
   readonly advertised: readonly string[];
-  /** Undefined: loopback if only that is advertised, otherwise every interface. */
+  /** The host to bind. Default: loopback if only loopback is advertised, otherwise all interfaces. */
   readonly host?: string | undefined;
-  /** Undefined: the usual port, or a free one if that is taken. */
+  /** The port to bind. Default: the standard gossip port, or a free port if that one is in use. */
   readonly port: number | undefined;
   readonly preferPublic?: boolean;
   readonly relays: Omit<Relays, 'dial'>;
@@ -33,7 +39,7 @@ export interface RealGossipOptions extends Pick<
 
 interface Place {
   readonly host: string;
-  /** Said where a router or container maps the port to another one. */
+  /** The external port, if a router or container maps the bound port to another one. */
   readonly port?: number;
 }
 
@@ -69,7 +75,7 @@ async function listening(options: RealGossipOptions): Promise<Listening> {
   return { network, addresses: [...addresses].slice(0, ADDRESSES_MAX), port: network.port };
 }
 
-/** The name of a dead overlay may not resolve. The other addresses still count. */
+/** Resolves host names and skips those that fail, such as the name of an overlay network that is down. */
 async function resolved(advertised: readonly string[]): Promise<readonly Place[]> {
   const found = await Promise.allSettled(
     advertised
@@ -104,7 +110,7 @@ function openSockets(host: string, port: number | undefined): Promise<GossipSock
   });
 }
 
-/** RFC 1918, 4193, and 6598, whose range overlays such as Tailscale use. */
+/** The private ranges of RFC 1918, RFC 4193 and RFC 6598. Overlay networks such as Tailscale use the last one. */
 const PRIVATE = new BlockList();
 PRIVATE.addSubnet('10.0.0.0', 8);
 PRIVATE.addSubnet('172.16.0.0', 12);
@@ -118,7 +124,7 @@ export function publicFirst(places: readonly Place[]): readonly Place[] {
   return places.toSorted((one, other) => rank(one) - rank(other));
 }
 
-/** A wildcard stands for the IPv4 addresses of all interfaces. */
+/** Expands a wildcard host to the IPv4 addresses of all external interfaces. */
 export function withoutWildcard(host: string): readonly string[] {
   if (host !== '0.0.0.0' && host !== '::') return [host];
   const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
@@ -126,7 +132,7 @@ export function withoutWildcard(host: string): readonly string[] {
   return outer.length === 0 ? ['127.0.0.1'] : outer.map(({ address }) => address);
 }
 
-/** The addresses of this machine from which the system would reach these others. No packet is sent. */
+/** Returns the local addresses that the OS would use to reach the given addresses. Sends no packets. */
 export async function hostsTowards(addresses: readonly string[]): Promise<readonly string[]> {
   const found = await Promise.all(addresses.map((address) => hostTowards(placeIn(address))));
   return [...new Set(found.flat())];

@@ -1,4 +1,4 @@
-/** The training settings of the leader become an entry, so that every node and every replay decides with them. */
+/** Writes the leader's training settings to the log, so that every node and every replay uses the same thresholds. */
 import { isDeepStrictEqual } from 'node:util';
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import { type Thresholds, thresholdsIn } from '../../projections/training/training-table.ts';
@@ -6,17 +6,17 @@ import type { Group } from '../../protocols/group/group.ts';
 import { Loop } from '../../base/loop.ts';
 import { realClock } from '../../base/real-clock.ts';
 
-/** The rules version that knows training. */
+/** The first rules version that supports training. */
 const RULES_MIN = 2;
-/** For a proposal that was not taken. */
+/** The retry interval after a rejected proposal. */
 const RETRY_MS = 5_000;
-/** Entries after which this node may have to write its settings. */
+/** Entry types after which this node may have to write its settings. */
 const OCCASIONS: ReadonlySet<string> = new Set(['no_op', 'raise_rules_version']);
 
-/** @returns a loop that is not started yet */
+/** Creates the loop that writes the thresholds. The caller must start it. */
 export function thresholdsLoop(main: Group, thresholds: Thresholds): Loop {
   const run = async (): Promise<void> => {
-    // A poke comes in the middle of applying, where nothing may be proposed.
+    // The loop is poked while an entry is being applied, and proposing is not allowed at that point.
     await Promise.resolve();
     const { tables } = main.machine;
     if (!main.isLeader || rulesInForce(tables) < RULES_MIN) return;

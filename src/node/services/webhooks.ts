@@ -1,4 +1,7 @@
-/** How a node takes part in webhooks: it seals their secrets and reports divergences; as leader it also sends. */
+/**
+ * The webhook service of a node. It encrypts webhook secrets and reports divergences. On the leader it also delivers
+ * events.
+ */
 import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import type { Logger } from 'pino';
@@ -21,9 +24,9 @@ import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 
 const INTERVAL_MS = 1_000;
-/** Entries that arrive together are looked at together. */
+/** The debounce delay, so that entries applied together trigger one check. */
 const LOOK_MS = 10;
-/** How long a report waits for a leader. */
+/** How long a divergence report waits for a leader. */
 const REPORT_MS_MAX = 5_000;
 
 export interface WebhookSideOptions {
@@ -77,7 +80,7 @@ export class WebhookSide {
     this.#loop.start().poke();
   }
 
-  /** Resolves when nothing is proposed any more: without a majority, only once the group has stopped. */
+  /** Resolves when no proposal is in flight. Without a quorum, that happens only after the group has stopped. */
   async stop(): Promise<void> {
     this.#unlisten?.();
     this.#cancelLook?.();
@@ -108,7 +111,7 @@ export class WebhookSide {
     }
   }
 
-  /** A node that ends of a divergence has no next round to report it in. */
+  /** Installs a hook that reports a fatal divergence before the node stops, because there will be no next round. */
   #watch(group: Group): void {
     const limit = { clock: realClock, within: REPORT_MS_MAX, otherwise: undefined };
     group.comparing.beforeFault = () => answeredWithin(this.#reportDivergence(group), limit);
@@ -117,7 +120,7 @@ export class WebhookSide {
   async #reseal({ id, sealed, changed_index }: WebhookRow): Promise<void> {
     const renewed = this.#keyring?.resealed(id, sealed);
     if (renewed === undefined) return;
-    // Conditional, so that it cannot undo a new secret that an operator puts meanwhile.
+    // The write is conditional, so that it cannot overwrite a secret that an operator has set in the meantime.
     const command = {
       type: 'reseal_webhook',
       data: { id, sealed: renewed },
@@ -127,7 +130,7 @@ export class WebhookSide {
     await this.#options.main.propose(command, 'control');
   }
 
-  /** A divergence is the finding of one node. It becomes an entry, so that it is delivered like every other event. */
+  /** Writes a divergence that this node detected to the log, so that it is delivered like any other event. */
   async #reportDivergence({ id, comparing }: Group): Promise<void> {
     const { last } = comparing.divergences;
     if (last === null || this.#reported.has(last)) return;
