@@ -1,4 +1,4 @@
-/** The outcome of a proposal, as its caller gets it. */
+/** The result of a proposal, as returned to its caller. */
 import type { Outcome, Replayed } from '../../projections/machine/outcome.ts';
 import type { EngineRefusal } from '../engine.ts';
 
@@ -10,20 +10,20 @@ export type Answer =
       readonly index: number;
       readonly term: number;
       readonly outcome: Exclude<Outcome, Replayed>;
-      /** True when the command had been applied before and this is that answer. */
+      /** True if the command had already been applied and this is its original outcome. */
       readonly replayed: boolean;
-      /** Of a refused retry: the data of the first command with its key, if that is still in the log. */
+      /** For a rejected retry, the data of the first command with the same key, if that entry is still in the log. */
       readonly first?: Readonly<Record<string, unknown>> | undefined;
     }
-  /** Not taken: nothing was appended, nothing will be applied. */
+  /** The proposal was rejected. Nothing was appended, and nothing will be applied. */
   | {
       readonly kind: 'refused';
       readonly code: ProposalRefusal;
       readonly leader_id?: string;
-      /** What stands in the way, where the code alone does not say it. */
+      /** An explanation, if the code alone is not specific enough. */
       readonly detail?: string;
       readonly limit_bytes?: number;
       readonly retry_after_seconds?: number;
     }
-  /** It may or may not be applied; a retry with the same key finds out. */
+  /** The command may or may not be applied. A retry with the same key returns the outcome. */
   | { readonly kind: 'unknown' };

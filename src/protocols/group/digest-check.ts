@@ -1,25 +1,26 @@
 /**
- * Compares the outcomes of this node with those of the others. Each digest covers all outcomes up to an index, so two
- * nodes that differ at one entry differ at all later ones. A binary search finds the first difference. The outcome of a
- * majority of the voters is right.
+ * Compares the outcomes of this node with those of its peers. Each digest covers all outcomes up to an index, so two
+ * nodes that differ at one entry differ at all later entries. A binary search finds the first difference. The outcome
+ * of a majority of the voters counts as correct.
  *
  * ```
- *  every second, at the index of the second before: our digest = theirs?  (we follow: the leader's; we lead: all voters')
- *    │ yes, or nobody can tell ─▶ wait
+ *  every second, at the previous round's index: same digest?  (a follower checks the leader, the leader all voters)
+ *    │ yes, or no peer has a digest ─▶ wait
  *    ▼ no
- *  halve down to the first entry that was decided differently ─▶ said, by its index ─▶ the voters' digests there
+ *  binary search for the first differing entry ─▶ report its index ─▶ collect the voters' digests at that index
  *    │
- *    ├─ ours is a majority's: right ─▶ the other mends itself
- *    ├─ no majority can be asked: unknown ─▶ rebuilt, once ─▶ goes on, and is judged again every second
- *    └─ another is a majority's: wrong ─▶ leadership handed over ─▶ rebuilt from an older snapshot and the log
- *                                          ─▶ still wrong?  yes ─▶ the node ends
+ *    ├─ a majority has our digest: right ─▶ the other node repairs itself
+ *    ├─ no majority: unknown ─▶ rebuild once ─▶ continue, and check again every second
+ *    └─ a majority has another digest: wrong ─▶ transfer leadership ─▶ rebuild from an older snapshot and the log
+ *                                               ─▶ still wrong?  yes ─▶ the node stops
  * ```
  *
- * This repairs a flipped bit in memory. It cannot repair a build that decides differently, so such a node ends. An index
- * that was agreed upon is not compared again, so a group without new entries sends no questions. The comparison is a second late, because the others
- * have applied the entry by then.
+ * This repairs a flipped bit in memory. It cannot repair a build that computes different outcomes, so such a node
+ * stops. An index that has matched is not compared again, so an idle group sends no requests. The comparison lags by
+ * one second to give the peers time to apply the entry.
  *
- * The majority decides, and not the leader: otherwise a leader with damaged memory would take down all others.
+ * The majority decides instead of the leader, because a leader with corrupt memory would otherwise stop all other
+ * nodes.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Engine, EngineStatus } from '../engine.ts';
@@ -27,28 +28,31 @@ import { Loop, type LoopStatus } from '../../base/loop.ts';
 
 const INTERVAL_MS = 1_000;
 
-/** `unknown`: too few could be asked, or too many differ, for a majority. */
+/**
+ * Whether this node agrees with the majority. `unknown` means that no digest has a majority, because too few voters
+ * responded or too many differ.
+ */
 export type Verdict = 'right' | 'wrong' | 'unknown';
 
 export interface FoundDivergence {
-  /** The first entry that was decided differently. */
+  /** The index of the first entry whose outcome differs. */
   readonly index: number;
-  /** On this node. */
+  /** The verdict on this node. */
   readonly verdict: Verdict;
-  /** The node with which it was found. */
+  /** The id of the node that this node differs from. */
   readonly other: string;
   readonly at: Milliseconds;
 }
 
 export interface DivergencesStatus {
-  /** Since the group was opened; what is found again every second counts once. */
+  /** The number of divergences since the group was opened. Repeated detections of the same divergence count once. */
   readonly found: number;
   readonly last: FoundDivergence | null;
-  /** The newest entry as of which our tables were those that another leader had agreed; 0: none yet. */
+  /** The newest index at which this node's tables matched a leader's state root, or 0 if there is none yet. */
   readonly agreed_root: number;
 }
 
-/** What of an engine this asks for. */
+/** The part of an engine that the digest check uses. */
 export interface ComparedEngine extends Pick<Engine, 'digestOf' | 'whilePaused'> {
   status(): Pick<EngineStatus, 'voters' | 'leader_id'>;
   transfer(to: undefined, why: string): Promise<unknown>;
@@ -59,21 +63,21 @@ export interface ComparingOptions {
   readonly self: string;
   readonly clock: Clock;
   readonly engine: () => ComparedEngine;
-  /** The newest applied index. */
+  /** Returns the last applied index. */
   readonly position: () => number;
-  /** Below this nothing is known any more; 0 where everything is. */
+  /** Returns the index up to which the log is trimmed, or 0 if the log is complete. */
   readonly floor: () => number;
-  /** Our digest at an index, as hex. */
+  /** Returns this node's digest at an index, in hex. */
   readonly digestAt: (index: number) => Promise<string>;
-  /** Makes the tables anew from what lies below an index, and the log. */
+  /** Rebuilds the tables from a snapshot below the given index and the log. */
   readonly rebuild: (below: number) => Promise<void>;
-  /** It decided differently again: this node must not go on. */
+  /** Called if this node still diverges after a rebuild. The node must stop. */
   readonly onFault: (fault: Error) => void;
-  /** What a person should read: differences, and what failed. */
+  /** Called with divergences and errors that should be logged. */
   readonly onError: (error: unknown) => void;
 }
 
-/** The outcome of an entry is another here than on a majority, also after it was decided again. */
+/** This node's outcome for an entry differs from the majority's, even after a rebuild. */
 export class Divergence extends Error {
   constructor(index: number) {
     super(
@@ -91,18 +95,21 @@ interface Told {
 export class Comparing {
   readonly #options: ComparingOptions;
   readonly #loop: Loop;
-  /** The newest index of the round before. */
+  /** The applied index at the previous round, which the next round compares. */
   #due = 0;
   #agreed = 0;
-  /** Where the tables were made anew, while they differ there. */
+  /** The index for which the tables were last rebuilt. Cleared when the digests match again. */
   #rebuilt: number | undefined;
-  /** What was said last of each other node, while anything differs. */
+  /** The last message reported for each peer. Cleared when the digests match again. */
   readonly #said = new Map<string, string>();
   #found = 0;
   #last: FoundDivergence | null = null;
-  /** What `root-check.ts` has found. */
+  /** The newest index at which `root-check.ts` found matching tables. */
   agreedRoot = 0;
-  /** Awaited before this node ends of a divergence: the others may not have noticed it. Must settle soon. */
+  /**
+   * A hook that is awaited before this node stops on a divergence, which its peers may not have detected. Must settle
+   * quickly.
+   */
   beforeFault: () => Promise<void> = () => Promise.resolve();
 
   constructor(options: ComparingOptions) {
@@ -131,10 +138,10 @@ export class Comparing {
   async #round(): Promise<void> {
     const index = this.#due;
     this.#due = this.#options.position();
-    // A snapshot may have come meanwhile: what lies below it is not known here any more.
+    // An installed snapshot may have replaced the entries up to this index.
     if (index <= this.#agreed || index < this.#options.floor()) return;
     await this.#compare(index).catch((error: unknown) => {
-      // It may also come while the outcomes are read, and remove them.
+      // A snapshot may also be installed during the comparison and remove the outcomes being read.
       if (index >= this.#options.floor()) throw error;
     });
   }
@@ -153,7 +160,10 @@ export class Comparing {
     this.#said.clear();
   }
 
-  /** The leader asks everybody, so that it learns of its own faults; the others ask the leader. */
+  /**
+   * Returns the peers to compare with. A follower uses the leader. The leader uses all voters, so that it detects its
+   * own errors.
+   */
   #asked(): readonly string[] {
     const { voters, leader_id: leader } = this.#options.engine().status();
     if (leader === this.#options.self) return this.#others(voters);
@@ -164,7 +174,7 @@ export class Comparing {
     return voters.filter((id) => id !== this.#options.self);
   }
 
-  /** The digests of those who can tell. */
+  /** Fetches the peers' digests at an index, and skips peers that return none. */
   async #tellingOf(ids: readonly string[], index: number): Promise<readonly Told[]> {
     const asked = ids.map(async (id) => ({
       id,
@@ -174,7 +184,10 @@ export class Comparing {
     return answers.filter((answer): answer is Told => answer.digest !== undefined);
   }
 
-  /** Until one of them shows that it is not the other who is wrong: what follows changes our digests. */
+  /**
+   * Judges each differing peer. Stops at the first verdict other than `right`, because the rebuild that follows changes
+   * this node's digests.
+   */
   async #judgeAll(others: readonly Told[], index: number): Promise<void> {
     for (const { id } of others) if ((await this.#judge(id, index)) !== 'right') return;
   }
@@ -189,7 +202,10 @@ export class Comparing {
     return verdict;
   }
 
-  /** @param differs an index at which the digests differ */
+  /**
+   * Finds the first differing index by binary search.
+   * @param differs an index at which the digests are known to differ.
+   */
   async #firstDifference(other: string, differs: number): Promise<number> {
     let [agrees, first] = [this.#options.floor(), differs];
     while (agrees + 1 < first) {
@@ -200,13 +216,16 @@ export class Comparing {
     return first;
   }
 
-  /** Also where it cannot tell. */
+  /** Reports whether a peer has the same digest at an index. A missing digest counts as a match. */
   async #agreesWith(other: string, index: number): Promise<boolean> {
     const theirs = await this.#options.engine().digestOf(other, index);
     return theirs === undefined || theirs === (await this.#options.digestAt(index));
   }
 
-  /** What most voters decided is right, whoever leads. A learner has no say in it. */
+  /**
+   * Compares this node's digest with that of the majority of voters. Leadership has no weight, and learners do not
+   * count.
+   */
   async #verdict(index: number): Promise<Verdict> {
     const { self, digestAt, engine } = this.#options;
     const { voters } = engine().status();
@@ -218,7 +237,7 @@ export class Comparing {
     return most === own ? 'right' : 'wrong';
   }
 
-  /** Once, until it is over or something else is found. */
+  /** Reports a divergence, unless the same message was already reported for that peer. */
   say(found: FoundDivergence, words: string): void {
     const { other } = found;
     if (this.#said.get(other) === words) return;
@@ -228,10 +247,13 @@ export class Comparing {
     this.#options.onError(new Error(words));
   }
 
-  /** Who leads hands over first: the others go on meanwhile, by what most of them decided. */
+  /**
+   * Rebuilds the tables, and stops the node if they still diverge. A leader first transfers leadership, so that the
+   * majority can continue in the meantime.
+   */
   async #mend(index: number): Promise<void> {
     const { self, engine, onError, onFault } = this.#options;
-    // Where nobody can take it, who differs is mended while it leads.
+    // If the transfer fails, this node rebuilds while it is still the leader.
     if (engine().status().leader_id === self)
       await engine().transfer(undefined, 'it decided otherwise').catch(onError);
     await this.#rebuildOnce(index);
@@ -240,17 +262,17 @@ export class Comparing {
     onFault(new Divergence(index));
   }
 
-  /** Deciding the same again for a third time would help no more than for a second. */
+  /** Rebuilds at most once per index, because another replay would give the same result. */
   async #rebuildOnce(index: number): Promise<void> {
     if (this.#rebuilt === index) return;
     this.#rebuilt = index;
     const { engine, rebuild, onError } = this.#options;
-    // A snapshot that is not there, or a log that was trimmed: it did not help, and more is not lost.
+    // A rebuild fails if the snapshot is missing or the log was trimmed. The tables then stay unchanged.
     await engine().whilePaused(() => rebuild(index).catch(onError));
   }
 }
 
-/** The digest that more than half of so many voters have. */
+/** Returns the digest that a majority of the voters share, if there is one. */
 function majorityOf(digests: readonly string[], voters: number): string | undefined {
   const quorum = Math.floor(voters / 2) + 1;
   return digests.find((digest) => digests.filter((other) => other === digest).length >= quorum);

@@ -19,15 +19,15 @@ export interface AgreementOptions {
   readonly id: GroupId;
   readonly clock: Clock;
   readonly machine: Machine;
-  /** An empty one. */
+  /** Creates an empty state machine. */
   readonly fresh: () => Machine;
   readonly history: History;
   readonly snapshots: Snapshots;
-  /** @throws while the group is being opened */
+  /** Returns the engine. Throws while the group is still opening. */
   readonly engine: () => Engine;
   readonly storePage: (page: FinishedPage) => void;
   readonly yieldTurn: () => Promise<void>;
-  /** It decides differently than a majority: this node must not go on. */
+  /** Called if this node's outcomes differ from the majority's. The node must stop. */
   readonly onDivergence: (fault: Error) => void;
   readonly onLoopError: (loop: string, error: unknown) => void;
 }

@@ -1,34 +1,34 @@
 /**
- * The duties loop. When time has passed (a lease expired, scheduled work is due), the leader proposes a command for it. The
- * loop knows no leases and no locks: it asks the state machine what is due.
+ * The duties loop. When a deadline passes (a lease expires, or scheduled work is due), the leader proposes a command
+ * for it. The loop contains no lease or lock logic, and only queries the state machine for due duties.
  *
  * ```
- *  applied ─▶ look (at most every LOOK_MS) ─▶ due(now)? ─▶ propose all, wait, look again
+ *  applied ─▶ check (at most every LOOK_MS) ─▶ due(now)? ─▶ propose all, wait, check again
  *                        ▲                         │ nothing yet
  *                        └───── at next_at ◀───────┘
  * ```
  *
- * Late, early or double runs are harmless: every duty rechecks its deadline when it is applied.
+ * Late, early or duplicate runs are harmless, because every duty rechecks its deadline when it is applied.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Due, Duty } from '../../projections/machine/projection.ts';
 
-/** Entries that arrive together are looked at together. */
+/** The debounce delay, so that entries applied together trigger one check. */
 const LOOK_MS = 10;
-/** After a refused round (backpressure, no leader). */
+/** The retry delay after a rejected proposal (backpressure, or no leader). */
 const RETRY_MS = 200;
-/** After a fault of a rule: it will most likely be there again, and every time it is told. */
+/** The retry delay after a rule throws. It is long because the error will probably recur and is logged each time. */
 const FAULT_MS = 5_000;
 
 export interface DutiesOptions {
   readonly clock: Pick<Clock, 'monotonic' | 'after'>;
-  /** Log time: what deadlines are compared with. */
+  /** Returns the log time, which deadlines are compared with. */
   readonly now: () => Milliseconds;
   readonly isLeader: () => boolean;
   readonly due: (now: number) => Due;
-  /** Proposes one duty; true when it was applied, whatever it led to. */
+  /** Proposes one duty. Resolves with true if the entry was applied, regardless of its outcome. */
   readonly propose: (duty: Duty) => Promise<boolean>;
-  /** Told of what `due` or `propose` threw: a fault of one rule must not end the node (I11). */
+  /** Called with errors from `due` or `propose`. An error in one rule must not stop the node (I11). */
   readonly onError: (error: unknown) => void;
 }
 
@@ -53,7 +53,7 @@ export class Duties {
     return { rounds: this.#rounds, proposed: this.#proposed };
   }
 
-  /** Something was applied: what is due may have changed. */
+  /** Schedules a check. Call this after applying entries, which may change the due duties. */
   poke(): void {
     this.#lookIn(LOOK_MS);
   }

@@ -1,11 +1,11 @@
 /**
- * A group: one log, one engine, one machine, and what keeps them going.
+ * A group combines one log, one engine, one state machine and their background loops.
  *
  * ```
- *  propose ─▶ known? in flight? ─▶ engine ─▶ committed ─▶ machine ─▶ outcome to the caller
- *                                                           ├─▶ listeners (streams, long polls)
- *                                                           ├─▶ outcome pages beside the log
- *                                                           └─▶ duties, snapshots
+ *  propose ─▶ duplicate? in flight? ─▶ engine ─▶ committed ─▶ machine ─▶ outcome to the caller
+ *                                                               ├─▶ listeners (streams, long polls)
+ *                                                               ├─▶ outcome pages beside the log
+ *                                                               └─▶ duties, snapshots
  * ```
  */
 import { type Command, decodeEntry } from '../../log/format/command.ts';
@@ -110,8 +110,8 @@ export class Group implements EngineSink {
   }
 
   /**
-   * Opens a group: newest snapshot, then the log above it, then its engine.
-   * @throws OutcomeDivergence, UpgradeRequired and others; nothing is left running then
+   * Opens a group. Restores the newest snapshot, replays the log after it, and starts the engine.
+   * @throws OutcomeDivergenceError, or another error such as a required upgrade. Nothing is left running.
    */
   static async open(options: GroupOptions): Promise<Group> {
     const group = new Group(options);
@@ -123,7 +123,7 @@ export class Group implements EngineSink {
     return this.#agreement.comparing;
   }
 
-  /** Who leads, as far as this node knows. */
+  /** The id of the last known leader. */
   get leader(): string | undefined {
     return this.#engine?.leader;
   }
@@ -136,22 +136,25 @@ export class Group implements EngineSink {
     return this.#options.isReadOnly === true;
   }
 
-  /** Nobody listens, nothing is under way: it may leave memory until somebody asks for it. */
+  /** Reports whether the group has no listeners and no work in progress, so that it may be unloaded. */
   get isQuiet(): boolean {
     return this.#listeners.size === 0 && this.#answering.isIdle && this.#running().isQuiet();
   }
 
-  /** Why this group no longer applies entries, if so. */
+  /** The error that stopped this group from applying entries, if any. */
   get fault(): Error | undefined {
     return this.#fault;
   }
 
-  /** Takes a command whose data its schema has parsed, and answers when it was applied. See `proposals.ts`. */
+  /**
+   * Proposes a command and resolves when it has been applied. The command's data must already be validated by its
+   * schema. See `proposals.ts`.
+   */
   propose(command: Command, traffic: Traffic, timeout: Milliseconds = 0): Promise<Answer> {
     return this.#answering.propose(command, traffic, timeout);
   }
 
-  /** The index from which a local read is linearizable. */
+  /** Returns the index from which a local read is linearizable. */
   read(timeout: Milliseconds = 0): Promise<ReadPoint> {
     return this.#answering.read(timeout);
   }
@@ -164,22 +167,24 @@ export class Group implements EngineSink {
     return this.#running().report();
   }
 
-  /** Who takes part, with their stores and addresses. */
+  /** Returns the members, with their store ids and addresses. */
   members(): Members {
     return this.#running().members();
   }
 
-  /** Changes who votes and who learns. */
+  /** Changes the voters and learners. */
   change(configuration: Configuration): Promise<ConfigurationChange> {
     return this.#running().change(configuration);
   }
 
-  /** Hands leadership to a voter, or to the one that is furthest. */
+  /** Transfers leadership to the given voter, or by default to the most up-to-date voter. */
   transfer(to: string | undefined): Promise<ConfigurationChange> {
     return this.#running().transfer(to);
   }
 
-  /** Log time, for whoever asks what holds now: the wall clock may have jumped since the last entry. */
+  /**
+   * Returns the current log time. Queries use it instead of the wall clock, which may have jumped since the last entry.
+   */
   now(): Milliseconds {
     return this.#running().now();
   }
@@ -201,9 +206,10 @@ export class Group implements EngineSink {
   }
 
   /**
-   * Calls `listener` after each applied entry, in order, and `leapt` when a snapshot of another node has taken the place of
-   * what was applied here, up to an index: entries may be left out then. Left out: a listener that looks for what it missed by itself.
-   * @returns the way to stop listening
+   * Registers a listener that is called after each applied entry, in order.
+   * @param leapt called with the index of a snapshot installed from another node. `listener` is not called for the
+   * entries that the snapshot replaces. Omit this if the listener detects gaps itself.
+   * @returns a function that removes the listener.
    */
   onApplied(listener: AppliedListener, leapt: LeapListener = () => undefined): () => void {
     this.#listeners.set(listener, leapt);
@@ -215,7 +221,7 @@ export class Group implements EngineSink {
     try {
       for (const frame of frames) this.#apply(frame);
     } catch (fault) {
-      // Rules cannot throw out of the machine (I11): this is an upgrade to be made, or a broken invariant.
+      // The state machine catches errors from rules (I11), so this is a required upgrade or a broken invariant.
       this.#endApplying(fault as Error);
     }
     this.memory.changed(this.id.incarnation, this.machine);
@@ -235,8 +241,8 @@ export class Group implements EngineSink {
   }
 
   /**
-   * Stops proposing, then the engine; writes the unfinished outcome page. What is proposed already is waited
-   * for after the engine: without a majority only its end answers. Idempotent.
+   * Stops proposing, stops the engine, and writes the unfinished outcome page. Proposals in flight are awaited together
+   * with the engine, because without a quorum they only settle when the engine stops. Idempotent.
    */
   async stop(why?: Departure): Promise<void> {
     this.#answering.stop();
@@ -275,7 +281,7 @@ export class Group implements EngineSink {
       opening: (after) => historyFrames(this.#options.newHistory?.(this.machine.tables), after),
     });
     try {
-      // What the log held is applied, and is what was recorded.
+      // The log has been replayed. Verify that the outcomes match the recorded ones.
       await this.#replayedPages.settle();
       if (this.#fault !== undefined) throw this.#fault;
     } catch (fault) {
@@ -314,7 +320,7 @@ export class Group implements EngineSink {
 
   #endApplying(fault: Error): void {
     this.#fault = fault;
-    // While the group is being opened, whoever opens it is told.
+    // While the group is opening, `open` throws the error instead.
     if (this.#engine !== undefined) this.#options.onFault(fault);
   }
 
@@ -325,11 +331,11 @@ export class Group implements EngineSink {
     if (this.#engine !== undefined) this.#agreement.rootChecking.note(applied);
     this.snapshots.noteApplied(frame.length);
     this.memory.replaced(this.id.incarnation, this.machine, applied.changes);
-    // Nobody listens yet to what is replayed at the start.
+    // There are no listeners yet during the replay at startup.
     for (const listener of this.#listeners.keys()) listener(applied, frame);
   }
 
-  /** Once for all that was committed together; what is replayed at the start wakes nobody. */
+  /** Wakes the loops once per committed batch. Does nothing during the replay at startup. */
   #wakeLoops(): void {
     if (this.#engine === undefined) return;
     if (this.snapshots.isUrgent) this.#snapshotLoop.poke();
@@ -348,7 +354,7 @@ export class Group implements EngineSink {
   async #restBetweenChunks(): Promise<void> {
     const { log, yieldTurn } = this.#options;
     await this.#replayedPages.settle();
-    // A page of long outcomes can fill the queue of the log, which would then refuse the first entry of the term.
+    // A page of large outcomes can fill the log's write queue, which would then reject the first entry of the term.
     if (!log.admits(this.id, 'control', COMMAND_BYTES_MAX)) await log.flushOutcomes();
     await yieldTurn();
   }
@@ -365,27 +371,27 @@ export class Group implements EngineSink {
   }
 }
 
-/* The parts and settings with which a group is opened. */
-
 export interface GroupOptions {
   readonly id: GroupId;
   readonly log: Log;
   readonly clock: Clock;
   readonly projections: readonly Projection[];
   readonly startEngine: StartEngine;
-  /** The history that the log has to begin before it goes on; undefined: it goes on as it was. */
+  /**
+   * Returns the history that the log must begin before further entries, or undefined to continue the current history.
+   */
   readonly newHistory?: (tables: ReadonlyTables) => NewHistory | undefined;
-  /** The log is sealed: no loop runs, and nothing is written when it stops. */
+  /** True for a sealed log. No loops run, and nothing is written when the group stops. */
   readonly isReadOnly?: boolean;
   readonly undo?: UndoLimits;
-  /** Shared by all groups of a node; left out: no limit. */
+  /** The memory accounting shared by all groups of a node. Default: no limit. */
   readonly memory?: NodeMemory;
   readonly snapshotInterval: Milliseconds;
   readonly retention: Retention;
   readonly historyBytes: number;
-  /** Lets other work run between slices of long work. */
+  /** Yields to the event loop between slices of a long task. */
   readonly yieldTurn: () => Promise<void>;
-  /** A fault that no caller can be told: apply cannot go on. The node stops serving. */
+  /** Called when the group can no longer apply entries. The node stops serving. */
   readonly onFault: (fault: Error) => void;
   readonly onLoopError: (loop: string, error: unknown) => void;
 }

@@ -1,6 +1,4 @@
-/**
- * Committed entries with their outcomes, as they are stored. Streams, `GET /v1/log` and audits read them.
- */
+/** Reads committed entries and their outcomes in stored form, for streams, `GET /v1/log` and audits. */
 import { decodeEntry, packr } from '../../log/format/command.ts';
 import { Compacted } from '../../log/format/fault.ts';
 import type { GroupId } from '../../log/format/group.ts';
@@ -20,7 +18,7 @@ import type { Machine } from '../../projections/machine/machine.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
 import { completed, lacksSomething } from '../../projections/machine/stored-outcome.ts';
 
-/** One entry as stored: the sealed frame and the encoded outcome. */
+/** One stored entry: the stamped frame and the encoded outcome. */
 export interface RecordedEntry {
   readonly index: number;
   readonly frame: Buffer;
@@ -28,9 +26,9 @@ export interface RecordedEntry {
 }
 
 export interface HistoryRange {
-  /** The last index wanted; default: the newest applied one. */
+  /** The last index to read. Default: the last applied index. */
   readonly to?: number;
-  /** Bytes of frames per chunk. */
+  /** The size of each chunk, in bytes of frames. */
   readonly bytes?: number;
 }
 
@@ -46,8 +44,8 @@ export class History {
   }
 
   /**
-   * Chunks of applied entries from `from` on, oldest first; ends at `to` or at the newest applied.
-   * @throws Compacted where the log no longer holds `from`
+   * Yields chunks of applied entries, oldest first, from `from` to `to` or to the last applied index.
+   * @throws Compacted if the log no longer holds `from`.
    */
   async *read(from: number, range: HistoryRange): AsyncGenerator<readonly RecordedEntry[]> {
     const to = this.#last(range);
@@ -62,9 +60,9 @@ export class History {
   }
 
   /**
-   * One applied entry; undefined where it is not applied yet. Others may have committed it while it still waits for the
-   * disk of this node: whoever was answered by then finds it all the same.
-   * @throws Compacted where it was trimmed
+   * Returns one entry, or undefined if it is not applied yet. An entry that peers have committed may not be on this
+   * node's disk yet. The log is then flushed, so that an acknowledged entry is always found.
+   * @throws Compacted if the entry was trimmed.
    */
   async entry(index: number): Promise<RecordedEntry | undefined> {
     if (index > this.#machine.position.index) return undefined;
@@ -76,12 +74,12 @@ export class History {
     return undefined;
   }
 
-  /** Entries above the newest applied one are nobody's to see yet. */
+  /** Limits the range to the last applied index, because later entries must not be visible yet. */
   #last({ to = Number.POSITIVE_INFINITY }: HistoryRange): number {
     return Math.min(to, this.#machine.position.index);
   }
 
-  /** The digest of all outcomes up to an applied entry, as hex: one page is hashed. */
+  /** Returns the digest of all outcomes up to an applied index, in hex. Hashes at most one page. */
   async digestAt(index: number): Promise<string> {
     const outcomes = this.#outcomes();
     const cut: Uint8Array[] = [];
@@ -89,11 +87,11 @@ export class History {
     return pageDigest(await this.#digestBefore(pageOf(index)), cut).toString('hex');
   }
 
-  /** The digest that a page begins with, as the page itself says; undefined where it is not here. */
+  /** Returns the previous digest that is stored in a page, or undefined if the page is missing. */
   async digestBefore(page: number): Promise<Buffer | undefined> {
     const { index, previous_digest: previous } = this.#machine.chainState();
     if (page === pageOf(index + 1)) return Buffer.from(previous);
-    // It may be finished, and wait for a batch that carries it.
+    // The page may be finished but still waiting for the next write batch.
     await this.#log.flushOutcomes();
     return previousDigestIn(await this.#log.outcomePage(this.#group, page));
   }
@@ -102,7 +100,7 @@ export class History {
     return new OutcomeReader(this.#log, this.#group, this.#machine);
   }
 
-  /** The digest at the end of the page before. */
+  /** Returns the digest at the end of the previous page. */
   async #digestBefore(page: number): Promise<Buffer> {
     const { index, previous_digest: previous } = this.#machine.chainState();
     if (page === pageOf(index + 1)) return Buffer.from(previous);
@@ -111,7 +109,10 @@ export class History {
     return wholePage(page - 1, await this.#log.outcomePage(this.#group, page - 1)).digest;
   }
 
-  /** All that an applied entry led to. @throws Compacted where it was trimmed */
+  /**
+   * Returns the complete outcome of an applied entry, including the fields that are stored only in the entry.
+   * @throws Compacted if the entry was trimmed.
+   */
   async wholeOutcome(index: number): Promise<Outcome> {
     const outcome = packr.unpack(await this.outcome(index)) as Outcome;
     if (!lacksSomething(outcome)) return outcome;
@@ -119,10 +120,13 @@ export class History {
     return entry === undefined ? outcome : completed(outcome, decodeEntry(entry.frame).data);
   }
 
-  /** The encoded outcome of one applied entry. @throws Compacted where it was trimmed */
+  /**
+   * Returns the encoded outcome of an applied entry.
+   * @throws Compacted if the entry was trimmed.
+   */
   async outcome(index: number): Promise<Uint8Array> {
     try {
-      // One page is got, not scanned: there is nothing to close.
+      // A single page is read without an iterator, so the reader needs no closing.
       return await this.#outcomes().at(index);
     } catch (error) {
       const { first } = this.#log.bounds(this.#group);
@@ -133,7 +137,7 @@ export class History {
 
 type WholePage = Extract<OutcomePageRead, { readonly kind: 'page' }>;
 
-/** Reads outcomes from memory where they are recent, else page by page from the store. */
+/** Reads recent outcomes from memory, and older outcomes page by page from the store. */
 class OutcomeReader {
   readonly #log: Log;
   readonly #pages: RecordedPages;
@@ -147,7 +151,7 @@ class OutcomeReader {
     this.#machine = machine;
   }
 
-  /** Puts each frame beside its outcome. */
+  /** Pairs each frame with its outcome. */
   async join(frames: readonly Buffer[]): Promise<readonly RecordedEntry[]> {
     const entries: RecordedEntry[] = [];
     for (const frame of frames) {
@@ -164,7 +168,7 @@ class OutcomeReader {
     return outcome;
   }
 
-  /** What can be said without asking the disk. */
+  /** Returns an outcome if it is available without a disk read. */
   #known(index: number): Uint8Array | undefined {
     const recent = this.#machine.outcomeBytes(index);
     if (recent !== undefined || pageOf(index) !== this.#page) return recent;
@@ -177,7 +181,10 @@ class OutcomeReader {
     this.#page = page;
   }
 
-  /** A page that was finished a moment ago is in memory no more, and may still wait for the batch that carries it. */
+  /**
+   * Flushes and reads a page again. A page that was just finished has left memory but may still be waiting for its
+   * write batch.
+   */
   async #afterFlush(page: number): Promise<Buffer | undefined> {
     await this.#log.flushOutcomes();
     return this.#pages.at(page);
@@ -188,7 +195,10 @@ class OutcomeReader {
   }
 }
 
-/** A flipped bit must not be taken for another decision. @throws where it is not there, or not what was put */
+/**
+ * Decodes and verifies a page, so that a flipped bit is not mistaken for a different outcome.
+ * @throws if the page is missing or damaged.
+ */
 function wholePage(page: number, bytes: Buffer | undefined): WholePage {
   if (bytes === undefined) throw new Error(`outcome page ${page} is not recorded`);
   const read = decodeOutcomePage(bytes);

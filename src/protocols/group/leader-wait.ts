@@ -1,21 +1,21 @@
 /**
- * Proposals that were refused during a change of leaders, and wait for the next leader. One timer serves all of them, and
- * runs only while one waits.
+ * Holds proposals that were rejected during a leader change until there is a new leader. All waiters share one timer,
+ * which runs only while there are waiters.
  *
  * ```
- *   refused ─▶ waits ──a leader is known──▶ may propose again
- *                └────its timeout    ──▶ goes away with the refusal
+ *   rejected ─▶ waits ──a leader is known──▶ may propose again
+ *                 └─────timeout────────────▶ returns the rejection
  * ```
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
-/** How often it is looked whether somebody leads; a term begins with a message or two. */
+/** The polling interval for a leader. A new term needs only a message or two to begin. */
 const LOOK_MS: Milliseconds = 20;
-/** Callers that wait at once; one more is not kept waiting. */
+/** The maximum number of waiters. Further callers get the rejection immediately. */
 const WAITING_MAX = 10_000;
 
 interface Waiting {
-  /** On the monotonic clock. */
+  /** The deadline, on the monotonic clock. */
   readonly until: Milliseconds;
   readonly go: (again: boolean) => void;
 }
@@ -36,9 +36,10 @@ export class LeaderWait {
   }
 
   /**
-   * Never at once: a leader that has just refused may be known as one for a moment longer.
-   * @param until on the monotonic clock
-   * @returns whether it is worth proposing again
+   * Waits for a leader. Always waits for the next poll, because a node that has just rejected a proposal may briefly
+   * still be listed as the leader.
+   * @param until the deadline, on the monotonic clock.
+   * @returns true if the caller should propose again.
    */
   again(until: Milliseconds): Promise<boolean> {
     if (this.#stopped || this.#waiting.length >= WAITING_MAX) return Promise.resolve(false);
@@ -49,7 +50,7 @@ export class LeaderWait {
     });
   }
 
-  /** Nobody is kept waiting any more. Idempotent. */
+  /** Releases all waiters and accepts no new ones. Idempotent. */
   stop(): void {
     this.#stopped = true;
     this.#cancel();

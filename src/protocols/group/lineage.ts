@@ -1,4 +1,4 @@
-/** The histories of one group: the current one, and whether a cursor from a former history is still valid. */
+/** Tracks the current history of a group, and checks whether a cursor from an earlier history is still valid. */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import {
@@ -11,10 +11,10 @@ import {
 } from '../../projections/machine/histories.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 
-/** A place in a log, and the history that it was read in. */
+/** A log index, and the history in which it was read. */
 export interface Cursor {
   readonly index: number;
-  /** Undefined: nobody says so, and nothing can be noticed. */
+  /** Undefined if the client sent no history. A divergence then cannot be detected. */
   readonly history: string | undefined;
 }
 
@@ -31,7 +31,7 @@ export class Lineage {
     this.#options = options;
   }
 
-  /** Undefined while the node belongs to no cluster yet. */
+  /** The current history, or undefined until the node belongs to a cluster. */
   get history(): string | undefined {
     const { machine, log, id } = this.#options;
     const { clusterId } = log.identity;
@@ -39,15 +39,15 @@ export class Lineage {
     return currentHistory(machine.tables, baseHistory(clusterId, id));
   }
 
-  /** The last entry that is part of `history`; infinity while that is the newest. */
+  /** Returns the last index that belongs to `history`, or infinity if the log has not left that history. */
   lastOf(history: string | undefined): number {
     const { tables } = this.#options.machine;
-    // Every frame of a stream asks, and most logs have left none.
+    // This fast path runs for every stream frame, and most logs have only one history.
     if (tables.of(HISTORIES).size === 0) return Number.POSITIVE_INFINITY;
     return lastShared(tables, history ?? '') ?? Number.POSITIVE_INFINITY;
   }
 
-  /** @returns why the cursor does not fit, as far as this node knows by now; undefined where it does */
+  /** Returns where the cursor diverges from the entries applied so far, or undefined if the cursor is valid. */
   partingFrom({ index, history }: Cursor): Parting | undefined {
     const { machine, log, id } = this.#options;
     const { clusterId } = log.identity;

@@ -1,16 +1,17 @@
 /**
- * Limits the memory of a node: the rows of all its groups, the commands in progress, and clients that wait.
+ * Limits the memory of a node: the rows of all its groups, the commands in flight, and waiting clients.
  *
  * ```
- *  rows ≥ limit, or heap high              commands that begin something (`grows`) are refused
- *  rows ≥ 1.25 · limit, or heap critical   all commands are refused, except those that free memory or keep a lease
+ *  rows ≥ limit, or heap high              commands that create state (`grows`) are rejected
+ *  rows ≥ 1.25 · limit, or heap critical   all commands are rejected, except those that free memory or renew a lease
  * ```
  *
- * The rows of a resting group count as if it were awake, because a start or the death of a leader wakes all groups. Its engine
- * and its empty tables count only while it is awake: `groups.ts` limits how many of those there are.
+ * The rows of an unloaded group count as if it were loaded, because a restart or the loss of a leader loads all groups.
+ * A group's engine and empty tables count only while it is loaded. `hosting/groups.ts` limits the number of loaded
+ * groups.
  *
- * Each node refuses commands of its own callers by its own memory. It always applies committed entries: their outcome must
- * not depend on the memory of a node.
+ * Each node rejects the commands of its own callers based on its own memory. It always applies committed entries,
+ * because an outcome must not depend on the memory of a node.
  */
 import type { Command } from '../../log/format/command.ts';
 import { PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
@@ -24,26 +25,35 @@ import { type Change, UNDO_LIMITS, weightOf } from '../../projections/tables/und
 import type { Answer } from './answer.ts';
 import { ByteBudget, inMib } from '../../base/byte-budget.ts';
 
-/** The rules of `main` delete finished rows beyond about this size, so they hold up nothing new. */
+/**
+ * Finished rows up to this size do not count against the limit. The rules of `main` delete finished rows beyond about
+ * this size.
+ */
 const FINISHED_BYTES_FREE = 96 * 1024 * 1024;
-/** An awake group without rows. Measured: 55 KiB on a single node, 80 in a cluster, and 16 more where callers write to it. */
+/**
+ * The memory of a loaded group without rows. Measured: 55 KiB on a single node, 80 KiB in a cluster, and 16 KiB more on
+ * a node that takes writes for the group.
+ */
 const AWAKE_BYTES = 96 * 1024;
-/** What every living group takes, also at rest. */
+/** The memory of every live group, even when it is unloaded. */
 const GROUP_BYTES = 4 * 1024;
-/** The buffer of an outcome whose page is not finished; its bytes lie outside the heap. */
+/** The heap size of the Buffer object for one outcome in an unfinished page. The buffer's content is off-heap. */
 const OUTCOME_BYTES = 128;
-/** An idempotency key and the fingerprint of its request, besides their row. */
+/** The memory of an idempotency key and its request fingerprint, in addition to their row. */
 const KEY_TEXT_BYTES = 200;
-/** Locks, failures and results of running jobs are taken up to this multiple of the limit. */
+/** Locks, failures and results of running jobs are accepted up to this multiple of the limit. */
 const CEILING = 1.25;
-/** The queue of the log bounds the number of smaller commands, so a renewal is never refused behind large ones. */
+/**
+ * Commands up to this size bypass the in-flight budget, so large commands cannot block a renewal. The log's write queue
+ * bounds their number.
+ */
 const SMALL_COMMAND_BYTES = 4096;
-/** A hundred thousand such results fit into the reserve of the heap. */
+/** 100,000 results of this size fit into the heap reserve. */
 const SHORT_RESULT_BYTES = 256;
-/** Long enough for a fleet to finish something. */
+/** Long enough for the fleet to finish some work. */
 const RETRY_AFTER_SECONDS = 5;
 
-/** These commands add no row and no text to one, or only to finished rows. */
+/** Commands that add no rows and enlarge only finished rows. */
 export const ALWAYS_TAKEN: ReadonlySet<string> = new Set([
   'claim_work',
   'start_work',
@@ -88,7 +98,7 @@ export const ALWAYS_TAKEN: ReadonlySet<string> = new Set([
 
 const CREATES_GROUP: ReadonlySet<string> = new Set(['create_group', 'create_job_raft']);
 
-/** The memory of a command from its proposal to its answer. */
+/** Returns the estimated memory of a command while it is in flight. */
 export function commandBytes({ type, data }: Command): number {
   return CREATES_GROUP.has(type) ? AWAKE_BYTES : memoryOf(data);
 }
@@ -101,13 +111,19 @@ function isMain(machine: Machine): boolean {
   return machine.command('create_group') !== undefined;
 }
 
-/** Sessions, and keys in many groups, can add millions of rows. The keys and slots of `main` fit into any heap. */
+/**
+ * Reports whether a command adds a deduplication row. Sessions, and keys spread over many groups, can add millions of
+ * rows. The keys and slots of `main` fit into any heap.
+ */
 function addsRetryRow({ once }: Command, machine: Machine): boolean {
   if (once === undefined) return false;
   return 'session' in once ? once.seq <= SESSION_WINDOW : !isMain(machine);
 }
 
-/** Rules version 1 keeps 100 000 finished rows, whatever they weigh. */
+/**
+ * Reports whether a large result would be retained. Rules version 1 keeps 100,000 finished rows regardless of their
+ * size.
+ */
 function keepsLongResult({ data }: Command, machine: Machine): boolean {
   if (rulesInForce(machine.tables) > 1) return false;
   return memoryOf(data['result']) + memoryOf(data['error']) > SHORT_RESULT_BYTES;
@@ -131,25 +147,28 @@ function countedBytes(machine: Machine): number {
   return rowBytes(machine) + groups - Math.min(finished, FINISHED_BYTES_FREE);
 }
 
-/** How full the heap is by measurement. */
+/** The measured level of heap usage. */
 export type HeapLevel = 'normal' | 'high' | 'critical';
 
-/** Groups are named by their incarnation; that of `main` is 0. */
+/** Groups are identified by their incarnation, which is 0 for `main`. */
 export class NodeMemory {
   readonly limit: number;
-  /** Commands that were proposed and are not answered yet. */
+  /** The budget for commands in flight. */
   readonly commands: ByteBudget;
-  /** Websockets, and claims that wait. */
+  /** The budget for websockets and long-polling claims. */
   readonly clients: ByteBudget;
-  /** Reads that wait for an entry. Idle workers must not crowd them out. */
+  /** The budget for reads that wait for an entry. It is separate so that idle workers cannot use it up. */
   readonly reads: ByteBudget;
-  /** Long answers over HTTP, and frames of websockets, that their clients have not taken. They lie outside the heap. */
+  /**
+   * The budget for large HTTP responses and websocket frames that clients have not read yet. These buffers are
+   * off-heap.
+   */
   readonly answers: ByteBudget;
-  /** What subscribers have read of the log and not sent yet; outside the heap, too. */
+  /** The budget for entries that were read for subscribers but not sent yet. These buffers are off-heap. */
   readonly replays: ByteBudget;
   readonly #heap: () => HeapLevel;
   readonly #counted = new Map<number, number>();
-  /** Counted again when the sum is needed. */
+  /** Groups whose size is recomputed at the next read of `used`. */
   readonly #changed = new Map<number, Machine>();
   #sum = 0;
   readonly #awake = new Set<number>();
@@ -167,7 +186,7 @@ export class NodeMemory {
     this.replays = new ByteBudget(2 * limit, () => false);
   }
 
-  /** An estimate of the rows that count against the limit. */
+  /** The estimated bytes of the rows that count against the limit. */
   get used(): number {
     if (this.#changed.size > 0)
       for (const [group, machine] of this.#changed) this.#count(group, bytesWhileAwake(machine));
@@ -178,12 +197,15 @@ export class NodeMemory {
     return this.#heap() !== 'normal';
   }
 
-  /** Memory is getting short, and groups that go to rest would give much of it back. */
+  /** Reports whether memory is low and unloading groups would free much of it. */
   get isCrowdedByGroups(): boolean {
     return this.#awakeShare >= 1 / 4 && (this.used >= (3 / 4) * this.limit || this.isHeapFull);
   }
 
-  /** Rows alone never keep a group from waking: its duties may be what frees them. */
+  /**
+   * Reports whether loaded groups fill the memory. Rows alone never prevent loading a group, because its duties may be
+   * what frees them.
+   */
   get isFullOfGroups(): boolean {
     return this.#awakeShare >= 1 / 2 && this.#isAtLimit();
   }
@@ -197,7 +219,10 @@ export class NodeMemory {
     this.#awake.add(group);
   }
 
-  /** The groups besides `main` share the size of one undo ring. When it is used up, their rings begin again. */
+  /**
+   * Accounts for the undo data of applied changes. All groups except `main` share the budget of one undo ring, and
+   * their rings are cleared when it is exceeded.
+   */
   replaced(group: number, machine: Machine, changes: readonly Change[]): void {
     if (group === 0) return;
     this.#undoing.add(machine);
@@ -208,7 +233,7 @@ export class NodeMemory {
     this.#undoBytes = 0;
   }
 
-  /** The group leaves memory. Its rows count until it has ended. */
+  /** Records that a group was unloaded. Its rows still count until the group has ended. */
   stopped(group: number, machine: Machine): void {
     this.#undoing.delete(machine);
     this.#awake.delete(group);
@@ -221,7 +246,7 @@ export class NodeMemory {
     this.#awake.delete(group);
   }
 
-  /** @returns undefined if the command may be proposed */
+  /** Returns a backpressure rejection, or undefined if the command may be proposed. */
   refusal(command: Command, machine: Machine, bytes: number): Answer | undefined {
     const { type } = command;
     const rule = machine.command(type);

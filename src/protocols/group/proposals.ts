@@ -1,15 +1,16 @@
 /**
- * Proposes the commands of callers, and answers with the outcome once the entry is applied here. A retry gets the
- * recorded outcome, or `idempotency-in-flight` while the first attempt is under way.
+ * Proposes commands and returns each outcome once the entry is applied on this node. A retry gets the recorded outcome,
+ * or `idempotency-in-flight` while the first attempt is in flight.
  *
  * ```
- *  command ─▶ known? ─▶ in flight? ──────────────▶ engine ─▶ committed, applied ─▶ outcome
- *               └─ yes: its outcome   └─ yes:        ▲  └─ nobody leads, or not whom it was sent to
- *                  `idempotency-in-flight`           └───── the next leader, while the timeout
+ *  command ─▶ duplicate? ─▶ in flight? ───────────▶ engine ─▶ committed, applied ─▶ outcome
+ *               └─ yes: its outcome   └─ yes:        ▲  └─ no leader, or the leader has changed
+ *                  `idempotency-in-flight`           └───── wait for the next leader, until the timeout
  * ```
  *
- * A command that the engine refused was not appended, so it may be proposed again. A command that may have been appended
- * is proposed again only if it has an idempotency key or a session: then the log recognizes the duplicate.
+ * A command that the engine rejected was not appended, so it may be proposed again. A command that may have been
+ * appended is proposed again only if it has an idempotency key or a session, which lets the state machine detect the
+ * duplicate.
  */
 import {
   type Command,
@@ -30,15 +31,13 @@ import type { History } from './history.ts';
 import { LeaderWait } from './leader-wait.ts';
 import { commandBytes, type NodeMemory } from './node-memory.ts';
 
-/*
- * The idempotency keys and session numbers of commands in flight. If a retry arrives before its first attempt is decided,
- * it has to wait, and is not proposed twice. Bounded by the number of commands in flight.
- */
+// Tracks the idempotency keys and session numbers of commands in flight, so that a retry is not proposed before its
+// first attempt has an outcome. Bounded by the number of commands in flight.
 
 export class InFlight {
   readonly #marks = new Set<string>();
 
-  /** @returns false when the same command is already under way */
+  /** Registers a command. Returns false if the same command is already in flight. */
   enter(command: Command): boolean {
     const mark = markOf(command);
     if (mark === undefined) return true;
@@ -62,9 +61,12 @@ function textOf(once: RetryMark, actor: string): string {
   return 'session' in once ? `${once.session}/${once.seq}` : `${actor}\u0000${once.key}`;
 }
 
-/** Outcomes kept for the callers that are about to be answered: more than one batch of the log can hold. Others are looked up. */
+/**
+ * The number of outcomes cached for waiting callers. It exceeds the size of one log batch. On a miss, the outcome is
+ * read from the log.
+ */
 const RECENT = 2048;
-/** Of an entry whose outcome is kept. */
+/** The size of the largest entry whose outcome is cached. */
 const RECENT_BYTES_EACH = 16 * 1024;
 
 export interface AnsweringOptions {
@@ -72,7 +74,7 @@ export interface AnsweringOptions {
   readonly history: History;
   readonly engine: () => Engine;
   readonly clock: Clock;
-  /** Log time. */
+  /** Returns the log time. */
   readonly now: () => Milliseconds;
   readonly memory: NodeMemory;
 }
@@ -85,9 +87,9 @@ interface Decided {
 interface Asked {
   readonly command: Command;
   readonly traffic: Traffic;
-  /** In memory. */
+  /** The estimated memory of the command. */
   readonly bytes: number;
-  /** On the monotonic clock. */
+  /** The deadline, on the monotonic clock. */
   readonly until: Milliseconds;
 }
 
@@ -100,12 +102,18 @@ export class Answering {
   readonly #options: AnsweringOptions;
   readonly #inFlight = new InFlight();
   readonly #leader: LeaderWait;
-  /** Sessions one of whose commands is looked into: those behind it wait, or they would overtake it. */
+  /**
+   * Sessions that have a command undergoing a duplicate check. Later commands of the session wait, which preserves
+   * their order.
+   */
   readonly #doubted = new Map<number, Promise<void>>();
-  /** Proposals under way. */
+  /** The number of proposals in flight. */
   #underWay = 0;
   #reads = 0;
-  /** Made for the first who waits: a node has thousands of groups in which nobody does. */
+  /**
+   * The outcome cache. It is allocated on first use, because a node may have thousands of groups without waiting
+   * callers.
+   */
   #recent: (Decided | undefined)[] | undefined;
 
   constructor(options: AnsweringOptions) {
@@ -115,8 +123,8 @@ export class Answering {
   }
 
   /**
-   * What an entry led to, for whoever waits for it. While nobody waits here, as on most followers, it is not kept, and where
-   * the entry is long it is looked up.
+   * Caches the outcome of an applied entry for a waiting caller. Skips large entries, and skips all entries while no
+   * proposal is in flight, as on most followers.
    */
   note(index: number, outcome: Outcome, bytes: number): void {
     if (this.#underWay === 0 || bytes > RECENT_BYTES_EACH) return;
@@ -124,12 +132,12 @@ export class Answering {
     this.#recent[index % RECENT] = { index, outcome };
   }
 
-  /** Nobody waits for anything here. */
+  /** Reports whether no proposals or reads are in flight. */
   get isIdle(): boolean {
     return this.#underWay === 0 && this.#reads === 0;
   }
 
-  /** @param timeout how long the next leader is waited for */
+  /** @param timeout how long to wait for the next leader. */
   propose(command: Command, traffic: Traffic, timeout: Milliseconds): Promise<Answer> {
     const until = this.#options.clock.monotonic() + timeout;
     const asked = { command, traffic, until, bytes: commandBytes(command) };
@@ -137,20 +145,29 @@ export class Answering {
     return this.#mayDropKey(command) ? this.#proposeFenced(asked) : this.#proposeMarked(asked);
   }
 
-  /** Some of these commands may leave their token out. Then only the key protects them. */
+  /**
+   * Reports whether a command is fenced by its token and can therefore do without its key. The token is optional in
+   * some fenced commands, and then only the key prevents duplicates.
+   */
   #mayDropKey({ type, once, data }: Command): boolean {
     if (!('key' in Object(once)) || !carriesToken(data)) return false;
     return this.#options.machine.command(type)?.fenced === true;
   }
 
-  /** The keys of other callers must not cost a holder its grant. */
+  /**
+   * Proposes a fenced command, and retries it without its key if the key table is full. A holder must not lose its
+   * grant because other callers have filled the table.
+   */
   async #proposeFenced(asked: Asked): Promise<Answer> {
     const answer = await this.#proposeMarked(asked);
     if (answer.kind !== 'answered' || !isKeysFull(answer.outcome)) return answer;
     return this.#proposeOnce({ ...asked, command: { ...asked.command, once: undefined } });
   }
 
-  /** The index from which a local read is linearizable. @param timeout how long the next leader is waited for */
+  /**
+   * Returns the index from which a local read is linearizable.
+   * @param timeout how long to wait for the next leader.
+   */
   async read(timeout: Milliseconds): Promise<ReadPoint> {
     const until = this.#options.clock.monotonic() + timeout;
     this.#reads += 1;
@@ -164,14 +181,14 @@ export class Answering {
     }
   }
 
-  /** Who waits for a leader is sent away. */
+  /** Releases the callers that are waiting for a leader. */
   stop(): void {
     this.#leader.stop();
   }
 
   /**
-   * One that may be a retry: answered from memory, or told to wait for its first attempt. What is new is proposed at once, or
-   * commands that came behind it would overtake it.
+   * Proposes a command that may be a retry. A duplicate gets the recorded outcome or `idempotency-in-flight`. A new
+   * command is proposed synchronously, so that later commands cannot overtake it.
    */
   #proposeMarked(asked: Asked): Promise<Answer> {
     const doubt = this.#doubted.get(sessionOf(asked.command));
@@ -198,19 +215,22 @@ export class Answering {
         ? this.#proposeDoubted(asked)
         : this.#answerFrom(this.#options.machine.position, certain);
     } finally {
-      // It is proposed by now.
+      // The command has been proposed or resolved, so later commands of the session may proceed.
       goOn();
     }
   }
 
-  /** A slot mark enters the log only after its session was seen there: builds before rules version 3 would misread it. */
+  /**
+   * Proposes a command whose duplicate check was inconclusive. A slot mark may enter the log only after its session was
+   * seen there, because builds before rules version 3 would misread it.
+   */
   #proposeDoubted(asked: Asked): Answer | Promise<Answer> {
     const { command } = asked;
     const isUnconfirmed = 'client' in Object(command.once) && this.#recognised(command);
     return isUnconfirmed ? { kind: 'refused', code: 'no-leader' } : this.#proposeNew(asked);
   }
 
-  /** @returns the way to let those behind it go on */
+  /** Blocks the later commands of a session. Returns a function that unblocks them. */
   #doubt(session: number): () => void {
     let goOn: () => void = () => undefined;
     if (session !== NO_SESSION)
@@ -222,8 +242,8 @@ export class Answering {
   }
 
   /**
-   * What is remembered of a command stays so. That it cannot be new, because nothing is remembered of its
-   * session, is believed only where everything is applied: this node may be behind.
+   * Confirms the result of a duplicate check. A recorded outcome is final. A rejection, such as an unknown session, is
+   * rechecked after a linearizable read, because this node may be lagging.
    */
   async #certain(command: Command, known: Outcome): Promise<Outcome | undefined> {
     if (known.kind !== 'refused') return known;
@@ -241,7 +261,10 @@ export class Answering {
     return refusal === undefined ? this.#proposeTaken(asked) : Promise.resolve(refusal);
   }
 
-  /** One promise after the engine's: this is what every command costs. */
+  /**
+   * Proposes a command that has passed the memory check. This is the hot path, so it adds only one promise to the
+   * engine's.
+   */
   #proposeTaken(asked: Asked): Promise<Answer> {
     this.#underWay += 1;
     this.#options.memory.commands.take(asked.bytes);
@@ -265,7 +288,7 @@ export class Answering {
     return this.#answerTo(proposed);
   }
 
-  /** Until its timeout. */
+  /** Retries with each new leader until the deadline. */
   async #attemptAgain(asked: Asked, first: Proposed): Promise<Answer> {
     let [previous, proposed] = [first, first];
     try {
@@ -284,8 +307,9 @@ export class Answering {
   }
 
   /**
-   * Thousands were applied before the leader's word of this one came, and overwrote its outcome: that lies with the log, too.
-   * Unless apply stopped before it, at a fault: it is committed, and what it leads to is for another build to say.
+   * Reads an outcome from the log after a cache miss, for example if thousands of entries were applied before the
+   * leader's response arrived. Returns `unknown` if a fatal error stopped the group before it applied the committed
+   * entry.
    */
   async #lookedUp(place: Place): Promise<Answer> {
     const { machine, history } = this.#options;
@@ -294,12 +318,15 @@ export class Answering {
       const outcome = await history.wholeOutcome(place.index);
       return await this.#answerFrom(place, outcome);
     } catch {
-      // A snapshot took its place: what it led to is known elsewhere.
+      // An installed snapshot has replaced the entry, so only other nodes have its outcome.
       return { kind: 'unknown' };
     }
   }
 
-  /** Asked for once, by whom it concerns; let go of at once, so that it dies young. */
+  /**
+   * Removes an outcome from the cache and returns it. Each outcome is read once, and dropping it early keeps it in V8's
+   * young generation.
+   */
   #taken(index: number): Outcome | undefined {
     const recent = this.#recent ?? [];
     const place = index % RECENT;
@@ -309,7 +336,7 @@ export class Answering {
     return applied.outcome;
   }
 
-  /** Encoded anew each time: the frame of an earlier attempt may have got a place in the log already. */
+  /** Encodes the command for each attempt, because the frame of an earlier attempt may already be in the log. */
   #attempt({ command, traffic }: Asked): Promise<Proposed> {
     try {
       return this.#options.engine().propose(encodeCommand(command), traffic);
@@ -325,13 +352,16 @@ export class Answering {
     return first === undefined ? answer : this.#withFirst(answer, first);
   }
 
-  /** A node generates missing ids for each attempt, so a refusal must name those of the first one. */
+  /**
+   * Attaches the data of the first attempt. A node generates missing ids for each attempt, so a rejection must report
+   * the ids of the first one.
+   */
   async #withFirst(answer: Extract<Answer, { kind: 'answered' }>, index: number): Promise<Answer> {
     const entry = await this.#options.history.entry(index).catch(() => undefined);
     return { ...answer, first: entry && decodeEntry(entry.frame).data };
   }
 
-  /** What the command led to when it was applied, as long as that is kept here. */
+  /** Returns the original outcome of a duplicate command, or `idempotency-expired` if that outcome was trimmed. */
   async #firstAnswer({ of: index }: Replayed, term: number): Promise<Answer> {
     const outcome = await this.#options.history
       .wholeOutcome(index)
@@ -352,7 +382,7 @@ function sessionOf({ once }: Command): number {
 
 type First = Exclude<Outcome, Replayed>;
 
-/** A replayed command names the entry that applied it, never another replay. */
+/** A duplicate always refers to the entry that applied the command, never to another duplicate. */
 function firstOf(outcome: Outcome): First {
   return outcome as First;
 }
@@ -362,24 +392,27 @@ function gone(index: number): First {
   return refuse('idempotency-expired', detail, { index });
 }
 
-/** Each of `items` has to have a token. */
+/** Reports whether a command has a fencing token. Every element of `items` is required to have one. */
 function carriesToken({ token, items }: Command['data']): boolean {
   return typeof token === 'number' || items !== undefined;
 }
 
-/** The entry that first used the key of a refused retry, if the refusal names it. */
+/** Returns the index of the entry that first used the key of a rejected retry, if the rejection includes it. */
 function firstUseOfKey(outcome: Outcome): number | undefined {
   if (outcome.kind !== 'refused' || !outcome.code.startsWith('idempotency-')) return undefined;
   return outcome.about?.['index'] as number | undefined;
 }
 
-/** A session may be evicted between two attempts. Its refusal then says nothing about the attempt before. */
+/**
+ * Keeps an earlier `unknown` result if the session was evicted between two attempts. The rejection does not show
+ * whether the earlier attempt was applied.
+ */
 function settling(previous: Proposed, answer: Answer): Answer {
   const isRefused = answer.kind === 'answered' && isUnknownSession(answer.outcome);
   return isRefused && previous.kind === 'unknown' ? previous : answer;
 }
 
-/** Whether the next leader may be asked the same without doing it twice. */
+/** Reports whether the command can be sent to the next leader without being applied twice. */
 function mayRepeat({ once }: Command, proposed: Proposed): boolean {
   if (proposed.kind === 'unknown') return once !== undefined;
   return isLeaderless(proposed);
@@ -391,7 +424,7 @@ function isLeaderless(answer: Proposed | ReadPoint): boolean {
 
 const NOBODY_LEADS: readonly EngineRefusal[] = ['not-leader', 'no-leader'];
 
-/** What an attempt left open, the refusal of the next one does not settle. */
+/** Combines the results of two attempts. A rejection does not override an earlier `unknown`. */
 function following(before: Proposed, next: Proposed): Proposed {
   return before.kind === 'unknown' && next.kind === 'refused' ? before : next;
 }

@@ -12,20 +12,20 @@ export interface RebuildingOptions {
   readonly log: Log;
   readonly group: GroupId;
   readonly restoring: Restoring;
-  /** The one that serves. */
+  /** The live state machine. */
   readonly machine: Machine;
-  /** An empty one. */
+  /** Creates an empty state machine. */
   readonly fresh: () => Machine;
   readonly storePage: (page: FinishedPage) => void;
   readonly yieldTurn: () => Promise<void>;
 }
 
-/** Decided at once beside what serves: a few milliseconds. */
+/** The chunk size for a background replay. One chunk takes a few milliseconds. */
 const BESIDE_BYTES = 64 * 1024;
-/** While nothing is applied. */
+/** The chunk size for a replay while the engine is paused. */
 const PAUSED_BYTES = 256 * 1024;
 
-/** What is decided again: all above `from`, where a snapshot is or the log begins, up to `to`. */
+/** The entries to replay: those after `from`, up to and including `to`. `from` is the index of a snapshot, or 0. */
 export interface Stretch {
   readonly from: number;
   readonly to: number;
@@ -33,10 +33,10 @@ export interface Stretch {
 
 interface Deciding {
   readonly to: number;
-  /** Of a chunk. */
+  /** The chunk size in bytes. */
   readonly bytes: number;
   readonly onPage: (page: FinishedPage) => void;
-  /** Rests. @returns whether to go on */
+  /** Pauses between chunks. Resolves with false to stop the replay. */
   readonly rest: () => Promise<boolean>;
 }
 
@@ -48,9 +48,9 @@ export class Rebuilding {
   }
 
   /**
-   * Decides again what lies at `below` or above; while this goes on nothing may be applied. Outcome pages that
-   * come of it take the place of those that were recorded.
-   * @throws Compacted where neither a snapshot nor the log reaches so far back
+   * Rebuilds the tables by replaying from a snapshot older than `below`. No entries may be applied during the rebuild.
+   * The resulting outcome pages overwrite the recorded ones.
+   * @throws Compacted if neither a snapshot nor the log reaches back far enough.
    */
   async rebuild(below: number): Promise<void> {
     const { machine: ours, restoring, fresh, storePage } = this.#options;
@@ -60,9 +60,9 @@ export class Rebuilding {
   }
 
   /**
-   * A machine beside ours that decided everything again, and records nothing.
-   * @param rest asked after every chunk: whether it is still wanted
-   * @returns undefined where it is not, where the snapshot is damaged, or the log was trimmed meanwhile
+   * Replays a range into a separate state machine, without recording outcomes.
+   * @param rest called after each chunk. Resolving with false cancels the replay.
+   * @returns undefined if the replay was cancelled, the snapshot is damaged, or the log was trimmed in the meantime.
    */
   async decidedAgain(
     { from, to }: Stretch,
@@ -78,9 +78,10 @@ export class Rebuilding {
   }
 
   /**
-   * Takes it for ours, once it has decided the rest; while this goes on nothing may be applied.
-   * @returns false where it decided otherwise than we did: then pages are wrong, too, and a rebuild has to record them
-   * @throws Compacted
+   * Catches `machine` up with the live state machine and then adopts its tables. No entries may be applied in the
+   * meantime.
+   * @returns false if the outcomes differ. The recorded pages are then wrong too, and `rebuild` must rewrite them.
+   * @throws Compacted if the log was trimmed.
    */
   async replace(machine: Machine): Promise<boolean> {
     const { machine: ours } = this.#options;
@@ -90,7 +91,7 @@ export class Rebuilding {
     return true;
   }
 
-  /** Up to where ours is, as fast as it goes. */
+  /** Returns the options for an unthrottled replay up to the live state machine's position. */
   #unhurried({ position }: Machine) {
     const { yieldTurn } = this.#options;
     const rest = (): Promise<boolean> => yieldTurn().then(() => true);
@@ -99,7 +100,7 @@ export class Rebuilding {
 
   async #decide(machine: Machine, { to, bytes, onPage, rest }: Deciding): Promise<void> {
     const { log, group } = this.#options;
-    // What is applied may be on its way to the disk, and only there it can be read.
+    // Applied entries may still be in the write queue, and they can only be read from disk.
     await log.flush();
     for await (const { frames } of log.read(group, machine.position.index + 1, { to, bytes })) {
       for (const page of pagesOf(machine, frames)) onPage(page);
@@ -108,7 +109,7 @@ export class Rebuilding {
   }
 }
 
-/** The outcome pages that were finished by applying these. */
+/** Applies the frames and returns the outcome pages that they complete. */
 function pagesOf(machine: Machine, frames: Buffer): readonly FinishedPage[] {
   const applied = splitFrames(frames).map((frame) => machine.apply(decodeEntry(frame)));
   return applied.flatMap(({ page }) => page ?? []);

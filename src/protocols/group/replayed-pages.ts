@@ -1,17 +1,18 @@
 /**
- * Opening a group decides the entries after its snapshot again. This compares the outcome pages with the recorded ones.
+ * Opening a group replays the entries after its snapshot. This module compares the resulting outcome pages with the
+ * recorded ones.
  *
  * ```
- *                      ┌ the same ────────────────────────────▶ nothing to do
- *  decided again ─────▶┼ not there, unfinished or spoilt ─────▶ recorded now
- *                      └ another ─────────────────────────────▶ OutcomeDivergence: the group does not open
+ *                      ┌ identical ───────────────────────────▶ nothing to do
+ *  replayed page ─────▶┼ missing, unfinished or damaged ──────▶ store the replayed page
+ *                      └ different ───────────────────────────▶ OutcomeDivergenceError: the group does not open
  * ```
  */
 import { decodeOutcomePage, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import type { RecordedPages } from '../../log/read/recorded-pages.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
 
-/** What was recorded is not what this build decides: the log and the rules do not fit. */
+/** The recorded outcomes differ from those that this build computes, so the log does not match the rules. */
 export class OutcomeDivergence extends Error {
   constructor(page: number) {
     super(
@@ -24,7 +25,10 @@ export class OutcomeDivergence extends Error {
 export class ReplayedPages {
   readonly #recorded: RecordedPages;
   readonly #store: (page: FinishedPage) => void;
-  /** As many as one chunk of the log fills: it is settled before the next one is applied. */
+  /**
+   * Pages that await comparison. They come from at most one log chunk, because `settle` runs before the next chunk is
+   * applied.
+   */
   readonly #decided: FinishedPage[] = [];
 
   constructor(recorded: RecordedPages, store: (page: FinishedPage) => void) {
@@ -36,7 +40,10 @@ export class ReplayedPages {
     this.#decided.push(page);
   }
 
-  /** @throws OutcomeDivergence */
+  /**
+   * Compares the queued pages with the recorded ones.
+   * @throws OutcomeDivergenceError if a page differs.
+   */
   async settle(): Promise<void> {
     const pages = this.#decided;
     for (let decided = pages.shift(); decided !== undefined; decided = pages.shift())
@@ -55,7 +62,10 @@ export class ReplayedPages {
   }
 }
 
-/** An unfinished page of a clean exit, or one the disk spoilt, is no evidence. */
+/**
+ * Reports whether a page is complete and intact. An unfinished page from a clean shutdown, or a damaged page, does not
+ * prove a divergence.
+ */
 function isWhole(recorded: Buffer): boolean {
   const read = decodeOutcomePage(recorded);
   return read.kind === 'page' && read.outcomes.length === PAGE_ENTRIES;

@@ -1,14 +1,14 @@
 /**
- * Restores the state machine of a group from a snapshot: at its start, and to decide entries again.
+ * Restores the state machine of a group from a snapshot, at startup and for replays.
  *
  * ```
- *  newest whole snapshot ── the log goes on from there ─▶ a start
- *    │ damaged                └ it begins later, or ends before: damaged, since entries are missing
+ *  newest intact snapshot ── the log continues from its index ─▶ start
+ *    │ damaged                └ the log begins later or ends earlier: damaged, because entries are missing
  *    ▼
- *  the next older one, or none and the whole log
+ *  the next older snapshot, or the whole log if there is none
  * ```
  *
- * A snapshot is not checked before it is needed, because reading it verifies its checksum.
+ * A snapshot is not checked in advance, because reading it verifies its checksum.
  */
 import { damaged, isDamage, LogFault } from '../../log/format/fault.ts';
 import type { GroupId } from '../../log/format/group.ts';
@@ -17,17 +17,20 @@ import type { SnapshotInfo } from '../../log/snapshots/snapshot-file.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import { restoreSnapshot } from '../../projections/machine/snapshot.ts';
 
-/** Of wrong tables there are one or two before somebody looks; with each that is tried, more is decided again. */
+/**
+ * The number of replay starting points to try. Wrong tables are usually detected within one or two snapshots, and each
+ * older starting point needs a longer replay.
+ */
 const BASES_MAX = 3;
 
 export interface RestoringOptions {
   readonly log: Log;
   readonly group: GroupId;
-  /** What a person should read: a snapshot is damaged, and what takes its place. */
+  /** Called with a message to log when a snapshot is damaged. */
   readonly onError: (error: unknown) => void;
 }
 
-/** A snapshot as a machine that has become what it holds. */
+/** A snapshot and the state machine restored from it. */
 export interface RestoredSnapshot extends SnapshotInfo {
   readonly machine: Machine;
 }
@@ -40,8 +43,8 @@ export class Restoring {
   }
 
   /**
-   * What a start goes on from; undefined where that is the whole log.
-   * @throws LogFault `damaged` where entries are missing before or behind it
+   * Restores the newest intact snapshot. Returns undefined if the whole log must be replayed.
+   * @throws LogError `damaged` if entries are missing before or after the snapshot.
    */
   async newest(fresh: () => Machine): Promise<RestoredSnapshot | undefined> {
     const { log, group } = this.#options;
@@ -52,7 +55,10 @@ export class Restoring {
     return restored;
   }
 
-  /** A machine as the newest whole snapshot of an index below `below` has it: an empty one without any. */
+  /**
+   * Restores the newest intact snapshot with an index less than `below`. Returns an empty state machine if there is
+   * none.
+   */
   async below(below: number, fresh: () => Machine): Promise<Machine> {
     const { log, group } = this.#options;
     const listed = await log.snapshots(group).list();
@@ -60,7 +66,7 @@ export class Restoring {
     return (await this.#newestWhole(older, fresh))?.machine ?? fresh();
   }
 
-  /** From which entries on the log can be decided again up to `index`: newest first, 0 for the first of all. */
+  /** Returns the indexes from which the log can be replayed up to `index`, newest first. 0 is the start of the log. */
   async bases(index: number): Promise<readonly number[]> {
     const { log, group } = this.#options;
     const listed = await log.snapshots(group).list();
@@ -69,7 +75,9 @@ export class Restoring {
     return bases.filter((base) => base >= floor && base <= index).slice(0, BASES_MAX);
   }
 
-  /** A machine as one of these has it; undefined where the disk has damaged that, which is told. */
+  /**
+   * Restores the state at an index from `bases`. If the snapshot is damaged, reports the error and returns undefined.
+   */
   async at(base: number, fresh: () => Machine): Promise<Machine | undefined> {
     const { log, group, onError } = this.#options;
     const machine = fresh();
@@ -84,7 +92,10 @@ export class Restoring {
     }
   }
 
-  /** One that is damaged is passed over: an older one, with more of the log, leads to the same. */
+  /**
+   * Restores the newest intact snapshot in the list. A damaged snapshot can be skipped, because an older one with a
+   * longer replay gives the same state.
+   */
   async #newestWhole(
     newestFirst: readonly SnapshotInfo[],
     fresh: () => Machine,
@@ -109,7 +120,11 @@ export class Restoring {
     }
   }
 
-  /** @param from where it would be begun instead. @throws the error, where it is not damage, or the log begins later */
+  /**
+   * Moves a damaged snapshot aside and reports it.
+   * @param from the index to restore from instead.
+   * @throws if the error is not damage, or if the log begins after `from`.
+   */
   async #passOver(error: unknown, { index }: SnapshotInfo, from: number): Promise<void> {
     if (!isDamage(error)) throw error;
     const { log, group, onError } = this.#options;
@@ -129,7 +144,10 @@ export class Restoring {
     );
   }
 
-  /** A snapshot is finished only when the log it stands on is on the disk: a shorter log has lost entries. */
+  /**
+   * Checks that the log reaches a snapshot's index. A snapshot is finished only after its entries are durable, so a
+   * shorter log has lost entries.
+   */
   #assertLogReaches(index: number): void {
     const { last } = this.#options.log.bounds(this.#options.group);
     if (last >= index) return;
@@ -139,7 +157,10 @@ export class Restoring {
     );
   }
 
-  /** What would have led to where the log begins is gone: nothing here says what those entries said. */
+  /**
+   * Checks that there is no gap between a snapshot and the start of the log. The entries in a gap cannot be recovered
+   * locally.
+   */
   #assertLogGoesOnFrom(index: number): void {
     const { log, group } = this.#options;
     const floor = log.floor(group).index;

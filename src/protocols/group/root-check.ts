@@ -1,23 +1,23 @@
 /**
- * Compares the tables of this node with those of the leader. When the leader takes a snapshot, it records the hash of its
- * tables in a `state_root` entry. Outcomes are compared every second, but a wrong row changes no outcome before a command
- * reads it.
+ * Compares the tables of this node with those of the leader. When the leader takes a snapshot, it records the hash of
+ * its tables in a `state_root` entry. Outcomes are compared every second, but a wrong row affects no outcome until a
+ * command reads it.
  *
  * ```
- *  a state_root is applied ─▶ our tables at its index, hashed in slices ── the same ─▶ agreed
- *     │ the undo ring does not reach       │ others
- *     ▼ not looked at                      ▼
- *               decided again from the newest snapshot before it, then from an older one
- *                          ├─ what was agreed: a row was wrong in memory ─▶ that takes its place
- *                          └─ never that: the leader is wrong, our snapshots are, or one of us folds with
- *                             other rules ─▶ said, and we go on
+ *  a state_root is applied ─▶ hash our tables at its index, in slices ── equal ─▶ agreed
+ *     │ undo ring is too short             │ different
+ *     ▼ skipped                            ▼
+ *               replay from the newest snapshot before the index, then from older snapshots
+ *                          ├─ a replay matches the root: a row was corrupt in memory ─▶ adopt the replayed tables
+ *                          └─ no replay matches: the leader is wrong, our snapshots are wrong, or the builds
+ *                             apply different rules ─▶ report it and continue
  * ```
  *
- * If a replay gives the agreed tables, it does not matter from which snapshot it began. The outcomes of the replay are not
- * recorded: `digest-check.ts` checks outcomes.
+ * If a replay matches the root, it does not matter which snapshot it started from. The outcomes of the replay are not
+ * recorded, because `digest-check.ts` checks outcomes.
  *
- * A difference never ends the node, because the root comes from one leader and not from a majority. If a wrong row matters,
- * an outcome will differ, and then all voters judge (`digest-check.ts`).
+ * A difference never stops the node, because the root comes from one leader and not from a majority. If a wrong row
+ * matters, an outcome will differ, and `digest-check.ts` then compares all voters.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { Compacted } from '../../log/format/fault.ts';
@@ -33,7 +33,7 @@ import type { Rebuilding } from './rebuild.ts';
 import type { Restoring } from './restore.ts';
 import type { Snapshots } from './snapshots.ts';
 
-/** How long it rests for the time it worked. */
+/** The ratio of sleep time to work time. */
 const REST_SHARE = 2;
 
 export interface RootCheckingOptions {
@@ -54,7 +54,10 @@ type Encoding = Generator<unknown, SnapshotRoots>;
 export class RootChecking {
   readonly #options: RootCheckingOptions;
   #current: Promise<void> | undefined;
-  /** Said, and not judged again before they agree: it costs to decide everything again. */
+  /**
+   * True after an unexplained difference was reported. Replays are expensive, so none is run until the roots match
+   * again.
+   */
   #isUnknown = false;
   #isAbandoned = false;
   #isMending = false;
@@ -64,16 +67,16 @@ export class RootChecking {
     this.#options = options;
   }
 
-  /** Something was applied, and it may be the root of a leader's tables. */
+  /** Starts a check if the applied entry is a state root and this node is a follower. */
   note(applied: Pick<AppliedEntry, 'entry' | 'outcome'>): void {
     if (!isAgreedRoot(applied)) return;
     const { role, leader_id: leader } = this.#options.engine().status();
     if (role === 'leader' || leader === undefined) return;
-    // Its schema has parsed it before it was proposed.
+    // The data was validated by its schema before it was proposed.
     this.#look(applied.entry.data as unknown as StateRootRow, leader);
   }
 
-  /** Takes the rows at once, and hashes them by and by. What comes meanwhile is not looked at. */
+  /** Captures the rows immediately and hashes them in the background. Roots that arrive during a check are skipped. */
   #look(agreed: StateRootRow, leader: string): void {
     const { machine, onError } = this.#options;
     const encoding = this.#isIdle ? rootsAt(machine, agreed.at_index) : undefined;
@@ -94,13 +97,16 @@ export class RootChecking {
     await this.settled();
   }
 
-  /** Gives up the check in progress, which keeps its rows in memory. A mend is not waited for: it may wait for the caller's pause. */
+  /**
+   * Cancels the check in progress, which keeps its rows in memory. Does not wait for a repair, because the repair may
+   * be waiting for the caller to unpause the engine.
+   */
   async abandon(): Promise<void> {
     this.#isAbandoned = this.#current !== undefined;
     if (!this.#isMending) await this.settled();
   }
 
-  /** Resolves when what is looked at is over. */
+  /** Resolves when the check in progress has finished. */
   async settled(): Promise<void> {
     await this.#current;
   }
@@ -129,7 +135,10 @@ export class RootChecking {
     this.#giveUp(difference, why);
   }
 
-  /** From the newest snapshot, then from older ones; nothing where the log reaches down to none. */
+  /**
+   * Yields replays from the newest snapshot and then from older ones. Yields nothing if the log reaches back to no
+   * snapshot.
+   */
   async *#decidedAgain(difference: Difference): AsyncGenerator<DecidedAgain> {
     for (const from of await this.#options.restoring.bases(difference.index)) {
       if (this.#isOver(difference)) return;
@@ -143,7 +152,7 @@ export class RootChecking {
     const { rebuilding } = this.#options;
     const machine = await rebuilding.decidedAgain({ from, to }, this.#pace(difference));
     if (machine === undefined) return undefined;
-    // Nothing was applied to it beyond the index: the ring is not asked.
+    // The replayed machine is exactly at the index, so `rootsAt` needs no undo ring and cannot return undefined.
     const roots = await this.#hashed(rootsAt(machine, to) as Encoding, tables);
     return roots && { from, machine, roots };
   }
@@ -154,7 +163,10 @@ export class RootChecking {
     this.#say(difference, 'unknown', why);
   }
 
-  /** Snapshots above the one that leads to what was agreed are of what was wrong. */
+  /**
+   * Adopts the replayed tables, and replaces the snapshots after the replay's starting point, which contain the wrong
+   * tables.
+   */
   async #mend(difference: Difference, { from: above, machine }: DecidedAgain): Promise<void> {
     const { snapshots, engine } = this.#options;
     if (this.#isAbandoned) return;
@@ -166,7 +178,7 @@ export class RootChecking {
     if (upTo !== undefined) await snapshots.replaceWrong({ above, upTo });
   }
 
-  /** @returns as of which entry; undefined where it was not */
+  /** Adopts the replayed tables and returns their index, or undefined on failure. */
   async #replaced(difference: Difference, again: Machine): Promise<number | undefined> {
     const { machine, snapshots } = this.#options;
     const obstacle = await this.#obstacle(again);
@@ -179,7 +191,10 @@ export class RootChecking {
     return machine.position.index;
   }
 
-  /** Puts it in the place of ours. Whatever is thrown here, the node goes on. @returns why it cannot be done */
+  /**
+   * Tries to adopt the replayed tables. Returns the reason for a failure, or undefined on success. Never throws, so the
+   * node keeps running.
+   */
   async #obstacle(again: Machine): Promise<string | undefined> {
     try {
       return (await this.#options.rebuilding.replace(again)) ? undefined : WORDS.outcomes;
@@ -188,7 +203,10 @@ export class RootChecking {
     }
   }
 
-  /** Told to stop; or a snapshot of the leader has come, or all was made anew: other tables than those that differed. */
+  /**
+   * Reports whether the check is obsolete: it was stopped, or the tables were replaced by an installed snapshot or a
+   * rebuild.
+   */
   #isOver({ tables }: Pick<Agreement, 'tables'>): boolean {
     return this.#stopped || this.#isAbandoned || this.#options.machine.tables !== tables;
   }
@@ -202,7 +220,7 @@ export class RootChecking {
     );
   }
 
-  /** @returns undefined where it is of no use any more */
+  /** Hashes the tables in slices. Returns undefined if the check becomes obsolete. */
   async #hashed(encoding: Encoding, tables: ReadonlyTables): Promise<Roots | undefined> {
     const rest = this.#pace({ tables });
     do {
@@ -212,7 +230,10 @@ export class RootChecking {
     return undefined;
   }
 
-  /** Rests for the time that was worked since. The way to it says whether to go on. */
+  /**
+   * Returns a function that sleeps in proportion to the time worked since its last call, and then resolves with whether
+   * to continue.
+   */
   #pace(agreement: Pick<Agreement, 'tables'>): () => Promise<boolean> {
     const { clock, yieldTurn } = this.#options;
     let began = clock.monotonic();
@@ -236,7 +257,7 @@ function isAgreedRoot({ entry, outcome }: Pick<AppliedEntry, 'entry' | 'outcome'
   return entry.type === 'state_root' && outcome.kind === 'applied';
 }
 
-/** What a leader's tables hashed to, and ours that have to. */
+/** The leader's table hashes at an index, and the local tables that must match them. */
 interface Agreement {
   readonly index: number;
   readonly other: string;
@@ -248,7 +269,7 @@ interface Difference extends Agreement {
   readonly own: Roots;
 }
 
-/** Ours as of the index, from the snapshot of an entry and the log. */
+/** A replayed state machine and its hashes. `from` is the index of the snapshot that the replay started from. */
 interface DecidedAgain {
   readonly from: number;
   readonly machine: Machine;

@@ -1,17 +1,18 @@
 /**
- * When a group's state is written to a snapshot file, and how: in slices, between other work.
+ * Decides when to snapshot a group, and writes the snapshot in slices between other work.
  *
  * ```
  *  due? ─ no ─▶ wait
- *   │ log bytes since the last ≥ what a snapshot is worth, or the interval passed and ≥ 10 % of that
+ *   │ log bytes since the last snapshot ≥ threshold, or the interval has passed and they are ≥ 10 % of it
  *   ▼
- *  cut (references) ─▶ slices, resting between ─▶ file durable ─▶ state_root proposed ─▶ old ones go, log trimmed
+ *  cut (references) ─▶ throttled slices ─▶ file durable ─▶ state_root proposed ─▶ old snapshots deleted, log trimmed
  * ```
  *
- * Writing a snapshot uses at most a third of a core, and a node that stops gives it up: answers to callers matter more,
- * and the log above the last snapshot is enough for the next start. A snapshot is due when the log since the last one is
- * four times its size (up to 16 MiB of log), and beyond that its own size. A snapshot every 4 MiB took a seventh of the
- * work of a node that grants 5 000 locks a second.
+ * Writing a snapshot uses at most a third of a core, because responses to callers have priority. A stopping node
+ * abandons the snapshot, because the log after the previous one is enough for the next start.
+ *
+ * The threshold is four times the size of the last snapshot, up to 16 MiB, and never less than that snapshot's size.
+ * With a fixed threshold of 4 MiB, snapshots took a seventh of the work of a node that grants 5,000 locks per second.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
@@ -29,28 +30,31 @@ import {
 import { Restoring } from './restore.ts';
 
 const MIB = 1024 * 1024;
-/** However small a snapshot is, it is not worth less log than this. */
+/** The minimum threshold, however small the snapshot is. */
 const LOG_BYTES_MIN = 4 * MIB;
-/** A row costs more to write than an entry to replay, so a snapshot is worth so many times its size in log, */
+/** The threshold as a multiple of the snapshot size. Writing a row costs more than replaying an entry. */
 const SIZES = 4;
-/** as long as that is soon replayed. Beyond it, a snapshot is worth its own size. */
+/**
+ * The cap on that threshold, which keeps replays short. For a snapshot above the cap, the threshold is the snapshot's
+ * size.
+ */
 const LOG_BYTES_SOON = 16 * MIB;
-/** The share of the byte threshold from which the interval triggers a snapshot. */
+/** The fraction of the byte threshold at which the periodic check takes a snapshot. */
 const INTERVAL_SHARE = 0.1;
-/** How long it rests for the time it worked: a third of a core is the most a snapshot takes. */
+/** The ratio of sleep time to work time. It limits a snapshot to a third of a core. */
 const REST_SHARE = 2;
-/** So long it rests at once: a timer is not much more exact. */
+/** The minimum sleep. Timers are not much more precise than this. */
 const REST_MS: Milliseconds = 10;
-/** A machine that decides the next commands like the live one is worth three copies. */
+/** The number of most recent snapshots to keep. */
 const NEWEST_KEPT = 3;
-/** Entries of the log that go at once. */
+/** The number of log entries trimmed per step. */
 const TRIMMED_AT_ONCE = 10_000;
 
 export interface SnapshotsOptions {
   readonly log: Log;
   readonly group: GroupId;
   readonly machine: Machine;
-  /** As of an applied index: what is not committed may be taken back. */
+  /** Returns the members as of an applied index. A later, uncommitted configuration may still be rolled back. */
   readonly configuration: (at: number) => Members;
   readonly retention: Retention;
   readonly historyBytes: number;
@@ -58,9 +62,9 @@ export interface SnapshotsOptions {
   readonly now: () => number;
   readonly yieldTurn: () => Promise<void>;
   readonly isHeapFull: () => boolean;
-  /** Tells the group the roots of a finished snapshot; the leader proposes them. */
+  /** Called with the roots of a finished snapshot. The leader proposes them. */
   readonly agree: (root: SnapshotRoots & { readonly at_index: number }) => Promise<void>;
-  /** What a person should read: a snapshot is damaged, and what takes its place. */
+  /** Called with a message to log when a snapshot is damaged. */
   readonly onError: (error: unknown) => void;
 }
 
@@ -72,13 +76,13 @@ export interface SnapshotsStatus {
   readonly in_progress: boolean;
 }
 
-/** Those whose tables are wrong, by their entries. */
+/** The index range of the snapshots that contain wrong tables. */
 export interface WrongSnapshots {
   readonly above: number;
   readonly upTo: number;
 }
 
-/** The roots of a finished one, and by which machine. */
+/** The roots of a finished snapshot. `by` is the generation of the tables that it was taken from. */
 interface Taken extends SnapshotRoots {
   readonly at_index: number;
   readonly by: number;
@@ -92,11 +96,11 @@ export class Snapshots {
   #lastBytes = 0;
   #bytesSince = 0;
   #current: Promise<number> | undefined;
-  /** What works on the files, one after another. */
+  /** Serializes operations on the snapshot files. */
   #working: Promise<unknown> = Promise.resolve();
-  /** How many machines there were before this one: what was cut from them is not wanted any more. */
+  /** The generation of the tables. Snapshots cut from an earlier generation are abandoned. */
   #machines = 0;
-  /** Rest that its work has earned, and it has not had. */
+  /** Accumulated sleep time that has not been slept yet. */
   #owed: Milliseconds = 0;
   #stopped = false;
 
@@ -115,7 +119,10 @@ export class Snapshots {
     };
   }
 
-  /** Makes the machine what the newest whole snapshot holds. @returns its index, 0 without one. @throws as `Restoring` */
+  /**
+   * Restores the state machine from the newest intact snapshot. Returns its index, or 0 if there is none.
+   * @throws the errors of `SnapshotRestorer.newest`.
+   */
   async restore(fresh: () => Machine): Promise<number> {
     const restored = await this.restoring.newest(fresh);
     if (restored === undefined) return 0;
@@ -125,7 +132,7 @@ export class Snapshots {
     return restored.index;
   }
 
-  /** Makes the machine what a snapshot from a peer holds, now that the log goes on behind it. */
+  /** Restores the state machine from a peer's snapshot. The log must already continue after `index`. */
   async install(index: number, fresh: () => Machine): Promise<void> {
     const { log, group, machine } = this.#options;
     const snapshots = log.snapshots(group);
@@ -140,9 +147,9 @@ export class Snapshots {
   }
 
   /**
-   * The old rows serve reads while the new ones are restored beside them. If the heap fills up meanwhile, the rest of the file
-   * is read into buffers, which lie outside the heap. Then the old rows are dropped, and the rest is restored in the same turn
-   * of the event loop: the node pauses, but no request finds the tables empty.
+   * Yields the slices of a snapshot without exhausting the heap. The old rows serve reads while the new rows are
+   * restored. If the heap fills up, the rest of the file is read into off-heap buffers. The old rows are then dropped,
+   * and the rest is restored in the same event-loop turn. The node pauses, but no request sees empty tables.
    */
   async *#withinHeap(slices: AsyncIterable<Buffer>, fresh: () => Machine): AsyncGenerator<Buffer> {
     const { machine, isHeapFull } = this.#options;
@@ -159,13 +166,13 @@ export class Snapshots {
     yield* rest;
   }
 
-  /** The tables were wrong, and are others from now on: what was cut from them is given up. */
+  /** Records that wrong tables were replaced, which abandons any snapshot being taken of them. */
   distrust(): void {
     this.#machines += 1;
     this.#lastIndex = 0;
   }
 
-  /** What was taken of wrong tables is of no use to a start; one of the right ones is there before it goes. */
+  /** Takes a snapshot of the repaired tables, and then discards the snapshots of the wrong tables. */
   replaceWrong(wrong: WrongSnapshots): Promise<void> {
     return this.#alone(async () => {
       await this.#make().catch(this.#options.onError);
@@ -173,7 +180,7 @@ export class Snapshots {
     });
   }
 
-  /** Where no other could be taken, those stay without which the log leads from nowhere. */
+  /** Discards the wrong snapshots, unless no remaining snapshot would reach the start of the log. */
   async #discard({ above, upTo }: WrongSnapshots): Promise<void> {
     const { log, group } = this.#options;
     const snapshots = log.snapshots(group);
@@ -190,14 +197,14 @@ export class Snapshots {
     this.#bytesSince += bytes;
   }
 
-  /** True when enough log has gathered to be worth a snapshot now, without waiting for the interval. */
+  /** Reports whether the log has grown enough to take a snapshot without waiting for the interval. */
   get isUrgent(): boolean {
     return this.#bytesSince >= this.#threshold();
   }
 
   /**
-   * Takes a snapshot if the interval finds enough gathered: the run of a loop. Otherwise the log is trimmed to the last one: what
-   * was held at that time may not be held any more.
+   * Runs one round of the snapshot loop. Takes a snapshot if the log has grown enough. Otherwise trims the log up to
+   * the last snapshot, because entries that had to be retained then may no longer be needed.
    */
   async takeIfDue(): Promise<void> {
     if (this.#bytesSince < this.#threshold() * INTERVAL_SHARE)
@@ -205,19 +212,22 @@ export class Snapshots {
     else if (!this.#wouldFillDisk) await this.take();
   }
 
-  /** What is left of a full disk is for completions and leases. Where the log is trimmed, a snapshot gives room back. */
+  /**
+   * Reports whether a snapshot would use the last disk space, which is reserved for completions and leases. If
+   * retention trims the log, a snapshot frees space instead.
+   */
   get #wouldFillDisk(): boolean {
     const { log, retention } = this.#options;
     return retention.kind === 'all' && log.usage().disk_level === 'reject';
   }
 
-  /** Takes a snapshot now, or joins the one in progress. @returns its index */
+  /** Takes a snapshot now, or joins the one in progress. Returns its index. */
   take(): Promise<number> {
     this.#current ??= this.#attempt();
     return this.#current;
   }
 
-  /** What is in progress is given up at its next slice: the log above the last snapshot is enough. */
+  /** Abandons a snapshot in progress at its next slice. The log after the last snapshot is enough for a restart. */
   stop(): void {
     this.#stopped = true;
   }
@@ -226,7 +236,7 @@ export class Snapshots {
     try {
       return await this.#take();
     } catch (error) {
-      // The next interval tries again; sooner it would only meet the same disk.
+      // Retry at the next interval. An immediate retry would probably hit the same disk error.
       this.#bytesSince = Math.max(this.#bytesSince, this.#threshold() * INTERVAL_SHARE);
       throw error;
     } finally {
@@ -242,7 +252,7 @@ export class Snapshots {
   async #take(): Promise<number> {
     const by = this.#machines;
     const taken = await this.#alone(() => this.#make());
-    // Given up, where its tables were wrong: they are others now.
+    // If the snapshot was abandoned because its tables were replaced, take one of the new tables.
     if (taken === undefined) return by === this.#machines ? this.#lastIndex : this.#take();
     const { by: _, ...root } = taken;
     await this.#options.agree(root);
@@ -256,7 +266,7 @@ export class Snapshots {
     return done;
   }
 
-  /** @returns undefined where the newest is of now, or this one was given up */
+  /** Writes a snapshot. Returns undefined if the newest snapshot is already current, or if this one was abandoned. */
   async #make(): Promise<Taken | undefined> {
     const by = this.#machines;
     const cut = cutSnapshot(this.#options.machine);
@@ -270,7 +280,9 @@ export class Snapshots {
     return { ...sealed, at_index: index, by };
   }
 
-  /** Nothing goes for the sake of one that is not trusted any more. */
+  /**
+   * Deletes old snapshots and trims the log, unless the new snapshot was taken of tables that have since been replaced.
+   */
   async #tidy({ at_index: index, by }: Taken): Promise<void> {
     if (by !== this.#machines) return;
     const { log, group, historyBytes } = this.#options;
@@ -278,7 +290,7 @@ export class Snapshots {
     await this.#trim(index);
   }
 
-  /** Whether it is the newest; and that may have turned out to be damaged, and be gone. */
+  /** Reports whether the newest snapshot has this index and still exists. It may have been discarded as damaged. */
   async #isThere(index: number): Promise<boolean> {
     if (index !== this.#lastIndex) return false;
     const { log, group } = this.#options;
@@ -292,7 +304,7 @@ export class Snapshots {
     return { group: id, incarnation, configuration: configuration(index) };
   }
 
-  /** @returns undefined where it was given up meanwhile; nothing is left of it then */
+  /** Writes the slices to a file. If the snapshot is abandoned, removes the file and returns undefined. */
   async #write(
     index: number,
     slices: Generator<Buffer, SnapshotRoots>,
@@ -326,12 +338,12 @@ export class Snapshots {
   }
 
   async #finish(writer: SnapshotWriter): Promise<void> {
-    // What the snapshot stands on must be on disk before it is: outcome pages ride unsynced.
+    // The log must be durable before the snapshot is, and outcome pages are written without a sync.
     await this.#options.log.flush();
     this.#lastBytes = (await writer.finish()).bytes;
   }
 
-  /** A snapshot is in no hurry: it leaves most of the time to those who wait for answers. */
+  /** Throttles the snapshot, to leave most of the CPU time for requests. */
   async #rest(spent: Milliseconds): Promise<void> {
     await this.#options.yieldTurn();
     this.#owed += spent * REST_SHARE;
@@ -341,7 +353,10 @@ export class Snapshots {
     await new Promise<void>((resolve) => void this.#options.clock.after(owed, resolve));
   }
 
-  /** Room for new work matters more than what retries could be told. */
+  /**
+   * Returns the indexes to retain for retries. Returns none if disk space is low, because room for new work has
+   * priority.
+   */
   #held(now: Milliseconds): readonly number[] {
     const { log, machine } = this.#options;
     return log.usage().disk_level === 'none' ? machine.held(now) : [];
@@ -352,7 +367,7 @@ export class Snapshots {
     const now = this.#options.now();
     const held = this.#held(now);
     const from = await retainedFrom({ log, group, retention, now, snapshotIndex, held });
-    // In steps: what is trimmed is looked for first, and all writes of the node wait for that.
+    // Trim in steps, because each trim first looks up its entries and blocks all writes of the node while it does.
     for (let { first } = log.bounds(group); first < from; first += TRIMMED_AT_ONCE)
       await log.trim(group, Math.min(first + TRIMMED_AT_ONCE, from) - 1);
   }

@@ -1,20 +1,20 @@
 /**
- * Has the logs this node leads say how far the wall clock is ahead of log time, after it jumped: the machine slept, or
- * somebody set its clock (`machine/real-time.ts`).
+ * Records how far the wall clock is ahead of log time, in each group that this node leads. The wall clock jumps when
+ * the machine is suspended or its clock is set (`projections/machine/real-time.ts`).
  */
 import { clockCorrection } from '../../projections/machine/real-time.ts';
 import type { Group } from '../group/group.ts';
 
 export class ClockCorrections {
   readonly #onError: (group: string, error: unknown) => void;
-  /** Without a majority, an entry may wait for long. */
+  /** Groups with a correction in flight. Without a quorum, a proposal can wait for a long time. */
   readonly #underWay = new Set<Group>();
 
   constructor(onError: (group: string, error: unknown) => void) {
     this.#onError = onError;
   }
 
-  /** Looks at each, and does not wait for what it proposes. */
+  /** Checks each group, without waiting for the resulting proposals. */
   look(groups: readonly Group[]): void {
     for (const group of groups)
       if (group.isLeader && !this.#underWay.has(group)) void this.#correct(group);

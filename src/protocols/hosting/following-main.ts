@@ -1,9 +1,10 @@
 /**
- * Copies shared state from `main` into another group. Rules read only the tables of their own group, so it has to become an entry there.
+ * Copies shared state from `main` into another group. Rules read only the tables of their own group, so the state must
+ * be written to that group's log.
  *
  * ```
- *  main has a newer rules version ── somebody asks for the group ─▶ raise_rules_version
- *  a holder of claims is dead or has left ── the group is woken ──▶ release_node_claims, by its leader
+ *  main has a newer rules version ──── the group gets a request ─▶ raise_rules_version
+ *  a claim holder is dead or has left ─── the group is loaded ───▶ release_node_claims, by its leader
  * ```
  */
 import { holdersIn } from '../../projections/groups/gone-holders.ts';
@@ -15,12 +16,12 @@ import type { HostedGroup } from './hosted-group.ts';
 
 const NOBODY: ReadonlyMap<string, number> = new Map();
 
-/** Of one group. It outlasts the rests of that group. */
+/** There is one instance per group. It is kept while the group is unloaded. */
 export class FollowingMain {
   readonly #main: Group;
   readonly #hosted: HostedGroup;
   readonly #onError: (error: unknown) => void;
-  /** Who holds claims, and since when, as of the entry `#index`. */
+  /** Maps each claim holder to the time since which it has held claims, as of the entry `#index`. */
   #holders = NOBODY;
   #index = 0;
   #isProposing = false;
@@ -31,14 +32,17 @@ export class FollowingMain {
     this.#onError = onError;
   }
 
-  /** Proposes the next rules version where the group lacks it. @returns whether it has that of `main` */
+  /** Proposes the next rules version if the group is behind `main`. Returns true if the group is up to date. */
   followRules(group: Group): boolean {
     if (!this.#hasOlderRules(group)) return true;
     if (group.leader !== undefined) this.#propose(() => this.#raise(group));
     return false;
   }
 
-  /** Once in each round, before the group may go to rest. */
+  /**
+   * Releases the claims of nodes that are dead or have left. Call this once per round, before the group may be
+   * unloaded.
+   */
   followNodes(): void {
     const { group } = this.#hosted;
     if (group !== undefined) this.#noteHolders(group);
@@ -53,7 +57,7 @@ export class FollowingMain {
   }
 
   async #raise(group: Group): Promise<void> {
-    // A group that was just woken may not have applied its whole log yet.
+    // A group that was just loaded may not have applied its whole log yet.
     const { kind } = await group.read();
     if (kind !== 'at' || !this.#hasOlderRules(group)) return;
     const data = { version: rulesInForce(group.machine.tables) + 1, ...buildOf(this.#main) };
@@ -75,7 +79,7 @@ export class FollowingMain {
     });
   }
 
-  /** One at a time. Nobody waits for it: what is lost is proposed again at the next look. */
+  /** Runs one proposal at a time, in the background. A lost proposal is repeated at the next check. */
   #propose(proposal: () => Promise<void>): void {
     if (this.#isProposing) return;
     this.#isProposing = true;

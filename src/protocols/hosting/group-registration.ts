@@ -1,11 +1,11 @@
 /**
- * Records the life of other groups in `main`. The leader of `main` records the first members of a created group. The leader
- * of a sealed group records its last entry and the digest of its outcomes.
+ * Records the lifecycle of other groups in `main`. The leader of `main` records the initial members of a created group.
+ * The leader of a sealed group records its last entry and the digest of its outcomes.
  *
  * ```
- *  created, and all who were named take part in main ─▶ found_group
- *  the status of a job has changed ───────────────────▶ summarize_groups
- *  sealed, and main has not recorded it yet ──────────▶ job_sealed
+ *  created, and all its voters are members of main ─▶ found_group
+ *  the status of a job has changed ─────────────────▶ summarize_groups
+ *  sealed, and main has not recorded it yet ────────▶ job_sealed
  * ```
  *
  * Each round checks what `main` still lacks, so a lost command is proposed again in the next round.
@@ -26,13 +26,13 @@ import { rulesInForce } from '../../projections/machine/rules.ts';
 import type { Group } from '../group/group.ts';
 import { termAt } from './sealed-copy.ts';
 
-/** Foundings proposed at once; each that is applied calls for another round. */
+/** The number of groups founded per round. Each applied `found_group` triggers another round. */
 const FOUNDINGS_MAX = 100;
 
-/** After so long the round goes on: a leader that is cut off answers when it is found again. */
+/** How long a round waits for a proposal. A partitioned leader does not respond until it is reconnected. */
 const HEARD_MS: Milliseconds = 5_000;
 
-/** What `found_group` says. */
+/** The data of a `found_group` command. */
 type Founding = Readonly<{ group: string; incarnation: number; members: readonly GroupMember[] }>;
 
 interface RegistrationOptions {
@@ -45,7 +45,7 @@ interface RegistrationOptions {
 export class GroupRegistration {
   readonly #options: RegistrationOptions;
   readonly #main: Group;
-  /** What `main` was told and has not answered: a few foundings and seals. */
+  /** Callbacks that end the wait for each proposal in flight. */
   readonly #unheard = new Set<() => void>();
   #stopped = false;
 
@@ -54,12 +54,15 @@ export class GroupRegistration {
     this.#main = options.main;
   }
 
-  /** Settles when all was answered, or nobody waits for it any more. */
+  /** Proposes `found_group` for created groups. Resolves when every proposal has finished or timed out. */
   async foundings(): Promise<void> {
     await Promise.all(this.#foundings().map((data) => this.#tell('found_group', data)));
   }
 
-  /** Settles as `foundings` does. @param awake the groups in memory */
+  /**
+   * Proposes summaries and seals. Resolves when every proposal has finished or timed out.
+   * @param awake the loaded groups.
+   */
   async report(awake: readonly Group[]): Promise<void> {
     const leading = awake.filter((group) => group.isLeader);
     const summaries = leading
@@ -67,12 +70,12 @@ export class GroupRegistration {
       .slice(0, SUMMARIES_MAX)
       .map(summaryOf);
     if (summaries.length > 0) await this.#tell('summarize_groups', { summaries });
-    // After the seal is recorded, nobody is left to send the last summary.
+    // Record a seal only after the last summary, because the group has no leader to send that summary afterwards.
     const summarized = leading.filter((group) => !this.#hasNews(group));
     await Promise.all(summarized.map((group) => this.#tellSeal(group)));
   }
 
-  /** Whether `main` knows all that it has to know of a group. Until then the group must stay in memory. */
+  /** Reports whether `main` is up to date on a group. Until then the group must stay loaded. */
   isReported(group: Group): boolean {
     return sealOf(group.machine.tables) === undefined && !this.#hasNews(group);
   }
@@ -81,7 +84,7 @@ export class GroupRegistration {
     return rulesInForce(this.#tables) >= 2 && isNews(this.#tables, summaryOf(group));
   }
 
-  /** Nothing is told any more, and no answer waited for. */
+  /** Stops proposing, and stops waiting for proposals in flight. */
   stop(): void {
     this.#stopped = true;
     for (const end of this.#unheard) end();
@@ -91,7 +94,7 @@ export class GroupRegistration {
     return this.#main.machine.tables;
   }
 
-  /** Where a voter that was named takes no part in `main` yet, its group waits for it. */
+  /** Returns the groups to found. A group is deferred until all its voters are members of `main`. */
   #foundings(): readonly Founding[] {
     if (!this.#main.isLeader) return [];
     const foundings: Founding[] = [];
@@ -123,10 +126,11 @@ export class GroupRegistration {
 
   async #tellKept(group: Group, sealed: { readonly index: number }): Promise<void> {
     const { log, sealedRetention: retention_ms } = this.#options;
-    // Others may have committed the seal before it is on the disk here.
+    // Peers may have committed the seal before it reached this node's disk.
     await log.flush();
     const term = await termAt(log, group.id, sealed.index);
-    // A snapshot took the place of the seal here: the node that sent it has the entry.
+    // An installed snapshot replaced the seal entry here. Transfer leadership, because the snapshot's sender has the
+    // entry.
     if (term === undefined) void group.transfer(undefined).catch(() => undefined);
     else await this.#tell('job_sealed', { ...sealed, kept: { term, retention_ms } });
   }
@@ -136,7 +140,10 @@ export class GroupRegistration {
     await this.#heard(this.#main.propose({ type, data, actor: 'engine' }, 'control'));
   }
 
-  /** Without a majority `main` answers nobody: neither who stops nor the next round waits for it. */
+  /**
+   * Waits for a proposal, with a timeout. Without a quorum `main` never responds, which must not block shutdown or the
+   * next round.
+   */
   #heard(answer: Promise<unknown>): Promise<void> {
     return new Promise((resolve, reject) => {
       const end = (): void => {

@@ -1,35 +1,38 @@
-/** A node that lost its disk has a new store, which has no vote in its groups. It asks each of them to take it back. */
+/**
+ * A node that lost its disk has a new store, which has no vote in the node's groups. This module sends a rejoin request
+ * to each of those groups.
+ */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { isIn } from '../../log/format/members.ts';
 import type { HostedGroup } from './hosted-group.ts';
 
-/** Groups asked at once to take this node back; the others come in later rounds, as these come through. */
+/** The number of rejoin requests per round. The remaining groups follow in later rounds. */
 const RETURNS_MAX = 100;
 
 export interface ReturnOptions {
   readonly nodeId: string;
   readonly log: Log;
-  /** Asks the other nodes of a group to let this node's new store take the place of its lost one. */
+  /** Requests that the other members of a group replace this node's lost store with its new store. */
   readonly askToReturn: (id: GroupId, others: readonly string[]) => Promise<unknown>;
 }
 
 export interface SharedGroup {
   readonly group: HostedGroup;
-  /** Who takes part in it besides this node. */
+  /** The ids of the group's other members. */
   readonly others: readonly string[];
 }
 
 export class GroupReturns {
   readonly #options: ReturnOptions;
-  /** Where the next round begins to ask. */
+  /** The offset in the list of groups at which the next round starts. */
   #from = 0;
 
   constructor(options: ReturnOptions) {
     this.#options = options;
   }
 
-  /** In memory, and this node belongs to it with a store that has no vote in it. */
+  /** Reports whether a group is loaded, has other members, and does not have this node's store as a voter. */
   readonly isReturning = ({ group: { group }, others }: SharedGroup): boolean => {
     if (group === undefined || others.length === 0) return false;
     const { nodeId: id, log } = this.#options;
@@ -38,7 +41,7 @@ export class GroupReturns {
 
   async ask(all: readonly SharedGroup[]): Promise<void> {
     const some = [...all.slice(this.#from), ...all].slice(0, Math.min(all.length, RETURNS_MAX));
-    // A group without a leader must not hold up the others for ever.
+    // Rotate through the groups, so that leaderless groups cannot starve the others.
     this.#from = (this.#from + some.length) % Math.max(all.length, 1);
     await Promise.all(some.map(({ group, others }) => this.#options.askToReturn(group.id, others)));
   }

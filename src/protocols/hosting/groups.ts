@@ -1,21 +1,23 @@
 /**
- * The host of many groups on one node. It follows the table of groups in `main`, and has exactly those
- * that live and have this node among their voters.
+ * Hosts many groups on one node. The host follows the groups table of `main`, and runs exactly the live groups that
+ * have this node as a voter.
  *
  * ```
- *  main applied ─▶ greeting ─┬─ a new one ─────────────▶ hosted: woken, rests when it is quiet
- *                            └─ created, we lead main ─▶ found_group
+ *  main applied ─▶ new groups ─┬─ founded ────────────────────▶ hosted: loaded, and unloaded when idle
+ *                              └─ created, and we lead main ──▶ found_group
  *
- *  every second   ─▶ round: over ─▶ ended: its log goes with it, unless it is kept (`sealed-groups.ts`)
- *                           what is quiet rests, what is due wakes, where we lead a sealed group: job_sealed,
- *                           what this store has no vote in, since its predecessor was lost: asks to come back
+ *  every second ─▶ round: ended groups are removed with their logs, unless retained (`sealed-groups.ts`)
+ *                         idle groups are unloaded, and groups with a due duty are loaded
+ *                         the leader of a sealed group proposes job_sealed
+ *                         a store that replaces a lost one requests to rejoin its groups
  * ```
  *
- * The round looks at every group, and so it keeps its time however many are created meanwhile. Groups that rest
- * have no timer of their own. Groups are opened a few at a time, those that
- * somebody waits for first, so that neither a start nor the death of a node with thousands of groups
- * keeps `main` waiting. If awake groups take much of a node's memory, the quiet ones rest after one round. If they fill
- * it, only groups that somebody waits for are opened.
+ * The round visits every group, so it runs at a fixed interval however many groups are created. Unloaded groups have no
+ * timers. Groups are opened a few at a time, starting with those that have waiting requests. This keeps `main`
+ * responsive when a node with thousands of groups restarts or fails.
+ *
+ * If loaded groups use much of the node's memory, idle groups are unloaded after one round. If they fill the memory,
+ * only groups with waiting requests are opened.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -41,20 +43,20 @@ import { SealedGroups } from './sealed-groups.ts';
 import { isClosed } from './sealed-log.ts';
 import type { NodeMemory } from '../group/node-memory.ts';
 
-/* How long the host of groups waits for what. */
+// The intervals and timeouts of the group host.
 
 export interface HostingTimes {
-  /** How often it is looked what may rest, and what is due. */
+  /** The interval between checks for idle groups and due duties. */
   readonly round: Milliseconds;
-  /** A group that was quiet for so long leaves memory. */
+  /** How long a group must be idle before it is unloaded. */
   readonly rest: Milliseconds;
   /**
-   * How long a node that has not come to the seal of a group waits for it, once `main` has recorded it. The
-   * others end the group meanwhile, so that nobody may be left to ask. A log that is kept is copied instead,
-   * and a copy that failed is tried again after this time.
+   * How long a lagging node waits to receive a group's seal after `main` has recorded it. The other members end the
+   * group in the meantime, so the seal may never arrive. A retained log is copied instead, and a failed copy is retried
+   * after this time.
    */
   readonly sealTimeout: Milliseconds;
-  /** How long a request that wakes a group waits for its leader. */
+  /** How long a request that loads a group waits for a leader. */
   readonly led: Milliseconds;
 }
 
@@ -65,12 +67,15 @@ export const HOSTING_TIMES: HostingTimes = {
   led: 3_000,
 };
 
-/** How long a quiet group stays in memory now. One round is left for the request that woke it. */
+/**
+ * Returns the current idle timeout. Under memory pressure it is one round, which leaves time for the request that
+ * loaded the group.
+ */
 function restNow({ rest, round }: HostingTimes, memory: NodeMemory): Milliseconds {
   return memory.isCrowdedByGroups ? Math.min(rest, round) : rest;
 }
 
-/** Groups that are opened at once: each reads its log, and then asks for votes. */
+/** The number of groups opened concurrently. Each one reads its log and then starts an election. */
 const OPENINGS_MAX = 4;
 
 export interface GroupsOptions extends ReturnOptions {
@@ -78,12 +83,12 @@ export interface GroupsOptions extends ReturnOptions {
   readonly clock: Clock;
   readonly times?: HostingTimes;
   readonly exchange: GroupDirectory;
-  /** How sealed logs are copied between nodes; undefined: this node is alone. */
+  /** The channel for copying sealed logs between nodes, or undefined for a standalone node. */
   readonly questions: NodeQuestions | undefined;
-  /** How long the log of a group is kept whose seal this node reports. */
+  /** The retention period for the logs of groups whose seal this node reports. */
   readonly sealedRetention: Milliseconds;
   readonly yieldTurn: () => Promise<void>;
-  /** Opens a group, and founds it with its members where its log is empty. */
+  /** Opens a group. If its log is empty, founds it with the members in `row`. */
   readonly open: (id: GroupId, row: GroupRow) => Promise<Group>;
   readonly onError: (group: string, error: unknown) => void;
 }
@@ -92,23 +97,23 @@ export interface HostingStatus {
   readonly hosted: number;
   readonly awake: number;
   readonly asleep: number;
-  /** Of those awake, the ones whose leader is known here. */
+  /** The number of loaded groups with a known leader. */
   readonly led: number;
-  /** Being opened, or waiting for their turn. */
+  /** The number of groups that are opening or queued to open. */
   readonly waking: number;
-  /** In which this node has no vote yet, because its disk was lost and it came back with another store. */
+  /** The number of groups in which this node has no vote yet, because it lost its disk and has a new store. */
   readonly returning: number;
 }
 
 interface Hosted extends SharedGroup {
   readonly following: FollowingMain;
-  /** Its engine is being stopped for good. */
+  /** Set once the group's engine is being stopped permanently. */
   ended?: Promise<void>;
-  /** On the monotonic clock: when `main` was seen to have recorded its seal. */
+  /** The monotonic time at which this node first saw the group's seal in `main`. */
   sealSeenAt: Milliseconds | undefined;
 }
 
-/** How often it is looked whether a group that was woken has a leader. */
+/** The polling interval while a request waits for a newly loaded group's leader. */
 const LOOK_MS: Milliseconds = 10;
 
 export class Groups {
@@ -122,15 +127,18 @@ export class Groups {
   readonly #telling: GroupRegistration;
   readonly #sealed: SealedGroups;
   readonly #clocks: ClockCorrections;
-  /** Whether the tables of `main` are those of now: at a start they are as old as its newest snapshot. */
+  /** Whether the tables of `main` are up to date. At startup they may be as old as its newest snapshot. */
   #main: 'old' | 'asked' | 'current' = 'old';
   readonly #greeting: Loop;
   readonly #round: Loop;
-  /** Rows of `main` that were not looked at yet, by the names of their groups. */
+  /** The names of groups whose rows in `main` have changed and are not processed yet. */
   readonly #changed = new Set<string>();
   readonly #unlisten: () => void;
   readonly #returns: GroupReturns;
-  /** The tables that were looked at. An installed snapshot replaces them, and then they must not stay in memory. */
+  /**
+   * The tables that were last reconciled. The reference is weak, so that they can be collected after an installed
+   * snapshot replaces them.
+   */
   #seen: WeakSet<ReadonlyTables> | undefined;
   #stopped = false;
 
@@ -158,17 +166,17 @@ export class Groups {
     this.#unlisten = main.onApplied((applied) => this.#note(applied));
   }
 
-  /** Begins to have the groups that `main` says this node has. */
+  /** Starts hosting the groups that `main` assigns to this node. */
   start(): void {
     for (const loop of [this.#greeting, this.#round]) loop.start().poke();
   }
 
-  /** The groups in memory. */
+  /** Returns the loaded groups. */
   awake(): readonly Group[] {
     return [...this.#hosted.values()].flatMap(({ group }) => group.group ?? []);
   }
 
-  /** A group that is in memory. */
+  /** Returns a group if it is loaded. */
   inMemory(name: string): Group | undefined {
     const row = liveGroupNamed(this.#tables, name);
     return row === undefined
@@ -176,20 +184,20 @@ export class Groups {
       : this.#hosted.get(keyOf(row))?.group.group;
   }
 
-  /** The groups this node has, in memory or not, oldest first. */
+  /** Returns the rows of this node's groups, loaded or not, oldest first. */
   rows(): readonly GroupRow[] {
     const founded = this.#tables.of(GROUPS).select('by_state', ['founded']);
     return [...founded].filter((row) => this.#isOurs(row));
   }
 
   /**
-   * A group by its name, woken if need be; undefined where this node has no such group. A name without an incarnation
-   * means the living group, or else the one that was sealed last.
+   * Returns a group by name, and loads it if necessary. Returns undefined if this node has no such group. A name
+   * without an incarnation selects the live group, or otherwise the most recently sealed one.
    */
   async group(name: string): Promise<Group | undefined> {
     const row = liveGroupNamed(this.#tables, name);
     if (row === undefined) return this.#sealed.group(name);
-    // It may have been founded in this very turn.
+    // The group may have been founded in this event-loop turn.
     this.#hostFounded(row);
     const hosted = this.#hosted.get(keyOf(row));
     return hosted && this.#ready(hosted);
@@ -199,7 +207,7 @@ export class Groups {
     const counts = { awake: 0, asleep: 0, waking: 0, over: 0 };
     for (const { group } of this.#hosted.values()) counts[group.kind] += 1;
     const { awake, asleep, waking } = counts;
-    // Of this moment: who has lost a disk waits for zero before the next one is emptied.
+    // Compute this on demand, because an operator waits for it to reach zero before wiping the next disk.
     const all = [...this.#hosted.values()];
     const returning = all.filter(this.#returns.isReturning).length;
     const led = this.awake().filter((group) => isLed(group)).length;
@@ -211,12 +219,12 @@ export class Groups {
     return [...own, ...this.awake().flatMap((group) => group.loops())];
   }
 
-  /** Wakes what rests and is due at a moment of log time. */
+  /** Loads the unloaded groups that have a duty due at log time `now`. */
   wakeDue(now: Milliseconds): void {
     for (const { group } of this.#hosted.values()) group.wakeIfDue(now);
   }
 
-  /** Stops all groups; their logs stay. */
+  /** Stops all groups and keeps their logs. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#telling.stop();
@@ -234,7 +242,10 @@ export class Groups {
     return this.#seen?.has(this.#tables) === true;
   }
 
-  /** A group that has just been woken has no leader yet, and a new one has old rules: its caller would be refused. */
+  /**
+   * Loads a group and waits until it has a leader and the rules version of `main`. An earlier request would be
+   * rejected.
+   */
   async #ready({ group: hosted, following }: Hosted): Promise<Group | undefined> {
     const wasAwake = hosted.kind === 'awake';
     const group = hosted.group ?? (await hosted.wake('urgent'));
@@ -260,7 +271,7 @@ export class Groups {
   }
 
   async #greet(): Promise<void> {
-    // The batch that is being applied comes first: what it ends again is not begun.
+    // Let the current batch finish applying, so that a group that it both creates and ends is never opened.
     await Promise.resolve();
     this.#askMain();
     for (const name of this.#changed) this.#hostFounded(this.#tables.of(GROUPS).get(name));
@@ -287,7 +298,10 @@ export class Groups {
     await this.#returns.ask([...returning]);
   }
 
-  /** Until it has applied what was agreed before this node began. */
+  /**
+   * Starts a linearizable read of `main`, unless one has already succeeded. After that read, `main` has applied
+   * everything that was committed before this node started.
+   */
   #askMain(): void {
     if (this.#main !== 'old') return;
     this.#main = 'asked';
@@ -298,7 +312,7 @@ export class Groups {
     });
   }
 
-  /** What is wrong with one group keeps no other from its turn. */
+  /** Runs the round for one group. An error in one group does not affect the others. */
   #visit(hosted: Hosted, rest: Milliseconds): void {
     const { group } = hosted.group;
     try {
@@ -309,7 +323,7 @@ export class Groups {
     }
   }
 
-  /** What went wrong is tried again in the next round. */
+  /** Reconciles with `main`. After an error, the next round tries again. */
   async #followAgain(): Promise<void> {
     try {
       await this.#follow();
@@ -319,7 +333,7 @@ export class Groups {
     }
   }
 
-  /** Has what `main` says, and ends what it says is over. */
+  /** Hosts the groups that `main` lists for this node, and removes the groups that have ended. */
   async #follow(): Promise<void> {
     this.#seen = new WeakSet([this.#tables]);
     for (const row of this.rows()) this.#host(row);
@@ -362,39 +376,40 @@ export class Groups {
   }
 
   /**
-   * A group without a log here was never begun, or its log was removed, with the votes this store had given
-   * in it. Which of them, only a `main` of now can tell: beginning again would be another log under one name.
+   * Reports whether a group may be opened. A group without a local log is either new, or its log was removed together
+   * with this store's votes. Only an up-to-date `main` distinguishes the two cases, and restarting a removed group
+   * would create a second log with the same id.
    */
   #mayHave(id: GroupId): boolean {
     return this.#main === 'current' || this.#options.log.hardState(id) !== undefined;
   }
 
-  /** The groups of this node by its memory, and by its disk. */
+  /** Returns the ids of the groups that are hosted or stored on disk. */
   #known(): readonly GroupId[] {
     const hosted = [...this.#hosted.values()].map(({ group }) => group.id);
     const stored = this.#options.log.groups().filter(({ incarnation }) => incarnation > 0);
     return [...hosted, ...stored.filter((id) => !this.#hosted.has(keyOf(id)))];
   }
 
-  /** What `main` has not come to yet is not over. */
+  /** Reports whether a group has ended. A group whose creation `main` has not applied yet has not ended. */
   #isGone(id: GroupId): boolean {
     const row = this.#tables.of(GROUPS).get(id.id);
     if (row?.incarnation === id.incarnation) return isOver(row) && this.#isDone(row);
     return this.#options.main.machine.momentAt(0).token >= id.incarnation;
   }
 
-  /** Whether what the group itself had to say has come here, or will not come any more. */
+  /** Reports whether this node has applied the group's seal, or has timed out waiting for it. */
   #isDone(row: GroupRow): boolean {
     const hosted = this.#hosted.get(keyOf(idOf(row)));
     if (hosted === undefined || hosted.group.applied >= Number(row.sealed_index)) return true;
     const now = this.#options.clock.monotonic();
     hosted.sealSeenAt ??= now;
-    // It is looked at again in the next round.
+    // Check again in the next round.
     this.#seen = undefined;
     return now - hosted.sealSeenAt >= this.#times.sealTimeout;
   }
 
-  /** Its engine stops; its log stays. */
+  /** Stops a group's engine and keeps its log. */
   async #release(id: GroupId): Promise<void> {
     const hosted = this.#hosted.get(keyOf(id));
     if (hosted === undefined) return;
@@ -403,7 +418,7 @@ export class Groups {
     this.#options.main.memory.ended(id.incarnation);
   }
 
-  /** Nothing is left of it: no timer, no memory, no key. */
+  /** Removes a group completely, including its timers, its memory and its stored data. */
   async #end(id: GroupId): Promise<void> {
     const hosted = this.#hosted.get(keyOf(id));
     await Promise.all([hosted?.group.end(), this.#sealed.close(id)]);

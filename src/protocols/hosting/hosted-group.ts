@@ -1,19 +1,19 @@
 /**
- * One group of many on this node: in memory while somebody needs it, otherwise a stub that costs a few
- * hundred bytes and no timer.
+ * One of the groups on this node. It is loaded while it is in use. Otherwise it is a stub that costs a few hundred
+ * bytes and has no timer.
  *
  * ```
- *            a message, a question, a request, something due, its leader died
+ *            a peer message, a request, a due duty, or the loss of its leader
  *   asleep ─────────────────────────────────────────────────────────────────▶ waking ─▶ awake
  *      ▲  ▲                                                                     │         │
- *      │  └──────────────────────── it could not be opened ─────────────────────┘         │
- *      └──────────────────────────── quiet for a while ───────────────────────────────────┘
+ *      │  └──────────────────────── opening failed ─────────────────────────────┘         │
+ *      └──────────────────────────── idle timeout ────────────────────────────────────────┘
  *
- *   any of them ── stop, or end (its log goes with it) ──▶ over
+ *   any state ── stop, or end (the log is then removed) ──▶ over
  * ```
  *
- * A message that meets the stub wakes the group and is handed on; what comes while it wakes is dropped, as
- * a network would drop it, and Raft sends it again.
+ * A message to the stub loads the group and is then forwarded. Messages that arrive during loading are dropped, as a
+ * network might drop them, and Raft resends them.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -22,10 +22,10 @@ import { type GroupDirectory, type Participant, UNKNOWN_GROUP } from '../transpo
 import type { Group } from '../group/group.ts';
 import type { ConcurrencyLimit, Urgency } from '../../base/concurrency-limit.ts';
 
-/** What could not be opened is not tried again before. */
+/** The retry delay after a group fails to open. */
 const REOPEN_MS: Milliseconds = 5_000;
 
-/** For a node without a network. */
+/** A no-op directory for a node without a peer network. */
 export const NO_DIRECTORY: GroupDirectory = {
   join: () => () => undefined,
   participant: () => undefined,
@@ -35,27 +35,27 @@ export interface HostedGroupOptions {
   readonly id: GroupId;
   readonly clock: Clock;
   readonly exchange: GroupDirectory;
-  /** Groups are opened in turns, a few at once. */
+  /** Limits how many groups are opened concurrently. */
   readonly openings: ConcurrencyLimit;
   readonly open: () => Promise<Group>;
   readonly onError: (error: unknown) => void;
 }
 
-/** What a stub knows of its group. */
+/** The state that is kept for an unloaded group. */
 interface Remembered {
-  /** Who led it last: its death is a reason to wake. */
+  /** The last known leader. Losing the link to it loads the group. */
   readonly leader: string | undefined;
-  /** Log time at which something is due in it. */
+  /** The log time at which the next duty is due. */
   readonly dueAt: number;
-  /** What it had applied. */
+  /** The last applied index. */
   readonly applied: number;
-  /** On the monotonic clock: not to be woken before. */
+  /** The earliest monotonic time at which the group may be loaded. */
   readonly notBefore: Milliseconds;
 }
 
 interface Asleep extends Remembered {
   readonly kind: 'asleep';
-  /** Leaves the exchange. */
+  /** Unregisters the stub from the exchange. */
   readonly leave: () => void;
 }
 
@@ -66,8 +66,9 @@ type State =
   | { readonly kind: 'over' };
 
 /**
- * What is due so soon is waited for in memory. Longer than the grace of a new term (`grants.ts`): waking takes
- * an election, and a group that rested through the grace would begin another one every time.
+ * A group stays loaded if a duty is due within this time. The value exceeds the grace period of a new term
+ * (`grants.ts`). Loading causes an election, so a group that was unloaded during the grace period would restart that
+ * period every time.
  */
 const SOON_MS: Milliseconds = 60_000;
 
@@ -77,7 +78,7 @@ const NOTHING: Remembered = { leader: undefined, dueAt: NEVER, applied: 0, notBe
 export class HostedGroup {
   readonly id: GroupId;
   readonly #options: HostedGroupOptions;
-  /** The last engine that ran here has let go of everything. */
+  /** Resolves when the previous engine has stopped. */
   #closed: Promise<void> = Promise.resolve();
   #touchedAt: Milliseconds;
   #touchedIndex = 0;
@@ -94,19 +95,22 @@ export class HostedGroup {
     return this.#state.kind;
   }
 
-  /** The group, while it is in memory. */
+  /** The group, or undefined if it is not loaded. */
   get group(): Group | undefined {
     return this.#state.kind === 'awake' ? this.#state.group : undefined;
   }
 
-  /** How far its log is applied, as far as this node remembers. */
+  /** The last known applied index. */
   get applied(): number {
     const { group } = this;
     if (group !== undefined) return group.machine.position.index;
     return this.#state.kind === 'asleep' ? this.#state.applied : 0;
   }
 
-  /** The group in memory, from the disk if need be; undefined where it is over, or cannot be opened. */
+  /**
+   * Returns the group, and loads it from disk if necessary. Returns undefined if the group has ended or cannot be
+   * opened.
+   */
   wake(urgency: Urgency): Promise<Group | undefined> {
     this.#touchedAt = this.#options.clock.monotonic();
     const state = this.#state;
@@ -115,25 +119,25 @@ export class HostedGroup {
     return state.kind === 'waking' ? state.woken : Promise.resolve(this.group);
   }
 
-  /** Somebody has waited for this moment in log time, or the round before saw it fail. */
+  /** Loads the group if a duty is due at log time `now`, or if an earlier attempt to open it failed. */
   wakeIfDue(now: Milliseconds): void {
     if (this.#state.kind === 'asleep' && this.#state.dueAt <= now) void this.wake('patient');
   }
 
-  /** Leaves memory where nothing happened in it for so long. */
+  /** Unloads the group if it has been idle for at least `idle`. */
   restAfter(idle: Milliseconds): void {
     const { group } = this;
     if (group === undefined || this.#wasTouched(group)) return;
     if (this.#options.clock.monotonic() - this.#touchedAt >= idle) this.#rest(group, dueIn(group));
   }
 
-  /** Lets go of it for good; another life of the node finds it on the disk. Idempotent. */
+  /** Stops the group for the rest of this run. Its log stays on disk for the next start. Idempotent. */
   async stop(): Promise<void> {
     const { group } = this;
     await this.#end(group?.isQuiet === false ? 'leaving' : 'resting');
   }
 
-  /** It is over: nobody is told, since all others end it as well. */
+  /** Ends the group permanently. Peers are not notified, because they end the group too. */
   end(): Promise<void> {
     return this.#end('ended');
   }
@@ -165,7 +169,7 @@ export class HostedGroup {
     }
   }
 
-  /** It may be told to go while it waits for its turn, or while it is opened. */
+  /** Opens the group. It may be stopped while it is queued or opening. */
   async #openNow(): Promise<Group | undefined> {
     await this.#closed;
     if (this.#isOver()) return undefined;
@@ -193,7 +197,7 @@ export class HostedGroup {
   #rest(group: Group, dueAt: Milliseconds): void {
     if (dueAt - group.now() < SOON_MS) return;
     const { leader } = group;
-    // The stub takes the engine's place before the engine goes, so that nothing falls between them.
+    // Register the stub before stopping the engine, so that no message is lost in between.
     const applied = group.machine.position.index;
     this.#state = this.#asleep({ ...NOTHING, leader, dueAt, applied });
     this.#closed = group.stop('resting').catch(this.#options.onError);
@@ -208,7 +212,7 @@ export class HostedGroup {
     await this.#closed;
   }
 
-  /** Its turn is over at once, and whoever ends it does not wait behind all others. */
+  /** Moves a stopped group to the front of the opening queue, so that the caller does not wait for other groups. */
   #passed(woken: Promise<unknown>): Promise<unknown> {
     this.#options.openings.prioritize(this);
     return woken;
@@ -219,13 +223,13 @@ export class HostedGroup {
     return { kind: 'asleep', leave, ...remembered };
   }
 
-  /** Takes part in place of the engine. */
+  /** Creates the stub that receives peer traffic in place of the engine. */
   #stub(leader: string | undefined): Participant {
     const stub: Participant = {
       receive: (message) => {
         if (this.kind === 'asleep')
           void this.#wokenFrom(stub).then((woken) => woken?.receive(message));
-        // Another node has it open, and may need this one to elect a leader: its turn is next.
+        // A peer has the group open and may need this node's vote, so prioritize opening it.
         else void this.wake('urgent');
       },
       asked: async (from, topic, question) => {
@@ -244,7 +248,7 @@ export class HostedGroup {
     return stub;
   }
 
-  /** Who takes part now that the group is awake; the stub itself cannot answer. */
+  /** Loads the group and returns its engine's participant, or undefined if only the stub is registered. */
   async #wokenFrom(stub: Participant): Promise<Participant | undefined> {
     await this.wake('urgent');
     const participant = this.#options.exchange.participant(this.id);
@@ -252,7 +256,7 @@ export class HostedGroup {
   }
 }
 
-/** When something is due in a group, in log time. */
+/** Returns the log time at which the group's next duty is due. */
 function dueIn(group: Group): Milliseconds {
   const now = group.now();
   const { duties, next_at } = group.machine.due(now);

@@ -1,11 +1,11 @@
 /**
- * Copies the log of a sealed group to a node that lacks its end: it was away, lost its disk, or had no vote in the group.
- * The group has no leader any more, and needs none: `main` names the index and term of the seal, so one node that has
- * this entry is enough.
+ * Copies the log of a sealed group to a node that lacks the end of it. That node was offline, lost its disk, or was not
+ * a voter in the group. The copy needs no leader. `main` records the index and term of the seal, so any one node that
+ * has this entry is enough.
  *
  * ```
  *  ["sealed-log", group, incarnation, index, term, from]     ─▶ ["frames", [frame, …]] | ["trimmed", snapshot, term] | ["missing"]
- *  ["sealed-snapshot", group, incarnation, snapshot, offset] ─▶ [bytes in all, sha-256, part]
+ *  ["sealed-snapshot", group, incarnation, snapshot, offset] ─▶ [total bytes, sha-256, part]
  * ```
  */
 import { indexOf, readFrame, splitFrames, termOf } from '../../log/format/frame.ts';
@@ -22,16 +22,16 @@ const SNAPSHOT_TOPIC = 'sealed-snapshot';
 
 type Seal = Pick<SealedLogRow, 'sealed_index' | 'sealed_term'>;
 
-/** The node that was asked does not answer, or does not have the log. It is no fault: it is asked again later. */
+/** The peer did not respond or does not have the log. This is an expected condition, and the copy is retried later. */
 export class NoCopy extends Error {}
 
-/** Whether the log here is the agreed one up to the seal. */
+/** Reports whether the local log matches the committed log up to the seal. */
 export async function holdsSeal(log: Log, id: GroupId, seal: Seal): Promise<boolean> {
   if (log.floor(id).index >= seal.sealed_index) return true;
   return (await termAt(log, id, seal.sealed_index)) === seal.sealed_term;
 }
 
-/** @returns undefined where the log has no such entry */
+/** Returns the term of an entry, or undefined if the log does not have the entry. */
 export async function termAt(log: Log, id: GroupId, index: number): Promise<number | undefined> {
   const floor = log.floor(id);
   if (index === floor.index) return floor.term;
@@ -39,7 +39,7 @@ export async function termAt(log: Log, id: GroupId, index: number): Promise<numb
   return frame && termOf(frame);
 }
 
-/** Lets other nodes copy from this one. */
+/** Registers the handlers that serve copies to other nodes. */
 export function serveCopies(questions: NodeQuestions, log: Log): void {
   questions.answer(LOG_TOPIC, (_from, question) => logPart(log, question));
   questions.answer(SNAPSHOT_TOPIC, (_from, question) => snapshotPart(log, question));
@@ -79,12 +79,12 @@ export interface CopyOptions {
   readonly seal: Seal;
   readonly questions: NodeQuestions;
   readonly peer: string;
-  /** Whether a snapshot may stand for entries that the peer has trimmed. */
+  /** Whether a snapshot is acceptable in place of entries that the peer has trimmed. */
   readonly takesSnapshot: boolean;
   readonly isWanted: () => boolean;
 }
 
-/** One attempt, at one peer. */
+/** One attempt to copy a sealed log from one peer. */
 export class SealedCopy {
   readonly #options: CopyOptions;
 
@@ -92,14 +92,17 @@ export class SealedCopy {
     this.#options = options;
   }
 
-  /** @throws NoCopy; what was copied so far stays */
+  /**
+   * Copies the log up to the seal.
+   * @throws CopyUnavailableError if the copy fails. The entries copied so far are kept.
+   */
   async run(): Promise<void> {
     const { sealed_index, sealed_term } = this.#options.seal;
     for (let from = this.#agreed() + 1; from <= sealed_index;)
       from = await this.#take(await this.#ask(LOG_TOPIC, [sealed_index, sealed_term, from]), from);
   }
 
-  /** Entries above it may be those of a deposed leader. */
+  /** Returns the last index known to be committed. Later entries may come from a deposed leader. */
   #agreed(): number {
     const { log, id } = this.#options;
     const { first, last } = log.bounds(id);
@@ -116,7 +119,7 @@ export class SealedCopy {
       });
   }
 
-  /** @returns the next index to ask for */
+  /** Stores the content of a response and returns the next index to request. */
   #take(answer: Fields, from: number): Promise<number> {
     const { takesSnapshot, peer } = this.#options;
     const kind = answer.text();
@@ -125,7 +128,7 @@ export class SealedCopy {
     throw new NoCopy(`${peer} does not have entry ${from}`);
   }
 
-  /** As a follower does: what is here stays, up to the first entry of another term. */
+  /** Appends frames like a Raft follower. Keeps matching entries, and truncates the log at the first term conflict. */
   async #append(frames: readonly Buffer[], from: number): Promise<number> {
     const { log, id } = this.#options;
     for (const [place, frame] of frames.entries()) {
@@ -152,7 +155,7 @@ export class SealedCopy {
     return index + 1;
   }
 
-  /** @returns the sha-256 that the content should have */
+  /** Downloads a snapshot and returns its expected SHA-256. */
   async #fetch(index: number, writer: SnapshotWriter): Promise<Buffer> {
     for (let offset = 0; ; offset += CHUNK_BYTES) {
       const answer = await this.#ask(SNAPSHOT_TOPIC, [index, offset]);
@@ -164,7 +167,7 @@ export class SealedCopy {
 }
 
 function framesIn(answer: Fields, from: number): readonly Buffer[] {
-  // A copy, so that the buffer of the socket can be freed.
+  // Copy the frames, so that the socket's buffer can be freed.
   const frames = answer.manyBytes().map((frame) => Buffer.from(frame));
   const isWhole = frames.every((frame, place) => {
     const read = readFrame(frame, 0);

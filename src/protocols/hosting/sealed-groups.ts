@@ -1,9 +1,9 @@
 /**
- * The sealed groups of a node. Every node keeps every log that the table `sealed_logs` of `main` names, whether it had a
- * vote in the group or not: so the logs outlive the machines that wrote them, and any node can answer an audit.
+ * Manages the sealed groups of a node. Every node keeps every log in the `sealed_logs` table of `main`, even if it was
+ * not a voter in that group. The logs therefore outlive the nodes that wrote them, and any node can serve an audit.
  *
- * A sealed group is in memory only while it is read. Logs that are not complete here are completed in the background,
- * one after another.
+ * A sealed group is loaded only while it is being read. Incomplete local logs are completed in the background, one at a
+ * time.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
@@ -22,13 +22,13 @@ import { rowBytes } from '../group/node-memory.ts';
 import { NoCopy, serveCopies } from './sealed-copy.ts';
 import { isComplete, openSealed } from './sealed-log.ts';
 
-/** One for the background, and some for readers. */
+/** The number of concurrent opens: one for background completion, and the rest for readers. */
 const OPENINGS_MAX = 3;
-/** A node with a smaller memory limit opens one at a time. */
+/** A node with a smaller memory limit opens one group at a time. */
 const SMALL_LIMIT_BYTES = 512 * 1024 * 1024;
-/** Groups that stay in memory for their next reader, besides those that a stream follows. */
+/** The number of idle groups that stay cached. Groups with an open stream do not count. */
 const IDLE_MAX = 16;
-/** Their rows take at most this part of the node's memory limit. */
+/** The share of the node's memory limit that the rows of idle groups may use. */
 const IDLE_SHARE = 1 / 8;
 
 export interface SealedGroupsOptions {
@@ -40,9 +40,9 @@ export interface SealedGroupsOptions {
   readonly yieldTurn: () => Promise<void>;
   /** How long a group stays in memory after its last reader. */
   readonly rest: Milliseconds;
-  /** When a log that could not be completed is tried again. */
+  /** The retry delay for a log that could not be completed. */
   readonly retry: Milliseconds;
-  /** False where the log may have been deleted already, by an entry that `main` has yet to apply again. */
+  /** Returns false if the log may already have been deleted by an entry that `main` has not replayed yet. */
   readonly mayHave: (id: GroupId) => boolean;
   /** Stops the engine of the group, if it still runs. */
   readonly release: (id: GroupId) => Promise<void>;
@@ -52,10 +52,10 @@ export interface SealedGroupsOptions {
 export class SealedGroups {
   readonly #options: SealedGroupsOptions;
   readonly #openings: ConcurrencyLimit;
-  /** By incarnation, the one that was asked for last at the end. */
+  /** The open groups by incarnation, least recently used first. */
   readonly #open = new Map<number, HostedGroup>();
   #completing: Promise<void> | undefined;
-  /** On the monotonic clock. */
+  /** The monotonic time of the next attempt to complete logs. */
   #completeAt = Number.POSITIVE_INFINITY;
   #stopped = false;
 
@@ -72,18 +72,18 @@ export class SealedGroups {
     return row && this.#open.get(row.incarnation)?.group;
   }
 
-  /** @returns undefined where there is no such log, or where no node that answers has it */
+  /** Returns a sealed group, or undefined if there is no such log or no reachable node has it. */
   async group(name: string): Promise<Group | undefined> {
     const row = sealedLogNamed(this.#options.main.machine.tables, name);
     return row && this.#wake(row, 'urgent');
   }
 
-  /** The table of sealed logs may have changed. */
+  /** Schedules a completion pass. Call this when the table of sealed logs may have changed. */
   changed(): void {
     this.#completeAt = 0;
   }
 
-  /** Its part of the round of the host. */
+  /** Unloads idle groups and starts a completion pass if one is due. The host calls this in every round. */
   look(): void {
     const { clock, rest } = this.#options;
     for (const hosted of this.#open.values()) this.#letGo(hosted, rest);
@@ -92,7 +92,7 @@ export class SealedGroups {
     this.#completing = this.#completeAll().finally(() => (this.#completing = undefined));
   }
 
-  /** Nothing writes to its log any more when this resolves. */
+  /** Closes a group. Once this resolves, nothing writes to the group's log. */
   async close({ incarnation }: GroupId): Promise<void> {
     await this.#open.get(incarnation)?.end();
     this.#open.delete(incarnation);
@@ -127,7 +127,10 @@ export class SealedGroups {
     return !this.#stopped && sealedLog(main.machine.tables, row) !== undefined && mayHave(row);
   }
 
-  /** A read-only group has nothing to stop, and a request that has it in hand can finish. */
+  /**
+   * Evicts idle groups beyond the cache limits. A read-only group needs no stopping, and requests that reference it can
+   * finish.
+   */
   #makeRoom(): void {
     const idle = [...this.#open.values()].filter(({ group }) => group?.isQuiet === true);
     let room = IDLE_SHARE * this.#options.main.memory.limit;
@@ -152,7 +155,7 @@ export class SealedGroups {
     const open = async (): Promise<Group> => {
       await release(id);
       if (!isWanted()) throw new NoCopy('the log was deleted meanwhile');
-      // Others were opened while this one waited for its turn.
+      // Other groups may have been opened while this one was queued.
       this.#makeRoom();
       return openSealed({ ...this.#options, id, row, peers: this.#peers(), isWanted, onError });
     };

@@ -1,12 +1,13 @@
 /**
- * Opens the log of a sealed group for reading. The first time on a node, that completes the log:
+ * Opens the log of a sealed group for reading, with a read-only engine. The first open on a node also completes the
+ * log:
  *
  * ```
- *  (closed) ─▶ copied, if the seal is not here ─▶ decided again ─▶ the digest that main has ─▶ (sealed)
+ *  (closed) ─▶ copy, if the seal is missing ─▶ replay ─▶ compare the digest with main ─▶ (sealed)
  * ```
  *
- * The two marks stand in the hard state, as a vote for a name that no node can have. So a node whose `main` is still old
- * after a start does not take the log for that of a living group, and a start checks no log twice.
+ * The two markers are stored in the hard state, as a vote for an invalid node id. They keep a restarted node with an
+ * outdated `main` from treating the log as a live group, and they avoid verifying a log again at each start.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { HardState } from '../../log/store/hard-state.ts';
@@ -26,7 +27,7 @@ export const CLOSED = '(closed)';
 const SEALED = '(sealed)';
 const NO_STATE: HardState = { term: 0, vote: '', commit: 0, members: [] };
 
-/** Whether no engine may write to this log again. */
+/** Reports whether the log is permanently closed to writes by an engine. */
 export function isClosed(log: Log, id: GroupId): boolean {
   const vote = log.hardState(id)?.vote;
   return vote === CLOSED || vote === SEALED;
@@ -41,7 +42,7 @@ export interface SealedLogOptions {
   readonly clock: Clock;
   readonly id: GroupId;
   readonly row: SealedLogRow;
-  /** Undefined: this node is alone. */
+  /** The channel for requests to peers, or undefined for a standalone node. */
   readonly questions: NodeQuestions | undefined;
   readonly peers: readonly string[];
   readonly isWanted: () => boolean;
@@ -49,7 +50,7 @@ export interface SealedLogOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** @throws NoCopy where neither this node nor any that answers has the log */
+/** @throws CopyUnavailableError if neither this node nor any reachable peer has the log. */
 export async function openSealed(options: SealedLogOptions): Promise<Group> {
   const { log, id, row } = options;
   if (isComplete(log, row)) return verified(await replayed(options), row);
@@ -64,7 +65,7 @@ export async function openSealed(options: SealedLogOptions): Promise<Group> {
 async function mark({ log, id, row }: SealedLogOptions, vote: string): Promise<void> {
   await log.flush();
   const state = log.hardState(id) ?? NO_STATE;
-  // A new term, since a store votes once in each.
+  // Use a new term, because a store may vote only once per term.
   const term = Math.max(state.term, row.sealed_term, log.bounds(id).lastTerm) + 1;
   await log.saveHardState(id, { ...state, term, vote });
 }
@@ -79,7 +80,7 @@ async function copyIfMissing(options: SealedLogOptions): Promise<void> {
   }
 }
 
-/** A whole log from any peer is better than a snapshot from the first. */
+/** Returns the copy attempts in order. All peers are tried for the full log before any snapshot is accepted. */
 function copiesOf({ questions, peers, row: seal, ...options }: SealedLogOptions): SealedCopy[] {
   if (questions === undefined) return [];
   return [false, true].flatMap((takesSnapshot) =>
@@ -105,7 +106,10 @@ function replayed({ log, clock, id, row, yieldTurn, onError }: SealedLogOptions)
   });
 }
 
-/** A snapshot from after the seal has a later digest; its own checksum covers it. */
+/**
+ * Verifies the digest against the seal. A snapshot taken after the seal has a later digest, so it is covered only by
+ * its own checksum.
+ */
 function verified(group: Group, { id, sealed_index, sealed_root }: SealedLogRow): Group {
   const { machine } = group;
   if (machine.position.index > sealed_index || machine.digest() === sealed_root) return group;
@@ -114,7 +118,10 @@ function verified(group: Group, { id, sealed_index, sealed_root }: SealedLogRow)
   );
 }
 
-/** For audits of the directory. A page that is there may go on beyond the seal, with what was refused. */
+/**
+ * Stores the last outcome page for offline audits. Keeps an existing page that is at least as long, because it may
+ * include commands rejected after the seal.
+ */
 async function recordLastPage(log: Log, { id, machine }: Group): Promise<void> {
   const last = machine.unfinishedPage();
   if (last === undefined) return;
@@ -129,7 +136,7 @@ function outcomesIn(page: Buffer | undefined): number {
   return read.kind === 'page' ? read.outcomes.length : 0;
 }
 
-/* The engine of a sealed group: it delivers the log up to the seal, and then needs no leader, no peer and no timer. */
+// The engine of a sealed group replays the log up to the seal. It needs no leader, peers or timers.
 
 const FIXED: ConfigurationChange = {
   kind: 'refused',
@@ -137,7 +144,7 @@ const FIXED: ConfigurationChange = {
   reason: 'the group is sealed',
 };
 
-/** The log must hold the seal. */
+/** Returns the starter for the read-only engine. The log must contain the seal. */
 function startSealed(log: Log, row: SealedLogRow): StartEngine {
   return async ({ group, sink, applied, yieldTurn }) => {
     // A snapshot may have been taken just after the seal.
@@ -165,7 +172,7 @@ function engineOf({ sealed_at }: SealedLogRow, status: EngineStatus): Engine {
     report: () => ({ peers: [] }),
     status: () => status,
     members: () => NO_MEMBERS,
-    // Its time stands still, so queries answer as they did at the seal.
+    // The clock is frozen, so queries return the same results as at the seal.
     now: () => sealed_at,
     wallClock: () => sealed_at,
     isQuiet: () => true,

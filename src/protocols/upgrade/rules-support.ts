@@ -1,21 +1,23 @@
 /**
- * Which rules versions the other nodes can decide by. A node of the first release does not know the question, and
- * by that says that it knows version 1.
+ * Queries the rules versions that other nodes support. A node of the first release does not recognize the request,
+ * which implies version 1.
  *
- *   question  ["rules", "rules", 0]           worded like one about a group, which the first release answers quietly
- *   answer    [build, newest version]         or ["unknown-group"] by the first release
+ * ```
+ *  request   ["rules", "rules", 0]        shaped like a group request, which the first release rejects without logging
+ *  response  [build, newest version]      or ["unknown-group"] from the first release
+ * ```
  */
 import { type NodeQuestions, NOT_UNDERSTOOD, UNKNOWN_GROUP } from '../transport/router.ts';
 
 const RULES_TOPIC = 'rules';
 const QUESTION = ['rules', 0] as const;
-/** No build has a longer name; a longer answer is cut. */
+/** The maximum length of a build name. A longer name in a response is truncated. */
 const BUILD_MAX = 100;
 
-/** What a node can decide by. */
+/** The newest rules version that a node supports, and its build. */
 export interface Support {
   readonly rules_version: number;
-  /** Null: a build of the first release, which does not say. */
+  /** The build, or null for the first release, which does not report it. */
   readonly build: string | null;
 }
 
@@ -30,7 +32,7 @@ export class RulesSupport {
     exchange.answer(RULES_TOPIC, () => Promise.resolve([own.build, own.rules_version]));
   }
 
-  /** @returns undefined where the node does not answer */
+  /** Queries a node. Returns undefined if the node does not respond. */
   async of(nodeId: string): Promise<Support | undefined> {
     try {
       const answer = await this.#exchange.askNode({ nodeId }, RULES_TOPIC, QUESTION);
@@ -38,7 +40,7 @@ export class RulesSupport {
       if (UNKNOWN_TOPIC.has(build)) return FIRST_RELEASE;
       return { rules_version: answer.whole(), build: build.slice(0, BUILD_MAX) };
     } catch {
-      // Not there at the moment: the next look asks again.
+      // The node is unreachable. The next check queries it again.
       return undefined;
     }
   }

@@ -1,13 +1,14 @@
 /**
- * Upgrades a cluster node by node. Every node decides by the rules version in force, whatever its build knows
- * besides, until the next version is put in force by an entry: that finishes the upgrade.
+ * Coordinates a rolling upgrade, or the upgrade of a standalone node. Every node applies the active rules version, even
+ * if its build supports a newer one. The upgrade finishes when a log entry activates the next version.
  *
  * ```
- *  nodes replaced one by one ─▶ all voters and learners know a newer version ─┬─ an operator finishes it ─┬─▶ raise_rules_version
- *       any of them can go back to the last release until then                └─ its leader, after a day ─┘
+ *  nodes replaced one by one ─▶ all members support a newer version ─┬─ an operator finishes it ─┬─▶ raise_rules_version
+ *       any node can be downgraded until then                        └─ the leader, after a day ─┘
  * ```
  *
- * A group that was founded while this node ran has no last release to go back to, so its leader finishes at once.
+ * A group that was founded during this node's current run has no previous release to return to, so its leader finishes
+ * the upgrade immediately.
  */
 import { Compacted } from '../../log/format/fault.ts';
 import { stampOf } from '../../log/format/frame.ts';
@@ -19,63 +20,63 @@ import type { Check } from '../membership/checks.ts';
 import { RulesSupport, type Support } from './rules-support.ts';
 import type { NodeQuestions } from '../transport/router.ts';
 
-/** How long every node has to run a newer build before the leader finishes by itself. */
+/** How long all nodes must run a newer build before the leader finishes the upgrade automatically. */
 export const FINISHED_AFTER_MS: Milliseconds = 24 * 60 * 60 * 1000;
-/** How often the nodes of a new cluster are asked, and how many times. */
+/** The polling interval and the attempt limit for querying the nodes of a new cluster. */
 const BEGIN_MS: Milliseconds = 100;
 const BEGINNINGS_MAX = 100;
-/** How often the others are asked while an upgrade is under way. */
+/** The polling interval for querying peers during an upgrade. */
 const ASK_MS: Milliseconds = 2_000;
 
 export interface UpgradeNode {
   readonly node_id: string;
   readonly part: 'voter' | 'learner';
-  /** The newest rules version it can decide by; null: it does not answer. */
+  /** The newest rules version that the node supports, or null if the node does not respond. */
   readonly rules_version: number | null;
-  /** Null: it does not answer, or is of the first release. */
+  /** The node's build, or null if the node does not respond or runs the first release. */
   readonly build: string | null;
 }
 
 export interface UpgradeStatus {
-  /** The version in force: all nodes decide by it. */
+  /** The active rules version, which all nodes apply. */
   readonly rules_version: number;
-  /** The newest version that every node can decide by; null while a node does not answer. */
+  /** The newest version that all nodes support, or null if a node does not respond. */
   readonly supported: number | null;
-  /** Nodes that keep a version newer than the one in force from being put in force. */
+  /** The nodes that block the activation of a newer version. */
   readonly behind: readonly string[];
-  /** When the leader finishes the upgrade by itself, ms since the epoch; null: nothing to finish yet. */
+  /** When the leader will finish the upgrade automatically, in ms since the epoch. Null if no upgrade is ready. */
   readonly finishes_at: number | null;
   readonly nodes: readonly UpgradeNode[];
 }
 
 export type Finished =
   | { readonly kind: 'finished'; readonly status: UpgradeStatus }
-  /** `reason` is for people. */
+  /** `reason` is a human-readable message. */
   | { readonly kind: 'refused'; readonly reason: string; readonly status: UpgradeStatus };
 
-/** What an upgrade needs of the group `main`. */
+/** The part of the group `main` that an upgrade uses. */
 export type UpgradedGroup = Pick<Group, 'machine' | 'propose' | 'members' | 'isLeader' | 'history'>;
 
 export interface UpgradeOptions {
   readonly nodeId: string;
-  /** The version of this build, as packages name it. */
+  /** The package version of this build. */
   readonly build: string;
   readonly clock: Clock;
-  /** Undefined while it is opened. */
+  /** Returns `main`, or undefined while it is opening. */
   readonly group: () => UpgradedGroup | undefined;
-  /** What another node can decide by; undefined: it does not answer. */
+  /** Queries the versions that a peer supports. Resolves with undefined if the peer does not respond. */
   readonly supportOf: (nodeId: string) => Promise<Support | undefined>;
-  /** The newest version of this build; tests of upgrades have others. */
+  /** The newest rules version of this build. Upgrade tests override it. */
   readonly newest?: number;
 }
 
 export class Upgrade implements Check {
   readonly #options: UpgradeOptions;
   readonly #newest: number;
-  /** By the wall clock: the monotonic one begins with the process. */
+  /** The wall-clock time at which the process started, which is when the monotonic clock was zero. */
   readonly #startedAt: Milliseconds;
   #askedAt = Number.NEGATIVE_INFINITY;
-  /** Since when every node was seen to know a newer version, by the monotonic clock. */
+  /** The monotonic time since which all nodes have supported a newer version. */
   #readySince: Milliseconds | undefined;
   /** The lowest version that any member has reported as its newest since this node started. */
   #lowestReported: number;
@@ -87,7 +88,10 @@ export class Upgrade implements Check {
     this.#startedAt = options.clock.now() - options.clock.monotonic();
   }
 
-  /** Asks every node. @throws where the group is not open yet */
+  /**
+   * Queries all members and returns the upgrade status.
+   * @throws if `main` is not open yet.
+   */
   async status(): Promise<UpgradeStatus> {
     const { group } = this.#options;
     const main = group();
@@ -100,7 +104,10 @@ export class Upgrade implements Check {
     return status;
   }
 
-  /** The version in force; in a new cluster, the version that its leader puts in force as soon as all members answer. */
+  /**
+   * Returns the active version. In a new cluster, returns the version that the leader will activate once all members
+   * respond.
+   */
   async rulesDue(): Promise<number> {
     const main = this.#options.group();
     if (main === undefined) return this.#newest;
@@ -109,7 +116,7 @@ export class Upgrade implements Check {
     return isRising ? this.#lowestReported : inForce;
   }
 
-  /** Puts the newest version in force that every node knows. */
+  /** Activates the newest version that all nodes support. */
   async finish(): Promise<Finished> {
     const status = await this.status();
     const reason = obstacleTo(status, this.#newest);
@@ -119,8 +126,8 @@ export class Upgrade implements Check {
   }
 
   /**
-   * Told of a new leader. A new cluster is to have the newest rules before anybody uses it, but some of its nodes may not
-   * listen yet. The loop that calls `look` goes on where this gives up.
+   * Called when this node becomes the leader. Polls rapidly, because a new cluster should get the newest rules before
+   * its first use, and some nodes may not be listening yet. If this gives up, the periodic check continues.
    */
   async begin(): Promise<void> {
     try {
@@ -140,7 +147,7 @@ export class Upgrade implements Check {
     return !this.#isRaised(main) && (await this.#mayBeNew(main));
   }
 
-  /** It is not known before the first entry is applied. */
+  /** Reports whether the group may be new. Its age is unknown until the first entry is applied. */
   async #mayBeNew(main: UpgradedGroup): Promise<boolean> {
     return main.machine.position.index === 0 || this.#isNew(main);
   }
@@ -149,7 +156,10 @@ export class Upgrade implements Check {
     return rulesInForce(machine.tables) >= this.#newest;
   }
 
-  /** Finishes by itself, if this node leads and it is time. Every node notes since when, so a new leader knows. */
+  /**
+   * Finishes the upgrade if this node is the leader and the upgrade is due. Followers also track the waiting time, so
+   * it survives a leader change.
+   */
   async look(): Promise<void> {
     const main = this.#options.group();
     if (main === undefined || !this.#isToAsk(main)) return;
@@ -169,7 +179,7 @@ export class Upgrade implements Check {
     return finishes_at <= this.#options.clock.now() || (await this.#isNew(main));
   }
 
-  /** Whether the group was founded while this node ran. */
+  /** Reports whether the group was founded during this node's current run. */
   async #isNew({ history }: UpgradedGroup): Promise<boolean> {
     return (await foundedAt(history)) >= this.#startedAt;
   }
@@ -223,21 +233,21 @@ export class Upgrade implements Check {
 
 const LAST_BEHIND = new WeakMap<UpgradedGroup['machine'], readonly string[]>();
 
-/** The nodes that were behind when all were last asked, which happens every few seconds during an upgrade. */
+/** Returns the nodes that were behind at the last poll. Polls run every few seconds during an upgrade. */
 export function nodesBehind({ machine }: Pick<UpgradedGroup, 'machine'>): readonly string[] {
   return LAST_BEHIND.get(machine) ?? [];
 }
 
-/** How long a change of leaders is waited out. */
+/** How long a proposal waits for a leader. */
 const TIMEOUT_MS: Milliseconds = 5_000;
 
-/** What was proposed is lost where nobody leads, or where a leader goes. */
+/** Derives the result from the status after the proposal, which is lost if there is no leader or the leader changes. */
 function finishedAs(status: UpgradeStatus): Finished {
   if (status.finishes_at === null) return { kind: 'finished', status };
   return { kind: 'refused', reason: 'no leader has confirmed it yet; try again', status };
 }
 
-/** Why nothing newer can be put in force; undefined where it can, or where the newest is. */
+/** Returns the reason why the upgrade cannot finish, or undefined if it can finish or has already finished. */
 function obstacleTo(status: UpgradeStatus, newest: number): string | undefined {
   const { rules_version, supported, behind } = status;
   if (supported === null)
@@ -251,7 +261,7 @@ function silentIn({ nodes }: UpgradeStatus): string {
   return silent.map(({ node_id }) => node_id).join(', ');
 }
 
-/** When the first entry was written, in log time; one that was trimmed is as old as can be. */
+/** Returns the log time of the first entry, or negative infinity if that entry was trimmed. */
 function foundedAt(history: UpgradedGroup['history']): Promise<Milliseconds> {
   return stampOfFirst(history).catch((error: unknown) => {
     if (error instanceof Compacted) return Number.NEGATIVE_INFINITY;
@@ -266,7 +276,7 @@ async function stampOfFirst(history: UpgradedGroup['history']): Promise<Millisec
   return Math.max(...stamps);
 }
 
-/* The upgrade of a node in a cluster, which has to ask the others, and of one that is alone. */
+// Factories for a cluster node, which queries its peers, and for a standalone node.
 
 interface TogetherOptions extends Omit<UpgradeOptions, 'supportOf'> {
   readonly exchange: NodeQuestions;
@@ -282,7 +292,7 @@ interface AloneOptions extends Omit<UpgradeOptions, 'supportOf' | 'group'> {
   readonly group: UpgradedGroup;
 }
 
-/** One for each group: the loop that finishes it and whoever asks go by the same time. */
+/** One instance per group, so that the background loop and status requests use the same deadline. */
 const ALONE = new WeakMap<UpgradedGroup, Upgrade>();
 
 export function upgradeAlone({ group, ...options }: AloneOptions): Upgrade {

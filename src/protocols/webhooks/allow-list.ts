@@ -1,28 +1,29 @@
 /**
- * The list of hosts that webhooks may call. Without it, whoever may put a webhook could send requests from inside the cluster's network.
+ * The hosts that webhooks may call. Without this list, anyone who can create a webhook could send requests from inside
+ * the cluster's network.
  *
- * The host of the URL has to be listed. The address that it stands for has to be public, or be listed as well: the owner
- * of a name may point it anywhere.
+ * The URL's host must be listed. Its resolved address must be public or also listed, because the owner of a name can
+ * point it at any address.
  */
 import { isIP } from 'node:net';
 import ipaddr from 'ipaddr.js';
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;
 
-/** Entries in lower case: `hooks.example`, `*.example`, `*`, `10.0.0.7`, `10.0.0.0/8`. */
+/** Lowercase entries, such as `hooks.example`, `*.example`, `*`, `10.0.0.7` or `10.0.0.0/8`. */
 export type AllowList = readonly string[];
 
-/** The last label begins with a letter, so that a mistyped address is no name. */
+/** The last label must begin with a letter, so that a mistyped IP address is not accepted as a name. */
 const NAME = /^(?:\*|(?:\*\.)?(?:[a-z0-9_-]+\.)*[a-z][a-z0-9_-]*)$/;
 const BITS = { ipv4: 32, ipv6: 128 } as const;
-/** All public IPv6 addresses lie here; the library calls unassigned space unicast, too. */
+/** The range of all public IPv6 addresses. The library also classifies unassigned space as unicast. */
 const GLOBAL_UNICAST = '2000::/3';
 
 export function isAllowListEntry(entry: string): boolean {
   return NAME.test(entry) || rangeOf(entry) !== undefined;
 }
 
-/** @returns why nothing may be sent to this URL, as far as that is known without resolving a name */
+/** Checks a URL without resolving its host. Returns the reason why it is not allowed, or undefined if it is allowed. */
 export function refusalOfUrl(list: AllowList, { hostname }: URL): string | undefined {
   const host = hostname.replace(/^\[(.*)\]$/, '$1');
   const isAllowed =
@@ -30,7 +31,7 @@ export function refusalOfUrl(list: AllowList, { hostname }: URL): string | undef
   return isAllowed ? undefined : `${host} is not in the setting WEBHOOK_ALLOW`;
 }
 
-/** Whether a listed name may stand for this address. */
+/** Reports whether a listed name may resolve to this address. */
 export function allowsAddress(list: AllowList, text: string): boolean {
   const address = ipaddr.process(text);
   return isPublic(address) || list.some((entry) => covers(entry, address));
@@ -58,7 +59,7 @@ function covers(entry: string, address: Address): boolean {
 }
 
 function rangeOf(entry: string): [Address, number] | undefined {
-  // Node's reading is the stricter one: the library also takes `10/8` and octal numbers.
+  // Validate with Node's stricter parser first, because the library also accepts `10/8` and octal numbers.
   const bare = entry.replace(/\/\d+$/, '');
   if (isIP(bare) === 0) return undefined;
   if (bare !== entry) return ipaddr.isValidCIDR(entry) ? ipaddr.parseCIDR(entry) : undefined;

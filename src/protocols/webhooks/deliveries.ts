@@ -1,5 +1,5 @@
 /**
- * Sends the events of the outbox while this node leads: for each webhook one at a time and in order.
+ * Delivers the outbox while this node is the leader. Each webhook gets its events one at a time and in order.
  *
  * ```
  *  next event ─▶ post ─┬─ 2xx ──▶ recorded in the log ─▶ next event
@@ -7,8 +7,8 @@
  *       └────────────────────────────────────────────────────────────────┘
  * ```
  *
- * A delivery is recorded before the next begins. So a change of leaders repeats one event of a webhook at most, and a leader
- * that has lost its majority sends no further ones.
+ * Each delivery is recorded before the next one begins. A leader change therefore repeats at most one event per
+ * webhook, and a leader that has lost its quorum sends no further events.
  */
 import { setMaxListeners } from 'node:events';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -26,7 +26,7 @@ import type { Attempt } from './posting.ts';
 
 const PAUSE_MS_MAX = 5 * 60_000;
 const RETRY_AFTER_MS_MAX = 60 * 60_000;
-/** The share of a pause that is drawn, so that webhooks with one receiver do not return together. */
+/** The random fraction of a retry delay, so that webhooks with the same receiver do not retry together. */
 const JITTER = 0.2;
 const UNREADABLE =
   'the leader lacks the WEBHOOK_KEY that sealed this webhook; set it, or put the webhook again';
@@ -34,13 +34,13 @@ const UNREADABLE =
 export interface DeliveriesOptions {
   readonly group: Pick<Group, 'machine' | 'isLeader' | 'propose'>;
   readonly clock: Clock;
-  /** Undefined: this node has no key. */
+  /** The keyring, or undefined if this node has no webhook key. */
   readonly keyring: Keyring | undefined;
-  /** The pause after the first failure; it doubles with each further one. */
+  /** The retry delay after the first failure. It doubles with each further failure. */
   readonly retry: Milliseconds;
   readonly random: () => number;
   readonly post: (url: URL, message: Message, signal: AbortSignal) => Promise<Attempt>;
-  /** Told when a webhook begins to fail, or fails in another way. */
+  /** Called when a webhook starts failing, or fails with a different error. */
   readonly onFailure: (id: string, error: string) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -51,7 +51,9 @@ interface Delivery {
 }
 
 interface Pause {
-  /** Of the webhook when it failed: a command of an operator ends the pause. */
+  /**
+   * The webhook's `changed_index` at the time of the failure. An operator's command changes it, which ends the pause.
+   */
   readonly revision: number;
   readonly end: () => void;
 }
@@ -64,17 +66,20 @@ export class Deliveries {
 
   constructor(options: DeliveriesOptions) {
     this.#options = options;
-    // Every request under way listens.
+    // Every request in flight adds a listener.
     setMaxListeners(0, this.#stopping.signal);
   }
 
-  /** The tables or the leader may have changed. */
+  /** Starts pending deliveries and ends obsolete pauses. Call this when the tables or the leader may have changed. */
   look(): void {
     for (const [id, { revision, end }] of this.#pauses) if (!this.#isAsBefore(id, revision)) end();
     for (const { id } of allWebhooks(this.#options.group.machine.tables)) this.#begin(id);
   }
 
-  /** Cuts requests off. Resolves when nothing is proposed any more: without a majority, once the group has stopped. */
+  /**
+   * Aborts requests in flight. Resolves when no proposal is in flight. Without a quorum, that happens only after the
+   * group has stopped.
+   */
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.look();
@@ -90,7 +95,7 @@ export class Deliveries {
     );
   }
 
-  /** @returns undefined where it is not for this node to send to it */
+  /** Returns the webhook, or undefined if it does not exist or this node must not deliver to it. */
   #webhook(id: string): WebhookRow | undefined {
     const { isLeader, machine } = this.#options.group;
     return isLeader && !this.#stopping.signal.aborted
@@ -131,11 +136,11 @@ export class Deliveries {
     );
   }
 
-  /** @returns whether the event is done with */
+  /** Records the result of an attempt. Returns true if the event was delivered and the delivery was recorded. */
   async #settle(delivery: Delivery, { error }: Attempt): Promise<boolean> {
     if (error === null) return this.#record(delivery, null);
     const { id, changed_index, error: known } = delivery.webhook;
-    // A receiver that is down for a week costs one entry.
+    // Record only new errors, so that a receiver that is down for a week costs one entry.
     if (error === known || !this.#isAsBefore(id, changed_index)) return false;
     this.#options.onFailure(id, error);
     await this.#record(delivery, error);

@@ -1,17 +1,17 @@
 /**
- * Encrypts what a webhook must keep secret, because every reader may read the log.
+ * Encrypts the URL and secrets of a webhook, because every user with the reader role can read the log.
  *
  * ```
  *  "sealed:1:" base64url( nonce 12 │ tag 16 │ AES-256-GCM of the JSON )      associated data: the id of the webhook
  * ```
  *
- * The key is derived from WEBHOOK_KEY with scrypt, which makes guessing it from a copy of the log slow.
+ * The key is derived from WEBHOOK_KEY with scrypt, which slows down brute-force attacks on a copy of the log.
  */
 import { createCipheriv, createDecipheriv, scryptSync } from 'node:crypto';
 
 const PREFIX = 'sealed:1:';
 const CIPHER = 'aes-256-gcm';
-/** Not the id of the cluster: a backup may be restored under another. */
+/** The salt is fixed instead of being the cluster id, because a backup may be restored under another id. */
 const SALT = 'quorate webhooks 1';
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
@@ -19,7 +19,7 @@ const TAG_BYTES = 16;
 
 export interface Credentials {
   readonly url: string;
-  /** Each of them signs every request. */
+  /** The signing secrets. Every request gets one signature per secret. */
   readonly secrets: readonly string[];
 }
 
@@ -47,12 +47,12 @@ export class Keyring {
     return PREFIX + Buffer.concat([nonce, cipher.getAuthTag(), ...text]).toString('base64url');
   }
 
-  /** @returns undefined where none of the keys sealed this text for this webhook */
+  /** Decrypts credentials. Returns undefined if neither key encrypted this text for this webhook. */
   open(id: string, sealed: string): Credentials | undefined {
     return decrypted(this.#key, id, sealed) ?? this.#openFormer(id, sealed);
   }
 
-  /** The same under the current key. @returns undefined unless the former key sealed it */
+  /** Re-encrypts credentials with the current key. Returns undefined unless they were encrypted with the former key. */
   resealed(id: string, sealed: string): string | undefined {
     const credentials = this.#openFormer(id, sealed);
     return credentials && this.seal(id, credentials);
@@ -79,7 +79,7 @@ function decrypted(key: Buffer, id: string, sealed: string): Credentials | undef
       Buffer.concat([cipher.update(bytes.subarray(start)), cipher.final()]).toString(),
     ) as Credentials;
   } catch {
-    // GCM says "another key" by throwing.
+    // GCM throws if the key is wrong.
     return undefined;
   }
 }

@@ -1,4 +1,4 @@
-/** An event as an HTTP request, signed as Standard Webhooks 1.0 says (scheme `v1`, HMAC-SHA256). */
+/** Formats an event as an HTTP request, signed according to Standard Webhooks 1.0 (scheme `v1`, HMAC-SHA256). */
 import { createHash, createHmac } from 'node:crypto';
 import type {
   EventData,
@@ -19,7 +19,7 @@ export interface Message {
 
 export function isSigningSecret(secret: string): boolean {
   const key = keyOf(secret);
-  // Node skips what is not base64, where the library of a receiver would fail.
+  // Node skips invalid base64 characters, but a receiver's library would fail on them.
   const isExact = secret === SECRET_PREFIX + key.toString('base64');
   return isExact && key.length >= SECRET_BYTES.min && key.length <= SECRET_BYTES.max;
 }
@@ -28,7 +28,10 @@ function keyOf(secret: string): Buffer {
   return Buffer.from(secret.slice(SECRET_PREFIX.length), 'base64');
 }
 
-/** @param now the wall clock: receivers refuse old signatures, so each attempt is signed anew */
+/**
+ * Builds and signs the message for an event.
+ * @param now the wall-clock time in ms. Receivers reject old signatures, so each attempt is signed again.
+ */
 export function messageOf(
   { format, incarnation }: Pick<WebhookRow, 'format' | 'incarnation'>,
   row: OutboxRow,
@@ -53,7 +56,10 @@ export function messageOf(
   };
 }
 
-/** The same at every attempt and leader. A restored log uses indices and sequence numbers again, but at another time. */
+/**
+ * Returns a message id that is stable across attempts and leaders. It includes the event time, because a restored log
+ * reuses indexes and sequence numbers.
+ */
 function idOf(incarnation: number, { id, sequence, index, at }: OutboxRow): string {
   const hash = createHash('sha256').update([id, incarnation, sequence, index, at].join('/'));
   return `msg_${hash.digest('hex').slice(0, ID_LENGTH)}`;
@@ -70,7 +76,7 @@ const BODIES: Readonly<Record<Format, (row: OutboxRow) => object>> = {
   slack: ({ event }) => ({ text: escaped(sentenceOf(event)), mrkdwn: false }),
 };
 
-/** The error of a worker must not become a mention or a disguised link. */
+/** Escapes text for Slack, so that a worker's error message cannot become a mention or a disguised link. */
 function escaped(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 }

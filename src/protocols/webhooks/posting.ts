@@ -1,4 +1,7 @@
-/** One attempt to hand a message to a receiver. Its error goes into the log, so it quotes neither the URL nor the answer. */
+/**
+ * Sends one message to a webhook receiver. Errors are written to the log, so they include neither the URL nor the
+ * response body.
+ */
 import type { LookupAddress } from 'node:dns';
 import { type IncomingMessage, request as http } from 'node:http';
 import { request as https } from 'node:https';
@@ -8,9 +11,9 @@ import { type AllowList, allowsAddress, refusalOfUrl } from './allow-list.ts';
 import type { Message } from './message.ts';
 
 export interface Attempt {
-  /** Null: the receiver took it. */
+  /** The error message, or null if the receiver accepted the message. */
   readonly error: string | null;
-  /** The pause that the receiver asked for. */
+  /** The delay that the receiver requested in `Retry-After`. */
   readonly retryAfter?: Milliseconds;
 }
 
@@ -22,7 +25,7 @@ export interface PostingOptions {
   readonly resolve: (host: string) => Promise<readonly LookupAddress[]>;
 }
 
-/** An error in our own words. Of others only the code is kept. */
+/** An error whose message is safe to record. For any other error, only the code is recorded. */
 class Failure extends Error {}
 
 export function post(
@@ -38,7 +41,7 @@ export function post(
     const request = (url.protocol === 'https:' ? https : http)(url, {
       method: 'POST',
       headers: { ...message.headers, 'user-agent': userAgent },
-      // A connection of its own: one from a shared pool has not passed the allow-list.
+      // Use a new connection, because a pooled connection has not passed the allow-list check.
       agent: false,
       lookup: guardedLookup(options),
       signal,
@@ -48,7 +51,7 @@ export function post(
     );
     request.on('response', (response) => {
       resolve(attemptOf(response, clock.now()));
-      // The status says all, and a body may never end.
+      // Only the status and headers matter, and the body may never end.
       response.destroy();
     });
     request.on('error', (error) => resolve({ error: wordsOf(error) }));
@@ -60,7 +63,10 @@ export function post(
   });
 }
 
-/** The socket connects to the very addresses that were checked, so a name cannot change in between. */
+/**
+ * Returns a DNS lookup that yields only allowed addresses. The socket connects to exactly these addresses, which
+ * prevents DNS rebinding.
+ */
 function guardedLookup(options: PostingOptions): LookupFunction {
   return (host, { all }, answer) => {
     allowedAddresses(options, host).then(
@@ -93,7 +99,7 @@ function attemptOf({ statusCode, headers }: IncomingMessage, now: number): Attem
   };
 }
 
-/** `Retry-After` has seconds or a date. */
+/** Parses `Retry-After`, which holds either seconds or a date. */
 function pauseIn(text: string, now: number): Milliseconds {
   const pause = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - now;
   return pause > 0 ? pause : 0;
