@@ -1,4 +1,4 @@
-/** The result of a proposal, as returned to its caller. */
+/** The response that the caller of a proposal receives. */
 import type { Outcome, Replayed } from '../../projections/machine/outcome.ts';
 import type { EngineRefusal } from '../engine.ts';
 

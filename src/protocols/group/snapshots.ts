@@ -121,7 +121,7 @@ export class Snapshots {
 
   /**
    * Restores the state machine from the newest intact snapshot. Returns its index, or 0 if there is none.
-   * @throws the errors of `SnapshotRestorer.newest`.
+   * @throws the errors of `StateRestorer.newest`.
    */
   async restore(fresh: () => Machine): Promise<number> {
     const restored = await this.restoring.newest(fresh);
