@@ -21,6 +21,8 @@ const PROPERTIES = [
 const IN_BOTH = {
   // Packages are imported as Node imports them, not as bundlers do.
   deps: { interopDefault: false },
+  // Many tests wait for time-outs and elections. One more worker than cores uses that time.
+  maxWorkers: availableParallelism() + 1,
   setupFiles: ['test/seed.ts'],
   // By default `expect.poll` gives up after a second. One flush of a busy disk can take longer.
   expect: { poll: { timeout: 120_000 } },
@@ -38,8 +40,6 @@ export default defineConfig({
           ...IN_BOTH,
           // Files that share a worker share its modules. Loading them anew took a third of the time.
           isolate: false,
-          // One worker for each core. Vitest's default leaves one core idle.
-          maxWorkers: '100%',
           // A busy machine may take minutes for what usually takes seconds.
           testTimeout: 240_000,
           hookTimeout: 120_000,
@@ -51,10 +51,6 @@ export default defineConfig({
           include: [...DEEP, ...PROPERTIES],
           env: { TEST_RUNS: 'all' },
           ...IN_BOTH,
-          // These tests often wait for time-outs and elections; one worker more uses the cores meanwhile.
-          maxWorkers: availableParallelism() + 1,
-          // Vitest asks for an order where projects differ in their workers.
-          sequence: { groupOrder: 1 },
           testTimeout: 1_200_000,
           hookTimeout: 180_000,
         },

@@ -21,10 +21,10 @@ export interface Served extends RunningNode {
 
 export async function serveNode(changes?: NodeChanges): Promise<Served> {
   const running = await startNode(changes);
-  onTestFinished(() => {
-    // `fetch` opens a new connection for each request that is given up, and the server would wait for its first request.
-    running.server.server.closeAllConnections();
-    return running.stop();
+  onTestFinished(async () => {
+    // `fetch` opens a new connection for each aborted request, also while the server closes. The server would wait for it.
+    const closing = setInterval(() => running.server.server.closeAllConnections(), 20);
+    await running.stop().finally(() => clearInterval(closing));
   });
   const url = await running.server.listen({ host: '127.0.0.1', port: 0 });
   return { ...running, url };

@@ -196,7 +196,7 @@ const NODE: readonly Step[] = [
 /** `test/api/source` asks the others. */
 const OWN = ENDPOINTS.filter((endpoint) => !new Set<Endpoint>(SOURCE_ENDPOINTS).has(endpoint));
 
-/** A node alone cannot do it; `test/api/admin/raft.test.ts` asks a cluster. */
+/** A node alone cannot do it; `test/api/admin/raft-cluster.deep.test.ts` asks a cluster. */
 const ONLY_IN_A_CLUSTER = ['PUT /v1/voters'];
 
 test('each endpoint answers as OpenAPI describes it', async () => {

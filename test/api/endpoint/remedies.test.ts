@@ -66,7 +66,7 @@ test.each([
 });
 
 test('each remedy belongs to words that a refusal has', () => {
-  const sources = ['projections', 'protocols/coordinator'].flatMap((room) => {
+  const sources = ['projections', 'protocols/group', 'protocols/hosting'].flatMap((room) => {
     const folder = join(import.meta.dirname, '../../../src', room);
     const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
     return names

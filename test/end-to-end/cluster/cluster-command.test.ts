@@ -1,4 +1,4 @@
-/** `quorate cluster`: as many nodes as it is told, a node that is killed, and a node that cannot start. `test/smoke.test.ts` has the rest. */
+/** `quorate cluster`: as many nodes as it is told, a node that is killed, and a node that cannot start. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -8,6 +8,7 @@ import { ClusterCommand, isAlive, type Row } from '../../support/processes/clust
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
+import { isReady } from '../../support/processes/refused.ts';
 
 test('of five nodes, one that is killed is told with its last words and stays away; the others go on', async () => {
   const nodes = ['--nodes', '5'];
@@ -76,4 +77,22 @@ test('a node that cannot start stops them all, says why, and its exit code is th
   expect(second.err).toMatch(/is in use by the node at http/);
   for (const { url } of rows)
     expect(await connect(url).request({ method: 'GET', path: '/livez' })).toEqual({ alive: true });
+});
+
+test('quorate cluster starts three nodes that other commands can ask, and SIGTERM stops them all', async () => {
+  const command = new ClusterCommand('--dir', await temporaryFolder(), '-o', 'json');
+  const rows = await command.rows();
+  expect(rows.map(({ node_id }) => node_id)).toEqual(['node-1', 'node-2', 'node-3']);
+  await until('who leads is told', () =>
+    /node-\d │ leads in term \d+: a majority voted for it/.test(command.err),
+  );
+  const [row] = rows as [(typeof rows)[number]];
+  const { url } = row;
+  await until('it is ready', () => isReady(row));
+  const shown = await quorate('voters', 'show', '--url', url, '-o', 'json');
+  expect((JSON.parse(shown.stdout) as { voters: unknown[] }).voters).toHaveLength(3);
+  expect(await quorate('log', 'verify', '--url', url)).toMatchObject({ code: 0, stderr: '' });
+  command.child.kill('SIGTERM');
+  expect(await command.ended()).toBe(0);
+  expect(rows.filter(({ pid }) => isAlive(pid))).toEqual([]);
 });

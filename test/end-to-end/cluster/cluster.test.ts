@@ -137,3 +137,25 @@ test('the URL that a node prints is enough to join its cluster; where that lets 
   expect((await wrong.ended()).code).toBe(78);
   expect(wrong.output).toMatch(/JOIN is "ftp:.*http:\/\/10\.0\.0\.1:8770 or ws:/);
 });
+
+test('I1, I4: the leader is killed while clients write: writes go on, each is done once, and it catches up when it is back', async () => {
+  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const first = await cluster.leader();
+  const [one = '', other = ''] = cluster.ids.filter((id) => id !== first);
+  const written: string[] = [];
+  const writing = [one, other].map(async (at) => {
+    for (let times = 0; times < 40; times++) written.push(await cluster.write(at));
+  });
+  await until('some are written', () => written.length > 10);
+  await cluster.kill(first);
+  await Promise.all(writing);
+  const second = await cluster.leader();
+  expect(second).not.toBe(first);
+
+  await cluster.start(first);
+  const { index } = await cluster.agreed();
+  expect(index).toBeGreaterThan(written.length);
+  const additions = await cluster.additions(first);
+  expect([...additions.keys()].toSorted()).toEqual(written.toSorted());
+  expect([...additions.values()].filter((times) => times !== 1)).toEqual([]);
+});

@@ -15,7 +15,7 @@
  *  trap 3                  core/traps.test.ts; the disk under it: test/conformance, `npm run drill`
  *  trap 4                  core/traps.test.ts, here, raft-engine.test.ts
  *  trap 23                 test/end-to-end/node/idle.test.ts
- *  trap 24                 ../hosting/groups.test.ts
+ *  trap 24                 ../hosting/groups.deep.test.ts
  * ```
  */
 import * as fc from 'fast-check';
