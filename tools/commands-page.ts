@@ -6,7 +6,7 @@ import {
   valuesOf,
   withDescription,
 } from '../src/api/openapi/json-schemas.ts';
-import { EVERY_GROUP } from '../src/projections/groups/group-projections.ts';
+import { COMMON_GROUP_PROJECTIONS } from '../src/projections/groups/group-projections.ts';
 import type { CommandRule, Projection } from '../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../src/projections/registry.ts';
 
@@ -30,7 +30,9 @@ const schemas = new JsonSchemas();
 
 export function commandsPage(): string {
   // Where both have a projection, that of the other groups has all its commands.
-  const byName = new Map([...MAIN_PROJECTIONS, ...EVERY_GROUP].map((it) => [it.name, it]));
+  const byName = new Map(
+    [...MAIN_PROJECTIONS, ...COMMON_GROUP_PROJECTIONS].map((it) => [it.name, it]),
+  );
   const projections = [...byName.values()];
   return [INTRODUCTION, ...projections.map(sectionOf)].join('\n');
 }

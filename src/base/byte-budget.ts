@@ -30,6 +30,6 @@ export class ByteBudget {
   }
 }
 
-export function inMib(bytes: number): string {
+export function formatMib(bytes: number): string {
   return `${Math.round(bytes / 1024 ** 2)} MiB`;
 }

@@ -36,8 +36,8 @@ export class ConcurrencyLimit {
   }
 
   /** Queues `work` under the key `who`, runs it when a slot is free, and returns its result. */
-  async take<Value>(who: object, urgency: Urgency, work: () => Promise<Value>): Promise<Value> {
-    await this.#turn(who, urgency);
+  async run<Value>(who: object, urgency: Urgency, work: () => Promise<Value>): Promise<Value> {
+    await this.#acquire(who, urgency);
     try {
       return await work();
     } finally {
@@ -66,7 +66,7 @@ export class ConcurrencyLimit {
     }
   }
 
-  #turn(who: object, urgency: Urgency): Promise<void> {
+  #acquire(who: object, urgency: Urgency): Promise<void> {
     return new Promise((resolve) => {
       this.#waiting[urgency].set(who, resolve);
       this.resume();
@@ -75,13 +75,13 @@ export class ConcurrencyLimit {
 
   #next(): (() => void) | undefined {
     const { urgent, patient } = this.#waiting;
-    if (urgent.size > 0) return taken(urgent);
-    return patient.size === 0 || this.#holdsBack() ? undefined : taken(patient);
+    if (urgent.size > 0) return takeFirst(urgent);
+    return patient.size === 0 || this.#holdsBack() ? undefined : takeFirst(patient);
   }
 }
 
 /** Removes and returns the oldest callback. */
-function taken(waiting: Map<object, () => void>): (() => void) | undefined {
+function takeFirst(waiting: Map<object, () => void>): (() => void) | undefined {
   for (const [who, begin] of waiting) {
     waiting.delete(who);
     return begin;

@@ -1,16 +1,16 @@
 /** A timeout for awaiting a promise. The operation is not cancelled at the timeout, but its result is ignored. */
 import type { Clock, Milliseconds } from './time.ts';
 
-interface Limit<Late> {
+interface Timeout<Late> {
   readonly clock: Clock;
   readonly within: Milliseconds;
   /** The value to resolve with on timeout. */
   readonly otherwise: Late;
 }
 
-export function answeredWithin<Value, Late>(
+export function withTimeout<Value, Late>(
   asked: Promise<Value>,
-  { clock, within, otherwise }: Limit<Late>,
+  { clock, within, otherwise }: Timeout<Late>,
 ): Promise<Value | Late> {
   return new Promise((resolve, reject) => {
     const cancel = clock.after(within, () => resolve(otherwise));

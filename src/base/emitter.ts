@@ -1,5 +1,5 @@
 /** Delivers each event to every registered listener. */
-export class Feed<News> {
+export class Emitter<News> {
   readonly #listeners = new Set<(news: News) => void>();
 
   listen(listener: (news: News) => void): () => void {
@@ -7,7 +7,7 @@ export class Feed<News> {
     return () => this.#listeners.delete(listener);
   }
 
-  tell(news: News): void {
+  emit(news: News): void {
     for (const listener of this.#listeners) listener(news);
   }
 }

@@ -13,10 +13,10 @@ function errorOf(text: string): string {
 }
 
 /** Describes the syntax error in `text` as `line 3: …`. The parser stops at most one line after the mistake. */
-export function syntaxSlip(text: string): string {
+export function describeSyntaxError(text: string): string {
   const message = errorOf(text);
   const position = positionOf(message, text);
-  return `line ${lineAt(text, position)}: ${causeAt(text, position) ?? wordsOf(message)}`;
+  return `line ${lineAt(text, position)}: ${causeAt(text, position) ?? explainParserMessage(message)}`;
 }
 
 function positionOf(message: string, text: string): number {
@@ -55,14 +55,14 @@ function causeAt(text: string, position: number): string | undefined {
   return CAUSES.find(([form]) => form.test(around))?.[1];
 }
 
-function wordsOf(message: string): string {
+function explainParserMessage(message: string): string {
   if (POSITION.test(message)) return message.replace(POSITION, '');
   return message.startsWith(UNPLACED)
     ? 'a value is expected; put text in double quotes, and write true and false in lower case'
     : 'the text ends too early; complete it';
 }
 
-export interface Member {
+export interface JsonMember {
   readonly name: string;
   readonly line: number;
 }
@@ -70,7 +70,7 @@ export interface Member {
 const STRING = /("(?:[^"\\]|\\.)*")(\s*:)?/g;
 
 /** Returns the members of a flat JSON object in source order, including duplicates that `JSON.parse` drops. */
-export function membersOf(text: string): readonly Member[] {
+export function membersOf(text: string): readonly JsonMember[] {
   const names = [...text.matchAll(STRING)].filter(([, , colon]) => colon !== undefined);
   return names.map(({ 1: name, index }) => ({
     name: JSON.parse(String(name)) as string,

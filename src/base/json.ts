@@ -37,12 +37,12 @@ export function readJson(sent: string): JsonRead {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    return { kind: 'malformed', detail: syntaxFault(text, error as SyntaxError), path: [] };
+    return { kind: 'malformed', detail: explainSyntaxError(text, error as SyntaxError), path: [] };
   }
-  return faultIn(text, value) ?? { kind: 'json', value };
+  return findViolation(text, value) ?? { kind: 'json', value };
 }
 
-function syntaxFault(text: string, { message }: SyntaxError): string {
+function explainSyntaxError(text: string, { message }: SyntaxError): string {
   if (text.trim() === '') return 'the text is empty; send a JSON object, at least {}';
   // The message may quote half of a surrogate pair, so convert it to valid UTF-8.
   const cause = Buffer.from(message).toString();
@@ -52,7 +52,7 @@ function syntaxFault(text: string, { message }: SyntaxError): string {
 }
 
 /** Reports whether `value` is an object or an array. */
-export function isParent(value: unknown): value is object {
+export function isContainer(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
 }
 
@@ -60,15 +60,15 @@ export function isParent(value: unknown): value is object {
  * Returns the first violation in `text`, if any. Most texts pass a cheap check and skip the search: a duplicate name
  * leaves the parsed value with fewer strings than the text.
  */
-function faultIn(text: string, value: unknown): Malformed | undefined {
-  const isRight = stringsIn(value, JSON_DEPTH_MAX) * 2 === quotesIn(text);
-  return isRight && !TINY_EXPONENT.test(text) ? undefined : new Search().firstFaultIn(text);
+function findViolation(text: string, value: unknown): Malformed | undefined {
+  const isRight = countStrings(value, JSON_DEPTH_MAX) * 2 === countQuotes(text);
+  return isRight && !TINY_EXPONENT.test(text) ? undefined : new ViolationFinder().findFirst(text);
 }
 
 const [QUOTE, BACKSLASH] = [0x22, 0x5c];
 
 /** Counts the quotes that open or close a string. */
-function quotesIn(text: string): number {
+function countQuotes(text: string): number {
   let quotes = 0;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
@@ -79,30 +79,32 @@ function quotesIn(text: string): number {
 }
 
 /** Counts the member names and string values, at most `levels` deep. Returns NaN if the value violates a limit. */
-function stringsIn(value: unknown, levels: number): number {
+function countStrings(value: unknown, levels: number): number {
   if (typeof value === 'string') return 1;
   if (typeof value === 'number') return Number.isFinite(value) ? 0 : Number.NaN;
-  return stringsBelow(value, levels);
+  return countNestedStrings(value, levels);
 }
 
-function stringsBelow(value: unknown, levels: number): number {
-  if (!isParent(value)) return 0;
+function countNestedStrings(value: unknown, levels: number): number {
+  if (!isContainer(value)) return 0;
   if (levels === 0) return Number.NaN;
-  return Array.isArray(value) ? stringsOfList(value, levels - 1) : stringsAmong(value, levels - 1);
+  return Array.isArray(value)
+    ? countArrayStrings(value, levels - 1)
+    : countObjectStrings(value, levels - 1);
 }
 
-function stringsOfList(items: readonly unknown[], levels: number): number {
+function countArrayStrings(items: readonly unknown[], levels: number): number {
   let strings = 0;
-  for (const item of items) strings += stringsIn(item, levels);
+  for (const item of items) strings += countStrings(item, levels);
   return strings;
 }
 
-function stringsAmong(members: object, levels: number): number {
+function countObjectStrings(members: object, levels: number): number {
   let strings = 0;
   // Objects from JSON.parse have only own members, including `__proto__`, so `for in` sees them all without a copy.
   for (const name in members) {
     if (name === '__proto__') return Number.NaN;
-    strings += 1 + stringsIn((members as Readonly<Record<string, unknown>>)[name], levels);
+    strings += 1 + countStrings((members as Readonly<Record<string, unknown>>)[name], levels);
   }
   return strings;
 }
@@ -119,10 +121,10 @@ interface Level {
 }
 
 /** Scans syntactically valid JSON token by token to locate the first violation. */
-class Search {
+class ViolationFinder {
   readonly #levels: Level[] = [];
 
-  firstFaultIn(text: string): Malformed | undefined {
+  findFirst(text: string): Malformed | undefined {
     for (const token of text.matchAll(TOKENS)) {
       const detail = this.#take(token);
       if (detail !== undefined)
@@ -133,7 +135,7 @@ class Search {
 
   #take({ 0: token, 1: quoted, 2: colon, 3: number }: RegExpExecArray): string | undefined {
     if (colon !== undefined) return this.#name(JSON.parse(String(quoted)) as string);
-    if (number !== undefined) return faultOfNumber(number);
+    if (number !== undefined) return checkNumber(number);
     return quoted === undefined ? this.#mark(token) : undefined;
   }
 
@@ -165,7 +167,7 @@ function advance(level: Level): void {
   if (typeof level.place === 'number') level.place += 1;
 }
 
-function faultOfNumber(written: string): string | undefined {
+function checkNumber(written: string): string | undefined {
   const number = Number(written);
   if (number === 0 && NOT_ZERO.test(written))
     return 'a number below ±5e-324 would become 0; send 0, or send it as a string';

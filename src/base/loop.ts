@@ -114,17 +114,17 @@ export class Loop {
     }
     this.#runs += 1;
     this.#lastDuration = this.#options.clock.monotonic() - started;
-    this.#rest();
+    this.#scheduleNext();
   }
 
   #failed(error: unknown): void {
     this.#errors += 1;
     this.#consecutive += 1;
-    this.#lastError = said(error);
+    this.#lastError = formatError(error);
     this.#options.onError?.(error);
   }
 
-  #rest(): void {
+  #scheduleNext(): void {
     if (this.#state === 'stopped') return;
     this.#state = 'idle';
     this.#sleep(this.#again ? 0 : this.#options.interval);
@@ -133,7 +133,7 @@ export class Loop {
 }
 
 /** Converts a thrown value to text. `String` itself throws for some values. */
-function said(error: unknown): string {
+function formatError(error: unknown): string {
   try {
     return String(error);
   } catch {

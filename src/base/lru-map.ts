@@ -1,5 +1,5 @@
 /** A map with a size limit. When it is full, the least recently set entry is evicted. */
-export class Recent<Value> {
+export class LruMap<Value> {
   readonly #max: number;
   readonly #entries = new Map<string, Value>();
 

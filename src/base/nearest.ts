@@ -34,7 +34,7 @@ function cell(row: readonly number[], at: number): number {
   return row[at] ?? Number.POSITIVE_INFINITY;
 }
 
-export function nearest(word: string, known: readonly string[]): string | undefined {
+export function findNearest(word: string, known: readonly string[]): string | undefined {
   const reach = word.length * NEAR_SHARE;
   const ranked = known
     .filter((name) => Math.abs(name.length - word.length) <= reach || sharePart(name, word))

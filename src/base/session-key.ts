@@ -5,7 +5,7 @@
  * a caller retry from another process.
  */
 
-export interface SlotMark {
+export interface SessionKeyParts {
   readonly client: number;
   readonly nonce: number;
   readonly slot: number;
@@ -17,12 +17,12 @@ export const SESSION_SLOTS = 1024;
 
 const SESSION_KEY = /^quorate-session\.(\d{1,16})\.(\d{1,15})\.(\d{1,4})\.(\d{1,15})$/;
 
-export function sessionKey({ client, nonce, slot, seq }: SlotMark): string {
+export function sessionKey({ client, nonce, slot, seq }: SessionKeyParts): string {
   return `quorate-session.${client}.${nonce}.${slot}.${seq}`;
 }
 
 /** Parses a session key. Returns undefined for an ordinary idempotency key. */
-export function parseSessionKey(key: string): SlotMark | undefined {
+export function parseSessionKey(key: string): SessionKeyParts | undefined {
   const parts = SESSION_KEY.exec(key);
   if (parts === null || Number(parts[3]) >= SESSION_SLOTS) return undefined;
   return {

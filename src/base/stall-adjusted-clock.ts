@@ -19,7 +19,7 @@ const TICK = 10;
 const SLEEP_BEATS_MAX = 2.5;
 
 /** Timing parameters, in milliseconds. */
-export interface Pace {
+export interface StallTiming {
   /** The delay of a wake-up beyond which the process is considered stalled. */
   readonly stall: number;
   /** The usual interval between two steps of the core. */
@@ -35,7 +35,7 @@ export class StallAdjustedClock {
   /** The host time at which the next wake-up is due. */
   #due = Number.POSITIVE_INFINITY;
 
-  constructor({ stall, heartbeat }: Pace, now: number) {
+  constructor({ stall, heartbeat }: StallTiming, now: number) {
     this.#stall = stall;
     this.#sleep = heartbeat * SLEEP_BEATS_MAX;
     this.#last = now;

@@ -48,7 +48,7 @@ class Link {
   }
 }
 
-class Waiting extends Link {
+class Timer extends Link {
   readonly tick: number;
   readonly task: () => void;
   level = 0;
@@ -96,10 +96,10 @@ export class TimerWheel implements Clock {
     this.#catchUp(Math.floor(since / TICK_MS));
     const due = Math.ceil((since + delay) / TICK_MS - ROUNDING);
     const tick = Math.max(due, this.#done + 1);
-    const waiting = new Waiting(tick, task);
+    const waiting = new Timer(tick, task);
     this.#waiting += 1;
     this.#arm(this.#put(waiting));
-    return () => this.#callOff(waiting);
+    return () => this.#cancel(waiting);
   }
 
   /** Advances `#done` over ticks that had no work, so that a new timer's slot is computed from the current tick. */
@@ -108,7 +108,7 @@ export class TimerWheel implements Clock {
   }
 
   /** Inserts a timer into its slot. Returns the tick at which the timer must fire or move to a lower level. */
-  #put(waiting: Waiting): number {
+  #put(waiting: Timer): number {
     const ahead = Math.min(waiting.tick - this.#done, REACH);
     const level = levelOf(ahead);
     const span = spanOf(level);
@@ -126,7 +126,7 @@ export class TimerWheel implements Clock {
     return slot;
   }
 
-  #callOff(waiting: Waiting): void {
+  #cancel(waiting: Timer): void {
     if (!waiting.isWaiting) return;
     this.#take(waiting);
     const wasAlone = waiting.before === waiting.behind;
@@ -139,17 +139,17 @@ export class TimerWheel implements Clock {
     if (isTurning) return;
     const next = this.#waiting === 0 ? Number.POSITIVE_INFINITY : this.#next();
     if (next === this.#armed) return;
-    this.#rest();
+    this.#clearTimer();
     this.#arm(next);
   }
 
-  #take(waiting: Waiting): void {
+  #take(waiting: Timer): void {
     waiting.isWaiting = false;
     this.#waiting -= 1;
-    this.#lift(waiting);
+    this.#unlink(waiting);
   }
 
-  #lift(waiting: Waiting): void {
+  #unlink(waiting: Timer): void {
     waiting.unlink();
     this.#count(waiting.level, -1);
   }
@@ -158,7 +158,7 @@ export class TimerWheel implements Clock {
     this.#onLevel[level] = (this.#onLevel[level] ?? 0) + by;
   }
 
-  #rest(): void {
+  #clearTimer(): void {
     this.#disarm();
     this.#armed = Number.POSITIVE_INFINITY;
   }
@@ -168,16 +168,16 @@ export class TimerWheel implements Clock {
     this.#disarm();
     this.#armed = tick;
     const delay = Math.max(0, tick * TICK_MS - this.#clock.monotonic());
-    this.#disarm = this.#clock.after(delay, () => this.#turn());
+    this.#disarm = this.#clock.after(delay, () => this.#advance());
   }
 
   /** Processes all ticks that are due. If the underlying timer fired early, it is only set again. */
-  #turn(): void {
+  #advance(): void {
     const now = this.#clock.monotonic() / TICK_MS + ROUNDING;
     // Do not set the underlying timer while tasks run. It is set once at the end.
     this.#armed = Number.NEGATIVE_INFINITY;
     try {
-      for (let tick = this.#next(); tick <= now; tick = this.#next()) this.#begin(tick);
+      for (let tick = this.#next(); tick <= now; tick = this.#next()) this.#runTick(tick);
     } finally {
       this.#armed = Number.POSITIVE_INFINITY;
       this.#armNext();
@@ -185,25 +185,25 @@ export class TimerWheel implements Clock {
   }
 
   /** Processes `tick`. All ticks between `#done` and `tick` must be empty. */
-  #begin(tick: number): void {
+  #runTick(tick: number): void {
     this.#done = tick;
-    for (let level = LEVELS - 1; level > 0; level -= 1) this.#bringDown(level);
+    for (let level = LEVELS - 1; level > 0; level -= 1) this.#cascade(level);
     const slot = this.#slot(0, this.#done);
     for (let first = slot.behind; first !== slot; first = slot.behind) {
-      const waiting = first as Waiting;
+      const waiting = first as Timer;
       this.#take(waiting);
       waiting.task();
     }
   }
 
   /** Reinserts the timers of the slot of `level` that begins at the current tick, if there is one. */
-  #bringDown(level: number): void {
+  #cascade(level: number): void {
     const span = spanOf(level);
     if (this.#done % span !== 0) return;
     const slot = this.#slot(level, this.#done / span);
     for (let first = slot.behind; first !== slot; first = slot.behind) {
-      this.#lift(first as Waiting);
-      this.#put(first as Waiting);
+      this.#unlink(first as Timer);
+      this.#put(first as Timer);
     }
   }
 

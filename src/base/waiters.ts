@@ -25,7 +25,7 @@ const SPARE = 1024;
 
 export class Waiters<Waiter> {
   readonly #queue = new Deque<Waiter | undefined>();
-  readonly #apart = new Map<number, Waiter>();
+  readonly #overflow = new Map<number, Waiter>();
   #first = 1;
   #size = 0;
 
@@ -34,8 +34,8 @@ export class Waiters<Waiter> {
   }
 
   /** The number of slots in use, including those of removed waiters. It is a measure of memory usage. */
-  get places(): number {
-    return this.#queue.length + this.#apart.size;
+  get slots(): number {
+    return this.#queue.length + this.#overflow.size;
   }
 
   /** Adds a waiter and returns its number, which is positive and greater than all earlier numbers. */
@@ -43,13 +43,13 @@ export class Waiters<Waiter> {
     this.#queue.push(waiter);
     this.#size += 1;
     const number = this.newest;
-    if (this.#queue.length > 2 * this.#size + SPARE) this.#moveApart();
+    if (this.#queue.length > 2 * this.#size + SPARE) this.#moveToOverflow();
     return number;
   }
 
   /** Removes and returns the waiter with this number. Returns undefined if there is none. */
   take(number: number): Waiter | undefined {
-    const waiter = number < this.#first ? this.#fromApart(number) : this.#fromQueue(number);
+    const waiter = number < this.#first ? this.#fromOverflow(number) : this.#fromQueue(number);
     if (waiter !== undefined) this.#size -= 1;
     return waiter;
   }
@@ -66,7 +66,7 @@ export class Waiters<Waiter> {
 
   /** Removes and returns the waiters with numbers up to and including `number`, in ascending order. */
   takeUpTo(number: number): Waiter[] {
-    const taken = this.#takeApart(number);
+    const taken = this.#takeOverflowUpTo(number);
     while (this.#first <= number && this.#queue.length > 0) {
       const waiter = this.#shift();
       if (waiter !== undefined) taken.push(waiter);
@@ -75,19 +75,19 @@ export class Waiters<Waiter> {
     return taken;
   }
 
-  #takeApart(most: number): Waiter[] {
+  #takeOverflowUpTo(most: number): Waiter[] {
     const taken: Waiter[] = [];
-    for (const [number, waiter] of this.#apart)
+    for (const [number, waiter] of this.#overflow)
       if (number <= most) {
         taken.push(waiter);
-        this.#apart.delete(number);
+        this.#overflow.delete(number);
       }
     return taken;
   }
 
-  #fromApart(number: number): Waiter | undefined {
-    const waiter = this.#apart.get(number);
-    this.#apart.delete(number);
+  #fromOverflow(number: number): Waiter | undefined {
+    const waiter = this.#overflow.get(number);
+    this.#overflow.delete(number);
     return waiter;
   }
 
@@ -99,11 +99,11 @@ export class Waiters<Waiter> {
     return waiter;
   }
 
-  #moveApart(): void {
+  #moveToOverflow(): void {
     for (let left = this.#queue.length / 2; left >= 1; left--) {
       const number = this.#first;
       const waiter = this.#shift();
-      if (waiter !== undefined) this.#apart.set(number, waiter);
+      if (waiter !== undefined) this.#overflow.set(number, waiter);
     }
   }
 

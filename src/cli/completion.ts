@@ -3,7 +3,7 @@
  * generated from the command declarations, so it covers every command.
  */
 import { Argument, type Command, type Option } from 'commander';
-import { type Ends, examples } from './terminal/declare.ts';
+import { type ExitCallback, formatExamples } from './terminal/declare.ts';
 import { EXIT } from './terminal/exit.ts';
 import type { Invocation } from './terminal/screen.ts';
 
@@ -20,7 +20,7 @@ interface Flag extends Choice {
 }
 
 /** A command with its possible completions. */
-interface Place {
+interface CommandSpec {
   /** The command path of at most two words, such as `work add`. */
   readonly path: readonly string[];
   /** Subcommands and argument choices. */
@@ -30,26 +30,26 @@ interface Place {
 
 const SHELLS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 
-export function addCompletion(program: Command, { screen }: Invocation, ends: Ends): void {
+export function addCompletion(program: Command, { screen }: Invocation, ends: ExitCallback): void {
   program
     .command('completion')
     .description('print a script that completes commands and options in your shell')
     .addArgument(new Argument('<shell>').choices(Object.keys(SHELLS)))
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'source <(quorate completion bash)      # in ~/.bashrc',
         'source <(quorate completion zsh)       # in ~/.zshrc',
         'quorate completion fish | source       # in ~/.config/fish/config.fish',
       ),
     )
     .action((shell: keyof typeof SHELLS) => {
-      screen.say(SHELLS[shell](placesOf(program, [])));
+      screen.print(SHELLS[shell](collectCommands(program, [])));
       return ends(Promise.resolve(EXIT.fine));
     });
 }
 
-function placesOf(command: Command, path: readonly string[]): readonly Place[] {
+function collectCommands(command: Command, path: readonly string[]): readonly CommandSpec[] {
   const { commands, options, registeredArguments } = command;
   const words = [
     ...commands.map((inner) => ({ word: inner.name(), description: inner.description() })),
@@ -57,7 +57,7 @@ function placesOf(command: Command, path: readonly string[]): readonly Place[] {
       argChoices.map((word) => ({ word, description })),
     ),
   ];
-  const inner = commands.flatMap((each) => placesOf(each, [...path, each.name()]));
+  const inner = commands.flatMap((each) => collectCommands(each, [...path, each.name()]));
   return [{ path, words, flags: options.map(flagOf) }, ...inner];
 }
 
@@ -75,7 +75,7 @@ function flagOf({ long, short, required, optional, argChoices, description }: Op
  * Generates a function for bash and zsh that prints the completions, given the first two words and the previous word.
  * If the function prints nothing, the shell completes file names.
  */
-function wordsFunction(places: readonly Place[]): string {
+function wordsFunction(places: readonly CommandSpec[]): string {
   return `_quorate_words() {
   case "$1 $2 $3" in
 ${places.flatMap(valueLines).join('\n')}
@@ -87,7 +87,7 @@ ${places.map(wordLine).join('\n')}
 }`;
 }
 
-function bashScript(places: readonly Place[]): string {
+function bashScript(places: readonly CommandSpec[]): string {
   return `# Completion of quorate for bash: source <(quorate completion bash)
 ${wordsFunction(places)}
 _quorate() {
@@ -100,7 +100,7 @@ _quorate() {
 complete -o default -F _quorate quorate`;
 }
 
-function zshScript(places: readonly Place[]): string {
+function zshScript(places: readonly CommandSpec[]): string {
   return `# Completion of quorate for zsh: source <(quorate completion zsh)
 ${wordsFunction(places)}
 _quorate() {
@@ -115,12 +115,12 @@ compdef _quorate quorate`;
 }
 
 /** Returns the `case` pattern that matches a command and its arguments. Subcommands have their own patterns. */
-function patternOf({ path, words }: Place): string {
+function patternOf({ path, words }: CommandSpec): string {
   const isOpen = path.length === 1 && words.length === 0;
   return `'${[...path, '', ''].slice(0, 2).join(' ')}'${isOpen ? '*' : ''}`;
 }
 
-function valueLines(place: Place): readonly string[] {
+function valueLines(place: CommandSpec): readonly string[] {
   const at = patternOf(place);
   return place.flags
     .filter(({ takesValue }) => takesValue)
@@ -130,12 +130,12 @@ function valueLines(place: Place): readonly string[] {
     });
 }
 
-function wordLine(place: Place): string {
+function wordLine(place: CommandSpec): string {
   const offered = [...place.words, ...place.flags, { word: '--help' }].map(({ word }) => word);
   return `    ${patternOf(place)}) echo '${offered.join(' ')}' ;;`;
 }
 
-function fishScript(places: readonly Place[]): string {
+function fishScript(places: readonly CommandSpec[]): string {
   return `# Completion of quorate for fish: quorate completion fish | source
 function __quorate_behind
     test (commandline -opc | string join ' ') = (string join ' ' -- quorate $argv)
@@ -147,7 +147,7 @@ complete -c quorate -f
 ${places.flatMap(fishLines).join('\n')}`;
 }
 
-function fishLines({ path, words, flags }: Place): readonly string[] {
+function fishLines({ path, words, flags }: CommandSpec): readonly string[] {
   const at = path.join(' ');
   const place = path.length === 0 ? '__quorate_behind' : '__quorate_in';
   return [

@@ -6,24 +6,24 @@ import { Command, CommanderError, Option } from 'commander';
 import { isSettingName, type SettingName } from '../config/settings.ts';
 import { VERSION } from '../base/version.ts';
 import { addAgentCommand, addCheckCommand, addWorkerCommand } from './worker/commands.ts';
-import { takeAsTyped } from './terminal/as-typed.ts';
+import { applyValueRules } from './terminal/as-typed.ts';
 import { addBackupCommands } from './backup/commands.ts';
 import { type ConfigOptions, SETTING_FLAGS, showConfig } from './node/config.ts';
 import {
-  type Asking,
-  asksNode,
-  type Ends,
-  examples,
+  type ConnectionFlags,
+  addConnectionOptions,
+  type ExitCallback,
+  formatExamples,
   outputOption,
-  type Reporting,
-  shown,
+  type OutputFlags,
+  awaitAndPrint,
 } from './terminal/declare.ts';
-import { endingOf, EXIT, type Exit } from './terminal/exit.ts';
+import { describeFailure, EXIT, type Exit } from './terminal/exit.ts';
 import { addCompletion } from './completion.ts';
 import { type Invocation, Screen, type Streams } from './terminal/screen.ts';
 import { addClusterCommands } from './cluster/commands.ts';
 import { addLogCommands } from './log/commands.ts';
-import { addHoldingCommands } from './service/holdings.ts';
+import { addResourceCommands } from './service/holdings.ts';
 import { addNodeCommands } from './service/nodes.ts';
 import { addGroupCommands } from './service/groups.ts';
 import { addJobCommands } from './service/jobs.ts';
@@ -49,26 +49,26 @@ Exit codes:
 export async function run(words: readonly string[], streams: Streams): Promise<Exit> {
   const screen = new Screen(streams);
   try {
-    return await ended(words, { screen, env: streams.env });
+    return await parseAndRun(words, { screen, env: streams.env });
   } catch (error) {
     // Commander has printed the reason.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.fine : EXIT.usage;
-    const { exit, line } = endingOf(error);
-    screen.tell(`quorate: ${line}`);
+    const { exit, line } = describeFailure(error);
+    screen.printStderr(`quorate: ${line}`);
     return exit;
   }
 }
 
-async function ended(words: readonly string[], invocation: Invocation): Promise<Exit> {
+async function parseAndRun(words: readonly string[], invocation: Invocation): Promise<Exit> {
   let exit: Exit = EXIT.fine;
-  const program = programOf(invocation, async (command) => {
+  const program = createProgram(invocation, async (command) => {
     exit = await command;
   });
   await program.parseAsync(words, { from: 'user' });
   return exit;
 }
 
-function programOf(invocation: Invocation, ends: Ends): Command {
+function createProgram(invocation: Invocation, ends: ExitCallback): Command {
   const { screen } = invocation;
   const program = new Command('quorate')
     .description(
@@ -77,8 +77,8 @@ function programOf(invocation: Invocation, ends: Ends): Command {
     .version(VERSION)
     .exitOverride()
     .configureOutput({
-      writeOut: (text) => screen.say(text.trimEnd()),
-      writeErr: (text) => screen.tell(text.trimEnd()),
+      writeOut: (text) => screen.print(text.trimEnd()),
+      writeErr: (text) => screen.printStderr(text.trimEnd()),
     })
     .showHelpAfterError('(see --help)')
     .addHelpText('after', EXIT_CODES);
@@ -86,7 +86,7 @@ function programOf(invocation: Invocation, ends: Ends): Command {
   addClusterCommands(program, invocation, ends);
   addUpgradeCommands(program, invocation, ends);
   addWorkCommands(program, invocation, ends);
-  addHoldingCommands(program, invocation, ends);
+  addResourceCommands(program, invocation, ends);
   addNodeCommands(program, invocation, ends);
   addJobCommands(program, invocation, ends);
   addGroupCommands(program, invocation, ends);
@@ -101,52 +101,55 @@ function programOf(invocation: Invocation, ends: Ends): Command {
   addBackupCommands(program, invocation, ends);
   addConfig(program, invocation, ends);
   addCompletion(program, invocation, ends);
-  takeAsTyped(program);
+  applyValueRules(program);
   return program;
 }
 
-function addStart(program: Command, invocation: Invocation, ends: Ends): void {
+function addStart(program: Command, invocation: Invocation, ends: ExitCallback): void {
   withSettings(program.command('start').description('run a node until it is stopped'))
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate start',
         'quorate start --data-dir /var/lib/quorate --p2p-port 8770',
         'quorate start --node-id node-1 --peers node-2@127.0.0.1:8771:4322,node-3@127.0.0.1:8772:4323',
         'quorate start --node-id node-4 --p2p-port 8773 --raft-port 4324 --join 127.0.0.1:4321',
       ),
     )
-    .action((options: SettingOptions) => ends(started(invocation, configOptions(options))));
+    .action((options: SettingOptions) => ends(loadAndStart(invocation, configOptions(options))));
 }
 
 /** Imports the node's modules lazily, so that other commands start quickly. */
-async function started(invocation: Invocation, options: ConfigOptions): Promise<Exit> {
+async function loadAndStart(invocation: Invocation, options: ConfigOptions): Promise<Exit> {
   const { start } = await import('./node/start.ts');
   return start(invocation, options);
 }
 
-function addStatus(program: Command, invocation: Invocation, ends: Ends): void {
-  asksNode(program.command('status'), invocation)
+function addStatus(program: Command, invocation: Invocation, ends: ExitCallback): void {
+  addConnectionOptions(program.command('status'), invocation)
     .description('show the state of a running node')
     .addHelpText(
       'after',
-      examples('quorate status', 'quorate status --url http://127.0.0.1:8770 -o json'),
+      formatExamples('quorate status', 'quorate status --url http://127.0.0.1:8770 -o json'),
     )
-    .action((options: Asking & Reporting) =>
-      ends(shown(invocation, options, showStatus(invocation, options))),
+    .action((options: ConnectionFlags & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, showStatus(invocation, options))),
     );
 }
 
-function addConfig(program: Command, invocation: Invocation, ends: Ends): void {
+function addConfig(program: Command, invocation: Invocation, ends: ExitCallback): void {
   withSettings(
     program
       .command('config')
       .description('list all settings with their values and where they come from'),
   )
     .addOption(outputOption())
-    .addHelpText('after', examples('quorate config', 'QUORATE_P2P_PORT=0 quorate config -o json'))
-    .action((options: SettingOptions & Reporting) =>
-      ends(shown(invocation, options, showConfig(invocation, configOptions(options)))),
+    .addHelpText(
+      'after',
+      formatExamples('quorate config', 'QUORATE_P2P_PORT=0 quorate config -o json'),
+    )
+    .action((options: SettingOptions & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, showConfig(invocation, configOptions(options)))),
     );
 }
 
@@ -160,13 +163,13 @@ function withSettings(command: Command): Command {
   );
   for (const { flag, value, takesList, description } of SETTING_FLAGS) {
     const option = new Option(`${flag} ${value}`, description);
-    command.addOption(takesList ? option.argParser(joined) : option);
+    command.addOption(takesList ? option.argParser(joinValues) : option);
   }
   return command;
 }
 
 /** Joins the values of a repeated flag, so that `--peers a --peers b` equals `--peers a,b`. */
-function joined(text: string, before: string | undefined): string {
+function joinValues(text: string, before: string | undefined): string {
   return before === undefined ? text : `${before},${text}`;
 }
 

@@ -28,7 +28,7 @@ export class Addresses {
   }
 
   /** Moves to the next address, unless another request that failed at `url` has already done so. */
-  leave(url: string): void {
+  failOver(url: string): void {
     if (this.current === url) this.#current = (this.#current + 1) % this.#urls.length;
   }
 

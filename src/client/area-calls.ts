@@ -121,23 +121,23 @@ export class AssignmentCalls {
 
   /** Marks the job as running. */
   start(held: HeldJob, options?: WriteOptions): Promise<Written> {
-    return this.#say('start', held, options);
+    return this.#post('start', held, options);
   }
 
   complete(
     held: HeldJob & { readonly result?: Readonly<Record<string, unknown>> },
     options?: WriteOptions,
   ): Promise<Written> {
-    return this.#say('complete', held, options);
+    return this.#post('complete', held, options);
   }
 
   fail(held: HeldJob & { readonly error?: string }, options?: WriteOptions): Promise<Written> {
-    return this.#say('fail', held, options);
+    return this.#post('fail', held, options);
   }
 
   /** Moves the job to another node, which gets a new token. */
   reassign(held: HeldJob & { readonly node_id: string }, options?: WriteOptions): Promise<Written> {
-    return this.#say('reassign', held, options);
+    return this.#post('reassign', held, options);
   }
 
   /** Returns the assignment, or undefined if it does not exist. */
@@ -170,7 +170,7 @@ export class AssignmentCalls {
     return this.#calls.read('/v1/assignments/stats', options);
   }
 
-  #say(verb: string, { job_id, ...said }: HeldJob, options?: WriteOptions): Promise<Written> {
+  #post(verb: string, { job_id, ...said }: HeldJob, options?: WriteOptions): Promise<Written> {
     const at = `${path`/v1/assignments/${job_id}`}/${verb}`;
     return this.#calls.command('POST', at, said, options);
   }

@@ -94,7 +94,7 @@ export class Calls {
    * Like `command`, for a POST that has a `Shortcut`. Skips the shortcut for conditions, explicit keys and dry runs,
    * which need headers or a query.
    */
-  async frequent(
+  async commandWithShortcut(
     path: string,
     body: object,
     shortcut: Shortcut,
@@ -202,12 +202,12 @@ export function path(parts: TemplateStringsArray, ...names: readonly string[]): 
  * empty, so the service rejects the request.
  */
 function partOf(name: string | number | undefined): string {
-  return typeof name === 'string' && PLAIN_NAME.test(name) ? name : escaped(name);
+  return typeof name === 'string' && PLAIN_NAME.test(name) ? name : escapeName(name);
 }
 
 const PLAIN_NAME = /^\w[\w.-]*$/;
 
-function escaped(name: string | number | undefined): string {
+function escapeName(name: string | number | undefined): string {
   // The round trip through UTF-8 replaces lone surrogates with U+FFFD.
   const text = Buffer.from(String(name ?? '')).toString();
   return /^(?:\.\.?$|~)/.test(text) ? `~${encodeURIComponent(text)}` : encodeURIComponent(text);

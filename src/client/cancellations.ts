@@ -1,10 +1,10 @@
 /** Follows the log for a worker and stops cancelled items immediately, without waiting for the next lease extension. */
-import { Recent } from '../base/lru-map.ts';
+import { LruMap } from '../base/lru-map.ts';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { Lease } from './lease.ts';
 import type { SubscribeOptions } from './subscription.ts';
 import type { LogEntry } from './types.ts';
-import { passed } from './waiting.ts';
+import { pauseUnlessAborted } from './waiting.ts';
 
 const RESUBSCRIBE_MS: Milliseconds = 2_000;
 /** The number of early cancellations to keep. The worker finds evicted ones at the next lease extension. */
@@ -19,7 +19,7 @@ interface CancelRequested {
 }
 
 /** A cancellation of an item that the worker did not hold. */
-interface Early {
+interface EarlyCancellation {
   /** The index of the entry that cancelled the item. */
   readonly index: number;
   readonly reason: string;
@@ -28,7 +28,7 @@ interface Early {
 export class Cancellations {
   readonly #held = new Map<string, Lease>();
   /** Early cancellations by work id. A claim in flight may already have been granted the item. */
-  readonly #early = new Recent<Early>(EARLY_MAX);
+  readonly #early = new LruMap<EarlyCancellation>(EARLY_MAX);
 
   get leases(): Iterable<Lease> {
     return this.#held.values();
@@ -53,7 +53,7 @@ export class Cancellations {
     do {
       // A new subscription starts at the head of the log. Lease extensions report any cancellations in the gap.
       await this.#read(subscribe({ types: ['cancel_work'], signal })).catch(() => undefined);
-    } while (await passed(clock, RESUBSCRIBE_MS, signal));
+    } while (await pauseUnlessAborted(clock, RESUBSCRIBE_MS, signal));
   }
 
   async #read(entries: AsyncIterable<LogEntry>): Promise<void> {

@@ -8,7 +8,7 @@ import type { ClaimedWork, ClaimFilter } from './types.ts';
 
 const WHOLE_MILLI = 1000;
 
-const NOTHING_SAID = { cpu_milli: 0, memory_mib: 0 } as const;
+const NO_RESOURCES = { cpu_milli: 0, memory_mib: 0 } as const;
 const NO_GPU = { count: 0 } as const;
 
 /** Selects the items that a worker may claim. The worker sets `max` itself. */
@@ -17,7 +17,7 @@ export type WorkFilter = Omit<ClaimFilter, 'max'>;
 type Requirements = ClaimedWork['requires'];
 
 /** The resources allocated to one item. */
-export interface Taken {
+export interface Allocation {
   /** The zero-based indexes of the allocated GPUs. */
   readonly gpus: readonly number[];
   readonly giveBack: () => void;
@@ -33,7 +33,7 @@ export class Capacity {
   constructor(filter: WorkFilter) {
     this.#filter = filter;
     this.#gpus = gpusOf(filter.gpu ?? NO_GPU);
-    const { cpu_milli, memory_mib } = filter.resources ?? NOTHING_SAID;
+    const { cpu_milli, memory_mib } = filter.resources ?? NO_RESOURCES;
     this.#cpuMilli = cpu_milli;
     this.#memoryMib = memory_mib;
   }
@@ -47,7 +47,7 @@ export class Capacity {
    * Returns the filter for a claim of up to `max` items. The service deducts each item from the free resources before
    * it chooses the next.
    */
-  free(max: number): ClaimFilter {
+  claimFilter(max: number): ClaimFilter {
     const { gpu, resources, ...filter } = this.#filter;
     return {
       ...filter,
@@ -59,7 +59,7 @@ export class Capacity {
     };
   }
 
-  take({ requires }: Pick<ClaimedWork, 'requires'>): Taken {
+  allocate({ requires }: Pick<ClaimedWork, 'requires'>): Allocation {
     const { cpu_milli, memory_mib } = requires;
     const { gpus, milli } = this.#choose(requires);
     const change = (sign: 1 | -1): void => {

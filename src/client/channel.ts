@@ -7,10 +7,10 @@
 import type { IncomingMessage } from 'node:http';
 import type { Milliseconds } from '../base/time.ts';
 import type { Socket } from './environment.ts';
-import { failureAt, parsed } from './failures.ts';
-import { CONNECT_MS, DECLINED, Line } from './line.ts';
+import { toQuorateError, tryParseJson } from './failures.ts';
+import { CONNECT_MS, DECLINED, NodeConnection } from './line.ts';
 import type { Message } from './stream.ts';
-import { ended } from './subscription.ts';
+import { connectionEndedError } from './subscription.ts';
 import { type Attempt, jsonOverHttp, type Transport, type TransportOptions } from './transport.ts';
 
 /** A websocket is closed after it has been idle for one to two of these periods. */
@@ -26,7 +26,7 @@ export const OLDER_NODE_MS: Milliseconds = 10 * 60_000;
  * connection declines the attempt.
  */
 export async function sendOver(
-  line: Line | undefined,
+  line: NodeConnection | undefined,
   attempt: Attempt,
   { http, environment: { clock } }: Fallback,
 ): Promise<unknown> {
@@ -40,15 +40,15 @@ export async function sendOver(
  * Error codes after which a `propose` message is resent as a `call`. A call waits for a leader, and its validation
  * errors point into the request as the caller wrote it.
  */
-const BETTER_AS_CALL: ReadonlySet<unknown> = new Set([
+const RESEND_AS_CALL: ReadonlySet<unknown> = new Set([
   'no-leader',
   'not-leader',
   'validation-failed',
 ]);
 
-function propose(line: Line, attempt: Attempt): Promise<unknown> {
+function propose(line: NodeConnection, attempt: Attempt): Promise<unknown> {
   return line.send(attempt).catch((error: unknown) => {
-    if (!BETTER_AS_CALL.has(Object(error).code)) throw error;
+    if (!RESEND_AS_CALL.has(Object(error).code)) throw error;
     return line.send({ ...attempt, proposal: undefined });
   });
 }
@@ -57,7 +57,7 @@ export interface Fallback extends Pick<TransportOptions, 'environment'> {
   readonly http: Transport<unknown>;
 }
 
-export function channel(options: TransportOptions): Transport<unknown> {
+export function createChannel(options: TransportOptions): Transport<unknown> {
   const fallback = { environment: options.environment, http: jsonOverHttp(options) };
   const dialers = new Map<string, Dialer>();
   return (attempt) => {
@@ -71,7 +71,7 @@ export function channel(options: TransportOptions): Transport<unknown> {
 class Dialer {
   readonly #url: string;
   readonly #options: TransportOptions;
-  #line: Line | undefined;
+  #line: NodeConnection | undefined;
   /** The backoff after the last dial, or 0 if that dial succeeded. */
   #pauseMs: Milliseconds = 0;
   #redialAt: Milliseconds = Number.NEGATIVE_INFINITY;
@@ -85,7 +85,7 @@ class Dialer {
    * Returns the connection, or undefined if the request should use HTTP. After a failed dial, requests do not wait for
    * the redial.
    */
-  line(): Line | undefined {
+  line(): NodeConnection | undefined {
     if (this.#line === undefined && this.#now >= this.#redialAt) this.#line = this.#dial();
     return this.#pauseMs === 0 ? this.#line : undefined;
   }
@@ -94,36 +94,37 @@ class Dialer {
     return this.#options.environment.clock.monotonic();
   }
 
-  #dial(): Line {
+  #dial(): NodeConnection {
     const { environment, headers } = this.#options;
     const url = this.#url;
     const address = `${url.replace(/^http/, 'ws')}/v1/stream?after=none`;
     const socket = environment.dial(address, { headers, handshakeTimeout: CONNECT_MS });
-    const line = new Line(url, environment.clock, () => socket.terminate());
+    const line = new NodeConnection(url, environment.clock, () => socket.terminate());
     socket.once('upgrade', (response: IncomingMessage) => response.socket.unref());
     socket.once('open', () => this.#opened(line, socket));
     socket.on('message', (data: Buffer) => receive(line, data));
-    socket.on('error', (error) => this.#closed(line, failureAt(url, error)));
-    socket.once('close', () => this.#closed(line, ended(url)));
+    socket.on('error', (error) => this.#closed(line, toQuorateError(url, error)));
+    socket.once('close', () => this.#closed(line, connectionEndedError(url)));
     return line;
   }
 
-  #opened(line: Line, socket: Socket): void {
+  #opened(line: NodeConnection, socket: Socket): void {
     this.#pauseMs = 0;
     line.open(socket);
     this.#closeWhenIdle(line);
   }
 
-  #closeWhenIdle(line: Line): void {
+  #closeWhenIdle(line: NodeConnection): void {
     const since = line.idleSince;
     this.#options.environment.inBackground(IDLE_MS, () => {
       if (line !== this.#line) return;
-      if (since !== undefined && since === line.idleSince) this.#closed(line, ended(this.#url));
+      if (since !== undefined && since === line.idleSince)
+        this.#closed(line, connectionEndedError(this.#url));
       else this.#closeWhenIdle(line);
     });
   }
 
-  #closed(line: Line, failure: unknown): void {
+  #closed(line: NodeConnection, failure: unknown): void {
     if (line !== this.#line) return;
     this.#line = undefined;
     this.#pauseMs = this.#pauseAfter(line);
@@ -131,13 +132,13 @@ class Dialer {
     line.end(failure);
   }
 
-  #pauseAfter(line: Line): Milliseconds {
+  #pauseAfter(line: NodeConnection): Milliseconds {
     if (line.isRejected) return OLDER_NODE_MS;
     return line.wasOpen ? 0 : Math.min(Math.max(2 * this.#pauseMs, REDIAL_MS_MIN), REDIAL_MS_MAX);
   }
 }
 
-function receive(line: Line, data: Buffer): void {
-  const frame = parsed(String(data));
+function receive(line: NodeConnection, data: Buffer): void {
+  const frame = tryParseJson(String(data));
   if (typeof frame === 'object' && frame !== null) line.receive(frame as Message);
 }

@@ -3,11 +3,11 @@
  * header cannot represent.
  */
 import { JSON_DEPTH_MAX } from '../base/json.ts';
-import { nearest } from '../base/nearest.ts';
-import type { RequestFault } from '../api/wire/problem.ts';
+import { findNearest } from '../base/nearest.ts';
+import type { FieldError } from '../api/wire/problem.ts';
 import { QuorateError } from './errors.ts';
 
-function invalid(fault: RequestFault): QuorateError {
+function validationError(fault: FieldError): QuorateError {
   const detail = 'the call has 1 fault, and nothing was sent';
   return new QuorateError({ code: 'validation-failed', detail, problem: { errors: [fault] } });
 }
@@ -17,9 +17,9 @@ export function checkOptions(options: object, known: readonly string[]): void {
   const name = Object.keys(options).find((one) => !known.includes(one));
   if (name === undefined) return;
   const words = name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-  const meant = nearest(words, known);
+  const meant = findNearest(words, known);
   const remedy = meant === undefined ? `there are ${known.join(', ')}` : `did you mean ${meant}?`;
-  throw invalid({
+  throw validationError({
     pointer: `/options/${name}`,
     code: 'unknown',
     detail: `no such option; ${remedy}`,
@@ -30,7 +30,7 @@ export function checkOptions(options: object, known: readonly string[]): void {
 export function checkSlots(slots: number): void {
   if (slots > 0) return;
   const detail = `a worker cannot have ${slots} slots; give it at least 1`;
-  throw invalid({ pointer: '/options/slots', code: 'too-small', detail });
+  throw validationError({ pointer: '/options/slots', code: 'too-small', detail });
 }
 
 /**
@@ -41,7 +41,7 @@ export function checkSlots(slots: number): void {
 export function checkHeaders(headers: Readonly<Record<string, string>>): void {
   for (const [name, value] of Object.entries(headers))
     if (/[^\x20-\x7e]/.test(value))
-      throw invalid({
+      throw validationError({
         pointer: `/headers/${name}`,
         code: 'invalid-format',
         detail: 'it has a character that a header cannot carry; send visible ASCII characters',
@@ -52,7 +52,7 @@ export function checkHeaders(headers: Readonly<Record<string, string>>): void {
  * Serializes a request body as JSON.
  * @throws QuorateError if `JSON.stringify` would throw, or would replace a value with `null` or `{}`.
  */
-export function jsonOf(body: unknown): string {
+export function serializeBody(body: unknown): string {
   checkValue(body, []);
   return JSON.stringify(body);
 }
@@ -60,7 +60,7 @@ export function jsonOf(body: unknown): string {
 function checkValue(value: unknown, path: string[]): void {
   const detail = path.length > JSON_DEPTH_MAX ? TOO_DEEP : lossOf(value);
   if (detail !== undefined)
-    throw invalid({ pointer: pointerTo(path), code: 'invalid-type', detail });
+    throw validationError({ pointer: pointerTo(path), code: 'invalid-type', detail });
   for (const [name, member] of membersOf(value)) {
     path.push(name);
     checkValue(member, path);

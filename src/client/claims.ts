@@ -12,7 +12,7 @@ const TAKE_BACK_MS: Milliseconds = 300;
 
 export const NO_GRANT: Grant = { index: 0, items: [] };
 
-interface Unanswered {
+interface UnresolvedClaim {
   readonly request: ClaimRequest;
   readonly key: string;
   /** The monotonic time after which the service may have expired the key. */
@@ -22,7 +22,7 @@ interface Unanswered {
 export class Claims {
   readonly #calls: WorkCalls;
   readonly #clock: Clock;
-  #unanswered: Unanswered | undefined;
+  #unanswered: UnresolvedClaim | undefined;
 
   constructor(calls: WorkCalls, clock: Clock) {
     this.#calls = calls;
@@ -47,7 +47,7 @@ export class Claims {
   }
 
   /** Releases the items of a claim that was interrupted by a drain. Never rejects. */
-  async takeBack(): Promise<void> {
+  async releaseUnresolved(): Promise<void> {
     if (this.#unanswered === undefined) return;
     const { request, key } = this.#unanswered;
     try {
@@ -63,7 +63,7 @@ export class Claims {
     try {
       grant = await this.#calls.grant(request, options);
     } catch (error) {
-      if (!isForgotten(error)) throw error;
+      if (!isKeyExpired(error)) throw error;
     }
     this.#unanswered = undefined;
     return grant;
@@ -78,6 +78,6 @@ function maxOf({ filter }: ClaimRequest): number {
  * Reports whether the claim's key has expired, so its outcome cannot be retrieved. If items were granted, their leases
  * will expire.
  */
-function isForgotten(error: unknown): boolean {
+function isKeyExpired(error: unknown): boolean {
   return error instanceof QuorateError && error.code === 'idempotency-expired';
 }

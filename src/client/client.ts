@@ -9,13 +9,13 @@
  *
  * Connections are opened on demand. Calls share one websocket to one node, and move to the next node if that one fails.
  */
-import { Recent } from '../base/lru-map.ts';
+import { LruMap } from '../base/lru-map.ts';
 import type { Milliseconds } from '../base/time.ts';
 import { Addresses } from './addresses.ts';
 import { AssignmentCalls, GroupCalls, LockCalls, LogCalls } from './area-calls.ts';
 import type { WorkFilter } from './capacity.ts';
 import { Calls, type WriteOptions } from './calls.ts';
-import { channel } from './channel.ts';
+import { createChannel } from './channel.ts';
 import { checkHeaders, checkOptions } from './checks.ts';
 import { ClusterCalls } from './cluster-calls.ts';
 import { type Environment, realEnvironment } from './environment.ts';
@@ -26,19 +26,19 @@ import {
   type Call,
   type CallOptions,
   type Link,
-  linkOver,
+  createLink,
   type Reply,
   Requests,
   type RequestsOptions,
 } from './requests.ts';
 import { NodeCalls } from './node-calls.ts';
-import { messagesFrom, type StreamAddress } from './stream.ts';
-import { type SubscribeOptions, subscription } from './subscription.ts';
+import { readMessages, type StreamAddress } from './stream.ts';
+import { type SubscribeOptions, followLog } from './subscription.ts';
 import { jsonOverHttp } from './transport.ts';
 import type { FollowedEntry, Written } from './types.ts';
 import { QueueCalls, WorkCalls } from './work-calls.ts';
 import { WorkerChannel } from './worker-channel.ts';
-import { Working, type WorkingParts, type WorkOptions } from './working.ts';
+import { QueueWorker, type QueueWorkerParts, type WorkOptions } from './working.ts';
 import { TrainingCalls } from './training-calls.ts';
 import { WebhookCalls } from './webhook-calls.ts';
 
@@ -56,13 +56,13 @@ export interface ConnectOptions {
 const CONNECT_OPTIONS = ['token', 'timeoutMs', 'environment'] satisfies (keyof ConnectOptions)[];
 
 /** Clients of the same cluster share a link, so a program can call `connect` once per request. */
-const LINKS = new Recent<Link>(100);
+const LINKS = new LruMap<Link>(100);
 
 function linkFor(parts: RequestsOptions, replaced: ConnectOptions['environment']): Link {
   if (replaced !== undefined)
-    return linkOver(usesOwnHttp(replaced) ? jsonOverHttp(parts) : channel(parts));
+    return createLink(usesOwnHttp(replaced) ? jsonOverHttp(parts) : createChannel(parts));
   const name = JSON.stringify([String(parts.addresses), parts.headers]);
-  const link = LINKS.get(name) ?? linkOver(channel(parts));
+  const link = LINKS.get(name) ?? createLink(createChannel(parts));
   LINKS.set(name, link);
   return link;
 }
@@ -125,21 +125,21 @@ export class Client {
 
   #workWith(calls: WorkCalls): Client['work'] {
     const run: RunWork = (filter, handler, options = {}) =>
-      new Working(this.#workingParts(options), { filter, handler, options }).run();
+      new QueueWorker(this.#workingParts(options), { filter, handler, options }).run();
     return Object.assign(run, calls);
   }
 
   /** A worker has its own websocket and session, so that other calls cannot delay its leases. */
-  #workingParts({ onEvent = () => undefined }: WorkOptions): WorkingParts {
+  #workingParts({ onEvent = () => undefined }: WorkOptions): QueueWorkerParts {
     const { environment } = this.#parts;
     const parts = { ...this.#parts, addresses: this.#parts.addresses.copy() };
     const own = new WorkerChannel({ ...parts, onEvent });
-    const calls = new Calls(new Requests(parts, linkOver(own.transport)));
+    const calls = new Calls(new Requests(parts, createLink(own.transport)));
     const messages = (address: StreamAddress) => own.messages(address);
     return {
       environment,
       calls: new WorkCalls(calls, environment.newKey),
-      subscribe: (options) => subscription({ ...parts, messages }, options),
+      subscribe: (options) => followLog({ ...parts, messages }, options),
       close: () => own.close(),
     };
   }
@@ -168,8 +168,8 @@ export class Client {
    * processed.
    */
   subscribe(options: SubscribeOptions = {}): AsyncGenerator<FollowedEntry, never> {
-    const messages = (address: StreamAddress) => messagesFrom(this.#parts.environment, address);
-    return subscription({ ...this.#parts, messages }, options);
+    const messages = (address: StreamAddress) => readMessages(this.#parts.environment, address);
+    return followLog({ ...this.#parts, messages }, options);
   }
 
   /** Sends an arbitrary request and returns the JSON body of the response. */

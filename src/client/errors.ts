@@ -1,5 +1,5 @@
 /** The error type of the client. Programs should branch on `code`. The message is human-readable. */
-import type { ProblemCode, RequestFault } from '../api/wire/problem.ts';
+import type { ProblemCode, FieldError } from '../api/wire/problem.ts';
 
 /**
  * An error code of the service (see `GET /docs`), or one of these client-side codes:
@@ -36,13 +36,13 @@ export class QuorateError extends Error {
   }
 
   /** The validation errors of the request, each with a JSON pointer. Empty unless `code` is `validation-failed`. */
-  get faults(): readonly RequestFault[] {
+  get faults(): readonly FieldError[] {
     return faultsIn(this.problem);
   }
 }
 
-function faultsIn({ errors }: Readonly<Record<string, unknown>>): readonly RequestFault[] {
-  return Array.isArray(errors) ? (errors as readonly RequestFault[]) : [];
+function faultsIn({ errors }: Readonly<Record<string, unknown>>): readonly FieldError[] {
+  return Array.isArray(errors) ? (errors as readonly FieldError[]) : [];
 }
 
 function faultLines(problem: Readonly<Record<string, unknown>>): readonly string[] {
@@ -50,7 +50,7 @@ function faultLines(problem: Readonly<Record<string, unknown>>): readonly string
 }
 
 /** Converts a problem document (RFC 9457) to an error. Returns undefined if the value is not a problem document. */
-export function errorOfProblem(value: unknown): QuorateError | undefined {
+export function parseProblem(value: unknown): QuorateError | undefined {
   if (!isProblem(value)) return undefined;
   const { code, detail, status } = value;
   const parts = { code, detail, problem: value };

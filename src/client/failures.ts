@@ -1,6 +1,6 @@
 /** Classifies failed attempts: whether the request was sent, whether a server responded, and what the caller can do. */
-import { errorOfProblem, QuorateError } from './errors.ts';
-import { TooLate } from './waiting.ts';
+import { parseProblem, QuorateError } from './errors.ts';
+import { DeadlineError } from './waiting.ts';
 
 /** Error codes which mean that no connection was established. */
 const NOT_CONNECTED: ReadonlySet<string> = new Set([
@@ -44,9 +44,9 @@ export function reasonOf(error: unknown): string {
 }
 
 /** Wraps a network error or timeout in an `unreachable` error. Returns a QuorateError unchanged. */
-export function failureAt(url: string, error: unknown): QuorateError {
+export function toQuorateError(url: string, error: unknown): QuorateError {
   if (error instanceof QuorateError) return error;
-  const reason = error instanceof TooLate ? error.message : reasonOf(error);
+  const reason = error instanceof DeadlineError ? error.message : reasonOf(error);
   const detail = UNTRUSTED.has(reason)
     ? `${url} shows a certificate that is not trusted here (${reason}); ${TRUST_IT}`
     : `${url} does not answer (${reason}); check that the node runs and that the address is right`;
@@ -54,13 +54,13 @@ export function failureAt(url: string, error: unknown): QuorateError {
 }
 
 /** Parses an error response, which may come from a proxy instead of a node. */
-export function refusalOf(url: string, status: number, text: string): QuorateError {
-  const found = errorOfProblem(parsed(text));
+export function parseErrorResponse(url: string, status: number, text: string): QuorateError {
+  const found = parseProblem(tryParseJson(text));
   if (found !== undefined) return found;
-  return notUnderstood(url, status);
+  return unexpectedResponseError(url, status);
 }
 
-export function notUnderstood(url: string, status: number): QuorateError {
+export function unexpectedResponseError(url: string, status: number): QuorateError {
   // A gateway error (502 to 504) is treated like an unreachable node.
   const code = status >= 502 && status <= 504 ? 'unreachable' : 'not-understood';
   const detail = `${url} answers ${status}, but not as a Quorate node does; check the address`;
@@ -68,7 +68,7 @@ export function notUnderstood(url: string, status: number): QuorateError {
 }
 
 /** Parses JSON. Returns undefined if the text is not valid JSON. */
-export function parsed(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -11,13 +11,13 @@ import {
 } from './calls.ts';
 import type { DcManager, Job, Page, Written } from './types.ts';
 
-interface Led {
+interface LeaderToken {
   /** The fencing token of the gate that leads the job. The command is rejected if that gate was replaced. */
   readonly token?: number;
 }
 
 /** A gate's update to a job. Omitted fields keep their values. */
-interface JobReport extends Led {
+interface JobReport extends LeaderToken {
   readonly status?: Job['status'];
   readonly target_dcs?: readonly string[];
   readonly submission?: Readonly<Record<string, unknown>>;
@@ -32,18 +32,18 @@ interface Leader {
   readonly leader_addr?: string;
 }
 
-interface Manager extends Led {
+interface Manager extends LeaderToken {
   readonly manager_id: string;
   readonly manager_addr?: string;
 }
 
 /** The token of the current claim, as read before a takeover. */
-interface Seen {
+interface SeenToken {
   readonly seen_token: number;
 }
 
 /** Identifies a job in one datacenter. */
-interface Place {
+interface JobInDatacenter {
   readonly job_id: string;
   readonly dc_id: string;
 }
@@ -83,7 +83,10 @@ export class JobCalls {
   }
 
   /** Deletes a job. With `{ job_id, token }`, deletes it only if `token` belongs to its current leader. */
-  delete(job: string | (Led & Pick<Place, 'job_id'>), options?: WriteOptions): Promise<Written> {
+  delete(
+    job: string | (LeaderToken & Pick<JobInDatacenter, 'job_id'>),
+    options?: WriteOptions,
+  ): Promise<Written> {
     const { job_id, ...led } = typeof job === 'string' ? { job_id: job } : job;
     return this.#calls.command('DELETE', path`/v1/jobs/${job_id}`, led, options);
   }
@@ -100,7 +103,11 @@ export class JobCalls {
    * Makes a gate the leader in place of the holder of `seen_token`.
    * @throws QuorateError `stale-token` if that token is no longer current.
    */
-  takeOverLead(job_id: string, leader: Leader & Seen, options?: WriteOptions): Promise<Granted> {
+  takeOverLead(
+    job_id: string,
+    leader: Leader & SeenToken,
+    options?: WriteOptions,
+  ): Promise<Granted> {
     return this.#calls.command('POST', path`/v1/jobs/${job_id}/leader/takeover`, leader, options);
   }
 
@@ -113,8 +120,8 @@ export class JobCalls {
    * @throws QuorateError `already-claimed`, or `stale-token` if the claim has changed since it was read.
    */
   manage(
-    { job_id, dc_id }: Place,
-    manager: Manager & Partial<Seen>,
+    { job_id, dc_id }: JobInDatacenter,
+    manager: Manager & Partial<SeenToken>,
     options?: WriteOptions,
   ): Promise<Granted> {
     return this.#calls.command(
@@ -126,12 +133,19 @@ export class JobCalls {
   }
 
   /** Reports the job's result in one datacenter. The job ends when the last datacenter has reported. */
-  report({ job_id, dc_id }: Place, result: DcReport, options?: WriteOptions): Promise<Written> {
+  report(
+    { job_id, dc_id }: JobInDatacenter,
+    result: DcReport,
+    options?: WriteOptions,
+  ): Promise<Written> {
     return this.#calls.command('PUT', path`/v1/jobs/${job_id}/results/${dc_id}`, result, options);
   }
 
   /** Returns the job's manager in a datacenter, or undefined if there is none. */
-  manager({ job_id, dc_id }: Place, options?: ReadOptions): Promise<DcManager | undefined> {
+  manager(
+    { job_id, dc_id }: JobInDatacenter,
+    options?: ReadOptions,
+  ): Promise<DcManager | undefined> {
     return this.#calls.find(path`/v1/jobs/${job_id}/dc-managers/${dc_id}`, options);
   }
 

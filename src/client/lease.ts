@@ -33,7 +33,7 @@ interface LeaseParts {
 const LOST: ReadonlySet<string> = new Set(['stale-token', 'illegal-transition', 'not-found']);
 
 /** Reports whether an error means that this worker no longer holds the item. */
-export function isLoss(error: unknown): boolean {
+export function isLeaseLost(error: unknown): boolean {
   return error instanceof QuorateError && LOST.has(error.code);
 }
 
@@ -62,7 +62,7 @@ export class Lease {
     this.#until = parts.clock.monotonic() + left;
     // A `timeout_seconds` of 0 means no timeout.
     this.#timeoutAt = parts.clock.monotonic() + (item.timeout_seconds * 1000 || Infinity);
-    this.#obey(item.directive);
+    this.#applyDirective(item.directive);
     this.#cancelTimer = this.#extendAfter(Math.min((parts.leaseSeconds * 1000) / 3, left / 2));
   }
 
@@ -93,7 +93,7 @@ export class Lease {
    * Records that the handler has returned, which makes `stop` a no-op. The lease is extended until the result is
    * reported.
    */
-  handled(): void {
+  markHandled(): void {
     this.#isHandled = true;
   }
 
@@ -111,7 +111,7 @@ export class Lease {
   #extendAfter(delay: Milliseconds): () => void {
     return this.#parts.clock.after(
       Math.max(0, this.#beforeTimeout(delay)),
-      () => void this.#keep(),
+      () => void this.#keepAlive(),
     );
   }
 
@@ -119,7 +119,7 @@ export class Lease {
    * Extends the lease and schedules the next extension. This continues after `stop`, because a handler may take time to
    * return. Never rejects.
    */
-  async #keep(): Promise<void> {
+  async #keepAlive(): Promise<void> {
     const delay = (await this.#extend()) ? (this.#parts.leaseSeconds * 1000) / 3 : LOOK_AGAIN_MS;
     if (!this.#isEnded) this.#cancelTimer = this.#extendAfter(delay);
   }
@@ -143,7 +143,7 @@ export class Lease {
     try {
       const { results } = await work.extend({ ...asked, lease_seconds: leaseSeconds }, options);
       this.#until = sentAt + leaseSeconds * 1000;
-      this.#obey(results?.[0]?.['directive']);
+      this.#applyDirective(results?.[0]?.['directive']);
       return true;
     } catch (error) {
       this.#failed(error);
@@ -151,13 +151,13 @@ export class Lease {
     }
   }
 
-  #obey(directive: unknown): void {
+  #applyDirective(directive: unknown): void {
     if (directive === 'cancel') this.stop('cancelled', 'the item was cancelled');
   }
 
   #failed(error: unknown): void {
     if (this.#isEnded) return;
-    if (!isLoss(error) && this.#left > 0) return;
+    if (!isLeaseLost(error) && this.#left > 0) return;
     this.stop('lease-lost', this.#causeOf(error));
     this.end();
   }

@@ -13,11 +13,11 @@
 import { FRAME_BYTES_MAX } from '../base/json.ts';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { Socket } from './environment.ts';
-import { errorOfProblem } from './errors.ts';
-import { notUnderstood } from './failures.ts';
+import { parseProblem } from './errors.ts';
+import { unexpectedResponseError } from './failures.ts';
 import type { Message } from './stream.ts';
 import type { Attempt } from './transport.ts';
-import { TooLate } from './waiting.ts';
+import { DeadlineError } from './waiting.ts';
 
 /** How long requests wait for the websocket to open. Some proxies never respond to an upgrade. */
 export const CONNECT_MS: Milliseconds = 2_000;
@@ -48,7 +48,7 @@ interface Response extends Message {
 
 const RESPONSES: ReadonlySet<string> = new Set(['answered', 'proposed', 'got', 'refused']);
 
-export class Line {
+export class NodeConnection {
   readonly url: string;
   readonly #clock: Clock;
   readonly #pending = new Map<number, Pending>();
@@ -140,7 +140,7 @@ export class Line {
   }
 
   #timeOut(ref: number, { within, received }: { within: Milliseconds; received: number }): void {
-    const late = new TooLate(`no answer within ${Math.round(within)} ms`);
+    const late = new DeadlineError(`no answer within ${Math.round(within)} ms`);
     this.#abandon(ref, late);
     // Close a silent connection, unless the caller's timeout was too short to show that the connection is dead.
     if (within > CONNECT_MS && received === this.#framesReceived) this.end(late);
@@ -257,5 +257,5 @@ function jsonIn(response: Response): unknown {
 }
 
 function refusalIn({ problem, body, status = 500 }: Response, url: string): Error {
-  return errorOfProblem(problem ?? body) ?? notUnderstood(url, status);
+  return parseProblem(problem ?? body) ?? unexpectedResponseError(url, status);
 }

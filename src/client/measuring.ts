@@ -49,13 +49,13 @@ interface Window {
 }
 
 /** A closed window, with the parts that are not written yet. */
-interface Closed {
+interface ClosedWindow {
   readonly bytes: number;
   readonly parts: { readonly count: number; readonly data: Readonly<Record<string, unknown>> }[];
 }
 
 /** Rounds a value to its bucket. All collectors use the same buckets, so their counts can be added. */
-function rounded(value: number): number {
+function roundToBucket(value: number): number {
   const size = Math.abs(value);
   return size < BUCKETS.minPossible ? 0 : Math.sign(value) * BUCKETS.value(BUCKETS.key(size));
 }
@@ -64,7 +64,7 @@ function rounded(value: number): number {
  * Validates a name. One invalid name would make a node reject the whole entry, including the measurements of other
  * jobs.
  */
-function checked(name: string): string {
+function checkName(name: string): string {
   if (NAME.test(name)) return name;
   throw new RangeError(
     `${JSON.stringify(name)} is not a name of 1 to 128 letters, digits or . _ : -`,
@@ -81,7 +81,7 @@ export class Measuring {
   readonly #propose: Propose;
   readonly #environment: Pick<Environment, 'clock'>;
   readonly #boot: string;
-  readonly #waiting: Closed[] = [];
+  readonly #waiting: ClosedWindow[] = [];
   #open = new Map<string, Window>();
   #openBytes = 0;
   #openedAt: Milliseconds;
@@ -96,7 +96,7 @@ export class Measuring {
     propose: Propose,
     environment: Pick<Environment, 'clock' | 'newKey'>,
   ) {
-    this.#nodeId = checked(nodeId);
+    this.#nodeId = checkName(nodeId);
     this.#propose = propose;
     this.#environment = environment;
     this.#boot = environment.newKey();
@@ -128,14 +128,14 @@ export class Measuring {
   #note(job_id: string, value: number): void {
     const window = this.#open.get(job_id) ?? this.#begin(job_id);
     const before = window.values.size;
-    note(window, value);
+    addToWindow(window, value);
     this.#openBytes += (window.values.size - before) * BUCKET_BYTES;
     if (window.values.size === BUCKETS_MAX || this.#openBytes >= OPEN_BYTES_MAX) void this.flush();
   }
 
   #begin(job_id: string): Window {
     const window = emptyWindow();
-    this.#open.set(checked(job_id), window);
+    this.#open.set(checkName(job_id), window);
     this.#openBytes += bytesOf([job_id, window]);
     return window;
   }
@@ -171,7 +171,7 @@ export class Measuring {
     const parts = partsOf([...this.#open]).map((windows) => {
       this.#sequence += 1;
       const from = { node_id: this.#nodeId, boot: this.#boot, sequence: this.#sequence };
-      const data = { ...from, at, duration_ms, windows: windows.map(written) };
+      const data = { ...from, at, duration_ms, windows: windows.map(encodeWindow) };
       return { count: total(windows.map(([, { count }]) => count)), data };
     });
     if (parts.length > 0) this.#wait({ bytes: this.#openBytes, parts });
@@ -180,7 +180,7 @@ export class Measuring {
     this.#openBytes = 0;
   }
 
-  #wait(closed: Closed): void {
+  #wait(closed: ClosedWindow): void {
     const waiting = this.#waiting;
     waiting.push(closed);
     while (
@@ -204,7 +204,7 @@ export class Measuring {
     this.#writing = undefined;
   }
 
-  async #writeWindow(closed: Closed): Promise<void> {
+  async #writeWindow(closed: ClosedWindow): Promise<void> {
     for (let part = closed.parts[0]; part !== undefined; part = closed.parts[0]) {
       await this.#propose('flush_stats_window', part.data);
       closed.parts.shift();
@@ -239,7 +239,7 @@ function partsOf(windows: readonly JobWindow[]): readonly (readonly JobWindow[])
   return parts;
 }
 
-function written([job_id, window]: JobWindow): object {
+function encodeWindow([job_id, window]: JobWindow): object {
   const values = [...window.values].map(([value, count]) => ({
     value: Number(value.toPrecision(5)),
     count,
@@ -247,11 +247,11 @@ function written([job_id, window]: JobWindow): object {
   return { job_id, ...window, values };
 }
 
-function note(window: Window, value: number): void {
+function addToWindow(window: Window, value: number): void {
   window.count += 1;
   window.sum += value;
   window.min = Math.min(window.min, value);
   window.max = Math.max(window.max, value);
-  const about = rounded(value);
+  const about = roundToBucket(value);
   window.values.set(about, (window.values.get(about) ?? 0) + 1);
 }

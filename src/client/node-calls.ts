@@ -9,7 +9,7 @@ import {
 import type { CallOptions } from './requests.ts';
 import type {
   FleetNode,
-  HeardReport,
+  NodeReportResponse,
   ListedNode,
   NewNode,
   NodeEvent,
@@ -35,7 +35,7 @@ export class NodeCalls {
   }
 
   /** Sends a heartbeat with the load of a registered node. The response specifies when to report again. */
-  report(node_id: string, report: NodeReport, options?: CallOptions): Promise<HeardReport> {
+  report(node_id: string, report: NodeReport, options?: CallOptions): Promise<NodeReportResponse> {
     return this.#calls.post(path`/v1/nodes/${node_id}/heartbeat`, report, options);
   }
 

@@ -19,7 +19,7 @@ const BODY_LENGTH_MAX = 4096;
 const BRACKETS_MAX = JSON_DEPTH_MAX - 2;
 
 /** Returns the JSON fields of the message that follow its key, or undefined if the body must be sent as a call. */
-export function proposalOf({ type, work_id }: Shortcut, body: string): string | undefined {
+export function encodeProposal({ type, work_id }: Shortcut, body: string): string | undefined {
   const data = work_id === undefined ? body : withId(work_id, body);
   return data !== undefined && isSafe(body) ? `"type":"${type}","data":${data}` : undefined;
 }

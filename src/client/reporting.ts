@@ -57,7 +57,7 @@ type Report =
 const ERROR_LENGTH_MAX = 4000;
 
 /** Runs a handler and returns its result or failure. Never rejects. */
-export async function reportOf(handler: () => ReturnType<WorkHandler>): Promise<Report> {
+export async function runHandler(handler: () => ReturnType<WorkHandler>): Promise<Report> {
   try {
     return { kind: 'completed', result: (await handler()) ?? {} };
   } catch (error) {
@@ -73,34 +73,36 @@ function textOf(error: unknown): string {
 }
 
 /** Sends one command for a held item, and retries it as long as it can still succeed. */
-export type Insist = (send: (options: CommandOptions) => Promise<unknown>) => Promise<unknown>;
+export type RetryingSend = (
+  send: (options: CommandOptions) => Promise<unknown>,
+) => Promise<unknown>;
 
-interface Reporting {
+interface ReportOptions {
   readonly calls: WorkCalls;
-  readonly insist: Insist;
+  readonly insist: RetryingSend;
 }
 
 /** Sends the handler's result to the service and returns the resulting event. Never rejects. */
-export async function reported(
+export async function sendReport(
   { item, stopped }: Lease,
   report: Report,
-  reporting: Reporting,
+  reporting: ReportOptions,
 ): Promise<WorkEvent> {
   const held = { work_id: item.work_id, token: item.token };
   try {
     return await (stopped === undefined
-      ? handIn(held, report, reporting)
-      : giveBack(held, stopped, reporting));
+      ? sendResult(held, report, reporting)
+      : releaseItem(held, stopped, reporting));
   } catch (error) {
     return { kind: 'lost', work_id: held.work_id, detail: String(error) };
   }
 }
 
 /** Releases the item of a stopped handler. The work counts as unfinished, regardless of the return value. */
-async function giveBack(
+async function releaseItem(
   held: HeldWork,
   { why, message }: WorkStopped,
-  { calls, insist }: Reporting,
+  { calls, insist }: ReportOptions,
 ): Promise<WorkEvent> {
   const event = { work_id: held.work_id, detail: message };
   if (why === 'lease-lost') return { kind: 'lost', ...event };
@@ -109,7 +111,11 @@ async function giveBack(
   return { kind: why === 'cancelled' ? 'cancelled' : 'released', ...event };
 }
 
-async function handIn(held: HeldWork, report: Report, reporting: Reporting): Promise<WorkEvent> {
+async function sendResult(
+  held: HeldWork,
+  report: Report,
+  reporting: ReportOptions,
+): Promise<WorkEvent> {
   if (report.kind === 'failed') return fail(held, report.failure, reporting);
   const { work_id, token } = held;
   const { calls, insist } = reporting;
@@ -126,7 +132,7 @@ async function handIn(held: HeldWork, report: Report, reporting: Reporting): Pro
 async function fail(
   held: HeldWork,
   failure: Failure,
-  { calls, insist }: Reporting,
+  { calls, insist }: ReportOptions,
 ): Promise<WorkEvent> {
   await insist((options) => calls.fail({ ...held, ...failure }, options));
   return { kind: 'failed', work_id: held.work_id, detail: failure.error ?? '' };

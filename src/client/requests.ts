@@ -11,13 +11,13 @@
  * if the key itself was rejected and no attempt can have been applied. If the call times out and an attempt may have
  * been applied, the caller gets `commit-unknown`.
  */
-import { Recent } from '../base/lru-map.ts';
+import { LruMap } from '../base/lru-map.ts';
 import type { Milliseconds } from '../base/time.ts';
 import type { Addresses } from './addresses.ts';
 import { QuorateError } from './errors.ts';
-import { failureAt } from './failures.ts';
+import { toQuorateError } from './failures.ts';
 import type { Shortcut } from './proposal.ts';
-import { isPassing } from './retrying.ts';
+import { isTransient } from './retrying.ts';
 import { Session, type Ticket, type TicketRequest } from './session.ts';
 import {
   jsonOverHttp,
@@ -27,8 +27,8 @@ import {
   type Transport,
   type TransportOptions,
 } from './transport.ts';
-import { Trial } from './trial.ts';
-import { pause, TooLate } from './waiting.ts';
+import { RetryingCall } from './trial.ts';
+import { pause, DeadlineError } from './waiting.ts';
 
 export type { Reply };
 
@@ -84,11 +84,11 @@ export interface Link {
   /** The transport for commands and table reads. */
   readonly transport: Transport<unknown>;
   /** Sessions by group name. */
-  readonly sessions: Recent<Session>;
+  readonly sessions: LruMap<Session>;
 }
 
-export function linkOver(transport: Transport<unknown>): Link {
-  return { transport, sessions: new Recent(GROUPS_MAX) };
+export function createLink(transport: Transport<unknown>): Link {
+  return { transport, sessions: new LruMap(GROUPS_MAX) };
 }
 
 export class Requests {
@@ -109,22 +109,25 @@ export class Requests {
    * @throws QuorateError if the request is rejected or times out.
    */
   async reply(call: Call, options: CallOptions = {}): Promise<Reply> {
-    return this.#run(new Trial(call, options, this.#options), this.#replyOverHttp);
+    return this.#run(new RetryingCall(call, options, this.#options), this.#replyOverHttp);
   }
 
   /** Like `reply`, but returns the JSON body of the response. */
   async json<Answer>(call: Call, options: CallOptions = {}): Promise<Answer> {
-    return this.#run(new Trial(call, options, this.#options), this.#jsonOverHttp) as Answer;
+    return this.#run(new RetryingCall(call, options, this.#options), this.#jsonOverHttp) as Answer;
   }
 
   /** Like `json`, but prefers the websocket. */
   async streamed<Answer>(call: Call, options: CallOptions): Promise<Answer> {
-    return this.#run(new Trial(call, options, this.#options), this.#link.transport) as Answer;
+    return this.#run(
+      new RetryingCall(call, options, this.#options),
+      this.#link.transport,
+    ) as Answer;
   }
 
   /** Like `streamed`, but takes the idempotency key from the session of the command's group. */
   async command<Answer>(call: CommandCall, options: CallOptions): Promise<Answer> {
-    const trial = new Trial(call, options, this.#options);
+    const trial = new RetryingCall(call, options, this.#options);
     const session = this.#sessionOf(call.group);
     const request: TicketRequest = {
       isLongPoll: trial.isLongPoll,
@@ -152,7 +155,7 @@ export class Requests {
   async #open(group: string | undefined, nonce: number): Promise<number> {
     const body = { group, type: 'open_client_session', data: { nonce } };
     const call = { method: 'POST', path: '/v1/commands', body } as const;
-    const trial = new Trial(call, { timeoutMs: OPEN_MS, retry: false }, this.#options);
+    const trial = new RetryingCall(call, { timeoutMs: OPEN_MS, retry: false }, this.#options);
     trial.useKey(undefined);
     return clientIn(await this.#run(trial, this.#link.transport));
   }
@@ -161,7 +164,11 @@ export class Requests {
    * Runs the call with one ticket. Returns the error instead of throwing it if the command may be resent with another
    * key.
    */
-  async #runWith(ticket: Ticket, trial: Trial, { onUnknown }: CommandCall): Promise<unknown> {
+  async #runWith(
+    ticket: Ticket,
+    trial: RetryingCall,
+    { onUnknown }: CommandCall,
+  ): Promise<unknown> {
     try {
       const answer = await this.#run(trial, this.#link.transport);
       ticket.end(false);
@@ -174,7 +181,7 @@ export class Requests {
     }
   }
 
-  async #run<Result>(trial: Trial, transport: Transport<Result>): Promise<Result> {
+  async #run<Result>(trial: RetryingCall, transport: Transport<Result>): Promise<Result> {
     for (;;) {
       const attempt = trial.attemptAt(this.#options.addresses.current);
       try {
@@ -188,26 +195,30 @@ export class Requests {
   }
 
   #failed(url: string, error: unknown): QuorateError {
-    const found = failureAt(url, error);
-    if (isPassing(found)) this.#options.addresses.leave(url);
+    const found = toQuorateError(url, error);
+    if (isTransient(found)) this.#options.addresses.failOver(url);
     return found;
   }
 
-  #pause(delay: Milliseconds, { signal }: Trial): Promise<void> {
+  #pause(delay: Milliseconds, { signal }: RetryingCall): Promise<void> {
     return pause(this.#options.environment.clock, delay, signal);
   }
 }
 
-function useTicket(trial: Trial, ticket: Ticket, { shortcut }: CommandCall): void {
+function useTicket(trial: RetryingCall, ticket: Ticket, { shortcut }: CommandCall): void {
   trial.useKey(ticket.key, ticket.isRefusedBy);
   if (ticket.isInSession && shortcut !== undefined) trial.useShortcut(shortcut);
 }
 
-async function waitFor(session: Session, request: TicketRequest, trial: Trial): Promise<Ticket> {
+async function waitFor(
+  session: Session,
+  request: TicketRequest,
+  trial: RetryingCall,
+): Promise<Ticket> {
   try {
     return await session.wait(request, { within: trial.leftMs, signal: trial.signal });
   } catch (error) {
-    if (!(error instanceof TooLate)) throw error;
+    if (!(error instanceof DeadlineError)) throw error;
     const detail =
       'the command was not sent, because earlier requests of this client were not answered in time; check the nodes, send fewer at once, or raise timeoutMs';
     throw new QuorateError({ code: 'backpressure', detail });

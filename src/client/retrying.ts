@@ -15,10 +15,10 @@ const PAUSE_MS_MIN: Milliseconds = 50;
 const PAUSE_MS_MAX: Milliseconds = 1_000;
 const ATTEMPTS_MAX = 200;
 /** The upper bound on a retry delay that a response requests. */
-const ASKED_MS_MAX: Milliseconds = 60_000;
+const RETRY_AFTER_MS_MAX: Milliseconds = 60_000;
 
 /** Transient error codes. The same request may succeed later or on another node. */
-const PASSING: ReadonlySet<string> = new Set([
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'unreachable',
   'not-leader',
   'no-leader',
@@ -35,34 +35,37 @@ const PASSING: ReadonlySet<string> = new Set([
  * Overload error codes. They are transient unless the error has an `index`, which means that a rule rejected the
  * command and the rejection is in the log.
  */
-const CROWDED: ReadonlySet<string> = new Set(['backpressure', 'rate-limited']);
+const OVERLOAD_CODES: ReadonlySet<string> = new Set(['backpressure', 'rate-limited']);
 
-export function isCrowded({ code, problem }: QuorateError): boolean {
-  return CROWDED.has(code) && problem['index'] === undefined;
+export function isOverloaded({ code, problem }: QuorateError): boolean {
+  return OVERLOAD_CODES.has(code) && problem['index'] === undefined;
 }
 
 /** Reports whether the same request, with the same key, may still succeed. */
-export function isPassing(error: QuorateError): boolean {
-  return PASSING.has(error.code) || isCrowded(error);
+export function isTransient(error: QuorateError): boolean {
+  return TRANSIENT_CODES.has(error.code) || isOverloaded(error);
 }
 
-export function isPassingError(error: unknown): error is QuorateError {
-  return error instanceof QuorateError && isPassing(error);
+export function isTransientError(error: unknown): error is QuorateError {
+  return error instanceof QuorateError && isTransient(error);
 }
 
 /**
  * Reports whether a worker retries after this error. Unlike other callers, a worker also retries after backpressure
  * from a rule.
  */
-export function isWorthWaiting(error: unknown): error is QuorateError {
-  return error instanceof QuorateError && (PASSING.has(error.code) || CROWDED.has(error.code));
+export function shouldWorkerRetry(error: unknown): error is QuorateError {
+  return (
+    error instanceof QuorateError &&
+    (TRANSIENT_CODES.has(error.code) || OVERLOAD_CODES.has(error.code))
+  );
 }
 
 /** Returns the retry delay that an error requests, or 0 if it requests none. */
-function askedPause(error: QuorateError): Milliseconds {
+function retryAfterOf(error: QuorateError): Milliseconds {
   const seconds = error.problem['retry_after_seconds'];
-  const isAsked = isCrowded(error) && typeof seconds === 'number';
-  return isAsked ? Math.min(seconds * 1000, ASKED_MS_MAX) : 0;
+  const isAsked = isOverloaded(error) && typeof seconds === 'number';
+  return isAsked ? Math.min(seconds * 1000, RETRY_AFTER_MS_MAX) : 0;
 }
 
 type Chance = Pick<Environment, 'random'>;
@@ -82,17 +85,17 @@ export class Backoff {
     return this.#failures % this.#addresses === 0;
   }
 
-  get isUsedUp(): boolean {
+  get isExhausted(): boolean {
     return this.#failures >= ATTEMPTS_MAX;
   }
 
   /** Records a failure and returns the delay before the next attempt. */
   next(error: QuorateError): Milliseconds {
     this.#failures += 1;
-    if (!this.isRoundOver) return askedPause(error);
+    if (!this.isRoundOver) return retryAfterOf(error);
     const round = this.#failures / this.#addresses;
     const pause = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** (round - 1));
-    return Math.max(askedPause(error), pause * (0.5 + this.#chance.random() / 2));
+    return Math.max(retryAfterOf(error), pause * (0.5 + this.#chance.random() / 2));
   }
 
   reset(): void {

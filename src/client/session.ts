@@ -11,8 +11,8 @@ import { Deque } from '../base/deque.ts';
 import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
 import { QuorateError } from './errors.ts';
-import { isPassingError } from './retrying.ts';
-import { limited } from './waiting.ts';
+import { isTransientError } from './retrying.ts';
+import { withDeadline } from './waiting.ts';
 
 const KEYS_BEFORE_SESSION = 16;
 /** The limit on commands in flight. Further commands are queued. Long-polling claims do not count. */
@@ -99,7 +99,7 @@ export class Session {
     limits: { readonly within: Milliseconds; readonly signal: AbortSignal | undefined },
   ): Promise<Ticket> {
     if (this.#waiting.length >= WAITING_MAX) return Promise.reject(tooMany());
-    return limited({ clock: this.#environment.clock, ...limits }, (signal) => {
+    return withDeadline({ clock: this.#environment.clock, ...limits }, (signal) => {
       return new Promise((resolve, reject) => {
         signal.addEventListener('abort', () => reject(signal.reason));
         const admit = (): void => void (signal.aborted || resolve(this.#issue(request)));
@@ -131,7 +131,7 @@ export class Session {
     try {
       this.#slots = new Slots(await open(nonce), nonce);
     } catch (error) {
-      this.#reopenAt = clock.monotonic() + (isPassingError(error) ? REOPEN_MS : UNSUPPORTED_MS);
+      this.#reopenAt = clock.monotonic() + (isTransientError(error) ? REOPEN_MS : UNSUPPORTED_MS);
     }
     this.#isOpening = false;
     this.#admitWaiting();

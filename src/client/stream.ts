@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { Environment, Socket } from './environment.ts';
 import { QuorateError } from './errors.ts';
-import { failureAt, refusalOf } from './failures.ts';
+import { toQuorateError, parseErrorResponse } from './failures.ts';
 
 /** A lagging node waits up to ten seconds for the requested entries before it accepts the connection. */
 const HANDSHAKE_MS: Milliseconds = 12_000;
@@ -39,13 +39,13 @@ export interface StreamAddress {
  * Connects and yields messages until the connection closes.
  * @throws QuorateError if the connection fails.
  */
-export async function* messagesFrom(
+export async function* readMessages(
   { dial, clock }: Pick<Environment, 'dial' | 'clock'>,
   { url, path, headers, signal }: StreamAddress,
 ): AsyncGenerator<Message> {
   const address = `${url.replace(/^http/, 'ws')}${path}`;
   const socket = dial(address, { headers, handshakeTimeout: HANDSHAKE_MS });
-  const stopWatching = cutWhenSilent(socket, clock);
+  const stopWatching = closeWhenSilent(socket, clock);
   // Listen before the socket opens, because the first messages may arrive together with the handshake response.
   const frames = on(socket, 'message', {
     signal,
@@ -55,12 +55,12 @@ export async function* messagesFrom(
   });
   const assertAccepted = watchEnd(socket, url);
   try {
-    await opened(socket, url, signal);
+    await waitUntilOpen(socket, url, signal);
     for await (const [data] of frames) yield messageIn(url, String(data));
     assertAccepted();
   } catch (error) {
     signal.throwIfAborted();
-    throw failureAt(url, error);
+    throw toQuorateError(url, error);
   } finally {
     stopWatching();
     await frames.return?.();
@@ -88,10 +88,13 @@ function watchEnd(socket: Socket, url: string): () => void {
  * Waits until the node accepts the connection.
  * @throws QuorateError if the node responds with an error.
  */
-async function opened(socket: Socket, url: string, signal: AbortSignal): Promise<void> {
+async function waitUntilOpen(socket: Socket, url: string, signal: AbortSignal): Promise<void> {
   const refused = new Promise<never>((_resolve, reject) => {
     socket.once('unexpected-response', (_request, response: IncomingMessage) => {
-      text(response).then((body) => reject(refusalOf(url, response.statusCode ?? 0, body)), reject);
+      text(response).then(
+        (body) => reject(parseErrorResponse(url, response.statusCode ?? 0, body)),
+        reject,
+      );
     });
   });
   await Promise.race([once(socket, 'open', { signal }), refused]);
@@ -107,7 +110,7 @@ function messageIn(url: string, frame: string): Message {
 }
 
 /** Terminates the socket after a long silence. Returns a function that cancels the timer. */
-function cutWhenSilent(socket: Socket, clock: Clock): () => void {
+function closeWhenSilent(socket: Socket, clock: Clock): () => void {
   let heardAt = clock.monotonic();
   let cancel = (): void => undefined;
   const look = (): void => {

@@ -9,11 +9,11 @@
  */
 import type { Milliseconds } from '../base/time.ts';
 import { checkOptions } from './checks.ts';
-import { errorOfProblem, QuorateError } from './errors.ts';
+import { parseProblem, QuorateError } from './errors.ts';
 import type { RequestsOptions } from './requests.ts';
-import { Backoff, isPassingError } from './retrying.ts';
+import { Backoff, isTransientError } from './retrying.ts';
 import type { Message, StreamAddress } from './stream.ts';
-import { queryOf } from './trial.ts';
+import { formatQuery } from './trial.ts';
 import type { FollowedEntry, LogEntry } from './types.ts';
 import { pause } from './waiting.ts';
 
@@ -61,20 +61,20 @@ export interface SubscriptionParts extends Pick<
  * Yields log entries, and reconnects after transient errors.
  * @throws QuorateError `compacted` if the next entries were trimmed, or `diverged` if the log has a different history.
  */
-export async function* subscription(
+export async function* followLog(
   parts: SubscriptionParts,
   { signal = new AbortController().signal, ...options }: SubscribeOptions,
 ): AsyncGenerator<FollowedEntry, never> {
   checkOptions(options, OPTIONS);
   const position = new Position(options);
-  const reconnects = new Reconnects(parts, options);
+  const reconnects = new ReconnectPolicy(parts, options);
   for (;;) {
     const url = parts.addresses.current;
     const headers = { ...parts.headers, ...position.headers };
     const address = { url, path: position.path, headers, signal };
     try {
       yield* entriesFrom(parts.messages(address), { position, reconnects });
-      throw ended(url);
+      throw connectionEndedError(url);
     } catch (error) {
       reconnects.failed(url, error);
     }
@@ -82,14 +82,14 @@ export async function* subscription(
   }
 }
 
-interface Course {
+interface SubscriptionState {
   readonly position: Position;
-  readonly reconnects: Reconnects;
+  readonly reconnects: ReconnectPolicy;
 }
 
 async function* entriesFrom(
   messages: AsyncIterable<Message>,
-  { position, reconnects }: Course,
+  { position, reconnects }: SubscriptionState,
 ): AsyncGenerator<FollowedEntry> {
   for await (const message of messages) {
     reconnects.served();
@@ -99,7 +99,7 @@ async function* entriesFrom(
   }
 }
 
-export function ended(url: string): QuorateError {
+export function connectionEndedError(url: string): QuorateError {
   return new QuorateError({ code: 'unreachable', detail: `${url} ended the connection` });
 }
 
@@ -116,7 +116,7 @@ class Position {
   }
 
   get path(): string {
-    return `/v1/stream${queryOf({ ...this.#query, after: this.#after })}`;
+    return `/v1/stream${formatQuery({ ...this.#query, after: this.#after })}`;
   }
 
   /** The history is sent as a header, because nodes of the first release would reject it as a query parameter. */
@@ -138,7 +138,7 @@ class Position {
   }
 
   #note(message: Message): void {
-    this.#after = placeIn(message) ?? this.#after;
+    this.#after = positionIn(message) ?? this.#after;
     this.#history = historyIn(message) ?? this.#history;
   }
 
@@ -164,10 +164,13 @@ interface Entries {
  * Maps the kinds of progress messages to the field that holds the position. The position also advances past filtered
  * entries.
  */
-const PLACES: Readonly<Record<string, string>> = { subscribed: 'after', progress: 'covered' };
+const POSITION_FIELDS: Readonly<Record<string, string>> = {
+  subscribed: 'after',
+  progress: 'covered',
+};
 
-function placeIn(message: Message): number | undefined {
-  const place = PLACES[message.kind];
+function positionIn(message: Message): number | undefined {
+  const place = POSITION_FIELDS[message.kind];
   return place === undefined ? undefined : Number(message[place]);
 }
 
@@ -185,7 +188,7 @@ const FAILURES: Readonly<Record<string, (message: Message) => QuorateError | und
     }),
   diverged: (problem) =>
     new QuorateError({ code: 'diverged', detail: divergenceIn(problem as Diverged), problem }),
-  error: ({ problem }) => errorOfProblem(problem),
+  error: ({ problem }) => parseProblem(problem),
 };
 
 interface Diverged extends Message {
@@ -214,7 +217,7 @@ function failureIn(message: Message): QuorateError | undefined {
 }
 
 /** Decides whether and when a broken subscription reconnects. */
-class Reconnects {
+class ReconnectPolicy {
   readonly #parts: SubscriptionParts;
   readonly #timeoutMs: Milliseconds;
   readonly #onRetry: NonNullable<SubscribeOptions['onRetry']>;
@@ -244,11 +247,11 @@ class Reconnects {
    * @throws the error if it is not transient, or if the timeout has passed.
    */
   failed(url: string, error: unknown): void {
-    if (!isPassingError(error)) throw error;
+    if (!isTransientError(error)) throw error;
     const unserved = this.#parts.environment.clock.monotonic() - this.#servedAt;
     if (unserved >= this.#timeoutMs) throw error;
     this.#onRetry(error, url);
-    this.#parts.addresses.leave(url);
+    this.#parts.addresses.failOver(url);
     this.pauseMs = this.#backoff.next(error);
   }
 }

@@ -1,8 +1,8 @@
 /** The transport interface, which sends one attempt of a request to one node, and its HTTP implementation. */
 import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
-import { notUnderstood, parsed, refusalOf } from './failures.ts';
-import { limited } from './waiting.ts';
+import { unexpectedResponseError, tryParseJson, parseErrorResponse } from './failures.ts';
+import { withDeadline } from './waiting.ts';
 
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 
@@ -41,7 +41,7 @@ export interface TransportOptions {
 export function replyOverHttp(options: TransportOptions): Transport<Reply> {
   const { clock } = options.environment;
   return (attempt) =>
-    limited({ clock, within: attempt.within, signal: attempt.signal }, (signal) =>
+    withDeadline({ clock, within: attempt.within, signal: attempt.signal }, (signal) =>
       fetchReply(options, { ...attempt, signal }),
     );
 }
@@ -49,8 +49,8 @@ export function replyOverHttp(options: TransportOptions): Transport<Reply> {
 export function jsonOverHttp(options: TransportOptions): Transport<unknown> {
   const reply = replyOverHttp(options);
   return async (attempt) => {
-    const json = parsed(Buffer.from((await reply(attempt)).body).toString());
-    if (json === undefined) throw notUnderstood(attempt.url, 200);
+    const json = tryParseJson(Buffer.from((await reply(attempt)).body).toString());
+    if (json === undefined) throw unexpectedResponseError(attempt.url, 200);
     return json;
   };
 }
@@ -70,5 +70,5 @@ async function fetchReply(
   });
   const bytes = new Uint8Array(await response.arrayBuffer());
   if (response.ok) return { headers: response.headers, body: bytes };
-  throw refusalOf(url, response.status, Buffer.from(bytes).toString());
+  throw parseErrorResponse(url, response.status, Buffer.from(bytes).toString());
 }

@@ -1,11 +1,11 @@
 /** One call with all its attempts. Decides whether and when to retry, and which error the caller gets. */
 import type { Clock, Milliseconds } from '../base/time.ts';
-import { checkHeaders, jsonOf } from './checks.ts';
+import { checkHeaders, serializeBody } from './checks.ts';
 import { QuorateError } from './errors.ts';
 import { isNeverSent, reasonOf } from './failures.ts';
-import { proposalOf, type Shortcut } from './proposal.ts';
+import { encodeProposal, type Shortcut } from './proposal.ts';
 import type { Call, CallOptions, RequestsOptions } from './requests.ts';
-import { Backoff, isPassing } from './retrying.ts';
+import { Backoff, isTransient } from './retrying.ts';
 import type { Attempt } from './transport.ts';
 
 /**
@@ -19,7 +19,7 @@ export const TIMEOUT_MS_MAX: Milliseconds = 9 * 60_000;
 const KEY = 'idempotency-key';
 const NEVER = (): boolean => false;
 
-export class Trial {
+export class RetryingCall {
   readonly signal: AbortSignal | undefined;
   readonly #call: Call;
   readonly #newKey: () => string;
@@ -46,8 +46,8 @@ export class Trial {
     this.signal = signal;
     this.#call = call;
     this.#newKey = environment.newKey;
-    this.#path = `${call.path}${queryOf(call.query)}`;
-    this.#body = call.body === undefined ? undefined : jsonOf(call.body);
+    this.#path = `${call.path}${formatQuery(call.query)}`;
+    this.#body = call.body === undefined ? undefined : serializeBody(call.body);
     this.#clock = environment.clock;
     const within = timeoutMs ?? options.timeoutMs + waitOf(call);
     this.#until = this.#clock.monotonic() + Math.min(within, TIMEOUT_MS_MAX);
@@ -74,7 +74,7 @@ export class Trial {
    * Sends the next attempt as a `propose` message. Retries are sent as calls, which a node holds during an election.
    */
   useShortcut(shortcut: Shortcut): void {
-    const members = proposalOf(shortcut, this.#body ?? '');
+    const members = encodeProposal(shortcut, this.#body ?? '');
     this.#proposal = members && `"key":"${this.#key}",${members}`;
   }
 
@@ -144,13 +144,13 @@ export class Trial {
   /** Returns the retry delay, or throws the final error. Records the failure before it calls `isRepeatable`. */
   #pauseIf(isRepeatable: () => boolean, error: QuorateError): Milliseconds {
     const delay = this.#backoff.next(error);
-    if (isRepeatable() && !this.#backoff.isUsedUp && delay < this.leftMs) return delay;
+    if (isRepeatable() && !this.#backoff.isExhausted && delay < this.leftMs) return delay;
     throw this.#conclusion(error);
   }
 
   #isRepeatable(error: QuorateError): boolean {
     const isSafe = this.#call.isKeyless !== true || !mayBeApplied(error);
-    return isSafe && (this.#retries ? isPassing(error) : this.#mayAskNext(error));
+    return isSafe && (this.#retries ? isTransient(error) : this.#mayAskNext(error));
   }
 
   #mayAskNext({ code }: QuorateError): boolean {
@@ -175,7 +175,7 @@ export class Trial {
   #isUnsure(last: QuorateError): boolean {
     if (!this.#isUnknown) return false;
     if (last === this.#keyRefusal) return true;
-    return this.#retries ? isPassing(last) : last.code === 'unreachable';
+    return this.#retries ? isTransient(last) : last.code === 'unreachable';
   }
 
   #remedy({ code }: QuorateError): string {
@@ -195,7 +195,7 @@ function mayBeApplied({ code, cause }: QuorateError): boolean {
 }
 
 /** Returns `?name=value&…`, or an empty string if no parameter has a value. */
-export function queryOf(query: Call['query'] = {}): string {
+export function formatQuery(query: Call['query'] = {}): string {
   if (Object.values(query).every((value) => value === undefined)) return '';
   const said = Object.entries(query).filter(([, value]) => value !== undefined);
   const texts = Object.fromEntries(said.map(([name, value]) => [name, String(value)]));

@@ -1,7 +1,7 @@
 /** Request and response types. Importing them loads no server code. */
 import type { z } from 'zod';
 import type { Groups } from '../api/responses/log.ts';
-import type { HeardReport as Heard } from '../api/routes/heartbeat.ts';
+import type { HeartbeatResponse as Heard } from '../api/routes/heartbeat.ts';
 import type { ListedNode as ListedFleetNode } from '../api/routes/nodes.ts';
 import type { NodeEvent as EventOfNode } from '../api/routes/node-history.ts';
 import type { candidateSchema } from '../projections/assignments/placement.ts';
@@ -33,7 +33,7 @@ export type ListedNode = ListedFleetNode;
 export type NodeEvent = EventOfNode;
 /** The body of a heartbeat. */
 export type NodeReport = Readonly<z.input<typeof REPORT>>;
-export type HeardReport = Heard;
+export type NodeReportResponse = Heard;
 /** A log entry yielded by a subscription. */
 export type FollowedEntry = LogEntry & {
   /** The history that the entry belongs to. Store it with the index. Nodes of the first release do not send it. */
@@ -47,7 +47,7 @@ export interface Page<Item> {
 }
 
 /** Makes array fields read-only, because the client never modifies its input. */
-type Given<Fields> = {
+type ReadonlyInput<Fields> = {
   readonly [Name in keyof Fields]: Fields[Name] extends (infer Item)[] | undefined
     ? readonly Item[] | undefined
     : Fields[Name];
@@ -56,11 +56,11 @@ type Given<Fields> = {
 type Named = { readonly work_id?: string };
 
 /** A work item to add. If `work_id` is omitted, one is generated. */
-export type NewWork = Given<Omit<z.input<typeof WORK_ITEM>, 'work_id' | 'config'>> &
+export type NewWork = ReadonlyInput<Omit<z.input<typeof WORK_ITEM>, 'work_id' | 'config'>> &
   Named & { readonly config?: Readonly<Record<string, unknown>> };
 
 /** Selects the items that a claim may be granted. */
-export type ClaimFilter = Given<z.input<typeof CLAIM_FILTER>>;
+export type ClaimFilter = ReadonlyInput<z.input<typeof CLAIM_FILTER>>;
 
 /** A node to register, with its resources. */
-export type NewNode = Given<z.input<typeof REGISTRATION>>;
+export type NewNode = ReadonlyInput<z.input<typeof REGISTRATION>>;

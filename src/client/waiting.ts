@@ -18,7 +18,7 @@ export function pause(clock: Clock, delay: Milliseconds, signal?: AbortSignal): 
 }
 
 /** Waits for `delay`. Returns false if the signal was aborted first. */
-export async function passed(
+export async function pauseUnlessAborted(
   clock: Clock,
   delay: Milliseconds,
   signal: AbortSignal,
@@ -32,8 +32,8 @@ export async function passed(
 }
 
 /** The abort reason when a deadline expires. */
-export class TooLate extends Error {
-  override readonly name = 'TooLate';
+export class DeadlineError extends Error {
+  override readonly name = 'DeadlineError';
 }
 
 interface Limits {
@@ -46,7 +46,7 @@ interface Limits {
  * Runs a task with a signal that is aborted when the caller's signal is aborted or the deadline expires. Removes the
  * timer and the listener afterwards.
  */
-export async function limited<Value>(
+export async function withDeadline<Value>(
   { clock, within, signal }: Limits,
   task: (signal: AbortSignal) => Promise<Value>,
 ): Promise<Value> {
@@ -54,7 +54,7 @@ export async function limited<Value>(
   const controller = new AbortController();
   const stop = (): void => controller.abort(signal?.reason);
   const cancel = clock.after(within, () =>
-    controller.abort(new TooLate(`no answer within ${Math.round(within)} ms`)),
+    controller.abort(new DeadlineError(`no answer within ${Math.round(within)} ms`)),
   );
   signal?.addEventListener('abort', stop, { once: true });
   try {

@@ -54,7 +54,7 @@ interface WorkListing {
   readonly holder?: string;
 }
 
-interface Claimed {
+interface ClaimResponse {
   readonly index?: number;
   /** For a replayed response, the index of the original entry. */
   readonly of?: number;
@@ -70,7 +70,7 @@ export interface Grant {
 
 type Extension = HeldWork & { readonly lease_seconds?: number };
 
-function entryOf({ of, index = 0 }: Claimed): number {
+function entryOf({ of, index = 0 }: ClaimResponse): number {
   return of ?? index;
 }
 
@@ -78,7 +78,7 @@ function entryOf({ of, index = 0 }: Claimed): number {
  * Extracts the id and the token. Callers may pass a whole item, but the service rejects unknown fields. If there is no
  * `token`, all fields are sent, so that the service can report a misspelled one.
  */
-function gripOf(held: HeldWork): HeldWork {
+function idAndTokenOf(held: HeldWork): HeldWork {
   const { work_id, token } = held;
   return 'token' in held ? { work_id, token } : held;
 }
@@ -107,7 +107,7 @@ function completionOf(held: Completion): object {
   const hasResult = isGiven(result);
   if (hasResult && 'token' in Object(held)) return { token, result };
   const said = hasResult ? { result } : misnamedResultOf(held);
-  return { ...gripOf(held), work_id: undefined, result: undefined, ...said };
+  return { ...idAndTokenOf(held), work_id: undefined, result: undefined, ...said };
 }
 
 /** Ids that have a special meaning in a URL path. */
@@ -134,8 +134,8 @@ export class WorkCalls {
       type: 'add_work',
       work_id: Object(item).work_id === undefined ? this.#newId() : undefined,
     } as const;
-    const written = await this.#calls.frequent('/v1/work', item, shortcut, options);
-    const work_id = item.work_id ?? (await this.#idDrawnFor(written, options));
+    const written = await this.#calls.commandWithShortcut('/v1/work', item, shortcut, options);
+    const work_id = item.work_id ?? (await this.#generatedIdOf(written, options));
     return Object.assign(written, { work_id });
   };
 
@@ -143,7 +143,7 @@ export class WorkCalls {
    * Returns the id that was generated for an item. A duplicate that reached the log has no facts, so they are read from
    * the original entry.
    */
-  async #idDrawnFor({ facts, of }: Written, { signal }: WriteOptions = {}): Promise<string> {
+  async #generatedIdOf({ facts, of }: Written, { signal }: WriteOptions = {}): Promise<string> {
     const first: Pick<Written, 'facts'> =
       of === undefined
         ? { facts }
@@ -173,7 +173,12 @@ export class WorkCalls {
   readonly grant = async (request: ClaimRequest, options?: WriteOptions): Promise<Grant> => {
     const waitMs = (request.wait_seconds ?? 0) * 1000;
     const call = { ...options, waitMs };
-    const answer = await this.#calls.command<Claimed>('POST', '/v1/work/claim', request, call);
+    const answer = await this.#calls.command<ClaimResponse>(
+      'POST',
+      '/v1/work/claim',
+      request,
+      call,
+    );
     const granted = new Set(answer.results?.map(({ token }) => token));
     // The response to a retried claim shows the items' current state. Another worker may hold them by now.
     const items = answer.claimed.filter(({ token }) => granted.has(token));
@@ -182,7 +187,7 @@ export class WorkCalls {
 
   /** Marks a claimed item as running. */
   readonly start = (held: HeldWork, options?: WriteOptions): Promise<Written> => {
-    return this.#say('start', gripOf(held), options);
+    return this.#post('start', idAndTokenOf(held), options);
   };
 
   /** Restarts the lease. The `directive` in `results` indicates whether the item was cancelled. */
@@ -190,13 +195,13 @@ export class WorkCalls {
     { lease_seconds, ...held }: Extension,
     options?: WriteOptions,
   ): Promise<Written> => {
-    return this.#say('extend', { ...gripOf(held), lease_seconds }, options);
+    return this.#post('extend', { ...idAndTokenOf(held), lease_seconds }, options);
   };
 
   readonly complete = (held: Completion, options?: WriteOptions): Promise<Written> => {
     const { work_id } = held;
     const shortcut = { type: 'complete_work', work_id } as const;
-    return this.#calls.frequent(
+    return this.#calls.commandWithShortcut(
       path`/v1/work/${work_id}/complete`,
       completionOf(held),
       shortcut,
@@ -209,17 +214,17 @@ export class WorkCalls {
     { error, retryable, delay_seconds, ...held }: HeldWork & Failure,
     options?: WriteOptions,
   ): Promise<Written> => {
-    return this.#say('fail', { ...gripOf(held), error, retryable, delay_seconds }, options);
+    return this.#post('fail', { ...idAndTokenOf(held), error, retryable, delay_seconds }, options);
   };
 
   /** Returns the item to its queue without using up an attempt. */
   readonly release = (held: HeldWork, options?: WriteOptions): Promise<Written> => {
-    return this.#say('release', gripOf(held), options);
+    return this.#post('release', idAndTokenOf(held), options);
   };
 
   /** Cancels an item. If a worker holds the item, the worker is instructed to stop. */
   readonly cancel = (work_id: string, reason = '', options?: WriteOptions): Promise<Written> => {
-    return this.#say('cancel', { work_id, reason }, options);
+    return this.#post('cancel', { work_id, reason }, options);
   };
 
   /** Requeues an item that failed, timed out or was cancelled. */
@@ -228,7 +233,7 @@ export class WorkCalls {
     changes: { readonly excluded_nodes?: readonly string[] } = {},
     options?: WriteOptions,
   ): Promise<Written> => {
-    return this.#say('retry', { work_id, ...changes }, options);
+    return this.#post('retry', { work_id, ...changes }, options);
   };
 
   /** Returns the item, or undefined if it does not exist. */
@@ -255,7 +260,7 @@ export class WorkCalls {
     return this.#calls.read('/v1/work/stats', options);
   };
 
-  #say<Said extends Pick<HeldWork, 'work_id'>>(
+  #post<Said extends Pick<HeldWork, 'work_id'>>(
     verb: string,
     { work_id, ...said }: Said,
     options?: WriteOptions,

@@ -8,11 +8,11 @@ import type { Milliseconds } from '../base/time.ts';
 import type { Addresses } from './addresses.ts';
 import { type Fallback, OLDER_NODE_MS, sendOver } from './channel.ts';
 import type { Environment, Socket } from './environment.ts';
-import { Line } from './line.ts';
+import { NodeConnection } from './line.ts';
 import type { WorkEvent } from './reporting.ts';
-import { isPassingError } from './retrying.ts';
-import { type Message, messagesFrom, type StreamAddress } from './stream.ts';
-import { ended } from './subscription.ts';
+import { isTransientError } from './retrying.ts';
+import { type Message, readMessages, type StreamAddress } from './stream.ts';
+import { connectionEndedError } from './subscription.ts';
 import { jsonOverHttp, type Transport, type TransportOptions } from './transport.ts';
 
 interface WorkerChannelOptions extends TransportOptions {
@@ -25,7 +25,7 @@ export class WorkerChannel {
   readonly #options: WorkerChannelOptions;
   readonly #fallback: Fallback;
   /** The connection to the node in use. A request may create it before the subscription dials. */
-  #line: Line | undefined;
+  #line: NodeConnection | undefined;
   /** The number of consecutive failed dials. */
   #failures = 0;
   #usesHttp = false;
@@ -54,11 +54,11 @@ export class WorkerChannel {
     const line = this.#lineTo(address.url);
     // The worker does not read the facts of its completions.
     const path = `${address.path}&answers=brief`;
-    let failure: unknown = ended(address.url);
+    let failure: unknown = connectionEndedError(address.url);
     try {
-      yield* unclaimed(
+      yield* filterSubscriptionFrames(
         line,
-        messagesFrom({ clock, dial: this.#dialFor(line) }, { ...address, path }),
+        readMessages({ clock, dial: this.#dialFor(line) }, { ...address, path }),
       );
     } catch (error) {
       failure = error;
@@ -70,21 +70,21 @@ export class WorkerChannel {
 
   /** Closes the connection. Otherwise the timer of a connection that was never dialed would keep the process alive. */
   close(): void {
-    this.#line?.end(ended(this.#line.url));
+    this.#line?.end(connectionEndedError(this.#line.url));
   }
 
   get #hasNoWebsocket(): boolean {
     return this.#failures >= this.#options.addresses.count;
   }
 
-  #lineTo(url: string): Line {
+  #lineTo(url: string): NodeConnection {
     if (this.#line?.url === url) return this.#line;
     this.close();
-    this.#line = new Line(url, this.#options.environment.clock);
+    this.#line = new NodeConnection(url, this.#options.environment.clock);
     return this.#line;
   }
 
-  #dialFor(line: Line): Environment['dial'] {
+  #dialFor(line: NodeConnection): Environment['dial'] {
     return (...address) => {
       const socket = this.#options.environment.dial(...address);
       socket.once('open', () => this.#opened(line, socket));
@@ -92,7 +92,7 @@ export class WorkerChannel {
     };
   }
 
-  #opened(line: Line, socket: Socket): void {
+  #opened(line: NodeConnection, socket: Socket): void {
     // Requests have moved to another node during the dial.
     if (line !== this.#line) return socket.terminate();
     line.open(socket);
@@ -101,7 +101,7 @@ export class WorkerChannel {
     this.#options.onEvent({ kind: 'connected', detail: line.url });
   }
 
-  #closed(line: Line, failure: unknown): void {
+  #closed(line: NodeConnection, failure: unknown): void {
     const { clock } = this.#options.environment;
     if (line.isRejected) this.#older.set(line.url, clock.monotonic() + OLDER_NODE_MS);
     if (this.#line === line) this.#line = undefined;
@@ -112,7 +112,7 @@ export class WorkerChannel {
   #dialFailed(failure: unknown): void {
     this.#failures += 1;
     const { addresses, onEvent } = this.#options;
-    if (this.#failures === addresses.count && isPassingError(failure))
+    if (this.#failures === addresses.count && isTransientError(failure))
       onEvent({ kind: 'unreachable', detail: failure.detail });
   }
 
@@ -127,6 +127,9 @@ export class WorkerChannel {
   }
 }
 
-async function* unclaimed(line: Line, frames: AsyncIterable<Message>): AsyncGenerator<Message> {
+async function* filterSubscriptionFrames(
+  line: NodeConnection,
+  frames: AsyncIterable<Message>,
+): AsyncGenerator<Message> {
   for await (const frame of frames) if (!line.receive(frame)) yield frame;
 }

@@ -20,10 +20,16 @@ import { checkOptions, checkSlots } from './checks.ts';
 import { Claims, NO_GRANT } from './claims.ts';
 import type { Environment } from './environment.ts';
 import { HandlerContext, Lease } from './lease.ts';
-import { type Insist, reported, reportOf, type WorkEvent, type WorkHandler } from './reporting.ts';
-import { isWorthWaiting } from './retrying.ts';
+import {
+  type RetryingSend,
+  sendReport,
+  runHandler,
+  type WorkEvent,
+  type WorkHandler,
+} from './reporting.ts';
+import { shouldWorkerRetry } from './retrying.ts';
 import type { ClaimedWork } from './types.ts';
-import { passed } from './waiting.ts';
+import { pauseUnlessAborted } from './waiting.ts';
 import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
 
 export interface WorkOptions {
@@ -61,7 +67,7 @@ const OPTIONS = [
   'onEvent',
 ] satisfies (keyof WorkOptions)[];
 
-export interface WorkingParts {
+export interface QueueWorkerParts {
   readonly environment: Environment;
   readonly calls: WorkCalls;
   readonly subscribe: Subscribe;
@@ -83,14 +89,14 @@ const CLAIM_MAX = 100;
 const COHORT = 32;
 const REPORT_MS_MIN: Milliseconds = 30_000;
 
-interface WorkingOrder {
+interface QueueWorkerSetup {
   readonly filter: WorkFilter;
   readonly handler: WorkHandler;
   readonly options: WorkOptions;
 }
 
-export class Working {
-  readonly #parts: WorkingParts;
+export class QueueWorker {
+  readonly #parts: QueueWorkerParts;
   readonly #handler: WorkHandler;
   readonly #options: WorkOptions;
   readonly #capacity: Capacity;
@@ -108,7 +114,7 @@ export class Working {
   /** Cancels the drain timer. Set by the first drain request. */
   #cancelStop: (() => void) | undefined;
 
-  constructor(parts: WorkingParts, { filter, handler, options }: WorkingOrder) {
+  constructor(parts: QueueWorkerParts, { filter, handler, options }: QueueWorkerSetup) {
     this.#parts = parts;
     this.#handler = handler;
     this.#options = options;
@@ -124,7 +130,7 @@ export class Working {
     checkSlots(this.#slots);
     const { subscribe, environment } = this.#parts;
     const ended = new AbortController();
-    const stopListening = this.#drainWhenTold();
+    const stopListening = this.#drainOnSignal();
     const watching = this.#cancellations.follow(subscribe, environment.clock, ended.signal);
     try {
       await this.#claimUntilDrained();
@@ -138,7 +144,7 @@ export class Working {
     }
   }
 
-  #drainWhenTold(): () => void {
+  #drainOnSignal(): () => void {
     const { signal } = this.#options;
     const drain = (): void => this.#drain();
     const stopListening = this.#parts.environment.onTerminate(drain);
@@ -194,7 +200,7 @@ export class Working {
       this.#draining.abort();
       this.#wake();
     }
-    await claims.takeBack();
+    await claims.releaseUnresolved();
   }
 
   get #slots(): number {
@@ -242,15 +248,15 @@ export class Working {
       return await claims.next(request, signal);
     } catch (error) {
       if (signal.aborted) return NO_GRANT;
-      if (!isWorthWaiting(error)) throw error;
-      this.#tell({ kind: 'unreachable', detail: error.message });
-      await passed(this.#parts.environment.clock, UNSERVED_PAUSE_MS, signal);
+      if (!shouldWorkerRetry(error)) throw error;
+      this.#emit({ kind: 'unreachable', detail: error.message });
+      await pauseUnlessAborted(this.#parts.environment.clock, UNSERVED_PAUSE_MS, signal);
       return NO_GRANT;
     }
   }
 
   #request(): ClaimRequest {
-    const filter = this.#capacity.free(this.#freeSlots);
+    const filter = this.#capacity.claimFilter(this.#freeSlots);
     // The claim's resources become outdated when a running item ends, so the claim waits only briefly.
     const isSized = this.#capacity.isCounted && this.#running > 0;
     return {
@@ -275,22 +281,22 @@ export class Working {
     const lease = new Lease(item, parts);
     this.#cancellations.watch(lease, grantedIn);
     if (this.#stopping.signal.aborted) stopForDrain(lease);
-    this.#tell({ kind: 'claimed', work_id: item.work_id });
+    this.#emit({ kind: 'claimed', work_id: item.work_id });
     this.#unreported += 1;
     void this.#handle(lease).finally(() => this.#finish(lease));
   }
 
   async #handle(lease: Lease): Promise<void> {
-    const { gpus, giveBack } = this.#capacity.take(lease.item);
+    const { gpus, giveBack } = this.#capacity.allocate(lease.item);
     const context = new HandlerContext(lease, gpus);
     this.#running += 1;
-    const report = await reportOf(() => this.#handler(lease.item, context));
-    lease.handled();
+    const report = await runHandler(() => this.#handler(lease.item, context));
+    lease.markHandled();
     giveBack();
     this.#running -= 1;
     this.#wake();
-    const insist: Insist = (send) => this.#insist(lease, send);
-    this.#tell(await reported(lease, report, { calls: this.#parts.calls, insist }));
+    const insist: RetryingSend = (send) => this.#sendWithRetries(lease, send);
+    this.#emit(await sendReport(lease, report, { calls: this.#parts.calls, insist }));
   }
 
   #finish(lease: Lease): void {
@@ -301,7 +307,7 @@ export class Working {
   }
 
   /** Retries a report until it gets a final response, the lease is lost, or the drain timeout expires. */
-  async #insist(lease: Lease, send: Parameters<Insist>[0]): Promise<unknown> {
+  async #sendWithRetries(lease: Lease, send: Parameters<RetryingSend>[0]): Promise<unknown> {
     const timeoutMs = Math.max(this.#leaseSeconds * 1000, REPORT_MS_MIN);
     let key: string | undefined;
     const onUnknown = (unknown: string): void => void (key = unknown);
@@ -316,12 +322,12 @@ export class Working {
 
   /** Waits before a report is retried. Throws the error if the report must not be retried. */
   async #waitOut(error: unknown, lease: Lease): Promise<void> {
-    if (!isWorthWaiting(error) || !lease.isHeld) throw error;
+    if (!shouldWorkerRetry(error) || !lease.isHeld) throw error;
     const { clock } = this.#parts.environment;
-    if (!(await passed(clock, UNSERVED_PAUSE_MS, this.#stopping.signal))) throw error;
+    if (!(await pauseUnlessAborted(clock, UNSERVED_PAUSE_MS, this.#stopping.signal))) throw error;
   }
 
-  #tell(event: WorkEvent): void {
+  #emit(event: WorkEvent): void {
     this.#options.onEvent?.(event);
   }
 }

@@ -6,8 +6,8 @@
  */
 import type { Milliseconds } from '../base/time.ts';
 import { isLoopback, parseAddress, type Target } from '../protocols/transport/address.ts';
-import { SETTINGS, type Values } from './settings.ts';
-import type { Fault } from './sources.ts';
+import { SETTINGS, type SettingValues } from './settings.ts';
+import type { SettingError } from './sources.ts';
 import { type ConfiguredPeer, RAFT_PORT } from './values.ts';
 
 export interface ClusterConfig {
@@ -49,23 +49,23 @@ export interface TlsFiles {
 const WILDCARDS = ['0.0.0.0', '::'];
 
 /** Returns the cluster configuration, or undefined for a standalone node. */
-export function clusterOf(values: Values): ClusterConfig | undefined {
+export function clusterOf(values: SettingValues): ClusterConfig | undefined {
   return isOfCluster(values) ? Object.freeze(membership(values)) : undefined;
 }
 
-function isOfCluster({ PEERS, JOIN, RAFT_PORT: port }: Values): boolean {
+function isOfCluster({ PEERS, JOIN, RAFT_PORT: port }: SettingValues): boolean {
   return [PEERS, JOIN, port].some((said) => said !== undefined);
 }
 
-function membership(values: Values): ClusterConfig {
+function membership(values: SettingValues): ClusterConfig {
   const { JOIN: join = [] } = values;
   return {
-    ...whereabouts(values),
+    ...ownAddressOf(values),
     secret: values.CLUSTER_SECRET,
     formerSecret: values.CLUSTER_FORMER_SECRET,
     tls: tlsIn(values),
     peers: othersIn(values),
-    voters: values.P2P_VOTERS ?? everybodyIn(values),
+    voters: values.P2P_VOTERS ?? nodeIdsIn(values),
     saysVoters: saysVoters(values),
     join,
     tickMs: values.RAFT_TICK,
@@ -75,11 +75,11 @@ function membership(values: Values): ClusterConfig {
   };
 }
 
-function saysVoters({ PEERS, P2P_VOTERS }: Values): boolean {
+function saysVoters({ PEERS, P2P_VOTERS }: SettingValues): boolean {
   return PEERS !== undefined || P2P_VOTERS !== undefined;
 }
 
-function tlsIn(values: Values): TlsFiles | undefined {
+function tlsIn(values: SettingValues): TlsFiles | undefined {
   const { CLUSTER_TLS_KEY: key, CLUSTER_TLS_CERT: cert, CLUSTER_TLS_CA: ca } = values;
   if (key === undefined || cert === undefined || ca === undefined) return undefined;
   return { key, cert, ca };
@@ -87,7 +87,7 @@ function tlsIn(values: Values): TlsFiles | undefined {
 
 type OwnAddress = Pick<ClusterConfig, 'host' | 'port' | 'advertiseHost' | 'advertised'>;
 
-function whereabouts(values: Values): OwnAddress {
+function ownAddressOf(values: SettingValues): OwnAddress {
   const {
     RAFT_HOST: host,
     RAFT_PORT: port = RAFT_PORT,
@@ -97,17 +97,17 @@ function whereabouts(values: Values): OwnAddress {
 }
 
 /** Returns this node's own addresses in PEERS, unless ADVERTISE_HOST overrides them. */
-function advertisedIn({ ADVERTISE_HOST, PEERS = [], NODE_ID }: Values): readonly string[] {
+function advertisedIn({ ADVERTISE_HOST, PEERS = [], NODE_ID }: SettingValues): readonly string[] {
   if (ADVERTISE_HOST !== undefined) return [];
   return PEERS.filter(({ id }) => id === NODE_ID).flatMap(({ addresses }) => addresses);
 }
 
 /** Returns PEERS without this node, so that all nodes can share one list. */
-function othersIn({ PEERS: peers = [], NODE_ID }: Values): readonly ConfiguredPeer[] {
+function othersIn({ PEERS: peers = [], NODE_ID }: SettingValues): readonly ConfiguredPeer[] {
   return peers.filter(({ id }) => id !== NODE_ID);
 }
 
-function everybodyIn(values: Values): readonly string[] {
+function nodeIdsIn(values: SettingValues): readonly string[] {
   return [values.NODE_ID, ...othersIn(values).map(({ id }) => id)];
 }
 
@@ -120,14 +120,17 @@ export function contactsOf({
 }
 
 /** Returns an error for each inconsistent combination of cluster settings. */
-export function clusterContradictions(values: Values): readonly Fault[] {
+export function checkClusterSettings(values: SettingValues): readonly SettingError[] {
   return isOfCluster(values)
-    ? CONTRADICTIONS.flatMap((find) => find(values))
-    : lonelyVoters(values);
+    ? CHECKS.flatMap((find) => find(values))
+    : checkStandaloneVoters(values);
 }
 
 /** Rejects other voters on a standalone node, because each voter would found and lead its own cluster. */
-function lonelyVoters({ NODE_ID, P2P_VOTERS: voters = [] }: Values): readonly Fault[] {
+function checkStandaloneVoters({
+  NODE_ID,
+  P2P_VOTERS: voters = [],
+}: SettingValues): readonly SettingError[] {
   const others = voters.filter((voter) => voter !== NODE_ID);
   if (others.length === 0) return [];
   const problem = `names ${others.join(', ')}, but not their addresses, so each node would lead a cluster of its own; add the addresses to PEERS`;
@@ -135,20 +138,20 @@ function lonelyVoters({ NODE_ID, P2P_VOTERS: voters = [] }: Values): readonly Fa
   return [{ name: 'P2P_VOTERS', problem, example: `QUORATE_PEERS=${peers}` }];
 }
 
-const CONTRADICTIONS: readonly ((values: Values) => readonly Fault[])[] = [
-  halfOfTls,
-  unprovenStrangers,
-  unprovenWebsockets,
-  unreachable,
-  namesakes,
-  unknownVoters,
-  coarseTick,
-  impatientElection,
+const CHECKS: readonly ((values: SettingValues) => readonly SettingError[])[] = [
+  checkTlsComplete,
+  checkPeerAuthentication,
+  checkWebsocketSecret,
+  checkAdvertiseHost,
+  checkDuplicatePeers,
+  checkVotersKnown,
+  checkTick,
+  checkElectionTimeout,
 ];
 
 const TLS_NAMES = ['CLUSTER_TLS_KEY', 'CLUSTER_TLS_CERT', 'CLUSTER_TLS_CA'] as const;
 
-function halfOfTls(values: Values): readonly Fault[] {
+function checkTlsComplete(values: SettingValues): readonly SettingError[] {
   const missing = TLS_NAMES.filter((name) => values[name] === undefined);
   if (missing.length === TLS_NAMES.length) return [];
   return missing.map((name) => ({
@@ -159,9 +162,9 @@ function halfOfTls(values: Values): readonly Fault[] {
   }));
 }
 
-function unprovenStrangers(values: Values): readonly Fault[] {
-  const beyond = placesIn(values).find(({ host }) => !isLoopback(host));
-  if (isProven(values) || beyond === undefined) return [];
+function checkPeerAuthentication(values: SettingValues): readonly SettingError[] {
+  const beyond = hostsIn(values).find(({ host }) => !isLoopback(host));
+  if (hasPeerCredentials(values) || beyond === undefined) return [];
   return [
     secretNeeded(
       `${beyond.name} ${beyond.host} is not a loopback address, and nodes on other machines must prove that they belong to the cluster`,
@@ -169,7 +172,7 @@ function unprovenStrangers(values: Values): readonly Fault[] {
   ];
 }
 
-function isProven({ CLUSTER_SECRET, CLUSTER_TLS_KEY }: Values): boolean {
+function hasPeerCredentials({ CLUSTER_SECRET, CLUSTER_TLS_KEY }: SettingValues): boolean {
   return CLUSTER_SECRET !== undefined || CLUSTER_TLS_KEY !== undefined;
 }
 
@@ -177,8 +180,8 @@ function isProven({ CLUSTER_SECRET, CLUSTER_TLS_KEY }: Values): boolean {
  * Requires a secret for websocket peers. Their TLS ends at the HTTP server or proxy, so no peer certificate is
  * available.
  */
-function unprovenWebsockets(values: Values): readonly Fault[] {
-  const websocket = placesIn(values).find(({ kind }) => kind === 'websocket');
+function checkWebsocketSecret(values: SettingValues): readonly SettingError[] {
+  const websocket = hostsIn(values).find(({ kind }) => kind === 'websocket');
   const needsProof = values.CLUSTER_TLS_KEY !== undefined && values.CLUSTER_SECRET === undefined;
   if (!needsProof || websocket === undefined) return [];
   return [
@@ -186,23 +189,23 @@ function unprovenWebsockets(values: Values): readonly Fault[] {
   ];
 }
 
-function secretNeeded(why: string): Fault {
+function secretNeeded(why: string): SettingError {
   const example = 'QUORATE_CLUSTER_SECRET=a-long-random-text';
   return { name: 'CLUSTER_SECRET', problem: `is not set, but it is needed: ${why}`, example };
 }
 
-interface NamedPlace {
+interface NamedHost {
   /** The source of the host, as shown in error messages. */
   readonly name: string;
   readonly kind: Target['kind'];
   readonly host: string;
 }
 
-function placesIn(values: Values): readonly NamedPlace[] {
-  return [{ name: 'RAFT_HOST', kind: 'tcp', host: values.RAFT_HOST }, ...placesOfOthers(values)];
+function hostsIn(values: SettingValues): readonly NamedHost[] {
+  return [{ name: 'RAFT_HOST', kind: 'tcp', host: values.RAFT_HOST }, ...peerHostsIn(values)];
 }
 
-function placesOfOthers({ PEERS = [], JOIN = [] }: Values): readonly NamedPlace[] {
+function peerHostsIn({ PEERS = [], JOIN = [] }: SettingValues): readonly NamedHost[] {
   const peers = PEERS.flatMap(({ addresses }) => addresses);
   return [
     ...targetsOf(peers).map(({ kind, host }) => ({ name: 'a peer at', kind, host })),
@@ -218,21 +221,21 @@ function targetsOf(addresses: readonly string[]): readonly Target[] {
  * Checks that other nodes can reach the advertised host. An address from PEERS is not checked, because a loopback
  * address there may be a tunnel endpoint.
  */
-function unreachable(values: Values): readonly Fault[] {
+function checkAdvertiseHost(values: SettingValues): readonly SettingError[] {
   const { RAFT_HOST, ADVERTISE_HOST: host = RAFT_HOST } = values;
-  if (advertisedIn(values).length > 0 || !leadsAstray(host, values)) return [];
+  if (advertisedIn(values).length > 0 || !isUnreachableHost(host, values)) return [];
   const problem = `must be an address at which other nodes reach this one; ${host} is not`;
   const example = 'QUORATE_ADVERTISE_HOST=10.0.0.1 QUORATE_RAFT_HOST=0.0.0.0';
   return [{ name: 'ADVERTISE_HOST', problem, example }];
 }
 
 /** Reports whether `host` is a wildcard, or a loopback address in a cluster that spans several machines. */
-function leadsAstray(host: string, values: Values): boolean {
-  const isAmongMachines = placesOfOthers(values).some((place) => !isLoopback(place.host));
+function isUnreachableHost(host: string, values: SettingValues): boolean {
+  const isAmongMachines = peerHostsIn(values).some((place) => !isLoopback(place.host));
   return WILDCARDS.includes(host) || (isAmongMachines && isLoopback(host));
 }
 
-function namesakes({ PEERS = [] }: Values): readonly Fault[] {
+function checkDuplicatePeers({ PEERS = [] }: SettingValues): readonly SettingError[] {
   const ids = PEERS.map(({ id }) => id);
   const twice = ids.find((id, place) => ids.indexOf(id) < place);
   if (twice === undefined) return [];
@@ -241,8 +244,8 @@ function namesakes({ PEERS = [] }: Values): readonly Fault[] {
 }
 
 /** Requires an address for every voter. Otherwise the nodes could found different clusters. */
-function unknownVoters(values: Values): readonly Fault[] {
-  const known = everybodyIn(values);
+function checkVotersKnown(values: SettingValues): readonly SettingError[] {
+  const known = nodeIdsIn(values);
   const { P2P_VOTERS: voters = [] } = values;
   return voters
     .filter((voter) => !known.includes(voter))
@@ -254,7 +257,10 @@ function unknownVoters(values: Values): readonly Fault[] {
 }
 
 /** Rejects a tick longer than the heartbeat interval, because heartbeats are sent only on a tick. */
-function coarseTick({ RAFT_TICK: tick, RAFT_HEARTBEAT: heartbeat }: Values): readonly Fault[] {
+function checkTick({
+  RAFT_TICK: tick,
+  RAFT_HEARTBEAT: heartbeat,
+}: SettingValues): readonly SettingError[] {
   if (tick <= heartbeat) return [];
   const problem = `is ${tick}ms, which is more than RAFT_HEARTBEAT, ${heartbeat}ms; the node sends heartbeats only at a tick`;
   return [{ name: 'RAFT_TICK', problem, example: 'QUORATE_RAFT_TICK=10ms' }];
@@ -263,7 +269,7 @@ function coarseTick({ RAFT_TICK: tick, RAFT_HEARTBEAT: heartbeat }: Values): rea
 /** The minimum election timeout, in heartbeats. One lost and one late heartbeat must not cause an election. */
 const HEARTBEATS_MIN = 3;
 
-function impatientElection(values: Values): readonly Fault[] {
+function checkElectionTimeout(values: SettingValues): readonly SettingError[] {
   const { RAFT_ELECTION: election, RAFT_HEARTBEAT: heartbeat } = values;
   const least = heartbeat * HEARTBEATS_MIN;
   if (election >= least) return [];

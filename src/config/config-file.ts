@@ -1,8 +1,13 @@
 /** Parses the `--config` file: a JSON object keyed by lower-case setting names, such as `{ "p2p_port": 8770 }`. */
 import { z } from 'zod';
-import { type Member, membersOf, syntaxSlip } from '../base/json-errors.ts';
+import { type JsonMember, membersOf, describeSyntaxError } from '../base/json-errors.ts';
 import { isSettingName, type SettingName, SETTINGS } from './settings.ts';
-import { type Fault, type Said, type Source, unknownSetting } from './sources.ts';
+import {
+  type SettingError,
+  type RawSetting,
+  type SettingSource,
+  unknownSetting,
+} from './sources.ts';
 import { isList } from './values.ts';
 
 export interface ConfigFile {
@@ -19,12 +24,12 @@ type FileSettings = z.output<typeof FILE>;
 
 const FILE_EXAMPLE = '{ "p2p_port": 8770, "data_dir": "/var/lib/quorate" }';
 
-export function fromFile({ path, text }: ConfigFile): Source {
+export function fromFile({ path, text }: ConfigFile): SettingSource {
   const read = settingsIn(path, text);
   if ('problem' in read) return { said: new Map(), faults: [read] };
   const members = membersOf(text);
   const results = members.map(
-    (member) => repeated(path, member, members) ?? saidBy(path, member, read.settings),
+    (member) => checkDuplicate(path, member, members) ?? readMember(path, member, read.settings),
   );
   return {
     said: new Map(results.filter((result) => Array.isArray(result))),
@@ -37,14 +42,22 @@ function nameOf(key: string): string {
   return key.replaceAll(/(?<=[a-z])(?=[A-Z])|-/g, '_').toUpperCase();
 }
 
-function repeated(path: string, member: Member, members: readonly Member[]): Fault | undefined {
+function checkDuplicate(
+  path: string,
+  member: JsonMember,
+  members: readonly JsonMember[],
+): SettingError | undefined {
   const first = members.find(({ name }) => nameOf(name) === nameOf(member.name)) ?? member;
   if (first === member) return undefined;
   const problem = `is set twice, at lines ${first.line} and ${member.line}; remove one of them`;
   return { name: `${member.name} in ${path}`, problem, example: '' };
 }
 
-function saidBy(path: string, member: Member, all: FileSettings): [SettingName, Said] | Fault {
+function readMember(
+  path: string,
+  member: JsonMember,
+  all: FileSettings,
+): [SettingName, RawSetting] | SettingError {
   const name = nameOf(member.name);
   const as = `${member.name} in ${path}`;
   if (!isSettingName(name)) return unknownSetting(as, name, exampleOf);
@@ -69,24 +82,30 @@ function exampleOf(name: SettingName): string {
   return `"${name.toLowerCase()}": "${SETTINGS[name].example}"`;
 }
 
-function settingsIn(path: string, text: string): { readonly settings: FileSettings } | Fault {
+function settingsIn(
+  path: string,
+  text: string,
+): { readonly settings: FileSettings } | SettingError {
   if (text.trim() === '') return { name: path, problem: 'is empty', example: FILE_EXAMPLE };
   try {
-    return checked(path, JSON.parse(text));
+    return validateSettings(path, JSON.parse(text));
   } catch {
-    const problem = `is not valid JSON at ${syntaxSlip(text)}`;
+    const problem = `is not valid JSON at ${describeSyntaxError(text)}`;
     return { name: path, problem, example: FILE_EXAMPLE };
   }
 }
 
-function checked(path: string, value: unknown): { readonly settings: FileSettings } | Fault {
+function validateSettings(
+  path: string,
+  value: unknown,
+): { readonly settings: FileSettings } | SettingError {
   const { data: settings, error } = FILE.safeParse(value);
   if (error === undefined) return { settings };
   const [issue] = error.issues;
   return notSettings(path, issue === undefined ? [] : issue.path);
 }
 
-function notSettings(path: string, [key]: readonly PropertyKey[]): Fault {
+function notSettings(path: string, [key]: readonly PropertyKey[]): SettingError {
   if (key === undefined)
     return { name: path, problem: 'is not a JSON object of settings', example: FILE_EXAMPLE };
   const problem =

@@ -5,23 +5,23 @@
 import assert from 'node:assert/strict';
 import type { z } from 'zod';
 import {
-  type Fault,
+  type SettingError,
   fromEnvironment,
   fromFlags,
-  fromTable,
-  type Said,
-  type Source,
+  fromDefaults,
+  type RawSetting,
+  type SettingSource,
 } from './sources.ts';
 import { type ConfigFile, fromFile } from './config-file.ts';
-import { type ClusterConfig, clusterContradictions, clusterOf } from './cluster.ts';
-import { type HttpConfig, httpContradictions, httpOf } from './http.ts';
+import { type ClusterConfig, checkClusterSettings, clusterOf } from './cluster.ts';
+import { type HttpConfig, checkHttpSettings, httpOf } from './http.ts';
 import { type MembershipConfig, membershipOf } from './membership.ts';
 import {
   SETTING_NAMES,
   type Setting,
   type SettingName,
   SETTINGS,
-  type Values,
+  type SettingValues,
 } from './settings.ts';
 import type { LogLevel } from './values.ts';
 import type { Retention } from '../log/snapshots/retention.ts';
@@ -72,18 +72,18 @@ export interface WorkQueueLimits {
 }
 
 /** The source of a setting's value, and the text given there. */
-export interface Origin {
+export interface SettingOrigin {
   readonly name: SettingName;
   /** The text of the value, or undefined if the setting is unset. Secrets are masked. */
   readonly text: string | undefined;
-  readonly kind: Said['kind'];
+  readonly kind: RawSetting['kind'];
   /** The flag, environment variable or file key that supplied the value. */
   readonly as: string;
 }
 
-export type Loaded =
-  | { readonly kind: 'ok'; readonly config: Config; readonly origins: readonly Origin[] }
-  | { readonly kind: 'faults'; readonly faults: readonly Fault[] };
+export type ConfigResult =
+  | { readonly kind: 'ok'; readonly config: Config; readonly origins: readonly SettingOrigin[] }
+  | { readonly kind: 'faults'; readonly faults: readonly SettingError[] };
 
 export interface ConfigSources {
   readonly env: NodeJS.ProcessEnv;
@@ -98,9 +98,9 @@ const WORK_QUEUE: WorkQueueLimits = { soft: 500, hard: 1000, recovery: 200 };
  * Reads all sources. Flags override the environment, which overrides the file. Collects errors instead of stopping at
  * the first.
  */
-export function loadConfig({ env, flags, file }: ConfigSources): Loaded {
+export function loadConfig({ env, flags, file }: ConfigSources): ConfigResult {
   const files = file === undefined ? [] : [fromFile(file)];
-  const sources = [fromFlags(flags), fromEnvironment(env), ...files, fromTable()];
+  const sources = [fromFlags(flags), fromEnvironment(env), ...files, fromDefaults()];
   const read = SETTING_NAMES.map((name) => readSetting(name, sources));
   const misread = [
     ...sources.flatMap((source) => source.faults),
@@ -108,20 +108,20 @@ export function loadConfig({ env, flags, file }: ConfigSources): Loaded {
   ];
   if (misread.length > 0) return { kind: 'faults', faults: misread };
   // The cast is safe because each value was parsed by the schema of its setting.
-  const values = Object.fromEntries(read.map(({ name, value }) => [name, value])) as Values;
-  const contradictions = CONTRADICTIONS.flatMap((find) => find(values));
+  const values = Object.fromEntries(read.map(({ name, value }) => [name, value])) as SettingValues;
+  const contradictions = CHECKS.flatMap((find) => find(values));
   if (contradictions.length > 0) return { kind: 'faults', faults: contradictions };
-  return { kind: 'ok', config: assembled(values), origins: read.map(({ origin }) => origin) };
+  return { kind: 'ok', config: buildConfig(values), origins: read.map(({ origin }) => origin) };
 }
 
-interface Reading {
+interface ParsedSetting {
   readonly name: SettingName;
   readonly value: unknown;
-  readonly origin: Origin;
-  readonly faults: readonly Fault[];
+  readonly origin: SettingOrigin;
+  readonly faults: readonly SettingError[];
 }
 
-function readSetting(name: SettingName, sources: readonly Source[]): Reading {
+function readSetting(name: SettingName, sources: readonly SettingSource[]): ParsedSetting {
   const said = sources.flatMap((source) => source.said.get(name) ?? [])[0];
   assert(said !== undefined, 'the table says something about every setting');
   const { kind, text, as, example } = said;
@@ -152,7 +152,7 @@ function schemaOf(name: SettingName): z.ZodType {
 }
 
 /** Checks for settings that are valid individually but inconsistent with each other. */
-const CONTRADICTIONS: readonly ((values: Values) => readonly Fault[])[] = [
+const CHECKS: readonly ((values: SettingValues) => readonly SettingError[])[] = [
   ({ DISK_THROTTLE, DISK_REJECT }) =>
     DISK_THROTTLE < DISK_REJECT
       ? []
@@ -171,11 +171,11 @@ const CONTRADICTIONS: readonly ((values: Values) => readonly Fault[])[] = [
       'QUORATE_WORK_QUEUE_RECOVERY=200 QUORATE_WORK_QUEUE_SOFT_LIMIT=500 QUORATE_WORK_QUEUE_HARD_LIMIT=1000';
     return [{ name: 'WORK_QUEUE', problem, example }];
   },
-  httpContradictions,
-  clusterContradictions,
+  checkHttpSettings,
+  checkClusterSettings,
 ];
 
-function workQueueOf(values: Values): WorkQueueLimits | undefined {
+function workQueueOf(values: SettingValues): WorkQueueLimits | undefined {
   const said = {
     soft: values.WORK_QUEUE_SOFT_LIMIT,
     hard: values.WORK_QUEUE_HARD_LIMIT,
@@ -185,7 +185,7 @@ function workQueueOf(values: Values): WorkQueueLimits | undefined {
   return given.length === 0 ? undefined : { ...WORK_QUEUE, ...Object.fromEntries(given) };
 }
 
-function assembled(values: Values): Config {
+function buildConfig(values: SettingValues): Config {
   const workQueue = workQueueOf(values);
   return Object.freeze({
     nodeId: values.NODE_ID,

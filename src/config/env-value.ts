@@ -9,7 +9,7 @@ const QUOTED = /^(?:"([^"]*)"|'([^']*)'|“([^”]*)”)(?:\s+#.*)?$/;
 const COMMENT = /(?:\s+#(?!\d)|^#\s).*$/s;
 
 /** Removes surrounding whitespace and quotes. */
-export function unquoted(text: string): string {
+export function unquote(text: string): string {
   // At most one capture group matches, so joining the groups yields its text.
   return (QUOTED.exec(text.trim())?.slice(1).join('') ?? text).trim();
 }
@@ -21,5 +21,5 @@ export function withoutComment(text: string): string {
 
 /** Cleans the value of a variable that is not a node setting. Returns '' if the variable is unset. */
 export function envValue(text = ''): string {
-  return unquoted(withoutComment(text));
+  return unquote(withoutComment(text));
 }

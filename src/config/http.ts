@@ -3,8 +3,8 @@
  * also requires TLS, unless HTTP_TLS=off declares that a proxy or an overlay network encrypts the traffic.
  */
 import { isLoopback } from '../protocols/transport/address.ts';
-import { SETTINGS, type SettingName, type Values } from './settings.ts';
-import type { Fault } from './sources.ts';
+import { SETTINGS, type SettingName, type SettingValues } from './settings.ts';
+import type { SettingError } from './sources.ts';
 import type { HttpTlsFiles } from './tls-files.ts';
 
 export interface HttpConfig {
@@ -17,7 +17,7 @@ export interface HttpConfig {
   readonly tls: HttpTlsFiles | undefined;
 }
 
-export function httpOf(values: Values): HttpConfig {
+export function httpOf(values: SettingValues): HttpConfig {
   const { NODE_ID, HOST, ADVERTISE_HOST = HOST, HTTP_NAMES: names = [] } = values;
   return Object.freeze({
     tokensFile: values.AUTH_TOKENS_FILE,
@@ -28,29 +28,29 @@ export function httpOf(values: Values): HttpConfig {
 }
 
 /** Returns the TLS files, if configured. HTTP_TLS=off overrides a configured certificate. */
-function tlsIn(values: Values): HttpTlsFiles | undefined {
+function tlsIn(values: SettingValues): HttpTlsFiles | undefined {
   const { HTTP_TLS_CERT: cert, HTTP_TLS_KEY: key, HTTP_TLS } = values;
   if (cert === undefined || key === undefined) return undefined;
   return HTTP_TLS === 'off' ? undefined : Object.freeze({ cert, key });
 }
 
 /** Returns an error for each inconsistent combination of HTTP settings. */
-export function httpContradictions(values: Values): readonly Fault[] {
-  return CONTRADICTIONS.flatMap((find) => find(values) ?? []);
+export function checkHttpSettings(values: SettingValues): readonly SettingError[] {
+  return CHECKS.flatMap((find) => find(values) ?? []);
 }
 
-type Find = (values: Values) => Fault | undefined;
+type Check = (values: SettingValues) => SettingError | undefined;
 
-const withoutTokens: Find = ({ HOST, AUTH_TOKENS_FILE }) =>
+const checkTokens: Check = ({ HOST, AUTH_TOKENS_FILE }) =>
   isLoopback(HOST.toLowerCase()) || AUTH_TOKENS_FILE !== undefined
     ? undefined
-    : fault(
+    : settingError(
         'HOST',
         `is ${HOST}; without access tokens, a node listens on loopback only`,
         'AUTH_TOKENS_FILE',
       );
 
-const withoutEncryption: Find = (values) =>
+const checkEncryption: Check = (values) =>
   isLoopback(values.HOST.toLowerCase()) || tlsIn(values) !== undefined || values.HTTP_TLS === 'off'
     ? undefined
     : {
@@ -59,16 +59,16 @@ const withoutEncryption: Find = (values) =>
         example: `${example('HTTP_TLS_CERT')} ${example('HTTP_TLS_KEY')}`,
       };
 
-const halfOfTls: Find = ({ HTTP_TLS_CERT: cert, HTTP_TLS_KEY: key }) => {
+const checkTlsComplete: Check = ({ HTTP_TLS_CERT: cert, HTTP_TLS_KEY: key }) => {
   if ((cert === undefined) === (key === undefined)) return undefined;
   const name = cert === undefined ? 'HTTP_TLS_CERT' : 'HTTP_TLS_KEY';
-  return fault(name, 'is not set; TLS needs both a certificate and its key', name);
+  return settingError(name, 'is not set; TLS needs both a certificate and its key', name);
 };
 
-const anonymousAlone: Find = ({ HTTP_ANONYMOUS, AUTH_TOKENS_FILE }) =>
+const checkAnonymousRole: Check = ({ HTTP_ANONYMOUS, AUTH_TOKENS_FILE }) =>
   HTTP_ANONYMOUS === undefined || AUTH_TOKENS_FILE !== undefined
     ? undefined
-    : fault(
+    : settingError(
         'HTTP_ANONYMOUS',
         'has no effect without AUTH_TOKENS_FILE: every client on this machine can do everything',
         'AUTH_TOKENS_FILE',
@@ -78,14 +78,14 @@ const anonymousAlone: Find = ({ HTTP_ANONYMOUS, AUTH_TOKENS_FILE }) =>
  * Requires nodes to authenticate if clients need tokens. Without a secret, nodes are trusted by their loopback address.
  * Behind a proxy every client has a loopback address and could impersonate a node.
  */
-const unprovenNodes: Find = (values) => {
+const checkPeerAuthentication: Check = (values) => {
   const isProven = isAnySet(values.CLUSTER_SECRET, values.CLUSTER_TLS_KEY);
   if (values.AUTH_TOKENS_FILE === undefined || !isOfCluster(values) || isProven) return undefined;
   const problem = 'is not set; if clients need tokens, other nodes must prove their identity';
-  return fault('CLUSTER_SECRET', problem, 'CLUSTER_SECRET');
+  return settingError('CLUSTER_SECRET', problem, 'CLUSTER_SECRET');
 };
 
-function isOfCluster({ PEERS, JOIN, RAFT_PORT }: Values): boolean {
+function isOfCluster({ PEERS, JOIN, RAFT_PORT }: SettingValues): boolean {
   return isAnySet(PEERS, JOIN, RAFT_PORT);
 }
 
@@ -93,15 +93,15 @@ function isAnySet(...values: readonly unknown[]): boolean {
   return values.some((value) => value !== undefined);
 }
 
-const CONTRADICTIONS: readonly Find[] = [
-  withoutTokens,
-  withoutEncryption,
-  halfOfTls,
-  anonymousAlone,
-  unprovenNodes,
+const CHECKS: readonly Check[] = [
+  checkTokens,
+  checkEncryption,
+  checkTlsComplete,
+  checkAnonymousRole,
+  checkPeerAuthentication,
 ];
 
-function fault(name: SettingName, problem: string, remedy: SettingName): Fault {
+function settingError(name: SettingName, problem: string, remedy: SettingName): SettingError {
   return { name, problem, example: example(remedy) };
 }
 

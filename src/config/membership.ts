@@ -4,18 +4,18 @@ import { ADDRESSES_MAX } from '../protocols/swim/core/messages.ts';
 import type { SwimTiming } from '../protocols/swim/core/swim.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
 import { setting } from './setting.ts';
-import type { Values } from './settings.ts';
+import type { SettingValues } from './settings.ts';
 import {
   count,
   duration,
   flag,
   host,
-  hostIn,
+  parseHost,
   list,
-  percentIn,
+  parsePercent,
   reader,
   shortDuration,
-  urlIn,
+  parseNodeUrl,
 } from './values.ts';
 
 export const SWIM_PORT = 7947;
@@ -28,19 +28,19 @@ const mode = reader(`one of ${MEMBERSHIP_MODES.join(', ')}`, (text) =>
 
 const places = list(
   `up to ${ADDRESSES_MAX} hosts like 10.0.0.1, or 10.0.0.1:17947 for a mapped port, between commas`,
-  (part) => (parseAddress(part)?.kind === 'tcp' ? part : hostIn(part)),
+  (part) => (parseAddress(part)?.kind === 'tcp' ? part : parseHost(part)),
   { most: ADDRESSES_MAX },
 );
 
 const urls = list(
   'nodes like http://10.0.0.1:8770 or localhost:8771, between commas',
-  (part) => urlIn(part)?.origin,
+  (part) => parseNodeUrl(part)?.origin,
 );
 
 /** Parses a fraction such as 0.8, or a percentage such as 80 as in the Python systems that Quorate replaces. */
 const share = reader('a share like 0.8, or percent like 80', (text) => {
   const number = Number(text);
-  const percent = text.endsWith('%') ? percentIn(text) : percentOf(number);
+  const percent = text.endsWith('%') ? parsePercent(text) : percentOf(number);
   return percent > 0 && percent <= 100 ? percent : undefined;
 });
 
@@ -158,7 +158,7 @@ export interface MembershipConfig {
  * Builds the membership configuration. Raises the peer timeout to at least two heartbeats, so that one lost heartbeat
  * does not mark a node dead. Migrated fleets often set an interval without a matching timeout.
  */
-export function membershipOf(said: Values): MembershipConfig {
+export function membershipOf(said: SettingValues): MembershipConfig {
   const heartbeatMs = said.P2P_HEARTBEAT_INTERVAL;
   return Object.freeze({
     heartbeatMs,
@@ -168,7 +168,7 @@ export function membershipOf(said: Values): MembershipConfig {
   });
 }
 
-function swimOf(said: Values): SwimConfig {
+function swimOf(said: SettingValues): SwimConfig {
   const interval_ms = said.SWIM_GOSSIP_INTERVAL;
   return Object.freeze({
     mode: said.SWIM_ENABLED ? said.MEMBERSHIP_MODE : 'http',

@@ -18,7 +18,7 @@ import {
   host,
   identifier,
   identifiers,
-  keptFor,
+  retentionPeriod,
   logLevel,
   path,
   peers,
@@ -33,7 +33,7 @@ export const PREFIX = 'QUORATE_';
 /**
  * The variable prefix of the Python system that Quorate replaces. Accepted so that existing unit files keep working.
  */
-export const SOURCE_PREFIX = 'RINGRIFT_';
+export const LEGACY_PREFIX = 'RINGRIFT_';
 
 export type Setting<Value> = Row<Value>;
 
@@ -192,7 +192,7 @@ export const SETTINGS = {
       'How long the log of a group can be read after its seal; a change counts for later seals',
     example: '90d',
     fallback: '30d',
-    schema: keptFor,
+    schema: retentionPeriod,
   }),
   LOG_RETENTION: setting({
     comment: 'How much of the log to keep on disk',
@@ -283,7 +283,7 @@ export const SETTINGS = {
 };
 
 export type SettingName = keyof typeof SETTINGS;
-export type Values = {
+export type SettingValues = {
   readonly [Name in SettingName]: (typeof SETTINGS)[Name] extends Setting<infer Value>
     ? Value
     : never;

@@ -3,10 +3,10 @@
  * keep their unit files, but the operator should be warned that they have no effect.
  */
 import { distance } from '../base/nearest.ts';
-import { SETTING_NAMES, type Setting, SETTINGS, SOURCE_PREFIX } from './settings.ts';
+import { SETTING_NAMES, type Setting, SETTINGS, LEGACY_PREFIX } from './settings.ts';
 
 /** Known legacy variables, without prefix. A name is not reported if a setting lists it in `source`. */
-const OF_COORDINATION = [
+const LEGACY_NAMES = [
   'RAFT_ENABLED',
   'CONSENSUS_MODE',
   'SWIM_FAILURE_TIMEOUT',
@@ -39,9 +39,9 @@ const OF_COORDINATION = [
 ];
 
 /** The largest edit distance that counts as a typo. A more distant name probably belongs to another program. */
-const SLIP_MAX = 2;
+const TYPO_DISTANCE_MAX = 2;
 
-export interface UnreadFlags {
+export interface IgnoredVariables {
   /** Known variables that have no effect. */
   readonly without_effect: readonly string[];
   /** Unknown variables that look like typos, each with a suggested correction. */
@@ -52,20 +52,20 @@ export interface UnreadFlags {
  * Returns the ignored and misspelled legacy variables, or undefined if there are none. Other variables with the prefix
  * are assumed to belong to other programs.
  */
-export function unreadFlags(env: NodeJS.ProcessEnv): UnreadFlags | undefined {
+export function findIgnoredVariables(env: NodeJS.ProcessEnv): IgnoredVariables | undefined {
   const read = SETTING_NAMES.flatMap(sourceNames);
   const unread = Object.keys(env)
-    .filter((variable) => variable.startsWith(SOURCE_PREFIX) && env[variable] !== '')
-    .map((variable) => variable.slice(SOURCE_PREFIX.length))
+    .filter((variable) => variable.startsWith(LEGACY_PREFIX) && env[variable] !== '')
+    .map((variable) => variable.slice(LEGACY_PREFIX.length))
     .filter((name) => !read.includes(name))
     .sort();
   if (unread.length === 0) return undefined;
-  const isKnown = (name: string): boolean => OF_COORDINATION.includes(name);
-  const slips = unread.filter((name) => !isKnown(name)).flatMap((name) => slipOf(name, read));
-  return toldOf({ without_effect: unread.filter(isKnown).map(prefixed), unknown: slips });
+  const isKnown = (name: string): boolean => LEGACY_NAMES.includes(name);
+  const slips = unread.filter((name) => !isKnown(name)).flatMap((name) => describeTypo(name, read));
+  return unlessEmpty({ without_effect: unread.filter(isKnown).map(prefixed), unknown: slips });
 }
 
-function toldOf(flags: UnreadFlags): UnreadFlags | undefined {
+function unlessEmpty(flags: IgnoredVariables): IgnoredVariables | undefined {
   return flags.without_effect.length + flags.unknown.length === 0 ? undefined : flags;
 }
 
@@ -74,11 +74,13 @@ function sourceNames(name: (typeof SETTING_NAMES)[number]): readonly string[] {
   return source;
 }
 
-function slipOf(name: string, read: readonly string[]): readonly string[] {
-  const meant = [...read, ...OF_COORDINATION].find((known) => distance(name, known) <= SLIP_MAX);
+function describeTypo(name: string, read: readonly string[]): readonly string[] {
+  const meant = [...read, ...LEGACY_NAMES].find(
+    (known) => distance(name, known) <= TYPO_DISTANCE_MAX,
+  );
   return meant === undefined ? [] : [`${prefixed(name)} (${prefixed(meant)}?)`];
 }
 
 function prefixed(name: string): string {
-  return `${SOURCE_PREFIX}${name}`;
+  return `${LEGACY_PREFIX}${name}`;
 }

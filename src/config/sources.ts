@@ -7,7 +7,7 @@
  * ```
  */
 import { existsSync } from 'node:fs';
-import { nearest } from '../base/nearest.ts';
+import { findNearest } from '../base/nearest.ts';
 import {
   isSettingName,
   PREFIX,
@@ -15,12 +15,12 @@ import {
   type Setting,
   type SettingName,
   SETTINGS,
-  SOURCE_PREFIX,
+  LEGACY_PREFIX,
   flagOf,
 } from './settings.ts';
-import { unquoted, withoutComment } from './env-value.ts';
+import { unquote, withoutComment } from './env-value.ts';
 
-export interface Fault {
+export interface SettingError {
   /** The name as the user wrote it. */
   readonly name: string;
   /** The error text, phrased to follow the name in a sentence. */
@@ -30,7 +30,7 @@ export interface Fault {
 }
 
 /** The unparsed value of a setting from one source. */
-export interface Said {
+export interface RawSetting {
   readonly kind: 'flag' | 'environment' | 'file' | 'default';
   /** Undefined only for the default of a setting that has no default value. */
   readonly text: string | undefined;
@@ -40,14 +40,14 @@ export interface Said {
   readonly example: string;
 }
 
-export interface Source {
-  readonly said: ReadonlyMap<SettingName, Said>;
-  readonly faults: readonly Fault[];
+export interface SettingSource {
+  readonly said: ReadonlyMap<SettingName, RawSetting>;
+  readonly faults: readonly SettingError[];
 }
 
 /** Returns the defaults of all settings. */
-export function fromTable(): Source {
-  const said = new Map<SettingName, Said>();
+export function fromDefaults(): SettingSource {
+  const said = new Map<SettingName, RawSetting>();
   for (const name of SETTING_NAMES) {
     const { fallback: text, example } = SETTINGS[name];
     said.set(name, { kind: 'default', text, as: name, example: `${PREFIX}${name}=${example}` });
@@ -59,7 +59,7 @@ export function fromTable(): Source {
  * `QUORATE_` variables that are not node settings: those of the CLI and its workers, and those that Kubernetes injects
  * for a Service named `quorate`. `QUORATE_PORT=8770` does not match, because it is probably a misnamed setting.
  */
-const OF_OTHERS = [
+const NON_SETTINGS = [
   /^(?:URL|TOKEN)=/,
   /^WORK_(?:ID|TYPE|QUEUE|ATTEMPT|TOKEN)=/,
   /^SERVICE_(?:HOST|PORT(?:_\w+)?)=/,
@@ -67,8 +67,8 @@ const OF_OTHERS = [
   /^PORT_\d+_(?:TCP|UDP|SCTP)_(?:PROTO|PORT|ADDR)=/,
 ];
 
-export function fromFlags(flags: Readonly<Partial<Record<SettingName, string>>>): Source {
-  const said = new Map<SettingName, Said>();
+export function fromFlags(flags: Readonly<Partial<Record<SettingName, string>>>): SettingSource {
+  const said = new Map<SettingName, RawSetting>();
   for (const name of SETTING_NAMES) {
     const text = flags[name];
     const as = flagOf(name);
@@ -78,15 +78,15 @@ export function fromFlags(flags: Readonly<Partial<Record<SettingName, string>>>)
   return { said, faults: [] };
 }
 
-export function fromEnvironment(given: NodeJS.ProcessEnv): Source {
+export function fromEnvironment(given: NodeJS.ProcessEnv): SettingSource {
   // Trim the names, because a byte order mark in an env file or a space before `=` becomes part of the name.
   const entries = Object.entries(given).map(([variable, text]) => [variable.trim(), text] as const);
   const env = Object.fromEntries(entries);
-  const said = new Map<SettingName, Said>();
+  const said = new Map<SettingName, RawSetting>();
   for (const name of SETTING_NAMES) {
     const first = spellings(name)
-      .map((variable) => saidBy(env, variable, name))
-      .find(isSaid);
+      .map((variable) => readVariable(env, variable, name))
+      .find(hasValue);
     if (first !== undefined) said.set(name, first);
   }
   const variables = Object.keys(env).filter(
@@ -96,11 +96,11 @@ export function fromEnvironment(given: NodeJS.ProcessEnv): Source {
 }
 
 /** Reports whether a variable has a value. Unit files and compose files pass unset variables as empty strings. */
-function isSaid({ text = '' }: Said): boolean {
-  return unquoted(text) !== '';
+function hasValue({ text = '' }: RawSetting): boolean {
+  return unquote(text) !== '';
 }
 
-function saidBy(env: NodeJS.ProcessEnv, as: string, name: SettingName): Said {
+function readVariable(env: NodeJS.ProcessEnv, as: string, name: SettingName): RawSetting {
   const { example, isSecret = false }: Setting<unknown> = SETTINGS[name];
   const text = isSecret ? env[as] : valueIn(env[as]);
   return { kind: 'environment', text, as, example: `${as}=${example}` };
@@ -117,13 +117,13 @@ function valueIn(text = ''): string {
 
 function spellings(name: SettingName): readonly string[] {
   const { source = [] }: Setting<unknown> = SETTINGS[name];
-  return [`${PREFIX}${name}`, ...source.map((known) => `${SOURCE_PREFIX}${known}`)];
+  return [`${PREFIX}${name}`, ...source.map((known) => `${LEGACY_PREFIX}${known}`)];
 }
 
 function isUnknown(variable: string, text: string): boolean {
   if (!variable.startsWith(PREFIX)) return false;
   const name = variable.slice(PREFIX.length);
-  return !isSettingName(name) && !OF_OTHERS.some((form) => form.test(`${name}=${text}`));
+  return !isSettingName(name) && !NON_SETTINGS.some((form) => form.test(`${name}=${text}`));
 }
 
 /** Reports whether a variable such as `quorate_data_dir` is a setting in the wrong case, which would be ignored. */
@@ -132,7 +132,7 @@ function isMiscased(variable: string, env: NodeJS.ProcessEnv): boolean {
   return !(meant in env) && meant.startsWith(PREFIX) && isSettingName(meant.slice(PREFIX.length));
 }
 
-function unknownVariable(variable: string): Fault {
+function unknownVariable(variable: string): SettingError {
   const written = variable.slice(PREFIX.length).toUpperCase();
   return unknownSetting(variable, written, (name) => `${PREFIX}${name}=${SETTINGS[name].example}`);
 }
@@ -146,8 +146,8 @@ export function unknownSetting(
   name: string,
   written: string,
   example: (name: SettingName) => string,
-): Fault {
-  const meant = nearest(written, SETTING_NAMES);
+): SettingError {
+  const meant = findNearest(written, SETTING_NAMES);
   if (meant === undefined || !isSettingName(meant))
     return { name, problem: 'is no setting; `quorate config` lists them all', example: '' };
   return { name, problem: 'is no setting; did you mean this?', example: example(meant) };

@@ -19,7 +19,7 @@ export function textOf(bytes: Buffer): string {
 }
 
 /** Returns the number of the first line that `textOf` cannot decode correctly, or undefined if there is none. */
-export function misreadLine(bytes: Buffer): number | undefined {
+export function findUndecodableLine(bytes: Buffer): number | undefined {
   if (isUtf8(bytes) && !bytes.includes(0)) return undefined;
   const text = textOf(bytes);
   // UTF-32 and binary files can decode without an error, but the result contains NUL characters.

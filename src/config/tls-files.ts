@@ -22,9 +22,9 @@ export interface HttpTlsFiles {
 }
 
 /** Thrown when a file named by a setting is unreadable or invalid. */
-export class FileFault extends Error {}
+export class SettingFileError extends Error {}
 /** An alias of `SettingFileError`. */
-export const TlsFault = FileFault;
+export const TlsFileError = SettingFileError;
 
 /**
  * Reads the cluster TLS files and checks that the certificate names `nodeId`.
@@ -39,11 +39,11 @@ export async function readTls({ key, cert, ca }: TlsFiles, nodeId: string): Prom
   };
   certificateIn('CLUSTER_TLS_CA', ca, texts.ca);
   const own = certificateIn('CLUSTER_TLS_CERT', cert, texts.cert);
-  keyOf(own, { setting: 'CLUSTER_TLS_KEY', file: key, text: texts.key });
-  understood('CLUSTER_TLS_KEY', key, () => createSecureContext(texts));
+  checkKey(own, { setting: 'CLUSTER_TLS_KEY', file: key, text: texts.key });
+  parseOrThrow('CLUSTER_TLS_KEY', key, () => createSecureContext(texts));
   const misnamed = checkServerIdentity(nodeId, own.toLegacyObject());
   if (misnamed === undefined) return texts;
-  throw new FileFault(
+  throw new SettingFileError(
     `CLUSTER_TLS_CERT ${cert} does not name node ${nodeId}: ${misnamed.message}; issue a certificate with the node id as a DNS name`,
   );
 }
@@ -66,8 +66,8 @@ export async function readHttpTls({ key, cert }: HttpTlsFiles): Promise<HttpTls>
     cert: await textIn('HTTP_TLS_CERT', cert),
   };
   const own = certificateIn('HTTP_TLS_CERT', cert, texts.cert);
-  keyOf(own, { setting: 'HTTP_TLS_KEY', file: key, text: texts.key });
-  understood('HTTP_TLS_CERT', cert, () => createSecureContext(texts));
+  checkKey(own, { setting: 'HTTP_TLS_KEY', file: key, text: texts.key });
+  parseOrThrow('HTTP_TLS_CERT', cert, () => createSecureContext(texts));
   return { ...texts, names: namesIn(own) };
 }
 
@@ -80,7 +80,7 @@ async function textIn(setting: string, file: string): Promise<string> {
   try {
     return textOf(await readFile(file));
   } catch (error) {
-    throw new FileFault(
+    throw new SettingFileError(
       `${setting} ${file} cannot be read: ${(error as Error).message}; check the path and its permissions`,
     );
   }
@@ -96,8 +96,8 @@ const LOCKED = /-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: 4,ENCRYPTED/;
 const DER = /^0\uFFFD/;
 
 function certificateIn(setting: string, file: string, text: string): X509Certificate {
-  if (!CERTIFICATE.test(text)) throw unlike('certificate', setting, file, text);
-  return understood(setting, file, () => new X509Certificate(text));
+  if (!CERTIFICATE.test(text)) throw wrongFormatError('certificate', setting, file, text);
+  return parseOrThrow(setting, file, () => new X509Certificate(text));
 }
 
 interface KeyFile {
@@ -107,17 +107,17 @@ interface KeyFile {
 }
 
 /** Checks that the file holds an unencrypted private key that matches the certificate. */
-function keyOf(certificate: X509Certificate, { setting, file, text }: KeyFile): void {
-  if (!KEY.test(text)) throw unlike('private key', setting, file, text);
+function checkKey(certificate: X509Certificate, { setting, file, text }: KeyFile): void {
+  if (!KEY.test(text)) throw wrongFormatError('private key', setting, file, text);
   if (LOCKED.test(text))
-    throw unusable(
+    throw unusableFileError(
       setting,
       file,
       `it has a passphrase, which a node cannot enter at its start; write it without one: openssl pkey -in ${file} -out KEY.pem`,
     );
-  const key: KeyObject = understood(setting, file, () => createPrivateKey(text));
+  const key: KeyObject = parseOrThrow(setting, file, () => createPrivateKey(text));
   if (!certificate.checkPrivateKey(key))
-    throw unusable(
+    throw unusableFileError(
       setting,
       file,
       'it does not match the certificate; use the key that the certificate was made with',
@@ -127,28 +127,29 @@ function keyOf(certificate: X509Certificate, { setting, file, text }: KeyFile): 
 const TOOLS = { certificate: 'x509', 'private key': 'pkey' } as const;
 
 /** Returns the error for a file that lacks the expected kind of PEM block. */
-function unlike(
+function wrongFormatError(
   wanted: keyof typeof TOOLS,
   setting: string,
   file: string,
   text: string,
-): FileFault {
+): SettingFileError {
   const convert = `openssl ${TOOLS[wanted]} -inform DER -in ${file} -out FILE.pem`;
-  if (DER.test(text)) return unusable(setting, file, `it is DER, not PEM; convert it: ${convert}`);
+  if (DER.test(text))
+    return unusableFileError(setting, file, `it is DER, not PEM; convert it: ${convert}`);
   const found = [CERTIFICATE, KEY].some((form) => form.test(text))
     ? `it holds ${wanted === 'certificate' ? 'a private key' : 'a certificate'}; were the two files swapped?`
     : 'it is no PEM file';
-  return unusable(setting, file, `a ${wanted} is needed, and ${found}`);
+  return unusableFileError(setting, file, `a ${wanted} is needed, and ${found}`);
 }
 
-function unusable(setting: string, file: string, why: string): FileFault {
-  return new FileFault(`${setting} ${file} is not usable: ${why}`);
+function unusableFileError(setting: string, file: string, why: string): SettingFileError {
+  return new SettingFileError(`${setting} ${file} is not usable: ${why}`);
 }
 
-function understood<Read>(setting: string, file: string, read: () => Read): Read {
+function parseOrThrow<Read>(setting: string, file: string, read: () => Read): Read {
   try {
     return read();
   } catch (error) {
-    throw unusable(setting, file, (error as Error).message);
+    throw unusableFileError(setting, file, (error as Error).message);
   }
 }

@@ -10,10 +10,10 @@ import type { Retention } from '../log/snapshots/retention.ts';
 import type { Milliseconds } from '../base/time.ts';
 import { isBare, parseDuration, parseList, parseSize } from '../base/quantities.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
-import { unquoted } from './env-value.ts';
+import { unquote } from './env-value.ts';
 
 /** A parse failure with a more specific message than the expected format. */
-export class Slip {
+export class ParseFailure {
   /** The error text, phrased to follow the word "which". */
   readonly problem: string;
 
@@ -22,17 +22,17 @@ export class Slip {
   }
 }
 
-type Read<Value> = (text: string) => Value | Slip | undefined;
+type Read<Value> = (text: string) => Value | ParseFailure | undefined;
 
 /** Builds a schema from a parse function. If the function returns undefined, the error is "is not <wanted>". */
 export function reader<Value>(wanted: string, read: Read<Value>): z.ZodType<Value, string> {
-  return schemaOf((text) => read(unquoted(text)) ?? new Slip(`is not ${wanted}`));
+  return schemaOf((text) => read(unquote(text)) ?? new ParseFailure(`is not ${wanted}`));
 }
 
-function schemaOf<Value>(read: (text: string) => Value | Slip): z.ZodType<Value, string> {
+function schemaOf<Value>(read: (text: string) => Value | ParseFailure): z.ZodType<Value, string> {
   return z.string().transform((text, context) => {
     const value = read(text);
-    if (!(value instanceof Slip)) return value;
+    if (!(value instanceof ParseFailure)) return value;
     context.addIssue({ code: 'custom', message: value.problem });
     return z.NEVER;
   });
@@ -47,9 +47,9 @@ export function list<Item>(
   { least = 1, most = Infinity } = {},
 ): z.ZodType<Item[], string> {
   const schema = reader(wanted, (text) => {
-    const parts = parseList(text).map(unquoted);
+    const parts = parseList(text).map(unquote);
     const wrong = parts.find((part) => read(part) === undefined);
-    if (wrong !== undefined) return new Slip(`is not ${wanted}; correct "${wrong}"`);
+    if (wrong !== undefined) return new ParseFailure(`is not ${wanted}; correct "${wrong}"`);
     const fits = parts.length >= least && parts.length <= most;
     return fits ? parts.flatMap((part) => read(part) ?? []) : undefined;
   });
@@ -93,13 +93,13 @@ export function count(low: number, high: number): z.ZodType<number, string> {
 }
 
 /** Parses `85%` as 85. Returns NaN if the percent sign is missing. */
-export function percentIn(text: string): number {
+export function parsePercent(text: string): number {
   return Number(/^(\d+(?:\.\d+)?) ?%$/.exec(text)?.[1]);
 }
 
 export const fraction = reader(
   'a fraction between 0 and 1, like 0.85 or 85%',
-  (text) => numberIn(text, 0, 1) ?? numberIn(String(percentIn(text) / 100), 0, 1),
+  (text) => numberIn(text, 0, 1) ?? numberIn(String(parsePercent(text) / 100), 0, 1),
 );
 
 /** Builds a schema for a size from `low` bytes to 1024 TiB. */
@@ -123,8 +123,8 @@ export function duration(low: Milliseconds, bareMax = Infinity): z.ZodType<Milli
   );
 }
 
-function unitMissing(text: string, meant: string): Slip {
-  return new Slip(`counts seconds; write ${text}${meant} or ${text}s`);
+function unitMissing(text: string, meant: string): ParseFailure {
+  return new ParseFailure(`counts seconds; write ${text}${meant} or ${text}s`);
 }
 
 /** Like `duration`, for values that are usually below a second. Rejects `80`, which would be 80 seconds, not `80ms`. */
@@ -136,8 +136,8 @@ export function shortDuration(low: Milliseconds): z.ZodType<Milliseconds, string
 const AMBIGUOUS = /^[\d.]+\s*M$/;
 
 /** Parses a retention period. The period may exceed one day, because no timer is set for it. */
-export const keptFor = reader('a duration like 12h or 30d, up to 36500d', (text) => {
-  if (AMBIGUOUS.test(text)) return new Slip('may be minutes or months; write min or d');
+export const retentionPeriod = reader('a duration like 12h or 30d, up to 36500d', (text) => {
+  if (AMBIGUOUS.test(text)) return new ParseFailure('may be minutes or months; write min or d');
   if (isBare(text) && numberIn(text, 1, 3_599) !== undefined) return unitMissing(text, 'd');
   return numberIn(String(parseDuration(text)), 0, 36_500 * 86_400_000);
 });
@@ -148,8 +148,10 @@ export const retention: z.ZodType<Retention, string> = reader(
 );
 
 const amountToKeep: Read<Retention> = (text) => {
-  if (AMBIGUOUS.test(text)) return new Slip('may be minutes, months or MiB; write min, d or MiB');
-  if (isBare(text)) return new Slip(`has no unit; write "${text} entries", ${text}GiB or ${text}d`);
+  if (AMBIGUOUS.test(text))
+    return new ParseFailure('may be minutes, months or MiB; write min, d or MiB');
+  if (isBare(text))
+    return new ParseFailure(`has no unit; write "${text} entries", ${text}GiB or ${text}d`);
   return [entriesToKeep, timeToKeep, sizeToKeep].map((read) => read(text)).find(Boolean);
 };
 
@@ -189,7 +191,7 @@ export function withoutBrackets(text: string): string {
   return text.replace(/^\[(.*)\]$/, '$1');
 }
 
-export function hostIn(text: string): string | undefined {
+export function parseHost(text: string): string | undefined {
   // Normalize the case of "localhost", because the loopback check is case-sensitive.
   const bare = withoutBrackets(text).replace(/^localhost$/i, 'localhost');
   const isName = HOST_NAME.test(bare) && !MISTYPED_ADDRESS.test(bare);
@@ -198,7 +200,7 @@ export function hostIn(text: string): string | undefined {
 
 export const host = reader(
   'a host name, or an address like 10.0.0.1 or fd00::7, without scheme and port',
-  hostIn,
+  parseHost,
 );
 
 export const hosts = list(
@@ -228,7 +230,7 @@ export const addresses = list(
 );
 
 /** Parses the URL of a node's HTTP port. `host:port` defaults to the `http` scheme. */
-export function urlIn(text: string): URL | undefined {
+export function parseNodeUrl(text: string): URL | undefined {
   const url = /^[^/]+:\d+\/?$/.test(text) ? `http://${text}` : text;
   return SCHEME.test(url) && URL.canParse(url) ? new URL(url) : undefined;
 }
@@ -251,14 +253,14 @@ function peerIn(text: string): ConfiguredPeer | undefined {
   if (found === undefined) return undefined;
   const places = String(found['places'])
     .split(/\s*\|\s*/)
-    .map(placeIn);
+    .map(parsePeerAddress);
   return places.every((place) => place !== undefined)
     ? { id: String(found['id']), addresses: places }
     : undefined;
 }
 
 /** Parses one peer address, given as a URL or as `host[:http port[:raft port]]`. */
-function placeIn(text: string): string | undefined {
+function parsePeerAddress(text: string): string | undefined {
   return SCHEME.test(text) ? addressIn(text) : raftAddressIn(text);
 }
 
@@ -293,10 +295,10 @@ export const secret = z
   });
 
 /** Parses a secret and removes its quotes. Only for settings that older builds do not have. */
-export const quotableSecret = z.string().transform(unquoted).pipe(secret);
+export const quotableSecret = z.string().transform(unquote).pipe(secret);
 
 /** Patterns of invalid paths, such as unexpanded shell syntax, with their error messages. */
-const NO_PATHS = [
+const INVALID_PATHS = [
   [/^$/, 'is not a path'],
   [/\uFFFD/, 'is not UTF-8; save it in that encoding'],
   [/\$[{A-Z]|^~/, 'only a shell would expand; write the whole path, or begin it with ~/'],
@@ -310,10 +312,10 @@ const NO_PATHS = [
 export function pathReader(exists: (path: string) => boolean): z.ZodType<string, string> {
   return schemaOf((given) => {
     const text = given.trim();
-    const tidy = unquoted(text).replace(/^~(?=\/|$)/, homedir);
+    const tidy = unquote(text).replace(/^~(?=\/|$)/, homedir);
     const found = [text, tidy].find(exists);
-    const slip = NO_PATHS.find(([form]) => form.test(tidy));
-    return found ?? (slip === undefined ? tidy : new Slip(slip[1]));
+    const slip = INVALID_PATHS.find(([form]) => form.test(tidy));
+    return found ?? (slip === undefined ? tidy : new ParseFailure(slip[1]));
   });
 }
 

@@ -6,7 +6,7 @@ import { readFile, stat } from 'node:fs/promises';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import { textOf } from './text-file.ts';
 
-const LOOK_MS: Milliseconds = 1_000;
+const POLL_MS: Milliseconds = 1_000;
 
 interface WatchedFileOptions {
   readonly path: string;
@@ -37,7 +37,7 @@ export class WatchedFile {
     const { path } = this.#options;
     this.#seen = await stateOf(path);
     const text = textOf(await readFile(path));
-    this.#lookLater();
+    this.#schedulePoll();
     return text;
   }
 
@@ -46,14 +46,14 @@ export class WatchedFile {
     this.#cancel();
   }
 
-  #lookLater(): void {
+  #schedulePoll(): void {
     if (this.#isStopped) return;
-    this.#cancel = this.#options.clock.after(LOOK_MS, () => {
-      void this.#look().then(() => this.#lookLater());
+    this.#cancel = this.#options.clock.after(POLL_MS, () => {
+      void this.#poll().then(() => this.#schedulePoll());
     });
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     try {
       // Stat before reading, so that a concurrent write is detected by the next poll.
       const state = await stateOf(this.#options.path);

@@ -56,7 +56,7 @@ export interface WebhookConfig {
   readonly retry: Milliseconds;
 }
 
-interface Said {
+interface WebhookValues {
   readonly WEBHOOK_KEY: string | undefined;
   readonly WEBHOOK_FORMER_KEY: string | undefined;
   readonly WEBHOOK_ALLOW: AllowList | undefined;
@@ -64,7 +64,7 @@ interface Said {
   readonly WEBHOOK_RETRY: Milliseconds;
 }
 
-export function webhooksOf(said: Said): WebhookConfig {
+export function webhooksOf(said: WebhookValues): WebhookConfig {
   return Object.freeze({
     key: said.WEBHOOK_KEY,
     formerKey: said.WEBHOOK_FORMER_KEY,

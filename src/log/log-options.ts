@@ -3,7 +3,7 @@
  * replace.
  */
 import { setImmediate } from 'node:timers/promises';
-import type { LogFault } from './format/fault.ts';
+import type { LogError } from './format/fault.ts';
 import { type Files, fileSystem } from './store/files.ts';
 import { scanStore } from './leveldb/scanner.ts';
 import { openStore } from './leveldb/open-store.ts';
@@ -17,7 +17,7 @@ import {
   type DiskGauge,
   fileSystemShare,
 } from './write/watermarks.ts';
-import { WINDOW, type WindowBound } from './read/block-cache.ts';
+import { BLOCK_CACHE_LIMITS, type BlockCacheLimits } from './read/block-cache.ts';
 
 export interface LogOptions {
   /** The data directory. LevelDB is in its subdirectory `log`, and the snapshot files are in `snapshots`. */
@@ -36,7 +36,7 @@ export interface LogOptions {
   /** The file system for the files outside the store. Default: the operating system's. */
   readonly files?: Files;
   /** The limits of the block cache, which all groups share. */
-  readonly window?: WindowBound;
+  readonly window?: BlockCacheLimits;
   /** The disk usage thresholds for throttling and rejecting writes. */
   readonly disk?: DiskBounds;
   /** Measures the disk usage. Default: `statfs`. */
@@ -50,7 +50,7 @@ export interface LogOptions {
   /** Called with true when writes start to take seconds, and with false when they recover. */
   readonly onDiskSilent?: (isSilent: boolean) => void;
   /** Called when a read from the disk detects damage. */
-  readonly onDamage?: (fault: LogFault) => void;
+  readonly onDamage?: (fault: LogError) => void;
   /** Called with the total size of the table files in bytes before a startup scan that may take seconds. */
   readonly onLongScan?: (bytes: number) => void;
 }
@@ -58,7 +58,7 @@ export interface LogOptions {
 const DEFAULTS = {
   scan: scanStore,
   files: fileSystem,
-  window: WINDOW,
+  window: BLOCK_CACHE_LIMITS,
   disk: DISK_BOUNDS,
   diskGauge: fileSystemShare,
   turn: () => setImmediate(),
@@ -70,7 +70,7 @@ const DEFAULTS = {
 } as const satisfies Partial<LogOptions>;
 
 /** Returns `options` with the defaults filled in. */
-export function completed(options: LogOptions): Required<LogOptions> {
+export function withDefaults(options: LogOptions): Required<LogOptions> {
   const store: StoreFactory = (directory) => openStore(directory, () => options.clock.now());
   return { ...DEFAULTS, store, ...options };
 }

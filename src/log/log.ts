@@ -17,38 +17,49 @@ import {
   GROUP_ENTRIES_MAX,
   QUEUE_BYTES_MAX,
   QUEUE_ENTRIES_MAX,
-  worse,
+  higherLevel,
 } from './write/backpressure.ts';
 import { type Chunk, frameIn } from './store/block.ts';
 import { markCleanExit } from './store/clean-exit.ts';
 import {
   Edit,
-  type Prepended,
-  prepended,
-  removed,
-  startedAfter,
-  trimmed,
-  truncated,
+  type PrependedHistory,
+  planPrepend,
+  planRemove,
+  planStartAfter,
+  planTrim,
+  planTruncate,
 } from './write/edit.ts';
-import { Compacted, isDamage, LogFault } from './format/fault.ts';
+import { Compacted, isDamage, LogError } from './format/fault.ts';
 import type { Files } from './store/files.ts';
 import type { Position } from './store/floor.ts';
 import { GroupLog, type GroupLogs } from './read/group-log.ts';
 import type { GroupId } from './format/group.ts';
 import type { HardState } from './store/hard-state.ts';
-import { arrived, belonging, type Identity, identityValue, taken } from './store/identity.ts';
-import { IDENTITY_KEY, numbered, numberedRange } from './store/keys.ts';
-import { completed, type LogOptions } from './log-options.ts';
-import { type Opened, openLog, type RecoveryReport, snapshotDirectory } from './recovery/open.ts';
-import { CHUNK_BYTES, chunks } from './read/reader.ts';
-import { RecordedPages } from './read/recorded-pages.ts';
+import {
+  withJoined,
+  withCluster,
+  type Identity,
+  identityValue,
+  withAccepted,
+} from './store/identity.ts';
+import { IDENTITY_KEY, keyWithNumber, numberedRange } from './store/keys.ts';
+import { withDefaults, type LogOptions } from './log-options.ts';
+import {
+  type OpenedLog,
+  openLog,
+  type RecoveryReport,
+  snapshotDirectory,
+} from './recovery/open.ts';
+import { CHUNK_BYTES, toChunks } from './read/reader.ts';
+import { OutcomePageReader } from './read/recorded-pages.ts';
 import { SnapshotStore } from './snapshots/snapshot-file.ts';
 import type { Store } from './store/store.ts';
 import { blockAt, blocksBetween } from './read/stored-blocks.ts';
 import type { Level, Traffic } from './format/traffic.ts';
 import type { BatchReport, Usage } from './write/usage.ts';
 import { Watermarks } from './write/watermarks.ts';
-import { Window } from './read/block-cache.ts';
+import { BlockCache } from './read/block-cache.ts';
 import { LastBatchMarker } from './store/last-batch-marker.ts';
 import { Writer } from './write/writer.ts';
 
@@ -69,8 +80,8 @@ export interface ReadOptions {
   readonly uncommitted?: boolean;
 }
 
-interface OpenedFor extends Opened {
-  readonly onDamage: (fault: LogFault) => void;
+interface LogParts extends OpenedLog {
+  readonly onDamage: (fault: LogError) => void;
   readonly marker: LastBatchMarker;
 }
 
@@ -86,11 +97,11 @@ export class Log {
   readonly #writer: Writer;
   readonly #watermarks: Watermarks;
   readonly #marker: LastBatchMarker;
-  readonly #onDamage: (fault: LogFault) => void;
+  readonly #onDamage: (fault: LogError) => void;
   #closed: Promise<void> | undefined;
   #beforeClose = (): Promise<void> => Promise.resolve();
 
-  private constructor(opened: OpenedFor, writer: Writer, watermarks: Watermarks) {
+  private constructor(opened: LogParts, writer: Writer, watermarks: Watermarks) {
     this.#onDamage = opened.onDamage;
     this.#identity = opened.identity;
     this.recovery = opened.report;
@@ -108,17 +119,17 @@ export class Log {
    * @throws LogError with a one-line message that suggests a remedy. All resources are released in that case.
    */
   static async open(options: LogOptions): Promise<Log> {
-    const complete = completed(options);
+    const complete = withDefaults(options);
     const { directory, clock, disk: bounds, diskGauge: gauge } = complete;
     const opened = await openLog(directory, { ...complete, now: clock.now() });
     const { store, chain, files, identity } = opened;
     const marked = { directory, files, storeId: identity.storeId };
     const marker = new LastBatchMarker(marked, clock);
     const onBatch = (report: BatchReport): void => {
-      marker.saw(report.number);
+      marker.record(report.number);
       complete.onBatch(report);
     };
-    const window = new Window(complete.window);
+    const window = new BlockCache(complete.window);
     const writer = new Writer({ ...complete, store, chain, window, onBatch });
     const watermarks = new Watermarks({ directory, gauge, bounds, clock });
     await watermarks.start();
@@ -133,25 +144,25 @@ export class Log {
    * Records the store's cluster, if it has none yet.
    * @throws LogError `foreign-store` if the store belongs to another cluster.
    */
-  belongTo(clusterId: string): Promise<void> {
-    return this.#identify((identity) => belonging(identity, clusterId));
+  joinCluster(clusterId: string): Promise<void> {
+    return this.#updateIdentity((identity) => withCluster(identity, clusterId));
   }
 
   /** Records that the cluster has accepted this store's join request. */
-  taken(): Promise<void> {
-    return this.#identify(taken);
+  markAccepted(): Promise<void> {
+    return this.#updateIdentity(withAccepted);
   }
 
   /** Records that this store has finished joining. */
-  arrived(): Promise<void> {
-    return this.#identify(arrived);
+  markJoined(): Promise<void> {
+    return this.#updateIdentity(withJoined);
   }
 
   /**
    * Changes the identity and resolves when the change is durable. Changes are serialized. They go through the writer
    * like all other writes, because after a failed write LevelDB may acknowledge later writes that are lost on restart.
    */
-  #identify(change: (identity: Identity) => Identity): Promise<void> {
+  #updateIdentity(change: (identity: Identity) => Identity): Promise<void> {
     const identified = this.#identified.then(() => this.#changeIdentity(change));
     this.#identified = identified.catch(() => undefined);
     return identified;
@@ -171,7 +182,7 @@ export class Log {
   }
 
   bounds(group: GroupId): Bounds {
-    const { floor, durable } = this.#known(group);
+    const { floor, durable } = this.#logOf(group);
     return { first: floor.index + 1, last: durable.index, lastTerm: durable.term };
   }
 
@@ -180,7 +191,7 @@ export class Log {
    * index is 0 if the log starts at entry 1.
    */
   floor(group: GroupId): Position {
-    return this.#known(group).floor;
+    return this.#logOf(group).floor;
   }
 
   /** Returns the last durable hard state of a group. */
@@ -190,7 +201,7 @@ export class Log {
 
   /** Returns the backpressure level of the queue or of the disk, whichever is higher. */
   level(): Level {
-    return worse(this.#writer.backpressure.level, this.#watermarks.level);
+    return higherLevel(this.#writer.backpressure.level, this.#watermarks.level);
   }
 
   /**
@@ -200,10 +211,10 @@ export class Log {
    */
   admits(group: GroupId, traffic: Traffic, bytes: number): boolean {
     const admitted =
-      this.#leavesRoom(group, traffic) &&
+      this.#isWithinShare(group, traffic) &&
       this.#diskAdmits(traffic) &&
       this.#writer.backpressure.admits(traffic, bytes);
-    if (!admitted) this.#writer.tally.rejected();
+    if (!admitted) this.#writer.tally.countRejected();
     return admitted;
   }
 
@@ -262,7 +273,7 @@ export class Log {
   putOutcomePage(group: GroupId, page: number, bytes: Uint8Array): void {
     const { keys } = this.#logs.of(group);
     const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    this.#writer.put(numbered(keys.page, page), value);
+    this.#writer.put(keyWithNumber(keys.page, page), value);
   }
 
   /** Resolves when all outcome pages submitted so far are durable. */
@@ -282,14 +293,14 @@ export class Log {
   truncate(group: GroupId, from: number, state?: HardState): Promise<void> {
     const log = this.#logs.of(group);
     assert(from > log.floor.index && from > log.committed, 'what is committed is never taken back');
-    if (from > log.tail.index) return this.#holds(group, state);
+    if (from > log.tail.index) return this.#saveOrFlush(group, state);
     // The preceding term is read only when the edit runs. Until then, term 0 allows an append with any term.
     log.tail = { index: from - 1, term: 0 };
-    return this.#writer.submit(new Edit(log, () => truncated(this.#store, log, from), state));
+    return this.#writer.submit(new Edit(log, () => planTruncate(this.#store, log, from), state));
   }
 
   /** Saves `state` if it is given, and otherwise flushes. Used when there are no entries to truncate. */
-  #holds(group: GroupId, state: HardState | undefined): Promise<void> {
+  #saveOrFlush(group: GroupId, state: HardState | undefined): Promise<void> {
     return state === undefined ? this.#writer.flush() : this.saveHardState(group, state);
   }
 
@@ -301,14 +312,14 @@ export class Log {
     const log = this.#logs.of(group);
     log.tail = floor;
     log.committed = Math.max(log.committed, floor.index);
-    return this.#writer.submit(new Edit(log, () => startedAfter(this.#store, log, floor), state));
+    return this.#writer.submit(new Edit(log, () => planStartAfter(this.#store, log, floor), state));
   }
 
   /** Inserts older entries from a peer, with their outcomes, before the oldest entry of the log. */
-  async prepend(group: GroupId, past: Prepended): Promise<void> {
+  async prepend(group: GroupId, past: PrependedHistory): Promise<void> {
     const log = this.#logs.of(group);
     await this.#writer.cleared;
-    return this.#writer.submit(new Edit(log, () => prepended(this.#store, log, past)));
+    return this.#writer.submit(new Edit(log, () => planPrepend(this.#store, log, past)));
   }
 
   /**
@@ -318,7 +329,7 @@ export class Log {
   async trim(group: GroupId, upTo: number): Promise<void> {
     const log = this.#logs.of(group);
     const limit = Math.min(upTo, log.readable);
-    await this.#writer.submit(new Edit(log, () => trimmed(this.#store, log, limit)));
+    await this.#writer.submit(new Edit(log, () => planTrim(this.#store, log, limit)));
     if (this.#watermarks.level !== 'none')
       await this.snapshots(group).removeBefore(log.floor.index);
     await this.#writer.cleared;
@@ -327,7 +338,7 @@ export class Log {
   /** Deletes all data of a group, including its snapshots. The incarnation must never be used again. */
   async remove(group: GroupId): Promise<void> {
     const log = this.#logs.of(group);
-    await this.#writer.submit(new Edit(log, () => Promise.resolve(removed(log))));
+    await this.#writer.submit(new Edit(log, () => Promise.resolve(planRemove(log))));
     this.#logs.remove(group);
     await this.snapshots(group).remove();
     await this.#writer.cleared;
@@ -339,13 +350,13 @@ export class Log {
    * @throws LogError `damaged` if the stored data is corrupt.
    */
   async *read(group: GroupId, from: number, options: ReadOptions = {}): AsyncGenerator<Chunk> {
-    const log = this.#known(group);
+    const log = this.#logOf(group);
     const { bytes = CHUNK_BYTES } = options;
     const to = lastWanted(log, options);
     try {
-      yield* chunks(blocksBetween(this.#store, log, from, to), { from, to, bytes });
+      yield* toChunks(blocksBetween(this.#store, log, from, to), { from, to, bytes });
     } catch (error) {
-      this.#tellDamage(error);
+      this.#reportDamage(error);
       throw await this.#withSnapshot(group, error);
     }
   }
@@ -355,10 +366,10 @@ export class Log {
    * the entry.
    */
   async frame(group: GroupId, index: number): Promise<Buffer | undefined> {
-    const log = this.#known(group);
+    const log = this.#logOf(group);
     if (!log.holds(index)) return undefined;
     const block = await blockAt(this.#store, log, index).catch((error: unknown) => {
-      this.#tellDamage(error);
+      this.#reportDamage(error);
       throw error;
     });
     return block === undefined ? undefined : frameIn(block, index);
@@ -366,12 +377,12 @@ export class Log {
 
   /** Returns the stored bytes of an outcome page. The caller must verify them. */
   outcomePage(group: GroupId, page: number): Promise<Buffer | undefined> {
-    return this.#store.get(numbered(this.#known(group).keys.page, page));
+    return this.#store.get(keyWithNumber(this.#logOf(group).keys.page, page));
   }
 
   /** Returns a sequential reader of a group's outcome pages. The caller must close it. */
-  outcomePages(group: GroupId): RecordedPages {
-    return new RecordedPages(this.#store, this.#known(group).keys.page);
+  outcomePages(group: GroupId): OutcomePageReader {
+    return new OutcomePageReader(this.#store, this.#logOf(group).keys.page);
   }
 
   /**
@@ -379,7 +390,7 @@ export class Log {
    * outcome pages.
    */
   bytesFrom(group: GroupId, index: number): Promise<number> {
-    const { keys } = this.#known(group);
+    const { keys } = this.#logOf(group);
     return this.#store.approximateSize(numberedRange(keys.block, index, Number.MAX_SAFE_INTEGER));
   }
 
@@ -408,7 +419,7 @@ export class Log {
   }
 
   async #close(): Promise<void> {
-    const written = this.#writer.close(new LogFault('closed', 'the log is closed'));
+    const written = this.#writer.close(new LogError('closed', 'the log is closed'));
     await this.#watermarks.stop();
     await written;
     await this.#marker.stop();
@@ -425,18 +436,18 @@ export class Log {
   }
 
   /** Reports whether a group is within its share of the queue. `main` and control traffic are exempt. */
-  #leavesRoom(group: GroupId, traffic: Traffic): boolean {
+  #isWithinShare(group: GroupId, traffic: Traffic): boolean {
     if (group.incarnation === 0 || traffic === 'control') return true;
-    const { tail, durable } = this.#known(group);
+    const { tail, durable } = this.#logOf(group);
     return tail.index - durable.index < GROUP_ENTRIES_MAX;
   }
 
   /** Returns the log of a group. For an unknown group, returns an empty log without registering it. */
-  #known(group: GroupId): GroupLog {
+  #logOf(group: GroupId): GroupLog {
     return this.#logs.find(group) ?? new GroupLog(group);
   }
 
-  #tellDamage(error: unknown): void {
+  #reportDamage(error: unknown): void {
     if (isDamage(error)) this.#onDamage(error);
   }
 

@@ -7,20 +7,20 @@
  *  outcomes differ from the majority  ─▶ marked as certain: the data is intact, so a scan would find nothing
  * ```
  */
-import { type Place, repairsFromOthers } from './engines/known-peers.ts';
+import { type PeerSettings, canRepairFromPeers } from './engines/known-peers.ts';
 import { isDamage } from '../log/format/fault.ts';
 import { type Damage, markDamaged } from '../log/recovery/quarantine.ts';
-import { Divergence } from '../protocols/group/digest-check.ts';
+import { DivergenceError } from '../protocols/group/digest-check.ts';
 import { realClock } from '../base/real-clock.ts';
 
-export async function markDamage(fault: Error, place: Place): Promise<void> {
+export async function markDamage(fault: Error, place: PeerSettings): Promise<void> {
   const mark = markOf(fault);
-  if (mark === undefined || !(await repairsFromOthers(place))) return;
+  if (mark === undefined || !(await canRepairFromPeers(place))) return;
   await markDamaged(place.dataDir, { found_at: realClock.now(), reason: fault.message, ...mark });
 }
 
 /** Returns the marker fields for an error, or undefined if the store is still usable after a restart. */
 function markOf(fault: Error): Pick<Damage, 'certain'> | undefined {
-  if (fault instanceof Divergence) return { certain: true };
+  if (fault instanceof DivergenceError) return { certain: true };
   return isDamage(fault) ? {} : undefined;
 }

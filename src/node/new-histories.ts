@@ -26,16 +26,16 @@ import type { Config } from '../config/config.ts';
 import type { GroupId } from '../log/format/group.ts';
 import type { Log } from '../log/log.ts';
 import {
-  markPlace,
+  recordLocation,
   type Origin,
   originOf,
-  type PlacedStore,
+  type StoreLocation,
 } from '../log/recovery/copy-detector.ts';
 import {
   baseHistory,
   HISTORIES,
-  historyOfGroup,
-  historyOfGroupIn,
+  requiredGroupHistory,
+  deriveGroupHistory,
   type NewHistory,
 } from '../projections/machine/histories.ts';
 import type { ReadonlyTables } from '../projections/machine/projection.ts';
@@ -67,7 +67,7 @@ export class NewHistories implements Check {
   /** Determines the origin of the store. Must run before anything is written to the store. */
   static async examine(options: NewHistoriesOptions): Promise<NewHistories> {
     const { log } = options;
-    const origin = log.bounds(MAIN).last > 0 ? await examinedOrigin(options) : 'here';
+    const origin = log.bounds(MAIN).last > 0 ? await detectOrigin(options) : 'here';
     const histories = new NewHistories(options, origin);
     await histories.#mark();
     log.beforeClose(() => histories.#renew());
@@ -100,7 +100,9 @@ export class NewHistories implements Check {
 
   #wantedIn(id: GroupId): string | undefined {
     const main = this.#main?.machine.tables;
-    return this.#isAheadOf(main) ? historyOfGroupIn(this.#history, id) : historyOfGroup(main, id);
+    return this.#isAheadOf(main)
+      ? deriveGroupHistory(this.#history, id)
+      : requiredGroupHistory(main, id);
   }
 
   /** Reports whether `main` may still begin a history that this node has not applied. */
@@ -122,7 +124,7 @@ export class NewHistories implements Check {
     const main = this.#main;
     if (!this.#isPending || main === undefined || !(await isCurrent(main))) return;
     this.#isPending = false;
-    this.#tell(main);
+    this.#logResult(main);
     await this.#mark();
   }
 
@@ -130,7 +132,7 @@ export class NewHistories implements Check {
     return this.#isPending && (this.#origin === 'copied' || rulesInForce(tables) >= 2);
   }
 
-  #tell({ machine, isLeader }: Group): void {
+  #logResult({ machine, isLeader }: Group): void {
     const { logger } = this.#options;
     const begun = machine.tables.of(HISTORIES).get(this.#history);
     if (begun !== undefined) logger.warn(begun, 'history_begun');
@@ -149,7 +151,7 @@ export class NewHistories implements Check {
   /** Writes the location marker. If the write fails, the next start examines the store again. */
   async #mark(): Promise<void> {
     if (this.#isPending) return;
-    await markPlace(placeOf(this.#options)).catch((err: unknown) =>
+    await recordLocation(placeOf(this.#options)).catch((err: unknown) =>
       this.#options.logger.warn({ err }, 'location_marker_not_written'),
     );
   }
@@ -162,7 +164,7 @@ async function isCurrent(main: Group): Promise<boolean> {
   return point.kind === 'at' && main.machine.position.index >= point.index;
 }
 
-async function examinedOrigin(options: NewHistoriesOptions): Promise<Origin> {
+async function detectOrigin(options: NewHistoriesOptions): Promise<Origin> {
   const { config, logger } = options;
   if (config.restored) return 'copied';
   const origin = await originOf(placeOf(options));
@@ -174,6 +176,6 @@ const NOT_BEGUN = {
   reason: 'the upgrade of this cluster is not finished: finish it, and start with --restored',
 };
 
-function placeOf({ config, log }: NewHistoriesOptions): PlacedStore {
+function placeOf({ config, log }: NewHistoriesOptions): StoreLocation {
   return { directory: config.dataDir, storeId: log.identity.storeId };
 }

@@ -9,12 +9,12 @@ import { Group, type GroupOptions } from '../protocols/group/group.ts';
 import { Groups, HOSTING_TIMES } from '../protocols/hosting/groups.ts';
 import { NO_DIRECTORY } from '../protocols/hosting/hosted-group.ts';
 import { NodeMemory } from '../protocols/group/node-memory.ts';
-import type { ClusterSide } from './engines/raft.ts';
-import type { Feed } from '../base/emitter.ts';
+import type { ClusterRuntime } from './engines/raft.ts';
+import type { Emitter } from '../base/emitter.ts';
 import { HeapGauge, realHeap, stateShare } from './heap-gauge.ts';
 import type { NewHistories } from './new-histories.ts';
 import { realClock, yieldTurn } from '../base/real-clock.ts';
-import { startAlone } from './engines/solo.ts';
+import { startSoloEngine } from './engines/solo.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { queueRow } from '../projections/work-queue/queues.ts';
 
@@ -24,12 +24,12 @@ export interface MainParts {
   readonly config: Config;
   readonly logger: Logger;
   readonly log: Log;
-  readonly faults: Feed<Error>;
+  readonly faults: Emitter<Error>;
   readonly histories: NewHistories;
 }
 
 interface OpenMain extends MainParts {
-  readonly cluster: ClusterSide | undefined;
+  readonly cluster: ClusterRuntime | undefined;
 }
 
 export async function openMain(parts: OpenMain): Promise<Group> {
@@ -39,7 +39,7 @@ export async function openMain(parts: OpenMain): Promise<Group> {
     projections: MAIN_PROJECTIONS,
     undo: parts.config.undo,
     memory: new NodeMemory(stateShare(), new HeapGauge(realHeap(), realClock).level),
-    startEngine: parts.cluster?.startEngine ?? startAlone(parts),
+    startEngine: parts.cluster?.startEngine ?? startSoloEngine(parts),
     newHistory: histories.ofMain,
   });
   await histories.follow(main);
@@ -64,20 +64,23 @@ export function hostGroups(parts: OpenMain, main: Group): Groups {
         id,
         projections: GROUP_PROJECTIONS[kind],
         memory: main.memory,
-        startEngine: cluster?.startGroupEngine(members) ?? startAlone(parts),
+        startEngine: cluster?.startGroupEngine(members) ?? startSoloEngine(parts),
         newHistory: parts.histories.ofGroup(id),
       }),
-    askToReturn: async (id, others) => cluster?.askToReturn(id, others),
+    askToReturn: async (id, others) => cluster?.requestRejoin(id, others),
     onError: (group, err) => logger.error({ group, err }, 'group_failed'),
   });
 }
 
-type OwnOfGroup = Pick<
+type PerGroupOptions = Pick<
   GroupOptions,
   'id' | 'projections' | 'startEngine' | 'undo' | 'memory' | 'newHistory'
 >;
 
-function openGroup({ config, logger, log, faults }: MainParts, own: OwnOfGroup): Promise<Group> {
+function openGroup(
+  { config, logger, log, faults }: MainParts,
+  own: PerGroupOptions,
+): Promise<Group> {
   const { snapshotIntervalMs: snapshotInterval, retention, historyBytes } = config;
   return Group.open({
     ...own,
@@ -87,7 +90,7 @@ function openGroup({ config, logger, log, faults }: MainParts, own: OwnOfGroup):
     retention,
     historyBytes,
     yieldTurn,
-    onFault: (fault) => faults.tell(fault),
+    onFault: (fault) => faults.emit(fault),
     onLoopError: (loop, error) => logger.error({ loop, err: error }, 'loop_failed'),
   });
 }

@@ -12,23 +12,23 @@
 import { randomUUID } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
 import type { Logger } from 'pino';
-import { repairsFromOthers } from './engines/known-peers.ts';
-import { unreadiness } from '../api/admin/readiness.ts';
+import { canRepairFromPeers } from './engines/known-peers.ts';
+import { checkReadiness } from '../api/admin/readiness.ts';
 import { buildServer, useCertificate } from '../api/server/server.ts';
-import { Unanswered } from '../api/server/open-requests.ts';
+import { OpenRequests } from '../api/server/open-requests.ts';
 import type { ServedNode } from '../api/state/served-node.ts';
 import { type ClientAccess, openClientAccess } from './services/client-access.ts';
-import { ClusterSide } from './engines/raft.ts';
+import { ClusterRuntime } from './engines/raft.ts';
 import { assertNoConflict } from './engines/conflict-marker.ts';
 import type { Config } from '../config/config.ts';
-import { Feed } from '../base/emitter.ts';
-import { FleetSide } from './services/fleet.ts';
+import { Emitter } from '../base/emitter.ts';
+import { FleetService } from './services/fleet.ts';
 import { markDamage } from './damage-marker.ts';
 import { makeDirectory } from '../log/store/directory.ts';
-import { faultOf } from '../log/format/fault.ts';
+import { toLogError } from '../log/format/fault.ts';
 import { Log } from '../log/log.ts';
 import { removeNodeFile, writeNodeFile } from '../log/store/node-file.ts';
-import { allSetAside } from '../log/recovery/quarantine.ts';
+import { listQuarantined } from '../log/recovery/quarantine.ts';
 import type { BatchReport } from '../log/write/usage.ts';
 import type { Group } from '../protocols/group/group.ts';
 import type { Groups } from '../protocols/hosting/groups.ts';
@@ -36,9 +36,9 @@ import type { Loop } from '../base/loop.ts';
 import { NewHistories } from './new-histories.ts';
 import { hostGroups, type MainParts, openMain, putQueueLimits } from './node-groups.ts';
 import { realClock } from '../base/real-clock.ts';
-import { thresholdsLoop } from './services/training-thresholds.ts';
+import { createThresholdsLoop } from './services/training-thresholds.ts';
 import { VERSION } from '../base/version.ts';
-import { WebhookSide } from './services/webhooks.ts';
+import { WebhookService } from './services/webhooks.ts';
 
 /** The reason why a node stopped. */
 export type NodeEnd =
@@ -52,9 +52,9 @@ interface Parts {
   readonly log: Log;
   readonly main: Group;
   readonly groups: Groups;
-  readonly batches: Feed<BatchReport>;
+  readonly batches: Emitter<BatchReport>;
   /** The cluster runtime, or undefined for a standalone node. */
-  readonly cluster: ClusterSide | undefined;
+  readonly cluster: ClusterRuntime | undefined;
   readonly clients: ClientAccess;
 }
 
@@ -66,9 +66,9 @@ export class Node {
   readonly #parts: Parts;
   readonly #servedNode: ServedNode;
   readonly #server: FastifyInstance;
-  readonly #unanswered: Unanswered;
-  readonly #fleetSide: FleetSide;
-  readonly #webhooks: WebhookSide;
+  readonly #unanswered: OpenRequests;
+  readonly #fleetSide: FleetService;
+  readonly #webhooks: WebhookService;
   readonly #thresholds: Loop;
   #url = '';
   #stopping: Promise<void> | undefined;
@@ -83,9 +83,9 @@ export class Node {
       this.#end = resolve;
     });
     const exchange = parts.cluster?.groupDirectory;
-    this.#fleetSide = new FleetSide({ ...parts, exchange, url: () => this.#url });
-    this.#webhooks = new WebhookSide(parts);
-    this.#thresholds = thresholdsLoop(parts.main, parts.config.training);
+    this.#fleetSide = new FleetService({ ...parts, exchange, url: () => this.#url });
+    this.#webhooks = new WebhookService(parts);
+    this.#thresholds = createThresholdsLoop(parts.main, parts.config.training);
     this.#servedNode = this.#served();
     this.#server = buildServer(this.#servedNode, {
       logger: httpLogger(parts.logger),
@@ -93,7 +93,7 @@ export class Node {
       tls: parts.clients.certificate?.current,
     });
     parts.clients.certificate?.follow((renewed) => useCertificate(this.#server, renewed));
-    this.#unanswered = new Unanswered(this.#server);
+    this.#unanswered = new OpenRequests(this.#server);
   }
 
   /**
@@ -102,24 +102,24 @@ export class Node {
    * @throws LogError or another error with a one-line message. All resources are closed first.
    */
   static async start(config: Config, logger: Logger, prepare?: Prepare): Promise<Node> {
-    const faults = new Feed<Error>();
-    const batches = new Feed<BatchReport>();
+    const faults = new Emitter<Error>();
+    const batches = new Emitter<BatchReport>();
     const early: Error[] = [];
     const unlisten = faults.listen((fault) => early.push(fault));
-    await madeDirectory(config.dataDir);
+    await ensureDirectory(config.dataDir);
     const log = await openLog({ config, logger, faults, batches });
-    await assertNoConflict(config.dataDir, log.identity.storeId).catch(closing(log));
-    const clients = await openClientAccess(config, logger).catch(closing(log));
+    await assertNoConflict(config.dataDir, log.identity.storeId).catch(closeOnError(log));
+    const clients = await openClientAccess(config, logger).catch(closeOnError(log));
     const histories = await NewHistories.examine({ config, logger, log });
     const parts = { config, logger, log, faults, histories };
-    const cluster = await openCluster(parts).catch(closing(log, clients));
+    const cluster = await openCluster(parts).catch(closeOnError(log, clients));
     try {
       const main = await openMain({ ...parts, cluster });
       const groups = hostGroups({ ...parts, cluster }, main);
       const node = new Node({ config, logger, log, main, groups, batches, cluster, clients });
       unlisten();
       faults.listen((fault) => node.#fail(fault));
-      await node.#assertWell(early);
+      await node.#assertNoEarlyError(early);
       await node.#serve(prepare);
       return node;
     } catch (fault) {
@@ -131,7 +131,7 @@ export class Node {
   }
 
   /** Stops the node and throws if a fatal error occurred before the node was constructed. */
-  async #assertWell([fault]: readonly Error[]): Promise<void> {
+  async #assertNoEarlyError([fault]: readonly Error[]): Promise<void> {
     if (fault === undefined) return;
     await this.stop();
     throw fault;
@@ -145,7 +145,7 @@ export class Node {
     if (cluster === undefined) await putQueueLimits(main, config);
     await prepare?.(this);
     await this.#listen();
-    cluster?.takePart();
+    cluster?.joinCluster();
     groups.start();
     this.#fleetSide.start();
     this.#webhooks.start();
@@ -167,7 +167,7 @@ export class Node {
 
   /** Returns the reason why `/readyz` responds with 503, or undefined if it responds with 200. */
   unreadiness(): Promise<string | undefined> {
-    return unreadiness(this.#servedNode);
+    return checkReadiness(this.#servedNode);
   }
 
   /** Rejects new requests, finishes requests in flight, and releases all resources. Idempotent. */
@@ -249,7 +249,7 @@ export class Node {
       ],
       ...this.#fleetSide.served,
       peering: cluster,
-      sections: { set_aside: () => allSetAside(this.#parts.config.dataDir) },
+      sections: { set_aside: () => listQuarantined(this.#parts.config.dataDir) },
       get isStopping(): boolean {
         return isStopping();
       },
@@ -267,17 +267,17 @@ function httpLogger(logger: Logger): Logger {
   return logger.child({ part: 'http' }, { level });
 }
 
-async function madeDirectory(path: string): Promise<void> {
+async function ensureDirectory(path: string): Promise<void> {
   await makeDirectory(path).catch((error: unknown) => {
-    throw faultOf(error);
+    throw toLogError(error);
   });
 }
 
 interface LogParts {
   readonly config: Config;
   readonly logger: Logger;
-  readonly faults: Feed<Error>;
-  readonly batches: Feed<BatchReport>;
+  readonly faults: Emitter<Error>;
+  readonly batches: Emitter<BatchReport>;
 }
 
 function openLog({ config, logger, faults, batches }: LogParts): Promise<Log> {
@@ -292,10 +292,10 @@ function openLog({ config, logger, faults, batches }: LogParts): Promise<Log> {
     clock: realClock,
     window,
     disk,
-    onPoison: (fault) => faults.tell(fault),
+    onPoison: (fault) => faults.emit(fault),
     // Damage is fatal only if peers can repair it. Otherwise the node keeps serving its intact data.
-    onDamage: (fault) => void repairsFromOthers(config).then((can) => can && faults.tell(fault)),
-    onBatch: (report) => batches.tell(report),
+    onDamage: (fault) => void canRepairFromPeers(config).then((can) => can && faults.emit(fault)),
+    onBatch: (report) => batches.emit(report),
     onDiskSilent: (isSilent) =>
       logger.warn(isSilent ? 'disk_does_not_answer' : 'disk_answers_again'),
     onLongScan: (bytes) => logger.info({ bytes }, 'checking_tables'),
@@ -303,7 +303,7 @@ function openLog({ config, logger, faults, batches }: LogParts): Promise<Log> {
 }
 
 /** Returns an error handler that closes the log and rethrows the error. */
-function closing(log: Log, clients?: ClientAccess): (fault: unknown) => Promise<never> {
+function closeOnError(log: Log, clients?: ClientAccess): (fault: unknown) => Promise<never> {
   return async (fault) => {
     clients?.stop();
     await log.close();
@@ -311,10 +311,10 @@ function closing(log: Log, clients?: ClientAccess): (fault: unknown) => Promise<
   };
 }
 
-async function openCluster(parts: MainParts): Promise<ClusterSide | undefined> {
+async function openCluster(parts: MainParts): Promise<ClusterRuntime | undefined> {
   const { config, logger, log, faults, histories } = parts;
   const { cluster } = config;
   if (cluster === undefined) return undefined;
-  const onFault = (fault: Error): void => faults.tell(fault);
-  return ClusterSide.start({ config, cluster, logger, log, checks: [histories], onFault });
+  const onFault = (fault: Error): void => faults.emit(fault);
+  return ClusterRuntime.start({ config, cluster, logger, log, checks: [histories], onFault });
 }

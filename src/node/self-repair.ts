@@ -16,22 +16,27 @@
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
 import {
-  addressesOfOthers,
-  mustJoin,
-  repairsFromOthers,
-  toBeJoined,
+  readPeerAddresses,
+  markMustJoin,
+  canRepairFromPeers,
+  readJoinAddresses,
 } from './engines/known-peers.ts';
 import { startNetwork } from './engines/cluster-network.ts';
 import type { ClusterConfig } from '../config/cluster.ts';
 import type { Config } from '../config/config.ts';
-import { examine } from '../log/recovery/store-check.ts';
-import { isDamage, LogFault } from '../log/format/fault.ts';
-import { damageIn, markDamaged, setAside, unmark } from '../log/recovery/quarantine.ts';
+import { verifyStore } from '../log/recovery/store-check.ts';
+import { isDamage, LogError } from '../log/format/fault.ts';
+import {
+  readDamageMark,
+  markDamaged,
+  quarantineStore,
+  clearDamageMark,
+} from '../log/recovery/quarantine.ts';
 import type { Milliseconds } from '../base/time.ts';
 import { Node } from './node.ts';
 import { Loop } from '../base/loop.ts';
-import { askToConfirm, type Confirmation } from '../protocols/membership/confirming.ts';
-import { upgradeAlone } from '../protocols/upgrade/upgrade.ts';
+import { requestConfirmation, type Confirmation } from '../protocols/membership/confirming.ts';
+import { getSoloUpgrade } from '../protocols/upgrade/upgrade.ts';
 import { realClock } from '../base/real-clock.ts';
 import { VERSION } from '../base/version.ts';
 
@@ -47,11 +52,11 @@ const UPGRADE_LOOK_MS: Milliseconds = 60_000;
  * Starts a node, and first repairs its store if necessary.
  * @throws the errors of `Node.start`, or LogError `damaged` if the store is damaged and was not moved aside.
  */
-export async function startRepairing(config: Config, logger: Logger): Promise<Node> {
+export async function startWithRepair(config: Config, logger: Logger): Promise<Node> {
   const { cluster } = config;
   // A cluster node upgrades in `engines/raft.ts`, because it must query the rules versions of its peers.
   if (cluster === undefined)
-    return Node.start(config, logger, (node) => keepRulesNew(node, logger));
+    return Node.start(config, logger, (node) => startSoloUpgrade(node, logger));
   return startOrRepair({ config, cluster, logger });
 }
 
@@ -59,9 +64,9 @@ export async function startRepairing(config: Config, logger: Logger): Promise<No
  * Upgrades a standalone node to the newest rules: immediately on a new log, and after a day on a log written by an
  * older build.
  */
-async function keepRulesNew(node: Node, logger: Logger): Promise<void> {
+async function startSoloUpgrade(node: Node, logger: Logger): Promise<void> {
   const { nodeId, main: group } = node;
-  const upgrade = upgradeAlone({ nodeId, build: VERSION, clock: realClock, group });
+  const upgrade = getSoloUpgrade({ nodeId, build: VERSION, clock: realClock, group });
   const onError = (err: unknown): void => logger.warn({ err }, 'rules_upgrade_failed');
   const loop = new Loop({
     name: 'upgrade',
@@ -75,14 +80,15 @@ async function keepRulesNew(node: Node, logger: Logger): Promise<void> {
   void node.ended.then(() => loop.stop());
 }
 
-async function startOrRepair({ config, cluster, logger }: Repairing): Promise<Node> {
-  if (!(await repairsFromOthers(config))) return Node.start(await joining(config), logger);
+async function startOrRepair({ config, cluster, logger }: RepairContext): Promise<Node> {
+  if (!(await canRepairFromPeers(config)))
+    return Node.start(await withJoinAddresses(config), logger);
   try {
     await assertUnmarked(config, logger);
-    return await Node.start(await joining(config), logger);
+    return await Node.start(await withJoinAddresses(config), logger);
   } catch (error) {
     await repair(damageOf(error), { config, cluster, logger });
-    return Node.start(await joining(config), logger);
+    return Node.start(await withJoinAddresses(config), logger);
   }
 }
 
@@ -90,10 +96,10 @@ async function startOrRepair({ config, cluster, logger }: Repairing): Promise<No
  * Adds the cached peers to the join addresses. A node whose store was moved aside must rejoin them, even if it founded
  * the cluster.
  */
-async function joining(config: Config): Promise<Config> {
+async function withJoinAddresses(config: Config): Promise<Config> {
   const { cluster, dataDir } = config;
   if (cluster === undefined) return config;
-  const join = [...cluster.join, ...(await toBeJoined(dataDir))];
+  const join = [...cluster.join, ...(await readJoinAddresses(dataDir))];
   return { ...config, cluster: { ...cluster, join } };
 }
 
@@ -102,36 +108,36 @@ async function joining(config: Config): Promise<Config> {
  * @throws LogError `damaged` if the marker is certain, or if the scan confirms it.
  */
 async function assertUnmarked({ dataDir }: Config, logger: Logger): Promise<void> {
-  const damage = await damageIn(dataDir);
+  const damage = await readDamageMark(dataDir);
   if (damage === undefined) return;
-  if (damage.certain === true) throw new LogFault('damaged', damage.reason);
+  if (damage.certain === true) throw new LogError('damaged', damage.reason);
   logger.warn({ ...damage }, 'store_examined');
-  await examine(dataDir);
-  await unmark(dataDir);
+  await verifyStore(dataDir);
+  await clearDamageMark(dataDir);
 }
 
 /** Returns the error if it indicates damage. Rethrows any other error, which a repair would not fix. */
-function damageOf(error: unknown): LogFault {
+function damageOf(error: unknown): LogError {
   if (isDamage(error)) return error;
   throw error;
 }
 
-interface Repairing {
+interface RepairContext {
   readonly config: Config;
   readonly cluster: ClusterConfig;
   readonly logger: Logger;
 }
 
-async function repair(damage: LogFault, repairing: Repairing): Promise<void> {
+async function repair(damage: LogError, repairing: RepairContext): Promise<void> {
   const { config, logger } = repairing;
   const { dataDir } = config;
   const { message: reason } = damage;
   logger.error({ reason }, 'store_damaged');
-  const confirmation = await confirmed(repairing);
-  if (confirmation.kind === 'refused') throw unconfirmed(damage, confirmation.reason);
+  const confirmation = await confirmWithPeers(repairing);
+  if (confirmation.kind === 'refused') throw unconfirmedError(damage, confirmation.reason);
   await markDamaged(dataDir, { found_at: realClock.now(), reason });
-  await mustJoin(dataDir);
-  const directory = await setAside(dataDir);
+  await markMustJoin(dataDir);
+  const directory = await quarantineStore(dataDir);
   logger.error({ reason, directory }, 'store_set_aside');
 }
 
@@ -139,7 +145,7 @@ async function repair(damage: LogFault, repairing: Repairing): Promise<void> {
  * Requests confirmation from the peers. Uses a random store id instead of reading the damaged store, because peers
  * identify this node by its node id.
  */
-async function confirmed({ config, cluster, logger }: Repairing): Promise<Confirmation> {
+async function confirmWithPeers({ config, cluster, logger }: RepairContext): Promise<Confirmation> {
   const { nodeId, clusterId } = config;
   const { exchange, network } = await startNetwork({
     nodeId,
@@ -151,9 +157,9 @@ async function confirmed({ config, cluster, logger }: Repairing): Promise<Confir
     logger,
   });
   try {
-    return await askToConfirm({
+    return await requestConfirmation({
       exchange,
-      addresses: await addressesOfOthers(config),
+      addresses: await readPeerAddresses(config),
       clock: realClock,
       timeout: CONFIRM_MS,
     });
@@ -162,8 +168,8 @@ async function confirmed({ config, cluster, logger }: Repairing): Promise<Confir
   }
 }
 
-function unconfirmed(damage: LogFault, reason: string): LogFault {
-  return new LogFault(
+function unconfirmedError(damage: LogError, reason: string): LogError {
+  return new LogError(
     'damaged',
     `${damage.message}; it was not set aside, because the other nodes may need it: ${reason}`,
     { cause: damage },

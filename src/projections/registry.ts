@@ -2,28 +2,28 @@
 import { assignments, moveJobsOf } from './assignments/assignments.ts';
 import { dcJobs } from './dc-jobs/dc-jobs.ts';
 import { gpuPowers } from './placement/gpu-power.ts';
-import { EVERY_GROUP } from './groups/group-projections.ts';
+import { COMMON_GROUP_PROJECTIONS } from './groups/group-projections.ts';
 import { GROUP_KINDS, type GroupKind } from './groups/group-table.ts';
 import { groups } from './groups/groups.ts';
 import { releaseJobClaimsOf } from './groups/gone-holders.ts';
 import { jobs } from './jobs/jobs.ts';
 import { locks } from './locks/locks.ts';
 import { histories } from './machine/histories.ts';
-import type { Projection, Ruling } from './machine/projection.ts';
+import type { Projection, RuleContext } from './machine/projection.ts';
 import { withReactions } from './machine/reactions.ts';
 import { rules } from './machine/rules.ts';
 import { sessions } from './machine/sessions.ts';
-import { nodesWith } from './nodes/nodes.ts';
+import { createNodesProjection } from './nodes/nodes.ts';
 import { stats } from './stats/stats.ts';
 import { RUN_REACTIONS } from './training/runs.ts';
 import { training } from './training/training.ts';
-import { ANNOUNCEMENTS, announcingLeaders } from './webhooks/announcing.ts';
+import { WEBHOOK_REACTIONS, withLeaderEvents } from './webhooks/announcing.ts';
 import { webhooks } from './webhooks/webhooks.ts';
 import { endClaimsOf } from './work-queue/expiring.ts';
 import { workQueue } from './work-queue/work-queue.ts';
 
 /** Releases or reassigns the work and jobs of a node that died or left. */
-function giveToOthers(ruling: Ruling, node_id: string): void {
+function reassignWorkOf(ruling: RuleContext, node_id: string): void {
   endClaimsOf(ruling, node_id);
   moveJobsOf(ruling, node_id);
   releaseJobClaimsOf(ruling, node_id);
@@ -31,14 +31,14 @@ function giveToOthers(ruling: Ruling, node_id: string): void {
 
 /** The projections of the group `main`, in the order in which their duties are proposed. */
 export const MAIN_PROJECTIONS: readonly Projection[] = [
-  announcingLeaders(rules),
+  withLeaderEvents(rules),
   sessions,
   locks,
   assignments,
   gpuPowers,
-  withReactions(workQueue, RUN_REACTIONS, ANNOUNCEMENTS),
+  withReactions(workQueue, RUN_REACTIONS, WEBHOOK_REACTIONS),
   groups,
-  withReactions(nodesWith(giveToOthers), ANNOUNCEMENTS),
+  withReactions(createNodesProjection(reassignWorkOf), WEBHOOK_REACTIONS),
   jobs,
   dcJobs,
   histories,
@@ -49,8 +49,8 @@ export const MAIN_PROJECTIONS: readonly Projection[] = [
 
 /** The projections of every other group, by its kind. */
 export const GROUP_PROJECTIONS: Readonly<Record<GroupKind, readonly Projection[]>> = {
-  job: EVERY_GROUP,
-  gate: EVERY_GROUP,
+  job: COMMON_GROUP_PROJECTIONS,
+  gate: COMMON_GROUP_PROJECTIONS,
 };
 
 /** Returns the projections of a group from its name alone, for callers that have only the group's log. */

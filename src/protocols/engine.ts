@@ -24,7 +24,7 @@ export type EngineRefusal =
   | 'shutting-down'
   | 'sealed';
 
-export type Proposed =
+export type ProposalResult =
   /** The entry is durable on a quorum and applied on this node. */
   | { readonly kind: 'committed'; readonly index: number; readonly term: number }
   | { readonly kind: 'refused'; readonly code: EngineRefusal; readonly leader_id?: string }
@@ -135,7 +135,7 @@ export interface EngineSink {
    */
   install(index: number): Promise<Milliseconds>;
   /** Called when the leader has changed. */
-  led(): void;
+  leaderChanged(): void;
 }
 
 /**
@@ -145,11 +145,11 @@ export interface EngineSink {
  * - `resting`: the group is only being unloaded from memory. Peers are not notified.
  * - `ended`: the group has ended on all nodes, and its log is removed next.
  */
-export type Departure = 'leaving' | 'resting' | 'ended';
+export type StopReason = 'leaving' | 'resting' | 'ended';
 
 export interface Engine {
   /** Assigns an index and a term to an unstamped frame from `encodeCommand`, and replicates it. */
-  propose(frame: Buffer, traffic: Traffic): Promise<Proposed>;
+  propose(frame: Buffer, traffic: Traffic): Promise<ProposalResult>;
   /** Returns the index that must be applied before a linearizable read (Raft §8, ReadIndex). */
   read(): Promise<ReadPoint>;
   /** Changes the voters and learners. */
@@ -178,7 +178,7 @@ export interface Engine {
   /** Reports whether no work is in progress or scheduled, so that the group can be unloaded. */
   isQuiet(): boolean;
   /** Rejects new requests, settles pending ones, and releases all resources. Idempotent. */
-  stop(why?: Departure): Promise<void>;
+  stop(why?: StopReason): Promise<void>;
 }
 
 /**

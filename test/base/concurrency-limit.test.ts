@@ -13,7 +13,7 @@ function stage(openings: ConcurrencyLimit): {
   const ends = new Map<string, () => void>();
   const asking = new Map<string, object>();
   const ask = (name: string, urgency: Urgency): Promise<string> =>
-    openings.take(whoIs(name), urgency, async () => {
+    openings.run(whoIs(name), urgency, async () => {
       began.push(name);
       await new Promise<void>((resolve) => ends.set(name, resolve));
       return name;
@@ -60,8 +60,8 @@ test('who is waited for meanwhile goes before the patient; who runs already, or 
 
 test('a turn that ends badly is passed on like any other', async () => {
   const openings = new ConcurrencyLimit(1);
-  const bad = openings.take({}, 'patient', () => Promise.reject(new Error('torn')));
-  const good = openings.take({}, 'patient', () => Promise.resolve('well'));
+  const bad = openings.run({}, 'patient', () => Promise.reject(new Error('torn')));
+  const good = openings.run({}, 'patient', () => Promise.resolve('well'));
   await expect(bad).rejects.toThrow('torn');
   expect(await good).toBe('well');
 });

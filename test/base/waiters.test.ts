@@ -53,7 +53,7 @@ test('I8: some wait on and on while a million others come and go: places stay fe
   let most = 0;
   for (let count = 0; count < 1_000_000; count++) {
     waiters.take(waiters.add('hasty'));
-    most = Math.max(most, waiters.places);
+    most = Math.max(most, waiters.slots);
   }
   expect(most).toBeLessThan(1_100);
   for (const { number, name } of patient.slice(5)) expect(waiters.take(number)).toBe(name);

@@ -3,10 +3,15 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { SETTING_FLAGS } from '../../src/cli/node/config.ts';
-import { endingOf, EXIT } from '../../src/cli/terminal/exit.ts';
-import { columns, counted, grouped, size } from '../../src/cli/terminal/layout.ts';
-import { clipped } from '../../src/cli/terminal/text.ts';
-import { LogFault } from '../../src/log/format/fault.ts';
+import { describeFailure, EXIT } from '../../src/cli/terminal/exit.ts';
+import {
+  formatColumns,
+  formatCount,
+  formatNumber,
+  formatSize,
+} from '../../src/cli/terminal/layout.ts';
+import { truncateToWidth } from '../../src/cli/terminal/text.ts';
+import { LogError } from '../../src/log/format/fault.ts';
 import { asked, quorate } from './command.ts';
 import { temporaryDirectory } from './log/written-directory.ts';
 
@@ -77,11 +82,11 @@ describe('mistakes', () => {
   });
 
   test('a fault of the log ends in one line without a stack; a bug of ours shows where it is', () => {
-    expect(endingOf(new LogFault('damaged', 'it is'))).toEqual({
+    expect(describeFailure(new LogError('damaged', 'it is'))).toEqual({
       exit: EXIT.corrupt,
       line: 'it is',
     });
-    expect(endingOf(new TypeError('x is not y'))).toMatchObject({
+    expect(describeFailure(new TypeError('x is not y'))).toMatchObject({
       exit: EXIT.internal,
       line: expect.stringMatching(/TypeError: x is not y\n\s+at /),
     });
@@ -151,7 +156,7 @@ describe('layout', () => {
   test('columns are as wide as their widest text, colours not counted', () => {
     const red = '\u001B[31mab\u001B[0m';
     expect(
-      columns(
+      formatColumns(
         [
           ['a', '1'],
           [red, '22'],
@@ -159,17 +164,22 @@ describe('layout', () => {
         ['left', 'right'],
       ),
     ).toEqual(['a    1', `${red}  22`]);
-    expect(columns([])).toEqual([]);
+    expect(formatColumns([])).toEqual([]);
   });
 
   test('numbers, sizes and counts read as people write them', () => {
-    expect([0, 999, 1000, 1_234_567].map(grouped)).toEqual(['0', '999', '1 000', '1 234 567']);
-    expect([0, 1023, 1024, 5 * 2 ** 20].map(size)).toEqual(['0 B', '1023 B', '1.0 KiB', '5.0 MiB']);
-    expect([counted(1, 'entry'), counted(2, 'entry'), counted(1000, 'root')]).toEqual([
+    expect([0, 999, 1000, 1_234_567].map(formatNumber)).toEqual(['0', '999', '1 000', '1 234 567']);
+    expect([0, 1023, 1024, 5 * 2 ** 20].map(formatSize)).toEqual([
+      '0 B',
+      '1023 B',
+      '1.0 KiB',
+      '5.0 MiB',
+    ]);
+    expect([formatCount(1, 'entry'), formatCount(2, 'entry'), formatCount(1000, 'root')]).toEqual([
       '1 entry',
       '2 entries',
       '1 000 roots',
     ]);
-    expect([clipped('abc', 3), clipped('abcd', 3)]).toEqual(['abc', 'ab…']);
+    expect([truncateToWidth('abc', 3), truncateToWidth('abcd', 3)]).toEqual(['abc', 'ab…']);
   });
 });

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { describe, expect, test } from 'vitest';
-import { nearest } from '../../src/base/nearest.ts';
+import { findNearest } from '../../src/base/nearest.ts';
 import { SETTING_NAMES, SETTINGS } from '../../src/config/settings.ts';
 import { flag } from '../../src/config/values.ts';
 import { type Config, type ConfigSources, loadConfig } from '../../src/config/config.ts';
@@ -526,12 +526,12 @@ test('every example in the table is a value that its setting takes', () => {
 });
 
 test('the nearest name is the one that needs the fewest letters changed, if it is near', () => {
-  expect(nearest('NODEID', ['NODE_ID', 'HOST'])).toBe('NODE_ID');
-  expect(nearest('HSOT', ['NODE_ID', 'HOST'])).toBe('HOST');
-  expect(nearest('PORT', ['NODE_ID', 'HOST'])).toBe('HOST');
-  expect(nearest('PEER', ['NODE_ID', 'HOST'])).toBeUndefined();
-  expect(nearest('HOSTS', ['NODE_ID', 'HOST'])).toBe('HOST');
-  expect(nearest('anything', [])).toBeUndefined();
+  expect(findNearest('NODEID', ['NODE_ID', 'HOST'])).toBe('NODE_ID');
+  expect(findNearest('HSOT', ['NODE_ID', 'HOST'])).toBe('HOST');
+  expect(findNearest('PORT', ['NODE_ID', 'HOST'])).toBe('HOST');
+  expect(findNearest('PEER', ['NODE_ID', 'HOST'])).toBeUndefined();
+  expect(findNearest('HOSTS', ['NODE_ID', 'HOST'])).toBe('HOST');
+  expect(findNearest('anything', [])).toBeUndefined();
 });
 
 describe('membership', () => {

@@ -1,7 +1,7 @@
 /** Variables of the source systems that a node does not read. */
 import { expect, test } from 'vitest';
 import { loadConfig } from '../../src/config/config.ts';
-import { unreadFlags } from '../../src/config/source-flags.ts';
+import { findIgnoredVariables } from '../../src/config/source-flags.ts';
 
 test('known flags without effect and slips are named, and those of other programs are not', () => {
   const env = {
@@ -13,11 +13,11 @@ test('known flags without effect and slips are named, and those of other program
     RINGRIFT_MIN_TRAINING_GAMES: '1000',
     HOME: '/root',
   };
-  expect(unreadFlags(env)).toEqual({
+  expect(findIgnoredVariables(env)).toEqual({
     without_effect: ['RINGRIFT_CONSENSUS_MODE', 'RINGRIFT_SWIM_TRANSPORT'],
     unknown: ['RINGRIFT_RAFT_PROT (RINGRIFT_RAFT_PORT?)'],
   });
-  expect(unreadFlags({ RINGRIFT_P2P_PORT: '1', RINGRIFT_BOARD: 'hex8' })).toBeUndefined();
+  expect(findIgnoredVariables({ RINGRIFT_P2P_PORT: '1', RINGRIFT_BOARD: 'hex8' })).toBeUndefined();
 });
 
 test('voters without addresses are refused with the line to add', () => {

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { readHttpTls, readTls, TlsFault } from '../../src/config/tls-files.ts';
+import { readHttpTls, readTls, TlsFileError } from '../../src/config/tls-files.ts';
 
 const FILES = join(import.meta.dirname, '../support/certificates');
 const OF_A = {
@@ -35,7 +35,7 @@ test.each([
   await expect(reading).rejects.toThrow(
     new RegExp(`^${setting} /nowhere/file.pem cannot be read: ENOENT`),
   );
-  await expect(reading).rejects.toBeInstanceOf(TlsFault);
+  await expect(reading).rejects.toBeInstanceOf(TlsFileError);
 });
 
 test.each([

@@ -4,7 +4,7 @@ import { readdirSync, readlinkSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { placeOf } from '../../src/log/format/frame.ts';
+import { readStamp } from '../../src/log/format/frame.ts';
 import type { HardState } from '../../src/log/store/hard-state.ts';
 import { Log } from '../../src/log/log.ts';
 import { encodeOutcomePage, GENESIS_DIGEST } from '../../src/log/format/outcome-page.ts';
@@ -178,7 +178,7 @@ describe('trap 15: a write that fails', () => {
         log.append(JOB, frame(1), 'control'),
         log.saveHardState(MAIN, state(2)),
         log.truncate(JOB, 1),
-        log.taken(),
+        log.markAccepted(),
         log.flush(),
       ];
       for (const outcome of await Promise.allSettled(batch))
@@ -187,7 +187,7 @@ describe('trap 15: a write that fails', () => {
       await expect(log.append(MAIN, frame(3), 'data')).rejects.toMatchObject({ code });
       await expect(log.saveHardState(MAIN, state(3))).rejects.toMatchObject({ code });
       await expect(log.flush()).rejects.toMatchObject({ code });
-      await expect(log.taken()).rejects.toMatchObject({ code });
+      await expect(log.markAccepted()).rejects.toMatchObject({ code });
       expect(poisons).toHaveLength(1);
       expect(log.bounds(MAIN).last).toBe(1);
       await log.close();
@@ -237,7 +237,7 @@ describe('trap 15: a write that fails', () => {
       }),
     );
     failing = true;
-    await expect(log.taken()).rejects.toMatchObject({ code: 'no-space' });
+    await expect(log.markAccepted()).rejects.toMatchObject({ code: 'no-space' });
     failing = false;
     await expect(log.append(MAIN, frame(1), 'data')).rejects.toMatchObject({ code: 'no-space' });
     expect(poisons).toHaveLength(1);
@@ -316,7 +316,7 @@ describe('reading', () => {
       const wanted = Math.max(0, Math.min(to, 446) - from + 1);
       expect(indices).toEqual(Array.from({ length: wanted }, (__, at) => from + at));
     }
-    expect(placeOf((await log.frame(MAIN, 205))!).index).toBe(205);
+    expect(readStamp((await log.frame(MAIN, 205))!).index).toBe(205);
     expect(await log.frame(MAIN, 447)).toBeUndefined();
   });
 });

@@ -8,14 +8,14 @@ import { loadConfig } from '../../src/config/config.ts';
 import { repairLog } from '../../src/log/offline/repair.ts';
 import { NewHistories } from '../../src/node/new-histories.ts';
 import { Node } from '../../src/node/node.ts';
-import { startRepairing } from '../../src/node/self-repair.ts';
+import { startWithRepair } from '../../src/node/self-repair.ts';
 import type { Group } from '../../src/protocols/group/group.ts';
 import { JOB, temporaryDirectory } from '../support/log/fixtures.ts';
 import { QUIET_NODE } from '../support/quiet-node.ts';
 
 const SILENT = pino({ level: 'silent' });
 /** Leaves a new log at rules version 1, as release 0.1.0 does. */
-const startAsRelease: typeof startRepairing = (config, logger) => Node.start(config, logger);
+const startAsRelease: typeof startWithRepair = (config, logger) => Node.start(config, logger);
 
 let directory: string;
 
@@ -24,12 +24,12 @@ beforeEach(async () => {
 });
 
 interface Run {
-  readonly start?: typeof startRepairing;
+  readonly start?: typeof startWithRepair;
   readonly meanwhile?: (node: Node) => Promise<unknown>;
 }
 
 /** Starts a node and stops it. @returns the history that it served */
-async function run(dataDir: string, { start = startRepairing, meanwhile }: Run = {}) {
+async function run(dataDir: string, { start = startWithRepair, meanwhile }: Run = {}) {
   const flags = { DATA_DIR: dataDir, NODE_ID: 'n1', P2P_PORT: '0' };
   const loaded = loadConfig({ env: QUIET_NODE, flags });
   if (loaded.kind === 'faults') throw new Error(JSON.stringify(loaded.faults));
@@ -89,7 +89,7 @@ test('a copy that is put back before the node stops is noticed', async () => {
 });
 
 test.each([
-  { rules: 2, start: startRepairing, begins: true },
+  { rules: 2, start: startWithRepair, begins: true },
   { rules: 1, start: startAsRelease, begins: false },
 ])(
   'with rules version $rules, a restored group that leads before main begins a history: $begins',

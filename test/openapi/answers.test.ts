@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Endpoint } from '../../src/api/endpoint/endpoint.ts';
 import { ENDPOINTS } from '../../src/api/server/server.ts';
-import { SOURCE_ENDPOINTS } from '../../src/api/compat/source-endpoints.ts';
-import { sealFor } from '../../src/api/endpoint/proposal.ts';
+import { LEGACY_ENDPOINTS } from '../../src/api/compat/source-endpoints.ts';
+import { setSecretEncryption } from '../../src/api/endpoint/proposal.ts';
 import { Keyring } from '../../src/protocols/webhooks/keyring.ts';
 import { type RunningNode, startNode } from '../support/api/running-node.ts';
 import type { Method } from '../api/ask.ts';
@@ -14,7 +14,7 @@ let ask: CheckedAsking;
 beforeAll(async () => {
   node = await startNode();
   const keyring = new Keyring({ key: 'any', formerKey: undefined, randomBytes });
-  sealFor(node.group, { keyring, allow: ['127.0.0.1'] });
+  setSecretEncryption(node.group, { keyring, allow: ['127.0.0.1'] });
   ask = new CheckedAsking(node.server);
 });
 afterAll(() => node.stop());
@@ -194,7 +194,7 @@ const NODE: readonly Step[] = [
 ];
 
 /** `test/api/source` asks the others. */
-const OWN = ENDPOINTS.filter((endpoint) => !new Set<Endpoint>(SOURCE_ENDPOINTS).has(endpoint));
+const OWN = ENDPOINTS.filter((endpoint) => !new Set<Endpoint>(LEGACY_ENDPOINTS).has(endpoint));
 
 /** A node alone cannot do it; `test/api/admin/raft-cluster.deep.test.ts` asks a cluster. */
 const ONLY_IN_A_CLUSTER = ['PUT /v1/voters'];

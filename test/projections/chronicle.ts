@@ -9,7 +9,7 @@ import {
   type Entry,
   packr,
 } from '../../src/log/format/command.ts';
-import { sealFrame } from '../../src/log/format/frame.ts';
+import { stampFrame } from '../../src/log/format/frame.ts';
 import { Machine, type MachineOptions } from '../../src/projections/machine/machine.ts';
 import type { Outcome } from '../../src/projections/machine/outcome.ts';
 import {
@@ -44,7 +44,7 @@ export class Chronicle {
   write(command: Command): Outcome {
     const frame = encodeCommand(command);
     const index = this.machine.position.index + 1;
-    sealFrame(frame, { index, term: this.term, at: this.at });
+    stampFrame(frame, { index, term: this.term, at: this.at });
     const { outcome, outcomeBytes } = this.machine.apply(decodeEntry(frame));
     this.frames.push(frame);
     this.outcomeBytes.push(outcomeBytes);

@@ -1,13 +1,13 @@
 import type { Machine } from '../../src/projections/machine/machine.ts';
-import type { Answer } from '../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../src/protocols/group/answer.ts';
 import { NodeMemory } from '../../src/protocols/group/node-memory.ts';
 
 /** The refusals of a node that has only this machine, and a memory limit of so many bytes. */
 export function limited(machine: Machine, bytes: number) {
   const memory = new NodeMemory(bytes);
   return {
-    refusal(type: string): Answer | undefined {
-      memory.changed(0, machine);
+    refusal(type: string): ProposalResponse | undefined {
+      memory.markChanged(0, machine);
       return memory.refusal({ type, data: {} }, machine, 0);
     },
   };

@@ -7,7 +7,7 @@ import type { Entry } from '../../src/log/format/command.ts';
 import { Machine, type MachineOptions } from '../../src/projections/machine/machine.ts';
 import { compareKeys, type IndexKey } from '../../src/projections/tables/ordered-index.ts';
 import type { Fact, Outcome } from '../../src/projections/machine/outcome.ts';
-import type { IndexOf } from '../../src/projections/tables/row-index.ts';
+import type { IndexDefinition } from '../../src/projections/tables/row-index.ts';
 import type { Table } from '../../src/projections/tables/table.ts';
 
 /** Any Tuesday; only differences matter. */
@@ -139,7 +139,7 @@ function countsOf(
 }
 
 /** The tuples of a row under an index, without its key. */
-export function tuplesUnder<Row>(index: IndexOf<Row>, row: Row): readonly IndexKey[] {
+export function tuplesUnder<Row>(index: IndexDefinition<Row>, row: Row): readonly IndexKey[] {
   if (typeof index === 'function') return index(row);
   if ('tuple' in index) return [index.tuple(row)].filter((tuple) => tuple !== undefined);
   return [

@@ -17,7 +17,7 @@ import {
   type Moment,
   projection,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
 } from '../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import type { TableDefinition } from '../../src/projections/tables/table.ts';
@@ -71,7 +71,7 @@ const putSchema = z.object({
   ttl_seconds: z.int().min(1).max(86_400).default(60),
 });
 
-function put(ruling: Ruling, { id, text, ttl_seconds }: z.output<typeof putSchema>): Decision {
+function put(ruling: RuleContext, { id, text, ttl_seconds }: z.output<typeof putSchema>): Decision {
   const notes = ruling.tables.of(NOTES);
   if (notes.size >= NOTES_MAX && !notes.has(id))
     return refuse('backpressure', 'the board is full', { limit: NOTES_MAX });
@@ -80,7 +80,7 @@ function put(ruling: Ruling, { id, text, ttl_seconds }: z.output<typeof putSchem
   return undefined;
 }
 
-function remove(ruling: Ruling, { id }: { readonly id: string }): Decision {
+function remove(ruling: RuleContext, { id }: { readonly id: string }): Decision {
   const note = ruling.tables.of(NOTES).get(id);
   if (note === undefined) return refuse('not-found', 'no such note', { id });
   if (note.author !== ruling.actor)
@@ -90,7 +90,7 @@ function remove(ruling: Ruling, { id }: { readonly id: string }): Decision {
 }
 
 /** Origin `duty`: only the leader proposes it. It may come late, or twice, so it looks again. */
-function expire(ruling: Ruling, { ids }: { readonly ids: readonly string[] }): Decision {
+function expire(ruling: RuleContext, { ids }: { readonly ids: readonly string[] }): Decision {
   const notes = ruling.tables.of(NOTES);
   for (const id of ids) {
     const note = notes.get(id);

@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { encodeCommand, type Entry } from '../../src/log/format/command.ts';
 import { COMMAND_BYTES_MAX, FRAME_HEADER_BYTES } from '../../src/log/format/frame.ts';
 import { QUEUE_ENTRIES_MAX } from '../../src/log/write/backpressure.ts';
-import type { Engine, Proposed } from '../../src/protocols/engine.ts';
+import type { Engine, ProposalResult } from '../../src/protocols/engine.ts';
 import { until } from '../support/condition.ts';
 import type { Gate } from '../support/protocols/gated-store.ts';
 import { turns, type VirtualClock } from '../support/virtual-clock.ts';
@@ -42,7 +42,7 @@ export function command(text: string): Buffer {
   return encodeCommand({ type: 'say', data: { text } });
 }
 
-function propose(engine: Engine, text: string): Promise<Proposed> {
+function propose(engine: Engine, text: string): Promise<ProposalResult> {
   return engine.propose(command(text), 'data');
 }
 

@@ -65,7 +65,7 @@ export function worldOn(disk: Disk, startEngine: StartEngine): EngineWorld {
     const delivered: Entry[] = [];
     const sink: EngineSink = {
       install: () => Promise.resolve(0),
-      led: () => undefined,
+      leaderChanged: () => undefined,
       committed: (frames) => void delivered.push(...frames.map(decodeEntry)),
     };
     const { applied = 0, appliedAt = 0 } = start;

@@ -40,7 +40,7 @@ describe('agreement of one', () => {
     const sizes: number[] = [];
     const sink = {
       install: () => Promise.resolve(0),
-      led: () => undefined,
+      leaderChanged: () => undefined,
       committed: (frames: readonly Buffer[]) => void sizes.push(frames.length),
     };
     const engine = await solo({ log, clock, sink, applied: 0, appliedAt: 0 });

@@ -1,7 +1,7 @@
 /** When a newer rules version is put in force, and what keeps it from being. */
 import { describe, expect, test } from 'vitest';
 import { encodeCommand } from '../../src/log/format/command.ts';
-import { sealFrame } from '../../src/log/format/frame.ts';
+import { stampFrame } from '../../src/log/format/frame.ts';
 import { rules, rulesInForce } from '../../src/projections/machine/rules.ts';
 import type { Support } from '../../src/protocols/upgrade/rules-support.ts';
 import {
@@ -36,7 +36,7 @@ class Cluster {
   /** @param age how long before the start of this node the group was founded */
   constructor(age: number) {
     const frame = encodeCommand({ type: 'no_op', data: { leader_id: 'a' } });
-    sealFrame(frame, { term: 1, index: 1, at: START - age });
+    stampFrame(frame, { term: 1, index: 1, at: START - age });
     const outcome = new Uint8Array();
     const isLeader = (): boolean => this.isLeader;
     const group = {

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { connect } from '../../src/client/client.ts';
 import type { WebhookConfig } from '../../src/config/webhooks.ts';
-import { WebhookSide } from '../../src/node/services/webhooks.ts';
+import { WebhookService } from '../../src/node/services/webhooks.ts';
 import { Asking } from '../api/ask.ts';
 import { startNode, until } from '../support/api/running-node.ts';
 import { quorate } from '../cli/command.ts';
@@ -37,7 +37,7 @@ async function served(changes: Partial<WebhookConfig> = {}) {
     ...changes,
   };
   const logger = pino({}, { write: (line) => void lines.push(line) });
-  const side = new WebhookSide({
+  const side = new WebhookService({
     config: { nodeId: 'n1', webhooks },
     main: node.group,
     groups: { awake: () => [] },

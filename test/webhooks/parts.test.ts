@@ -13,7 +13,7 @@ import {
 } from '../../src/protocols/webhooks/allow-list.ts';
 import { pauseAfter } from '../../src/protocols/webhooks/deliveries.ts';
 import { Keyring } from '../../src/protocols/webhooks/keyring.ts';
-import { isSigningSecret, messageOf } from '../../src/protocols/webhooks/message.ts';
+import { isSigningSecret, buildMessage } from '../../src/protocols/webhooks/message.ts';
 import { post } from '../../src/protocols/webhooks/posting.ts';
 import { answering, KEY, Receiver, SECRET } from './receiver.ts';
 
@@ -54,18 +54,21 @@ test('a sealed text opens only whole, for its webhook, with its key', () => {
   const ring = (key: string, formerKey?: string) => new Keyring({ key, formerKey, randomBytes });
   const [old, both, fresh] = [ring(KEY, KEY), ring('new', KEY), ring('new')];
   const credentials = { url: 'https://hooks.example/x', secrets: [SECRET] };
-  const sealed = old.seal('h', credentials);
-  expect(both.open('h', sealed)).toEqual(credentials);
+  const sealed = old.encrypt('h', credentials);
+  expect(both.decrypt('h', sealed)).toEqual(credentials);
   for (const opened of [
-    fresh.open('h', sealed),
-    old.open('g', sealed),
-    old.open('h', sealed.slice(0, -4)),
-    old.open('h', ''),
+    fresh.decrypt('h', sealed),
+    old.decrypt('g', sealed),
+    old.decrypt('h', sealed.slice(0, -4)),
+    old.decrypt('h', ''),
   ])
     expect(opened).toBeUndefined();
-  const renewed = both.resealed('h', sealed)!;
-  expect(fresh.open('h', renewed)).toEqual(credentials);
-  expect([both.resealed('h', renewed), old.resealed('h', sealed)]).toEqual([undefined, undefined]);
+  const renewed = both.reencrypt('h', sealed)!;
+  expect(fresh.decrypt('h', renewed)).toEqual(credentials);
+  expect([both.reencrypt('h', renewed), old.reencrypt('h', sealed)]).toEqual([
+    undefined,
+    undefined,
+  ]);
 });
 
 test('a signing secret has 24 to 64 bytes in plain base64', () => {
@@ -85,7 +88,7 @@ test('in Slack the error of a worker stays text', () => {
     type: 'work_dead',
     data: { work_id: 'w', status: 'dead', error: '<!channel> & *all*' },
   } as const;
-  const { body } = messageOf(
+  const { body } = buildMessage(
     { format: 'slack', incarnation: 1 },
     { id: 'h', sequence: 1, index: 2, at: 0, event },
     [],

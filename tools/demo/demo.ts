@@ -11,7 +11,7 @@ import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../src/base/quantities.ts';
-import { like, numberFrom } from '../../src/cli/terminal/arguments.ts';
+import { schemaParser, integerParser } from '../../src/cli/terminal/arguments.ts';
 import { path } from '../../src/config/values.ts';
 import { DATACENTERS } from './jobs/cast.ts';
 import { Scenario } from './jobs/scenario.ts';
@@ -51,18 +51,22 @@ const program = new Command('demo')
       'With --gates, --datacenters or --seed: runs load tests in several datacenters, and kills a gate, a manager and a node.',
   )
   .option('--single', 'one node instead of three')
-  .option('--trace <file>', 'tasks: CSV with the columns of the public 2023 GPU trace', like(path))
-  .option('--nodes <file>', 'machines: CSV, sn,cpu_milli,memory_mib,gpu,model', like(path))
+  .option(
+    '--trace <file>',
+    'tasks: CSV with the columns of the public 2023 GPU trace',
+    schemaParser(path),
+  )
+  .option('--nodes <file>', 'machines: CSV, sn,cpu_milli,memory_mib,gpu,model', schemaParser(path))
   .option('--seconds <s>', 'how long the whole should take', length)
-  .addOption(ofJobs('--gates <n>', 'gates that take load tests, 2 to 4', numberFrom(2, 4)))
+  .addOption(ofJobs('--gates <n>', 'gates that take load tests, 2 to 4', integerParser(2, 4)))
   .addOption(
     ofJobs(
       '--datacenters <n>',
       'datacenters that run them, 1 to 4',
-      numberFrom(1, DATACENTERS.length),
+      integerParser(1, DATACENTERS.length),
     ),
   )
-  .addOption(ofJobs('--seed <n>', 'draws who is killed, and when', numberFrom(0, SEED_MAX)))
+  .addOption(ofJobs('--seed <n>', 'draws who is killed, and when', integerParser(0, SEED_MAX)))
   .option('--keep', 'keep the data directories and say where they are')
   .showHelpAfterError('(--help shows what there is)');
 

@@ -8,7 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { portsFrom } from '../../src/cli/cluster/ports.ts';
+import { allocatePorts } from '../../src/cli/cluster/ports.ts';
 import { connect } from '../../src/client/client.ts';
 import { NodeProcess } from '../../test/support/processes/restartable-node.ts';
 import type { Json } from './door.ts';
@@ -57,7 +57,7 @@ export class Nodes {
 
   static async planned(folder: string, count: number, access: Access): Promise<Nodes> {
     const ids = Array.from({ length: count }, (_, place) => `node-${place + 1}`);
-    const free = await portsFrom(0, 2 * count);
+    const free = await allocatePorts(0, 2 * count);
     const [httpPorts, ports] = [free.slice(0, count), count === 1 ? [] : free.slice(count)];
     const peers = ports.map((port, place) => `${ids[place]}@127.0.0.1:1:${port}`).join(',');
     const shared = { QUORATE_PEERS: peers, QUORATE_CLUSTER_SECRET: randomUUID() };

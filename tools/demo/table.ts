@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { CsvError, type Options, parse } from 'csv-parse/sync';
-import { misreadLine, textOf } from '../../src/config/text-file.ts';
+import { findUndecodableLine, textOf } from '../../src/config/text-file.ts';
 
 /** The trace cannot be used as it is; the message says where and why. */
 export class TraceFault extends Error {}
@@ -61,7 +61,7 @@ export function distinct(column: string, rows: readonly Row[]): readonly Row[] {
 }
 
 function decoded(file: string, bytes: Buffer): string {
-  const line = misreadLine(bytes);
+  const line = findUndecodableLine(bytes);
   if (line === undefined) return textOf(bytes);
   throw new TraceFault(`${file}:${line}: the text is not UTF-8; save it as "CSV UTF-8"`);
 }

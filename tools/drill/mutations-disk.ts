@@ -33,8 +33,8 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/disk.ts',
-        find: '    return this.#rest(message, this.#hardChanged ? this.nextSeq : this.#hardSeq);',
-        replace: '    return this.#rest(message, 0);',
+        find: '    return this.#holdUntil(message, this.#hardChanged ? this.nextSeq : this.#hardSeq);',
+        replace: '    return this.#holdUntil(message, 0);',
       },
     ],
   },
@@ -45,9 +45,9 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/disk.ts',
-        find: '    return this.#rest(message, this.#hasNews(log) ? this.nextSeq : this.#seq);',
+        find: '    return this.#holdUntil(message, this.#hasChanges(log) ? this.nextSeq : this.#seq);',
         replace:
-          "    return this.#rest(message, message.kind === 'append_entries_response' || !this.#hasNews(log) ? this.#done : this.nextSeq);",
+          "    return this.#holdUntil(message, message.kind === 'append_entries_response' || !this.#hasChanges(log) ? this.#done : this.nextSeq);",
       },
     ],
   },
@@ -166,8 +166,8 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/election.ts',
-        find: '  if (awaitsWinner(raft)) role.deadline = drawElectionEnd(raft)',
-        replace: '  if (!awaitsWinner(raft)) role.deadline = drawElectionEnd(raft)',
+        find: '  if (awaitsWinner(raft)) role.deadline = randomElectionEnd(raft)',
+        replace: '  if (!awaitsWinner(raft)) role.deadline = randomElectionEnd(raft)',
       },
     ],
   },
@@ -313,7 +313,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/disk.ts',
-        find: '    if (this.#failed || !this.#hasNews(log)) return NONE;',
+        find: '    if (this.#failed || !this.#hasChanges(log)) return NONE;',
         replace: '    if (this.#failed) return NONE;',
       },
     ],

@@ -123,7 +123,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
       {
         file: 'protocols/raft/core/election.ts',
         find: '  raft.role.votes.set(nameOf(raft), true);\n  for (const to of otherVoters(raft)) raft.outbox.send(voteRequest(raft, to, { pre: true }));\n  tally(raft, raft.role);',
-        replace: "  stand(raft, raft.election?.why ?? '', false);",
+        replace: "  becomeCandidate(raft, raft.election?.why ?? '', false);",
       },
     ],
   },
@@ -212,8 +212,8 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/election.ts',
-        find: '  return !message.pre && !isStale(raft, message) && !isUnwelcome(raft, message);',
-        replace: '  return false && !isStale(raft, message) && !isUnwelcome(raft, message);',
+        find: '  return !message.pre && !isStale(raft, message) && !isDisruptive(raft, message);',
+        replace: '  return false && !isStale(raft, message) && !isDisruptive(raft, message);',
       },
     ],
   },
@@ -237,7 +237,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/receiving.ts',
-        find: '  request_vote_response: (raft, message) => !isPromise(message) && isFromMember(raft, message),',
+        find: '  request_vote_response: (raft, message) =>\n    !isGrantedPreVote(message) && isFromMember(raft, message),',
         replace: '  request_vote_response: () => false,',
       },
     ],
@@ -249,8 +249,8 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/receiving.ts',
-        find: '!isPromise(message) && isFromMember(raft, message)',
-        replace: 'isFromMember(raft, message) || isPromise(message)',
+        find: '!isGrantedPreVote(message) && isFromMember(raft, message)',
+        replace: 'isFromMember(raft, message) || isGrantedPreVote(message)',
       },
     ],
   },
@@ -389,8 +389,8 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/receiving.ts',
-        find: '  if (mayCampaign(raft)) stand(',
-        replace: '  if (mayCampaign(raft) || raft.term > 0) stand(',
+        find: '  if (mayCampaign(raft))\n    becomeCandidate(',
+        replace: '  if (mayCampaign(raft) || raft.term > 0) becomeCandidate(',
       },
     ],
   },

@@ -96,8 +96,8 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/group/snapshots.ts',
-        find: '      await this.#rest(this.#options.clock.monotonic() - began);\n',
-        replace: '      if (began < 0) await this.#rest(began);\n',
+        find: '      await this.#throttle(this.#options.clock.monotonic() - began);\n',
+        replace: '      if (began < 0) await this.#throttle(began);\n',
       },
     ],
     tests: ['test/protocols/group/snapshots.test.ts'],

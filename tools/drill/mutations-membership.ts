@@ -185,9 +185,9 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/following.ts',
-        find: '  if (entry.configuration !== undefined) putInForce(raft, entry.index, entry.configuration);',
+        find: '  if (entry.configuration !== undefined)\n    activateConfiguration(raft, entry.index, entry.configuration);',
         replace:
-          '  if (entry.configuration !== undefined && entry.index <= raft.commit) putInForce(raft, entry.index, entry.configuration);',
+          '  if (entry.configuration !== undefined && entry.index <= raft.commit) activateConfiguration(raft, entry.index, entry.configuration);',
       },
     ],
   },
@@ -311,8 +311,8 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/membership.ts',
-        find: '  const unfit = unfitness(raft, leader);\n',
-        replace: '  const unfit = raft.disk.failed ? unfitness(raft, leader) : undefined;\n',
+        find: '  const unfit = appendRefusalOf(raft, leader);\n',
+        replace: '  const unfit = raft.disk.failed ? appendRefusalOf(raft, leader) : undefined;\n',
       },
     ],
   },

@@ -83,7 +83,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/roles.ts',
-        find: '  for (const reader of office.reads.abandon()) answerReader(raft, reader, undefined);\n',
+        find: '  for (const reader of office.reads.abandon()) respondToReader(raft, reader, undefined);\n',
         replace: '',
       },
     ],
@@ -95,9 +95,9 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/waking.ts',
-        find: "  for (const id of raft.forwarded.expired(before)) refuse(raft, id, 'no_leader');",
+        find: "  for (const id of raft.forwarded.takeExpired(before)) refuse(raft, id, 'no_leader');",
         replace:
-          "  for (const id of raft.forwarded.expired(before - 1e9)) refuse(raft, id, 'no_leader');",
+          "  for (const id of raft.forwarded.takeExpired(before - 1e9)) refuse(raft, id, 'no_leader');",
       },
     ],
   },
@@ -120,9 +120,9 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/asking.ts',
-        find: '  if (leads && readRefusal(raft, role) === undefined) role.reads.add(reader);\n  else answerReader(raft, reader, undefined);',
+        find: '  if (leads && readRefusal(raft, role) === undefined) role.reads.add(reader);\n  else respondToReader(raft, reader, undefined);',
         replace:
-          '  if (leads && readRefusal(raft, role) === undefined) role.reads.add(reader);\n  else answerReader(raft, reader, raft.commit);',
+          '  if (leads && readRefusal(raft, role) === undefined) role.reads.add(reader);\n  else respondToReader(raft, reader, raft.commit);',
       },
     ],
   },
@@ -146,8 +146,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/quiescence.ts',
-        find: '  if (isQuiesced(raft.role) && isLacking(raft, peer)) stir(raft);',
-        replace: '  if (isQuiesced(raft.role) && !isLacking(raft, peer)) stir(raft);',
+        find: '  if (isQuiesced(raft.role) && isLacking(raft, peer)) markActive(raft);',
+        replace: '  if (isQuiesced(raft.role) && !isLacking(raft, peer)) markActive(raft);',
       },
     ],
   },
@@ -158,8 +158,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/following.ts',
-        find: '  if (message.quiesce && isComplete(raft, message)) fallAsleep(follower);',
-        replace: '  if (message.quiesce || isComplete(raft, message)) fallAsleep(follower);',
+        find: '  if (message.quiesce && isComplete(raft, message)) quiesce(follower);',
+        replace: '  if (message.quiesce || isComplete(raft, message)) quiesce(follower);',
       },
     ],
   },
@@ -182,8 +182,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/following.ts',
-        find: 'drawDeadline(raft, message.eased ? EASED_BEATS : 1)',
-        replace: 'drawDeadline(raft, message.eased ? 1 : 1)',
+        find: 'randomDeadline(raft, message.eased ? EASED_BEATS : 1)',
+        replace: 'randomDeadline(raft, message.eased ? 1 : 1)',
       },
     ],
   },
@@ -194,8 +194,9 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/quiescence.ts',
-        find: "  if (role.kind === 'leader') hasten(raft, role);",
-        replace: "  if (role.kind === 'leader' && !isEased(raft, role)) hasten(raft, role);",
+        find: "  if (role.kind === 'leader') resetIdleBeats(raft, role);",
+        replace:
+          "  if (role.kind === 'leader' && !isEased(raft, role)) resetIdleBeats(raft, role);",
       },
     ],
   },

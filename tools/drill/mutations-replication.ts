@@ -144,7 +144,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
         file: 'protocols/raft/core/following.ts',
         find: '  adopt(raft, end - fresh.length + 1, fresh);',
         replace:
-          '  adopt(raft, end - fresh.length + 1, fresh);\n  if (end > raft.commit && end < raft.log.last.index) takeBack(raft, end + 1);',
+          '  adopt(raft, end - fresh.length + 1, fresh);\n  if (end > raft.commit && end < raft.log.last.index) truncateLog(raft, end + 1);',
       },
     ],
   },
@@ -364,8 +364,8 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/following.ts',
-        find: '  if (snapshot.index > raft.commit) takeOver(raft, snapshot);',
-        replace: '  if (snapshot.index > 0) takeOver(raft, snapshot);',
+        find: '  if (snapshot.index > raft.commit) restoreSnapshot(raft, snapshot);',
+        replace: '  if (snapshot.index > 0) restoreSnapshot(raft, snapshot);',
       },
     ],
   },
@@ -388,8 +388,8 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/following.ts',
-        find: '  if (raft.commit <= raft.disk.persisted) answer(raft, message, outcome);\n  else promise(raft, message, outcome);',
-        replace: '  answer(raft, message, outcome);',
+        find: '  if (raft.commit <= raft.disk.persisted) respond(raft, message, outcome);\n  else respondWhenDurable(raft, message, outcome);',
+        replace: '  respond(raft, message, outcome);',
       },
     ],
   },
@@ -480,9 +480,9 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/following.ts',
-        find: '  const conflict = hint.index < commit ? log.placeOf(commit) : hint;',
+        find: '  const conflict = hint.index < commit ? log.entryIdAt(commit) : hint;',
         replace:
-          '  const conflict = hint.index < commit ? log.placeOf(Math.min(previous.index, commit)) : hint;',
+          '  const conflict = hint.index < commit ? log.entryIdAt(Math.min(previous.index, commit)) : hint;',
       },
     ],
   },

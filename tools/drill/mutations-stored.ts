@@ -22,7 +22,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'log/format/checked-value.ts',
-        find: '  return checksum(payload, checksum(key)) === sealOf(value) ? payload : undefined;',
+        find: '  return checksum(payload, checksum(key)) === storedChecksumOf(value) ? payload : undefined;',
         replace: '  return checksum(payload, checksum(key)) >= 0 ? payload : undefined;',
       },
     ],
@@ -35,8 +35,8 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'log/snapshots/snapshot-file.ts',
-        find: '    if (own.equals(digest)) await this.#seal(HELD, own);',
-        replace: '    if (digest.length > 0) await this.#seal(HELD, own);',
+        find: '    if (own.equals(digest)) await this.#complete(HELD, own);',
+        replace: '    if (digest.length > 0) await this.#complete(HELD, own);',
       },
       {
         file: 'log/snapshots/snapshot-file.ts',
@@ -116,8 +116,9 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'log/write/writer.ts',
-        find: '      const isDurable = await this.#ended(begun);',
-        replace: '      work.durable.resolve();\n      const isDurable = await this.#ended(begun);',
+        find: '      const isDurable = await this.#finish(begun);',
+        replace:
+          '      work.durable.resolve();\n      const isDurable = await this.#finish(begun);',
       },
     ],
   },
@@ -140,8 +141,8 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'log/snapshots/snapshot-file.ts',
-        find: 'await this.#seal(HELD, own);',
-        replace: 'await this.#seal(FINISHED, own);',
+        find: 'await this.#complete(HELD, own);',
+        replace: 'await this.#complete(FINISHED, own);',
       },
     ],
     tests: ['test/protocols/raft/snapshot-receiving.test.ts'],

@@ -1,8 +1,8 @@
 /** Limits that need no node, and that no test of the suite reaches. The numbers are those of the docs. */
 import { expect, test, vi } from 'vitest';
 import { Sessions } from '../../src/api/access/sessions.ts';
-import { readTokens } from '../../src/api/access/tokens.ts';
-import { WrongTokens } from '../../src/api/access/wrong-tokens.ts';
+import { parseTokens } from '../../src/api/access/tokens.ts';
+import { AuthThrottle } from '../../src/api/access/wrong-tokens.ts';
 import { TYPE_FILTER } from '../../src/api/validation/type-filter.ts';
 import { QUEUE_BYTES_MAX } from '../../src/log/write/backpressure.ts';
 import { ASSIGNMENTS } from '../../src/projections/assignments/assignment-table.ts';
@@ -11,12 +11,12 @@ import { HISTORIES } from '../../src/projections/machine/histories.ts';
 import { TRAINING } from '../../src/projections/training/training-table.ts';
 import { TURNS } from '../../src/projections/work-queue/turns.ts';
 import {
-  GroupReturns,
-  type ReturnOptions,
+  GroupRejoiner,
+  type GroupRejoinerOptions,
   type SharedGroup,
 } from '../../src/protocols/hosting/group-returns.ts';
 import { LeaderWait } from '../../src/protocols/group/leader-wait.ts';
-import { Complaints } from '../../src/protocols/transport/complaints.ts';
+import { ErrorThrottle } from '../../src/protocols/transport/complaints.ts';
 import { QueueWorld } from '../../test/support/projections/queue-world.ts';
 import { add, asked, hosted, levelDisk, sumOf } from '../../test/support/protocols/hosted-group.ts';
 import { type Hosting, LocalGroups } from '../../test/support/protocols/local-groups.ts';
@@ -93,18 +93,18 @@ test('a filter takes 32 patterns', () => {
 test('a file takes 10 000 tokens', () => {
   const file = (count: number) =>
     JSON.stringify(names(0, count).map((token) => ({ actor: 'a', role: 'worker', token })));
-  expect(readTokens(file(10_000)).kind).toBe('tokens');
-  expect(JSON.stringify(readTokens(file(10_001)))).toContain('at most 10000 tokens');
+  expect(parseTokens(file(10_000)).kind).toBe('tokens');
+  expect(JSON.stringify(parseTokens(file(10_001)))).toContain('at most 10000 tokens');
 });
 
 test('10 000 addresses with wrong tokens and 100 000 accepted pairs are remembered', () => {
-  const tokens = new WrongTokens(new VirtualClock());
-  times(20, () => tokens.wrong('first'));
-  times(100_001, (n) => tokens.right('first', `t${n}`));
-  times(9999, (n) => tokens.wrong(`a${n}`));
-  expect(['t0', 't1'].map((mark) => tokens.waitOf('first', mark))).toEqual([60_000, 0]);
-  tokens.wrong('last');
-  expect(tokens.waitOf('first', 't0')).toBe(0);
+  const tokens = new AuthThrottle(new VirtualClock());
+  times(20, () => tokens.recordFailure('first'));
+  times(100_001, (n) => tokens.recordSuccess('first', `t${n}`));
+  times(9999, (n) => tokens.recordFailure(`a${n}`));
+  expect(['t0', 't1'].map((mark) => tokens.delayFor('first', mark))).toEqual([60_000, 0]);
+  tokens.recordFailure('last');
+  expect(tokens.delayFor('first', 't0')).toBe(0);
 });
 
 test('10 000 ended browser sessions are remembered, and each ends after 12 hours', async () => {
@@ -215,28 +215,28 @@ test.each([
 test('10 000 requests wait for the next leader', async () => {
   const clock = new VirtualClock();
   const wait = new LeaderWait({ clock, isLed: () => true });
-  const waiting = times(10_001, () => wait.again(Number.POSITIVE_INFINITY));
+  const waiting = times(10_001, () => wait.wait(Number.POSITIVE_INFINITY));
   await clock.advance(100);
   expect((await Promise.all(waiting)).indexOf(false)).toBe(10_000);
 });
 
 test('100 groups at a time are asked to take a node back', async () => {
   const asked = new Set<unknown>();
-  const askToReturn: ReturnOptions['askToReturn'] = async (id) => asked.add(id);
-  const returns = new GroupReturns({ askToReturn } as ReturnOptions);
+  const askToReturn: GroupRejoinerOptions['askToReturn'] = async (id) => asked.add(id);
+  const returns = new GroupRejoiner({ askToReturn } as GroupRejoinerOptions);
   const groups = times(150, (incarnation) => ({ group: { id: { incarnation } } }) as SharedGroup);
-  await returns.ask(groups);
+  await returns.request(groups);
   expect(asked.size).toBe(100);
-  await returns.ask(groups);
+  await returns.request(groups);
   expect(asked.size).toBe(150);
 });
 
 test('a warning about a peer is repeated once a minute', async () => {
   const clock = new VirtualClock();
   const lines: string[] = [];
-  const complaints = new Complaints(clock, ({ message }) => lines.push(message));
+  const complaints = new ErrorThrottle(clock, ({ message }) => lines.push(message));
   for (const second of times(121, String)) {
-    complaints.complain('peer', second);
+    complaints.report('peer', second);
     await clock.advance(1000);
   }
   expect(lines).toEqual(['0', '60', '120']);

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { portsFrom } from '../../src/cli/cluster/ports.ts';
+import { allocatePorts } from '../../src/cli/cluster/ports.ts';
 import { GossipSockets } from '../../src/protocols/swim/sockets.ts';
 import { stopNodesAfterEach, TalkingNode } from '../../test/support/protocols/node.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
@@ -13,7 +13,7 @@ stopNodesAfterEach();
 const TEXT = { text: 'x'.repeat(60_000) };
 
 async function cappedCluster(): Promise<CappedNode[]> {
-  const ports = await portsFrom(0, 3);
+  const ports = await allocatePorts(0, 3);
   const PEERS = ports.map((port, n) => `n${n}@127.0.0.1:1:${port}`).join();
   const shared = { PEERS, LOG_RETENTION: '10 entries', RAFT_ELECTION: '1s' };
   return Promise.all(

@@ -13,14 +13,14 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../../base/time.ts';
 import type { Role } from '../../projections/machine/projection.ts';
 import { problem, type Problem } from '../wire/problem.ts';
-import { fromThisMachine, type JudgeHost } from './host.ts';
+import { checkLocalHost, type HostCheck } from './host.ts';
 import { type Caller, LOCAL_CALLER, permits } from './roles.ts';
 import { Sessions } from './sessions.ts';
-import { type Credential, type Known, TokenTable } from './tokens.ts';
-import { WrongTokens } from './wrong-tokens.ts';
+import { type Credential, type KnownCredential, TokenTable } from './tokens.ts';
+import { AuthThrottle } from './wrong-tokens.ts';
 
 /** The parts of a request that access control reads. */
-export interface Asking {
+export interface AccessRequest {
   readonly headers: Pick<IncomingHttpHeaders, 'host' | 'origin' | 'authorization' | 'cookie'>;
   /** The client's IP address. */
   readonly address: string;
@@ -34,18 +34,18 @@ export interface Access {
   /** Whether this node requires tokens. */
   readonly required: boolean;
   /** Admits the request if its caller has at least the role `needed`. A null role admits every request. */
-  admit(asking: Asking, needed: Role | null): Admission;
+  admit(asking: AccessRequest, needed: Role | null): Admission;
   /** Identifies the caller. Rejects invalid tokens and cross-site requests. */
-  identify(asking: Asking): Admission;
+  identify(asking: AccessRequest): Admission;
   /** Reports whether the caller's token is still listed with the same role. */
   isCurrent(caller: Caller): boolean;
   /** Exchanges a token for a Set-Cookie header. A node that requires no tokens returns no cookie. */
-  signIn(token: string, asking: Asking): SignedIn;
+  signIn(token: string, asking: AccessRequest): SignInResult;
   /** Ends the session and returns the Set-Cookie header that clears the cookie. */
-  signOut(asking: Asking): string | undefined;
+  signOut(asking: AccessRequest): string | undefined;
 }
 
-export type SignedIn =
+export type SignInResult =
   | { readonly kind: 'signed-in'; readonly caller: Caller; readonly cookie?: string }
   | Extract<Admission, { readonly kind: 'refused' }>;
 
@@ -54,10 +54,10 @@ export const LOCAL_ACCESS: Access = {
   required: false,
   admit: (asking) => LOCAL_ACCESS.identify(asking),
   identify: ({ headers }) => {
-    const strange = fromThisMachine(headers);
+    const strange = checkLocalHost(headers);
     return strange === undefined
       ? { kind: 'admitted', caller: LOCAL_CALLER }
-      : refused(problem('forbidden', strange));
+      : rejectAdmission(problem('forbidden', strange));
   },
   isCurrent: () => true,
   signIn: () => ({ kind: 'signed-in', caller: LOCAL_CALLER }),
@@ -71,7 +71,7 @@ export interface TokenAccessOptions {
   /** The role of callers that send no token. */
   readonly anonymous: 'reader' | undefined;
   /** Detects cross-site and DNS rebinding requests from browsers. */
-  readonly judgeHost: JudgeHost;
+  readonly judgeHost: HostCheck;
   readonly clock: Pick<Clock, 'now' | 'monotonic'>;
   /** Generates an unguessable string of up to 32 letters, digits, `-` and `_`. */
   readonly nonce: () => string;
@@ -81,13 +81,13 @@ export class TokenAccess implements Access {
   readonly required = true;
   readonly #options: TokenAccessOptions;
   readonly #sessions: Sessions;
-  readonly #wrong: WrongTokens;
+  readonly #wrong: AuthThrottle;
   #table: TokenTable;
 
   constructor(options: TokenAccessOptions) {
     this.#options = options;
     this.#sessions = new Sessions(options);
-    this.#wrong = new WrongTokens(options.clock);
+    this.#wrong = new AuthThrottle(options.clock);
     this.#table = new TokenTable(options.credentials, options.key);
   }
 
@@ -96,60 +96,62 @@ export class TokenAccess implements Access {
     this.#table = new TokenTable(credentials, this.#options.key);
   }
 
-  admit(asking: Asking, needed: Role | null): Admission {
+  admit(asking: AccessRequest, needed: Role | null): Admission {
     if (needed === null) return ANYBODY;
     const identified = this.identify(asking);
     if (identified.kind === 'refused') return identified;
     const obstacle = authorize(identified.caller, needed);
-    return obstacle === undefined ? identified : refused(obstacle);
+    return obstacle === undefined ? identified : rejectAdmission(obstacle);
   }
 
-  identify(asking: Asking): Admission {
+  identify(asking: AccessRequest): Admission {
     const { authorization } = asking.headers;
-    if (authorization === undefined) return this.#browser(asking);
+    if (authorization === undefined) return this.#identifyByCookie(asking);
     const token = BEARER.exec(authorization)?.[1];
-    return token === undefined ? refused(NO_BEARER) : this.#holder(token, asking.address);
+    return token === undefined
+      ? rejectAdmission(NO_BEARER)
+      : this.#identifyByToken(token, asking.address);
   }
 
   isCurrent({ mark, role }: Caller): boolean {
-    return mark === undefined || this.#table.marked(mark)?.role === role;
+    return mark === undefined || this.#table.findByMark(mark)?.role === role;
   }
 
-  signIn(token: string, { headers, address }: Asking): SignedIn {
+  signIn(token: string, { headers, address }: AccessRequest): SignInResult {
     const strange = this.#options.judgeHost(headers);
-    if (strange !== undefined) return refused(problem('forbidden', strange));
-    const found = this.#holder(token, address);
+    if (strange !== undefined) return rejectAdmission(problem('forbidden', strange));
+    const found = this.#identifyByToken(token, address);
     if (found.kind === 'refused') return found;
     const cookie = this.#sessions.begin(String(found.caller.mark), isSecure(headers));
     return { kind: 'signed-in', caller: found.caller, cookie };
   }
 
-  signOut({ headers }: Asking): string {
+  signOut({ headers }: AccessRequest): string {
     return this.#sessions.end(headers.cookie, isSecure(headers));
   }
 
   /** Identifies a caller that sent no Authorization header, by its session cookie or as anonymous. */
-  #browser({ headers }: Asking): Admission {
+  #identifyByCookie({ headers }: AccessRequest): Admission {
     const strange = this.#options.judgeHost(headers);
-    if (strange !== undefined) return refused(problem('forbidden', strange));
-    return { kind: 'admitted', caller: this.#signedIn(headers.cookie) };
+    if (strange !== undefined) return rejectAdmission(problem('forbidden', strange));
+    return { kind: 'admitted', caller: this.#callerFromCookie(headers.cookie) };
   }
 
-  #signedIn(cookie: string | undefined): Caller {
-    const known = this.#table.marked(this.#sessions.markIn(cookie));
+  #callerFromCookie(cookie: string | undefined): Caller {
+    const known = this.#table.findByMark(this.#sessions.markIn(cookie));
     const { anonymous = null } = this.#options;
     return known === undefined ? { actor: null, role: anonymous } : callerOf(known);
   }
 
-  #holder(token: string, address: string): Admission {
-    const wait = this.#wrong.waitOf(address, this.#table.markOf(token));
-    if (wait > 0) return refused(slowedDown(wait));
+  #identifyByToken(token: string, address: string): Admission {
+    const wait = this.#wrong.delayFor(address, this.#table.markOf(token));
+    if (wait > 0) return rejectAdmission(rateLimitProblem(wait));
     const known = this.#table.find(token);
     if (known === undefined) {
-      this.#wrong.wrong(address);
-      return refused(WRONG_TOKEN);
+      this.#wrong.recordFailure(address);
+      return rejectAdmission(WRONG_TOKEN);
     }
-    this.#wrong.right(address, known.mark);
+    this.#wrong.recordSuccess(address, known.mark);
     return { kind: 'admitted', caller: callerOf(known) };
   }
 }
@@ -162,15 +164,15 @@ const WRONG_TOKEN = problem(
 );
 const ANYBODY: Admission = { kind: 'admitted', caller: { actor: null, role: null } };
 
-function callerOf({ actor, role, mark }: Known): Caller {
+function callerOf({ actor, role, mark }: KnownCredential): Caller {
   return { actor, role, mark };
 }
 
-function refused(found: Problem): Extract<Admission, { readonly kind: 'refused' }> {
+function rejectAdmission(found: Problem): Extract<Admission, { readonly kind: 'refused' }> {
   return { kind: 'refused', problem: found };
 }
 
-function slowedDown(wait: number): Problem {
+function rateLimitProblem(wait: number): Problem {
   const seconds = Math.ceil(wait / 1000);
   const detail = `too many wrong tokens came from this address; try again in ${seconds} s`;
   return problem('rate-limited', detail, { retry_after_seconds: seconds });
@@ -179,7 +181,7 @@ function slowedDown(wait: number): Problem {
 /**
  * Reports whether the browser uses HTTPS, to this node or to a proxy. Browsers return Secure cookies only over HTTPS.
  */
-function isSecure({ origin = '' }: Asking['headers']): boolean {
+function isSecure({ origin = '' }: AccessRequest['headers']): boolean {
   return origin.startsWith('https:');
 }
 

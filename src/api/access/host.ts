@@ -14,36 +14,38 @@ const AUTHORITY = /^(\[[0-9a-f:.]+\]|[^:[\]]+)(?::\d{1,5})?$/i;
 type Headers = Pick<IncomingHttpHeaders, 'host' | 'origin'>;
 
 /** Returns the reason to reject a request, or undefined if the request is addressed to this node. */
-export type JudgeHost = (headers: Headers) => string | undefined;
+export type HostCheck = (headers: Headers) => string | undefined;
 
 /** Accepts only loopback hosts and origins. Used by nodes that require no tokens. */
-export const fromThisMachine: JudgeHost = ({ host, origin }) => {
+export const checkLocalHost: HostCheck = ({ host, origin }) => {
   if (!LOOPBACK.test(String(host)))
-    return `the Host ${shown(host)} is not this machine; use localhost, or set AUTH_TOKENS_FILE to serve other machines`;
+    return `the Host ${truncateHeader(host)} is not this machine; use localhost, or set AUTH_TOKENS_FILE to serve other machines`;
   return origin !== undefined && !LOOPBACK.test(String(authorityOf(origin)))
-    ? `the Origin ${shown(origin)} is another site; open the page at the address of this node`
+    ? `the Origin ${truncateHeader(origin)} is another site; open the page at the address of this node`
     : undefined;
 };
 
 /** Returns a check that accepts the given host names, IP addresses and `localhost`. */
-export function underNames(names: readonly string[]): JudgeHost {
+export function createHostCheck(names: readonly string[]): HostCheck {
   const known = new Set(['localhost', ...names.map((name) => name.toLowerCase())]);
   return ({ host, origin }) => {
-    if (!isOurs(host, known))
-      return `the Host ${shown(host)} is not a name of this node; to allow it, add it to HTTP_NAMES`;
+    if (!isAllowedHost(host, known))
+      return `the Host ${truncateHeader(host)} is not a name of this node; to allow it, add it to HTTP_NAMES`;
     return origin === undefined || isSameSite(origin, host, known)
       ? undefined
-      : `the request comes from a page of another site, ${shown(origin)}; to allow it, add its host to HTTP_NAMES`;
+      : `the request comes from a page of another site, ${truncateHeader(origin)}; to allow it, add its host to HTTP_NAMES`;
   };
 }
 
-function isOurs(authority: string | undefined, known: ReadonlySet<string>): boolean {
+function isAllowedHost(authority: string | undefined, known: ReadonlySet<string>): boolean {
   const name = hostIn(authority);
-  return name !== undefined && (isNamed(name, known) || isIP(name.replaceAll(/[[\]]/g, '')) !== 0);
+  return (
+    name !== undefined && (matchesName(name, known) || isIP(name.replaceAll(/[[\]]/g, '')) !== 0)
+  );
 }
 
 /** Matches a name exactly or by wildcard, because a certificate may be issued for `*.quorate.example`. */
-function isNamed(name: string, known: ReadonlySet<string>): boolean {
+function matchesName(name: string, known: ReadonlySet<string>): boolean {
   return known.has(name) || known.has(name.replace(/^[^.]+/, '*'));
 }
 
@@ -51,11 +53,14 @@ function isNamed(name: string, known: ReadonlySet<string>): boolean {
 function isSameSite(origin: string, host: string | undefined, known: ReadonlySet<string>): boolean {
   const authority = authorityOf(origin);
   if (authority === undefined) return false;
-  return authority === host || (isName(authority) && isNamed(String(hostIn(authority)), known));
+  return (
+    authority === host ||
+    (isNotLocalhost(authority) && matchesName(String(hostIn(authority)), known))
+  );
 }
 
 /** Excludes `localhost`, because any program on the browser's machine can serve pages under that name. */
-function isName(authority: string): boolean {
+function isNotLocalhost(authority: string): boolean {
   return hostIn(authority) !== 'localhost';
 }
 
@@ -69,6 +74,6 @@ function hostIn(authority = ''): string | undefined {
 }
 
 /** Truncates an untrusted header value for use in an error message. */
-function shown(text = 'that is missing'): string {
+function truncateHeader(text = 'that is missing'): string {
   return text.slice(0, 100);
 }

@@ -17,7 +17,7 @@ export interface Caller {
 export const LOCAL_CALLER = { actor: 'loopback', role: 'admin' } as const satisfies Caller;
 
 /** Actor names reserved for entries that the cluster itself writes. Tokens cannot use these names. */
-export const OWN_ACTORS: readonly string[] = [
+export const RESERVED_ACTORS: readonly string[] = [
   LOCAL_CALLER.actor,
   'configuration',
   'duty',

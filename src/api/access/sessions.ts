@@ -11,7 +11,7 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Clock } from '../../base/time.ts';
-import { Recent } from '../../base/lru-map.ts';
+import { LruMap } from '../../base/lru-map.ts';
 
 const COOKIE = 'quorate_session';
 export const SESSION_SECONDS = 12 * 60 * 60;
@@ -27,7 +27,7 @@ interface SessionsOptions {
 
 export class Sessions {
   readonly #options: SessionsOptions;
-  readonly #ended = new Recent<true>(ENDED_MAX);
+  readonly #ended = new LruMap<true>(ENDED_MAX);
 
   constructor(options: SessionsOptions) {
     this.#options = options;
@@ -37,14 +37,14 @@ export class Sessions {
   begin(mark: string, isSecure: boolean): string {
     const end = Math.floor(this.#options.clock.now() / 1000) + SESSION_SECONDS;
     const text = `${mark}.${end}.${this.#options.nonce()}`;
-    return cookie(`${text}.${this.#seal(text)}`, SESSION_SECONDS, isSecure);
+    return cookie(`${text}.${this.#sign(text)}`, SESSION_SECONDS, isSecure);
   }
 
   /** Returns the token mark from a Cookie header, or undefined if the header has no valid session. */
   markIn(header: string | undefined): string | undefined {
     const value = valueIn(header);
     const parts = FORM.exec(value)?.groups;
-    return parts !== undefined && this.#isGood(value, parts) ? parts['mark'] : undefined;
+    return parts !== undefined && this.#isValid(value, parts) ? parts['mark'] : undefined;
   }
 
   /** Ends a session and returns the Set-Cookie header that clears the cookie. */
@@ -54,14 +54,14 @@ export class Sessions {
     return cookie('', 0, isSecure);
   }
 
-  #isGood(value: string, parts: Readonly<Record<string, string>>): boolean {
+  #isValid(value: string, parts: Readonly<Record<string, string>>): boolean {
     const seal = String(parts['seal']);
-    const expected = this.#seal(value.slice(0, -seal.length - 1));
+    const expected = this.#sign(value.slice(0, -seal.length - 1));
     if (!timingSafeEqual(Buffer.from(seal), Buffer.from(expected))) return false;
     return !this.#ended.has(value) && Number(parts['end']) * 1000 > this.#options.clock.now();
   }
 
-  #seal(text: string): string {
+  #sign(text: string): string {
     return createHmac('sha256', this.#options.key).update(`session ${text}`).digest('base64url');
   }
 }

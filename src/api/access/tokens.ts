@@ -14,8 +14,8 @@
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
-import { syntaxSlip } from '../../base/json-errors.ts';
-import { OWN_ACTORS, ROLES } from './roles.ts';
+import { describeSyntaxError } from '../../base/json-errors.ts';
+import { RESERVED_ACTORS, ROLES } from './roles.ts';
 
 /** The maximum number of tokens. It bounds the time to reload the file after a change. */
 const TOKENS_MAX = 10_000;
@@ -25,7 +25,7 @@ export const TOKEN_LENGTH_MIN = 16;
 export const ACTOR = z
   .string()
   .regex(/^[A-Za-z0-9._:@+-]{1,128}$/, 'takes 1 to 128 letters, digits or . _ : @ + -')
-  .refine((name) => !OWN_ACTORS.includes(name), 'is a name that only the cluster itself uses');
+  .refine((name) => !RESERVED_ACTORS.includes(name), 'is a name that only the cluster itself uses');
 
 export const ROLE = z.enum(ROLES, `is one of ${ROLES.join(', ')}`);
 
@@ -68,7 +68,7 @@ export interface Credential {
   readonly digest: Buffer;
 }
 
-export type TokensRead =
+export type TokensParseResult =
   | { readonly kind: 'tokens'; readonly credentials: readonly Credential[] }
   | { readonly kind: 'fault'; readonly problem: string };
 
@@ -77,16 +77,17 @@ export function digestOf(token: string): Buffer {
 }
 
 /** Parses the tokens file. Error messages never quote values from the file, because they may be tokens. */
-export function readTokens(text: string): TokensRead {
+export function parseTokens(text: string): TokensParseResult {
   const value = json(text);
-  if (value === undefined) return { kind: 'fault', problem: `is not JSON at ${syntaxSlip(text)}` };
+  if (value === undefined)
+    return { kind: 'fault', problem: `is not JSON at ${describeSyntaxError(text)}` };
   const parsed = FILE.safeParse(value);
   if (!parsed.success) return { kind: 'fault', problem: problemOf(parsed.error.issues) };
   const credentials = parsed.data.map(credentialOf);
-  const twice = firstTwice(credentials);
+  const twice = findDuplicate(credentials);
   return twice === undefined
     ? { kind: 'tokens', credentials }
-    : { kind: 'fault', problem: `has the same token at ${placeOf([twice])} as before it` };
+    : { kind: 'fault', problem: `has the same token at ${formatPath([twice])} as before it` };
 }
 
 function json(text: string): unknown {
@@ -105,16 +106,16 @@ function credentialOf({ actor, role, token, token_sha256 }: z.output<typeof ENTR
 
 function problemOf([issue]: readonly z.core.$ZodIssue[]): string {
   if (issue === undefined || issue.path.length === 0) return String(issue?.message);
-  return `is wrong at ${placeOf(issue.path)}: ${issue.message}`;
+  return `is wrong at ${formatPath(issue.path)}: ${issue.message}`;
 }
 
 /** Formats a path in the file, for example `entry 3, role`. Entries are numbered from 1. */
-function placeOf([place, ...members]: readonly PropertyKey[]): string {
+function formatPath([place, ...members]: readonly PropertyKey[]): string {
   return [`entry ${Number(place) + 1}`, ...members.map(String)].join(', ');
 }
 
 /** Returns the index of the first credential that repeats an earlier token. */
-function firstTwice(credentials: readonly Credential[]): number | undefined {
+function findDuplicate(credentials: readonly Credential[]): number | undefined {
   const seen = new Set<string>();
   for (const [place, { digest }] of credentials.entries()) {
     const text = digest.toString('hex');
@@ -125,12 +126,12 @@ function firstTwice(credentials: readonly Credential[]): number | undefined {
 }
 
 /** A credential and the mark that identifies it within the cluster. */
-export interface Known extends Credential {
+export interface KnownCredential extends Credential {
   readonly mark: string;
 }
 
 export class TokenTable {
-  readonly #known: ReadonlyMap<string, Known>;
+  readonly #known: ReadonlyMap<string, KnownCredential>;
   readonly #key: Buffer;
 
   /** @param key the HMAC key. Nodes that share it compute the same marks. */
@@ -144,13 +145,13 @@ export class TokenTable {
     );
   }
 
-  find(token: string): Known | undefined {
+  find(token: string): KnownCredential | undefined {
     const digest = digestOf(token);
     const known = this.#known.get(this.#markOf(digest));
     return known !== undefined && timingSafeEqual(known.digest, digest) ? known : undefined;
   }
 
-  marked(mark: string | undefined): Known | undefined {
+  findByMark(mark: string | undefined): KnownCredential | undefined {
     return mark === undefined ? undefined : this.#known.get(mark);
   }
 

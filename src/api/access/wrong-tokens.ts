@@ -6,7 +6,7 @@
  * and one worker with an outdated token must not lock out the others.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { Recent } from '../../base/lru-map.ts';
+import { LruMap } from '../../base/lru-map.ts';
 
 const FREE = 10;
 const WAIT_MS_MIN = 1_000;
@@ -22,29 +22,29 @@ interface Tries {
   readonly last: Milliseconds;
 }
 
-export class WrongTokens {
+export class AuthThrottle {
   readonly #clock: Pick<Clock, 'monotonic'>;
-  readonly #tries = new Recent<Tries>(ADDRESSES_MAX);
-  readonly #accepted = new Recent<true>(ACCEPTED_MAX);
+  readonly #tries = new LruMap<Tries>(ADDRESSES_MAX);
+  readonly #accepted = new LruMap<true>(ACCEPTED_MAX);
 
   constructor(clock: Pick<Clock, 'monotonic'>) {
     this.#clock = clock;
   }
 
   /** Returns how long the address must wait before this token is checked, or 0 if it can be checked immediately. */
-  waitOf(address: string, mark: string): Milliseconds {
+  delayFor(address: string, mark: string): Milliseconds {
     const tries = this.#recentTries(address);
     if (tries.wrong < FREE || this.#accepted.has(pair(address, mark))) return 0;
     const wait = Math.min(WAIT_MS_MAX, WAIT_MS_MIN * 2 ** (tries.wrong - FREE));
     return Math.max(0, tries.last + wait - this.#clock.monotonic());
   }
 
-  wrong(address: string): void {
+  recordFailure(address: string): void {
     const { wrong } = this.#recentTries(address);
     this.#tries.set(address, { wrong: wrong + 1, last: this.#clock.monotonic() });
   }
 
-  right(address: string, mark: string): void {
+  recordSuccess(address: string, mark: string): void {
     const accepted = pair(address, mark);
     if (!this.#accepted.has(accepted)) this.#accepted.set(accepted, true);
   }

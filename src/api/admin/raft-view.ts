@@ -8,7 +8,7 @@ import type { HostingStatus } from '../../protocols/hosting/groups.ts';
 import type { EngineReport, EngineStatus } from '../../protocols/engine.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { partOf, removalOf } from '../state/node-role.ts';
+import { nodeRoleOf, removalOf } from '../state/node-role.ts';
 
 /** Fields copied unchanged from the engine's report. A field that the engine does not report is null. */
 const REPORTED = [
@@ -29,9 +29,9 @@ export function raftView(node: ServedNode): object {
   const groups = node.groups();
   return {
     node_id: nodeId,
-    ...ofSourceSystem(node, status),
+    ...legacyFields(node, status),
     timestamp: clock.now(),
-    role: partOf(node),
+    role: nodeRoleOf(node),
     removed: removalOf(node),
     term: status.term,
     leader_id: status.leader_id ?? null,
@@ -39,10 +39,10 @@ export function raftView(node: ServedNode): object {
     applied_index: main.machine.position.index,
     last_index: status.last_index,
     ...main.members(),
-    ...reported(main.report()),
+    ...pickReportFields(main.report()),
     history: status.history,
-    last_divergence: main.comparing.divergences.last,
-    ...amongOthers(node),
+    last_divergence: main.digestCheck.divergences.last,
+    ...peerFields(node),
     groups: groups.slice(0, GROUPS_SHOWN).map(summary),
     groups_not_shown: Math.max(0, groups.length - GROUPS_SHOWN),
     group_counts: countsOf(node),
@@ -51,7 +51,7 @@ export function raftView(node: ServedNode): object {
 }
 
 /** Returns the status fields that depend on other nodes: the clock offset and the last election. */
-function amongOthers({ peering }: ServedNode): object {
+function peerFields({ peering }: ServedNode): object {
   if (peering === undefined) return { clock: null, last_election: null };
   return { clock: peering.clock, last_election: peering.lastElection };
 }
@@ -63,7 +63,7 @@ export function groupView({ nodeId, clock }: ServedNode, group: Group): object {
     timestamp: clock.now(),
     ...summary(group),
     ...group.members(),
-    ...reported(group.report()),
+    ...pickReportFields(group.report()),
     history: group.status().history,
   };
 }
@@ -77,7 +77,7 @@ function countsOf({ hosting }: ServedNode): HostingStatus | null {
 }
 
 /** Returns the status fields of the legacy API under their original names. */
-function ofSourceSystem(node: ServedNode, status: EngineStatus): object {
+function legacyFields(node: ServedNode, status: EngineStatus): object {
   const { main, peering } = node;
   const replicated = {
     is_ready: status.leader_id !== undefined,
@@ -130,7 +130,7 @@ function linksOf({ peering }: ServedNode): readonly LinkStatus[] {
   return peering === undefined ? [] : peering.links();
 }
 
-function reported(report: EngineReport): object {
+function pickReportFields(report: EngineReport): object {
   return Object.fromEntries(REPORTED.map((name) => [name, report[name] ?? null]));
 }
 

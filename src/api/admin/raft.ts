@@ -9,20 +9,20 @@ import type { Group } from '../../protocols/group/group.ts';
 import { Snapshots } from '../responses/log.ts';
 import { INDEX } from '../responses/parts.ts';
 import { GroupRaftStatus, Membership, RaftStatus } from '../responses/raft.ts';
-import { invalid, problem, type Problem, type ProblemCode } from '../wire/problem.ts';
-import { answeredWithin } from '../../base/deadline.ts';
+import { validationProblem, problem, type Problem, type ProblemCode } from '../wire/problem.ts';
+import { withTimeout } from '../../base/deadline.ts';
 import {
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   ok,
   refusal,
   type Reply,
-  type Serving,
+  type RequestContext,
 } from '../endpoint/endpoint.ts';
 import { WRITE } from '../endpoint/fields.ts';
-import { staleness, unknownGroup } from '../endpoint/query.ts';
+import { waitUntilFresh, unknownGroup } from '../endpoint/query.ts';
 import { groupView, raftView } from './raft-view.ts';
-import { readBody, readPart, together } from '../endpoint/request.ts';
+import { readBody, readPart, combineParts } from '../endpoint/request.ts';
 
 const GROUP_LENGTH_MAX = 255;
 const GROUP = z.string().min(1).max(GROUP_LENGTH_MAX).optional();
@@ -63,9 +63,9 @@ const CODES: Readonly<Record<Exclude<ChangeRefusal, 'invalid'>, ProblemCode>> = 
 };
 
 /** A parsed administrative request. */
-interface Act<Body> {
-  readonly serving: Serving;
-  readonly incoming: Incoming;
+interface AdminRequest<Body> {
+  readonly serving: RequestContext;
+  readonly incoming: EndpointRequest;
   readonly group: Group;
   readonly body: Body;
   /** The remaining timeout in milliseconds. */
@@ -80,7 +80,7 @@ interface Operation<Schema extends z.ZodObject> {
   readonly response: z.ZodType;
   readonly body: Schema;
   readonly problems: readonly ProblemCode[];
-  readonly act: (act: Act<z.output<Schema>>) => Promise<Reply>;
+  readonly act: (act: AdminRequest<z.output<Schema>>) => Promise<Reply>;
 }
 
 function operation<Schema extends z.ZodObject>(spec: Operation<Schema>): Endpoint {
@@ -95,16 +95,16 @@ function operation<Schema extends z.ZodObject>(spec: Operation<Schema>): Endpoin
     query: OPTIONS,
     body,
     problems: ['unknown-group', ...problems],
-    reply: (serving, incoming) => acted(spec, serving, incoming),
+    reply: (serving, incoming) => handleOperation(spec, serving, incoming),
   };
 }
 
-async function acted<Schema extends z.ZodObject>(
+async function handleOperation<Schema extends z.ZodObject>(
   { body: schema, act }: Operation<Schema>,
-  serving: Serving,
-  incoming: Incoming,
+  serving: RequestContext,
+  incoming: EndpointRequest,
 ): Promise<Reply> {
-  const request = together({
+  const request = combineParts({
     query: readPart('query', OPTIONS, incoming),
     body: readBody(schema, incoming.body),
   });
@@ -117,7 +117,7 @@ async function acted<Schema extends z.ZodObject>(
   return act({ serving, incoming, group, body, within: Math.max(0, until - clock.monotonic()) });
 }
 
-function groupOf({ node }: Serving, name: string | undefined): Promise<Group | undefined> {
+function groupOf({ node }: RequestContext, name: string | undefined): Promise<Group | undefined> {
   return name === undefined ? Promise.resolve(node.main) : node.wake(name);
 }
 
@@ -125,26 +125,26 @@ const FIXED =
   'only the members of main can be changed; in other groups, a member that lost its disk rejoins by itself';
 
 /** Changes the membership and responds with the resulting configuration. */
-async function changeMembers(act: Act<z.output<typeof VOTERS>>): Promise<Reply> {
+async function changeMembers(act: AdminRequest<z.output<typeof VOTERS>>): Promise<Reply> {
   const { group, body } = act;
-  const obstacle = await obstacleTo(act);
+  const obstacle = await checkMemberChange(act);
   if (obstacle !== undefined) return refusal(obstacle);
-  const answer = await inTime(act, group.change(wanted(group, body)));
+  const answer = await awaitChange(act, group.change(targetConfiguration(group, body)));
   if (answer.kind === 'refused') return refusal(refusedChange(answer, group));
   return ok({ index: answer.index, ...leadershipOf(group) });
 }
 
 /** Transfers leadership and responds once a later term has a leader. The target may have lost that election. */
-async function transfer(act: Act<z.output<typeof TRANSFER>>): Promise<Reply> {
+async function transfer(act: AdminRequest<z.output<typeof TRANSFER>>): Promise<Reply> {
   const { group, body } = act;
   const before = group.status();
   if (body.to !== undefined && body.to === before.leader_id) return ok(leadershipOf(group));
-  const answer = await inTime(act, group.transfer(body.to));
+  const answer = await awaitChange(act, group.transfer(body.to));
   if (answer.kind === 'refused') return refusal(refusedChange(answer, group));
-  return handedTo(body.to, await leaderAfter(act, before.term), group);
+  return transferReply(body.to, await leaderAfter(act, before.term), group);
 }
 
-function handedTo(to: string | undefined, leader: string | undefined, group: Group): Reply {
+function transferReply(to: string | undefined, leader: string | undefined, group: Group): Reply {
   if (leader === undefined)
     return refusal(
       problem(
@@ -164,10 +164,10 @@ function handedTo(to: string | undefined, leader: string | undefined, group: Gro
 }
 
 /** The interval for polling for the new leader. */
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 async function leaderAfter(
-  { serving, group, within }: Act<unknown>,
+  { serving, group, within }: AdminRequest<unknown>,
   term: number,
 ): Promise<string | undefined> {
   const { clock } = serving.node;
@@ -175,17 +175,17 @@ async function leaderAfter(
   let { leader_id: leader, term: now } = group.status();
   while (now <= term || leader === undefined) {
     if (clock.monotonic() > until) return undefined;
-    await new Promise<void>((resolve) => void clock.after(LOOK_MS, resolve));
+    await new Promise<void>((resolve) => void clock.after(POLL_MS, resolve));
     ({ leader_id: leader, term: now } = group.status());
   }
   return leader;
 }
 
-function inTime(
-  { serving, within }: Act<unknown>,
+function awaitChange(
+  { serving, within }: AdminRequest<unknown>,
   change: Promise<ConfigurationChange>,
 ): Promise<ConfigurationChange> {
-  return answeredWithin(change, { clock: serving.node.clock, within, otherwise: LATE });
+  return withTimeout(change, { clock: serving.node.clock, within, otherwise: LATE });
 }
 
 const LATE: ConfigurationChange = {
@@ -197,7 +197,7 @@ const LATE: ConfigurationChange = {
 type Refused = Extract<ConfigurationChange, { readonly kind: 'refused' }>;
 
 function refusedChange({ code, reason }: Refused, group: Group): Problem {
-  if (code === 'invalid') return invalid([{ pointer: '', code, detail: reason }]);
+  if (code === 'invalid') return validationProblem([{ pointer: '', code, detail: reason }]);
   return problem(CODES[code], reason, leadershipOf(group));
 }
 
@@ -206,16 +206,21 @@ function leadershipOf(group: Group): Readonly<Record<string, unknown>> {
   return { leader_id, voters, learners };
 }
 
-function obstacleTo(act: Act<z.output<typeof VOTERS>>): Promise<Problem | undefined> | Problem {
+function checkMemberChange(
+  act: AdminRequest<z.output<typeof VOTERS>>,
+): Promise<Problem | undefined> | Problem {
   const { serving, incoming, group, body, within } = act;
   if (group !== serving.node.main) return problem('conflict', FIXED, leadershipOf(group));
   if (body.learners !== undefined) return Promise.resolve(undefined);
   // If `learners` is omitted, the current learners are kept. A stale node would drop a newly added learner.
   const freshness = { consistency: 'linearizable', timeout: within } as const;
-  return staleness(group, freshness, { serving, incoming });
+  return waitUntilFresh(group, freshness, { serving, incoming });
 }
 
-function wanted(group: Group, { voters, learners }: z.output<typeof VOTERS>): Configuration {
+function targetConfiguration(
+  group: Group,
+  { voters, learners }: z.output<typeof VOTERS>,
+): Configuration {
   const those = learners ?? group.status().learners.filter((learner) => !voters.includes(learner));
   return { voters, learners: those };
 }
@@ -226,8 +231,8 @@ const WHICH = z.strictObject({
   ),
 });
 
-async function statusOf({ node }: Serving, incoming: Incoming): Promise<Reply> {
-  const request = together({ query: readPart('query', WHICH, incoming) });
+async function statusOf({ node }: RequestContext, incoming: EndpointRequest): Promise<Reply> {
+  const request = combineParts({ query: readPart('query', WHICH, incoming) });
   if (request.kind === 'problem') return refusal(request.problem);
   const { group: name } = request.values.query;
   if (name === undefined) return ok(raftView(node));
@@ -270,7 +275,7 @@ export const RAFT: readonly Endpoint[] = [
     problems: ['commit-unknown'],
     act: async ({ serving, group, within }) => {
       const limit = { clock: serving.node.clock, within, otherwise: undefined };
-      const index = await answeredWithin(group.snapshots.take(), limit);
+      const index = await withTimeout(group.snapshots.take(), limit);
       if (index !== undefined) return ok({ index, snapshots: group.snapshotStatus });
       return refusal(
         problem(

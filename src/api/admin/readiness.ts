@@ -6,7 +6,7 @@
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { removalOf, wordsOfRemoval } from '../state/node-role.ts';
+import { removalOf, describeRemoval } from '../state/node-role.ts';
 
 export interface ReadinessOptions {
   /** Whether to report the node as ready even if it rejects new work because its disk or memory is full. */
@@ -19,13 +19,13 @@ type Reason = (node: ServedNode, leader: Intake) => string | undefined;
 const ALONE: Intake = { rulesDue: 1, isDiskFull: false };
 
 /** Returns why the node is not ready, or undefined if it is. */
-export async function unreadiness(
+export async function checkReadiness(
   node: ServedNode,
   { ignoresSpace }: ReadinessOptions = {},
 ): Promise<string | undefined> {
-  const reason = firstReason(OF_NODE, node, ALONE);
+  const reason = firstReason(NODE_CHECKS, node, ALONE);
   if (reason !== undefined) return reason;
-  const reasons = [...OF_NODE, ...OF_RULES, ...(ignoresSpace === true ? [] : OF_SPACE)];
+  const reasons = [...NODE_CHECKS, ...RULES_CHECKS, ...(ignoresSpace === true ? [] : SPACE_CHECKS)];
   return reasonWithLeader(reasons, node);
 }
 
@@ -42,7 +42,7 @@ function firstReason(reasons: readonly Reason[], node: ServedNode, leader: Intak
 }
 
 /** Checks of the node's own state. Removal is checked before the leader, because a removed node may have no leader. */
-const OF_NODE: readonly Reason[] = [
+const NODE_CHECKS: readonly Reason[] = [
   ({ isStopping }) => (isStopping ? 'it is stopping' : undefined),
   ({ main }) =>
     main.fault === undefined
@@ -50,21 +50,21 @@ const OF_NODE: readonly Reason[] = [
       : 'it no longer applies entries; GET /status has the cause',
   (node) => {
     const removal = removalOf(node);
-    return removal === null ? undefined : wordsOfRemoval(removal);
+    return removal === null ? undefined : describeRemoval(removal);
   },
   ({ log }) => (log.usage().disk_is_silent ? 'its disk does not answer' : undefined),
   ({ main }) => (main.leader === undefined ? 'no leader is known' : undefined),
   ({ main }) => (Number.isFinite(main.status().age_ms) ? undefined : 'its log is not replayed yet'),
 ];
 
-const OF_RULES: readonly Reason[] = [
+const RULES_CHECKS: readonly Reason[] = [
   ({ main }, { rulesDue }) =>
     rulesInForce(main.machine.tables) < rulesDue
       ? `rules version ${rulesDue} is not in force here yet; a new cluster gets it when all its members answer`
       : undefined,
 ];
 
-const OF_SPACE: readonly Reason[] = [
+const SPACE_CHECKS: readonly Reason[] = [
   ({ log }) =>
     log.usage().disk_level === 'reject'
       ? 'its disk is fuller than DISK_REJECT allows; free space, or set LOG_RETENTION'

@@ -10,22 +10,22 @@ import { Alive, Health, Status } from '../responses/service.ts';
 import { problem } from '../wire/problem.ts';
 import {
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   ok,
   refusal,
   type Reply,
-  type Serving,
+  type RequestContext,
 } from '../endpoint/endpoint.ts';
-import { partOf } from '../state/node-role.ts';
-import { unreadiness } from './readiness.ts';
+import { nodeRoleOf } from '../state/node-role.ts';
+import { checkReadiness } from './readiness.ts';
 import { gatherStatus, leaderOf, uptimeSeconds } from './status.ts';
 
-function health({ node }: Serving): Reply {
+function health({ node }: RequestContext): Reply {
   return ok({
     status: 'ok',
     healthy: true,
     node_id: node.nodeId,
-    role: partOf(node),
+    role: nodeRoleOf(node),
     leader_id: leaderOf(node.main) ?? null,
     uptime_seconds: uptimeSeconds(node),
     version: node.version,
@@ -41,10 +41,10 @@ const READY_QUERY = z.object({
     ),
 });
 
-async function ready({ node }: Serving, { query }: Incoming): Promise<Reply> {
+async function ready({ node }: RequestContext, { query }: EndpointRequest): Promise<Reply> {
   // Load balancers add their own parameters, so an invalid query is ignored.
   const ignoresSpace = READY_QUERY.safeParse(query).data?.ignore === 'space';
-  const reason = await unreadiness(node, { ignoresSpace });
+  const reason = await checkReadiness(node, { ignoresSpace });
   if (reason !== undefined) return refusal(problem('recovering', `not ready: ${reason}`));
   return ok({
     ready: true,

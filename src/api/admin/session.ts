@@ -3,14 +3,14 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { z } from 'zod';
 import {
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   ok,
   refusal,
   type Reply,
-  type Serving,
+  type RequestContext,
 } from '../endpoint/endpoint.ts';
-import { readBody, together } from '../endpoint/request.ts';
-import type { Access, Asking } from '../access/access.ts';
+import { readBody, combineParts } from '../endpoint/request.ts';
+import type { Access, AccessRequest } from '../access/access.ts';
 import type { Caller } from '../access/roles.ts';
 import { ROLE } from '../access/tokens.ts';
 
@@ -35,24 +35,24 @@ function sessionOf({ required }: Access, { actor, role }: Caller): object {
   return { actor, role, required };
 }
 
-function show({ access }: Serving, incoming: Incoming): Reply {
-  const found = access.identify(askingOf(incoming));
+function show({ access }: RequestContext, incoming: EndpointRequest): Reply {
+  const found = access.identify(accessRequestOf(incoming));
   return found.kind === 'refused'
     ? refusal(found.problem)
     : ok(sessionOf(access, found.caller), UNCACHED);
 }
 
-function begin({ access }: Serving, incoming: Incoming): Reply {
-  const request = together({ body: readBody(SIGN_IN, incoming.body) });
+function begin({ access }: RequestContext, incoming: EndpointRequest): Reply {
+  const request = combineParts({ body: readBody(SIGN_IN, incoming.body) });
   if (request.kind === 'problem') return refusal(request.problem);
   const { token = tokenIn(incoming) } = request.values.body;
-  const found = access.signIn(token, askingOf(incoming));
+  const found = access.signIn(token, accessRequestOf(incoming));
   if (found.kind === 'refused') return refusal(found.problem);
   return ok(sessionOf(access, found.caller), { ...UNCACHED, ...cookieHeader(found.cookie) });
 }
 
-function end({ access }: Serving, incoming: Incoming): Reply {
-  const { address, headers } = askingOf(incoming);
+function end({ access }: RequestContext, incoming: EndpointRequest): Reply {
+  const { address, headers } = accessRequestOf(incoming);
   const cookie = access.signOut({ address, headers });
   const { host, origin } = headers;
   // Identify the caller again without credentials, to report its state after signing out.
@@ -67,12 +67,12 @@ function cookieHeader(cookie: string | undefined): Readonly<Record<string, strin
   return cookie === undefined ? {} : { 'set-cookie': cookie };
 }
 
-function tokenIn({ headers }: Incoming): string {
+function tokenIn({ headers }: EndpointRequest): string {
   const { authorization = '' } = headers as IncomingHttpHeaders;
   return authorization.replace(/^Bearer +/i, '');
 }
 
-function askingOf({ headers, address = '' }: Incoming): Asking {
+function accessRequestOf({ headers, address = '' }: EndpointRequest): AccessRequest {
   return { headers, address };
 }
 

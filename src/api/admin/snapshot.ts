@@ -13,18 +13,18 @@ import { writeUint64 } from '../../log/format/integer.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { content, type Endpoint, type Reply } from '../endpoint/endpoint.ts';
 import { INDEX } from '../endpoint/fields.ts';
-import { type Asked, longQuery, notFound } from '../endpoint/query.ts';
+import { type ReadRequest, longQuery, notFound } from '../endpoint/query.ts';
 
 const PART_BYTES_MAX = 4 * 1024 * 1024;
 const HEAD_BYTES = 16;
 
-const WHOSE = { group: z.string().min(1).max(255) };
+const GROUP_PARAMS = { group: z.string().min(1).max(255) };
 const PART = {
   index: INDEX.optional().describe('The snapshot of this entry; default: the newest.'),
   offset: INDEX.default(0).describe('Where in the content to begin.'),
 };
 
-async function part(asked: Asked<typeof WHOSE, typeof PART>): Promise<Reply> {
+async function part(asked: ReadRequest<typeof GROUP_PARAMS, typeof PART>): Promise<Reply> {
   const { group, query, serving } = asked;
   const index = query.index ?? (await newestOf(group));
   const snapshots = serving.node.log.snapshots(group.id);
@@ -57,7 +57,7 @@ export const SNAPSHOT: readonly Endpoint[] = [
     path: '/v1/groups/{group}/snapshot',
     operation: 'getSnapshot',
     summary: 'Get a part of the newest snapshot, as it is stored. `quorate backup` reads it.',
-    params: WHOSE,
+    params: GROUP_PARAMS,
     query: PART,
     consistency: 'local',
     problems: ['not-found'],

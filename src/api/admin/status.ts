@@ -9,8 +9,8 @@ import { loopsOf } from '../state/background-loops.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { alivePeers, hasQuorum, quorumOf } from '../state/alive.ts';
 import { swimRaftOf } from './swim-raft.ts';
-import { answeredWithin } from '../../base/deadline.ts';
-import { partOf, removalOf } from '../state/node-role.ts';
+import { withTimeout } from '../../base/deadline.ts';
+import { nodeRoleOf, removalOf } from '../state/node-role.ts';
 
 /** The timeout for one section. */
 const PART_MS_MAX = 2000;
@@ -23,7 +23,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   version: ({ version }) => version,
   uptime_seconds: (node) => uptimeSeconds(node),
   cluster: ({ log }) => clusterLine(log.identity),
-  group: (node) => ({ ...node.main.status(), role: partOf(node) }),
+  group: (node) => ({ ...node.main.status(), role: nodeRoleOf(node) }),
   leader_id: ({ main }) => main.leader ?? null,
   alive_peers: (node) => alivePeers(node).length,
   voters_alive: (node) => quorumOf(node).alive,
@@ -42,7 +42,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   bounds: ({ log, main }) => log.bounds(main.id),
   recovery: ({ log }) => recoveryLine(log.recovery),
   snapshots: ({ main }) => main.snapshotStatus,
-  divergences: ({ main }) => main.comparing.divergences,
+  divergences: ({ main }) => main.digestCheck.divergences,
   duties: ({ main }) => main.dutiesStatus,
   peers: ({ main }) => main.report()['peers'],
   links: ({ peering }) => (peering === undefined ? [] : peering.links()),
@@ -88,7 +88,7 @@ export async function gatherStatus(node: ServedNode): Promise<Readonly<Record<st
 async function gather(part: Part, node: ServedNode): Promise<unknown> {
   try {
     const limit = { clock: node.clock, within: PART_MS_MAX, otherwise: LATE };
-    const found = await answeredWithin(Promise.resolve(part(node)), limit);
+    const found = await withTimeout(Promise.resolve(part(node)), limit);
     return found === LATE ? { error: `no answer within ${PART_MS_MAX} ms` } : found;
   } catch (error) {
     return { error: String(error) };

@@ -1,7 +1,7 @@
 /** Returns the `swim_raft` section of `/status`, which summarizes membership and consensus. */
 import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
 import { workStats } from '../../projections/work-queue/queries.ts';
-import { byNode } from '../../protocols/fleet/gossip-detector.ts';
+import { pickMemberPerNode } from '../../protocols/fleet/gossip-detector.ts';
 import { leaderAddress } from './raft-view.ts';
 import type { ServedNode } from '../state/served-node.ts';
 
@@ -17,7 +17,7 @@ export function swimRaftOf(node: ServedNode): object {
   return {
     membership_mode: swim.config.mode,
     consensus_mode: engine,
-    swim: { enabled, available: true, started, ...memberCounts(seenNodes(node)) },
+    swim: { enabled, available: true, started, ...memberCounts(observedNodes(node)) },
     raft: {
       enabled: engine === 'raft',
       available: true,
@@ -33,7 +33,7 @@ export function swimRaftOf(node: ServedNode): object {
   };
 }
 
-export interface SeenNode extends Pick<
+export interface ObservedNode extends Pick<
   NodeRow,
   'node_id' | 'state' | 'incarnation' | 'addresses' | 'state_since'
 > {
@@ -42,11 +42,11 @@ export interface SeenNode extends Pick<
 }
 
 /** Returns the nodes of the fleet from gossip, or from the log if gossip is not running. */
-export function seenNodes({ swim, main, clock }: ServedNode): readonly SeenNode[] {
+export function observedNodes({ swim, main, clock }: ServedNode): readonly ObservedNode[] {
   if (swim.gossip === undefined) return [...main.machine.tables.of(NODES).rows()];
   const members = swim.gossip.members();
   const names = new Map(members.map(({ id, node_id }) => [id, node_id]));
-  return [...byNode(members).values()].map((member) => ({
+  return [...pickMemberPerNode(members).values()].map((member) => ({
     ...member,
     via: names.get(member.via),
     state_since: Math.round(clock.now() - member.age_ms),
@@ -60,8 +60,8 @@ interface MemberCounts {
 }
 
 /** Counts nodes by state. A node that left gracefully does not count as failed. */
-export function memberCounts(nodes: readonly SeenNode[]): MemberCounts {
-  const count = (wanted: SeenNode['state']): number =>
+export function memberCounts(nodes: readonly ObservedNode[]): MemberCounts {
+  const count = (wanted: ObservedNode['state']): number =>
     nodes.filter(({ state }) => state === wanted).length;
   return {
     alive_count: count('alive'),

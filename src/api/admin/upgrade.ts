@@ -1,41 +1,41 @@
 /** Endpoints that report the active and the supported rules versions, and that finish an upgrade. */
 import { z } from 'zod';
 import {
-  type Finished,
-  upgradeAlone,
+  type FinishResult,
+  getSoloUpgrade,
   type UpgradeStatus,
 } from '../../protocols/upgrade/upgrade.ts';
-import type { ServedNode, Upgrading } from '../state/served-node.ts';
+import type { ServedNode, UpgradeControl } from '../state/served-node.ts';
 import { Upgrade } from '../responses/upgrade.ts';
 import { problem } from '../wire/problem.ts';
-import { answeredWithin } from '../../base/deadline.ts';
+import { withTimeout } from '../../base/deadline.ts';
 import {
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   ok,
   refusal,
   type Reply,
-  type Serving,
+  type RequestContext,
 } from '../endpoint/endpoint.ts';
 import { WRITE } from '../endpoint/fields.ts';
-import { readPart, together } from '../endpoint/request.ts';
+import { readPart, combineParts } from '../endpoint/request.ts';
 
 /** Returns the cluster's upgrade controller, or a local one on a standalone node. */
-function upgradeOf({ peering, nodeId, version, clock, main }: ServedNode): Upgrading {
-  return peering?.upgrade ?? upgradeAlone({ nodeId, build: version, clock, group: main });
+function upgradeOf({ peering, nodeId, version, clock, main }: ServedNode): UpgradeControl {
+  return peering?.upgrade ?? getSoloUpgrade({ nodeId, build: version, clock, group: main });
 }
 
 const OPTIONS = z.strictObject({ timeout: WRITE.timeout });
 
-async function finish({ node }: Serving, incoming: Incoming): Promise<Reply> {
-  const request = together({ query: readPart('query', OPTIONS, incoming) });
+async function finish({ node }: RequestContext, incoming: EndpointRequest): Promise<Reply> {
+  const request = combineParts({ query: readPart('query', OPTIONS, incoming) });
   if (request.kind === 'problem') return refusal(request.problem);
   const { timeout: within } = request.values.query;
   const limit = { clock: node.clock, within, otherwise: undefined };
-  return told(await answeredWithin(upgradeOf(node).finish(), limit));
+  return finishReply(await withTimeout(upgradeOf(node).finish(), limit));
 }
 
-function told(finished: Finished | undefined): Reply {
+function finishReply(finished: FinishResult | undefined): Reply {
   if (finished === undefined)
     return refusal(
       problem(
@@ -43,10 +43,10 @@ function told(finished: Finished | undefined): Reply {
         'the upgrade is still in progress; check GET /v1/upgrade before you repeat the request',
       ),
     );
-  return finished.kind === 'finished' ? ok(finished.status) : refusal(refused(finished));
+  return finished.kind === 'finished' ? ok(finished.status) : refusal(upgradeProblem(finished));
 }
 
-function refused({ reason, status }: Extract<Finished, { readonly kind: 'refused' }>) {
+function upgradeProblem({ reason, status }: Extract<FinishResult, { readonly kind: 'refused' }>) {
   const { rules_version, behind }: UpgradeStatus = status;
   return problem('upgrade-required', reason, { rules_version, behind });
 }

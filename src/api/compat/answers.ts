@@ -6,7 +6,7 @@ import { COUNT, OBJECT, TOKEN } from '../responses/parts.ts';
 export const SECONDS = z.number().min(0);
 export const CLOCK = SECONDS.describe('The clock of the node, in seconds since 1970.');
 
-export const OLD_STATUSES = [
+export const LEGACY_STATUSES = [
   'pending',
   'claimed',
   'running',
@@ -15,15 +15,15 @@ export const OLD_STATUSES = [
   'cancelled',
   'timeout',
 ] as const;
-export type OldStatus = (typeof OLD_STATUSES)[number];
+export type LegacyStatus = (typeof LEGACY_STATUSES)[number];
 
-export const OldWork = z
+export const LegacyWork = z
   .object({
     work_id: z.string(),
     work_type: z.string(),
     priority: z.int(),
     config: OBJECT,
-    status: z.enum(OLD_STATUSES),
+    status: z.enum(LEGACY_STATUSES),
     created_at: SECONDS.describe('When it was added, in seconds since 1970.'),
     claimed_at: SECONDS.describe('When it was claimed, in seconds since 1970; 0: not yet.'),
     started_at: SECONDS.describe('When it started, in seconds since 1970; 0: not yet.'),
@@ -43,13 +43,16 @@ export const OldWork = z
 
 const WORK_ID = { work_id: z.string() };
 /** Returns the response schema for a request that changes one item. */
-export function done<const Status extends string>(status: Status) {
+export function itemStatusResponse<const Status extends string>(status: Status) {
   return z.object({ status: z.literal(status).describe('It was done.'), ...WORK_ID });
 }
 
-export const WorkAddedOld = done('added').extend({ work_type: z.string(), priority: z.int() });
+export const LegacyAddResponse = itemStatusResponse('added').extend({
+  work_type: z.string(),
+  priority: z.int(),
+});
 
-export const BatchAddedOld = z.object({
+export const LegacyAddBatchResponse = z.object({
   status: z.literal('added').describe('The request was read; `errors` names refused items.'),
   count: COUNT.describe('Items added.'),
   work_ids: z.array(z.string()).describe('The ids of the added items.'),
@@ -67,33 +70,32 @@ export const BatchAddedOld = z.object({
 const NO_WORK = z.object({
   status: z.literal('no_work_available').describe('No item waits that this node can take.'),
 });
-export const ClaimedOld = z.union([
+export const LegacyClaimResponse = z.union([
   z.object({
     status: z.literal('claimed').describe('The node holds the item.'),
-    work: OldWork,
+    work: LegacyWork,
   }),
   NO_WORK,
 ]);
-export const BatchClaimedOld = z.union([
+export const LegacyClaimBatchResponse = z.union([
   z.object({
     status: z.literal('claimed').describe('The node holds the items.'),
     count: COUNT.describe('Items claimed.'),
-    items: z.array(OldWork),
+    items: z.array(LegacyWork),
   }),
-  NO_WORK.extend({ count: COUNT.describe('Items claimed.'), items: z.array(OldWork) }),
+  NO_WORK.extend({ count: COUNT.describe('Items claimed.'), items: z.array(LegacyWork) }),
 ]);
 
-export const COUNTS = Object.fromEntries(OLD_STATUSES.map((status) => [status, COUNT])) as Record<
-  OldStatus,
-  typeof COUNT
->;
+export const COUNTS = Object.fromEntries(
+  LEGACY_STATUSES.map((status) => [status, COUNT]),
+) as Record<LegacyStatus, typeof COUNT>;
 
-export const WorkStatusOld = z.object({
+export const LegacyWorkStatus = z.object({
   total_items: COUNT.describe('All items that are kept.'),
   by_status: z.object(COUNTS).describe('Items in each status.'),
   by_type: z.record(z.string(), COUNT).describe('Items of each work type.'),
-  pending: z.array(OldWork).describe('The first ten items that wait.'),
-  running: z.array(OldWork).describe('The first hundred items in progress.'),
+  pending: z.array(LegacyWork).describe('The first ten items that wait.'),
+  running: z.array(LegacyWork).describe('The first hundred items in progress.'),
   stats: z
     .object({
       total_added: COUNT.describe('Items added.'),
@@ -119,7 +121,7 @@ export const WorkStatusOld = z.object({
     .describe('The state of the queue `default`.'),
 });
 
-export const WorkMetricsOld = z.object({
+export const LegacyWorkMetrics = z.object({
   total_pending: COUNT.describe('Items that wait.'),
   total_running: COUNT.describe('Items that a node holds.'),
   by_work_type: z
@@ -127,14 +129,14 @@ export const WorkMetricsOld = z.object({
     .describe('Items of each work type.'),
 });
 
-export const NodeWorkOld = z.object({
+export const LegacyNodeWork = z.object({
   node_id: z.string(),
-  work_items: z.array(OldWork).describe('Items that the node holds, at most 1 000.'),
+  work_items: z.array(LegacyWork).describe('Items that the node holds, at most 1 000.'),
   count: COUNT.describe('The length of the list.'),
 });
 
-export const HistoryOld = z.object({
-  history: z.array(OldWork).describe('Items that are over, the newest first.'),
+export const LegacyHistory = z.object({
+  history: z.array(LegacyWork).describe('Items that are over, the newest first.'),
   count: COUNT.describe('The length of the list.'),
   limit: COUNT,
   status_filter: z.string().nullable().describe('The status that was asked for; null: any.'),
@@ -149,14 +151,14 @@ const REPLICATED = {
   timestamp: CLOCK,
 };
 
-export const RaftWorkOld = z.object({
+export const LegacyRaftWork = z.object({
   ...REPLICATED,
   stats: z
     .object({ ...COUNTS, total: COUNT.describe('All items that are kept.') })
     .describe('Items in each status.'),
 });
 
-export const RaftJobsOld = z.object({
+export const LegacyRaftJobs = z.object({
   ...REPLICATED,
   stats: z
     .object({
@@ -179,25 +181,25 @@ export const RaftJobsOld = z.object({
 });
 
 const LOCK_NAME = z.string().describe('The name of the lock.');
-export const LockedOld = z.object({
+export const LegacyLockResponse = z.object({
   acquired: z.boolean().describe('The lock is yours.'),
   lock_name: LOCK_NAME,
   holder: z.string().describe('The holder; empty: none.'),
   token: TOKEN.optional(),
   timestamp: CLOCK,
 });
-export const UnlockedOld = z.object({
+export const LegacyUnlockResponse = z.object({
   released: z.boolean().describe('The lock was yours and is free; false: another owner holds it.'),
   lock_name: LOCK_NAME,
   timestamp: CLOCK,
 });
 
 const SUCCESS = z.literal(true).describe('The request was carried out.');
-export const OldJob = z
+export const LegacyJob = z
   .object({
     job_id: z.string(),
     job_type: z.string(),
-    status: z.enum(OLD_STATUSES),
+    status: z.enum(LEGACY_STATUSES),
     assigned_to: z.string().nullable().describe('The node that holds the job; null: none.'),
     created_at: SECONDS.describe('When it was submitted, in seconds since 1970.'),
     started_at: SECONDS.describe('When it started, in seconds since 1970; 0: not yet.'),
@@ -207,26 +209,26 @@ export const OldJob = z
     config: OBJECT.describe('The other fields that were submitted.'),
   })
   .meta({ id: 'SourceJob', description: 'A job, as the source systems show it.' });
-export const JobListOld = z.object({
+export const LegacyJobList = z.object({
   success: SUCCESS,
-  jobs: z.array(OldJob).describe('The jobs, the oldest first.'),
+  jobs: z.array(LegacyJob).describe('The jobs, the oldest first.'),
   total: COUNT.describe('The length of the list.'),
 });
-export const OneJobOld = z.object({ success: SUCCESS, job: OldJob });
-export const SubmittedOld = z.object({
+export const LegacyJobResponse = z.object({ success: SUCCESS, job: LegacyJob });
+export const LegacySubmitResponse = z.object({
   success: SUCCESS,
   job_id: z.string(),
   job_type: z.string(),
   status: z.literal('pending').describe('It waits for a worker.'),
   message: z.string().describe('The same in words.'),
 });
-export const JobCancelledOld = z.object({
+export const LegacyCancelJobResponse = z.object({
   success: SUCCESS,
   job_id: z.string(),
   message: z.string().describe('What was done.'),
 });
 
-export const GpuRankingsOld = z.object({
+export const LegacyGpuRankings = z.object({
   rankings: z.array(z.looseObject({ node_id: z.string() })).describe('Nodes by GPU power.'),
   training_primary_nodes: z.array(z.string()).describe('The strongest nodes.'),
   training_node_count: COUNT.describe('The length of `training_primary_nodes`.'),
@@ -240,7 +242,7 @@ export const GpuRankingsOld = z.object({
     .describe('GPU models by power.'),
 });
 
-const OldLoop = z
+const LegacyLoop = z
   .object({
     name: z.string().describe('The name of the loop.'),
     status: z.string().describe('`running`, `degraded`, `error`, `stopped` or `unknown`.'),
@@ -260,18 +262,18 @@ const OldLoop = z
   })
   .meta({ id: 'SourceLoop', description: 'A background loop, as the source systems show it.' });
 const LOOPS = {
-  loops: z.record(z.string(), OldLoop).describe('The background loops of the node, by name.'),
+  loops: z.record(z.string(), LegacyLoop).describe('The background loops of the node, by name.'),
   total_count: COUNT.describe('The number of loops.'),
 };
-export const LoopsOld = z.object(LOOPS);
-export const LoopHealthOld = z.object({
+export const LegacyLoops = z.object(LOOPS);
+export const LegacyLoopHealth = z.object({
   ...LOOPS,
   unhealthy_count: COUNT.describe('Loops that are in trouble.'),
   unhealthy_loops: z.array(z.string()).describe('Their names.'),
 });
 
 const AT_NODE = z.looseObject({ node_id: z.string() });
-export const ClusterHealthOld = z.object({
+export const LegacyClusterHealth = z.object({
   success: SUCCESS,
   timestamp: CLOCK,
   leader_id: z.string().nullable(),

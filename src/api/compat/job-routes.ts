@@ -13,40 +13,40 @@ import { WORK } from '../routes/work.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { problem } from '../wire/problem.ts';
 import {
-  JobCancelledOld,
-  JobListOld,
-  OLD_STATUSES,
-  type OldStatus,
-  OneJobOld,
-  RaftJobsOld,
-  SubmittedOld,
+  LegacyCancelJobResponse,
+  LegacyJobList,
+  LEGACY_STATUSES,
+  type LegacyStatus,
+  LegacyJobResponse,
+  LegacyRaftJobs,
+  LegacySubmitResponse,
 } from './answers.ts';
 import {
-  among,
+  findEndpoint,
   type Fields,
-  fitting,
+  takeWithinBytes,
   relay,
-  saying,
+  mapReplyBody,
   seconds,
-  type Sent,
-  sourceRoute,
-  type SourceRoute,
+  type LegacyRequest,
+  legacyRoute,
+  type LegacyRoute,
 } from './source-route.ts';
-import { oldStatus } from './old-work.ts';
-import { replicated } from './work-reads.ts';
+import { toLegacyStatus } from './old-work.ts';
+import { replicationFields } from './work-reads.ts';
 
-const ADD = among(WORK, 'POST /v1/work');
-const CANCEL = among(WORK, 'POST /v1/work/{work_id}/cancel');
+const ADD = findEndpoint(WORK, 'POST /v1/work');
+const CANCEL = findEndpoint(WORK, 'POST /v1/work/{work_id}/cancel');
 const LIST_MAX = 1000;
 
 const JOB_ID = { job_id: z.string().min(1).describe('The id of the job.') };
 
-function oldJob(view: WorkView): object {
+function toLegacyJob(view: WorkView): object {
   const { board_type, num_players, ...config } = view.config;
   return {
     job_id: view.work_id,
     job_type: view.work_type,
-    status: oldStatus(view.status),
+    status: toLegacyStatus(view.status),
     assigned_to: view.claimed_by,
     created_at: seconds(view.added_at),
     started_at: seconds(view.started_at),
@@ -65,25 +65,28 @@ const SUBMISSION = {
   total_games: z.number().optional().describe('The number of games.'),
 };
 
-async function submit({ sent, ...asked }: Sent<typeof SUBMISSION>): ReturnType<typeof relay> {
+async function submit({
+  sent,
+  ...asked
+}: LegacyRequest<typeof SUBMISSION>): ReturnType<typeof relay> {
   const { job_type, ...config } = sent;
   const reply = await relay(asked, ADD, { body: { work_type: job_type, config } });
-  return saying(reply, ({ facts }) => {
+  return mapReplyBody(reply, ({ facts }) => {
     const job_id = (facts as readonly Fields[])[0]?.['work_id'];
     const message = `Job ${String(job_id)} waits for a worker`;
     return { success: true, job_id, job_type, status: 'pending', message };
   });
 }
 
-function submission(path: string, operation: string): SourceRoute {
-  return sourceRoute({
+function submission(path: string, operation: string): LegacyRoute {
+  return legacyRoute({
     method: 'POST',
     path,
     operation,
     summary: 'Submit a job. A worker that can do this kind of work claims it.',
     role: 'worker',
     fields: SUBMISSION,
-    response: SubmittedOld,
+    response: LegacySubmitResponse,
     sample: { job_type: 'gpu_selfplay', board_type: 'hex8', engine_mode: 'gumbel-mcts' },
     problems: ADD.problems ?? [],
     reply: submit,
@@ -92,13 +95,13 @@ function submission(path: string, operation: string): SourceRoute {
 
 interface Filter {
   readonly type: string | undefined;
-  readonly status: OldStatus | undefined;
+  readonly status: LegacyStatus | undefined;
   readonly limit: number;
 }
 
 /** Lists the items that match the legacy status and the job type, oldest first. */
 function jobsOf({ main }: ServedNode, { type, status, limit }: Filter): readonly object[] {
-  const wanted = STATUSES.filter((one) => status === undefined || oldStatus(one) === status);
+  const wanted = STATUSES.filter((one) => status === undefined || toLegacyStatus(one) === status);
   const found = wanted.flatMap(
     (one) =>
       listWork(main.machine.tables, now(main), { status: one, limit: LIST_MAX, after: undefined })
@@ -108,13 +111,13 @@ function jobsOf({ main }: ServedNode, { type, status, limit }: Filter): readonly
     .filter(({ work_type }) => type === undefined || work_type === type)
     .sort((one, other) => one.added_index - other.added_index || one.position - other.position)
     .slice(0, limit)
-    .map(oldJob);
+    .map(toLegacyJob);
 }
 
-export const JOB_ROUTES: readonly SourceRoute[] = [
+export const JOB_ROUTES: readonly LegacyRoute[] = [
   submission('/api/jobs', 'submitJob'),
   submission('/api/jobs/submit', 'submitJobByName'),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/api/jobs',
     operation: 'listJobsAsBefore',
@@ -122,60 +125,60 @@ export const JOB_ROUTES: readonly SourceRoute[] = [
     role: 'reader',
     fields: {
       type: z.string().min(1).optional().describe('Only jobs of this kind.'),
-      status: z.enum(OLD_STATUSES).optional().describe('Only jobs in this status.'),
+      status: z.enum(LEGACY_STATUSES).optional().describe('Only jobs in this status.'),
       limit: z.coerce.number().int().min(1).max(LIST_MAX).default(100),
     },
-    response: JobListOld,
+    response: LegacyJobList,
     sample: { type: 'gpu_selfplay' },
     reply: ({ serving, sent: { type, status, limit } }) => {
-      const jobs = fitting(jobsOf(serving.node, { type, status, limit }), ITEMS_BYTES_MAX);
+      const jobs = takeWithinBytes(jobsOf(serving.node, { type, status, limit }), ITEMS_BYTES_MAX);
       return ok({ success: true, jobs, total: jobs.length });
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/api/jobs/{job_id}',
     operation: 'getJobAsBefore',
     summary: 'Get a job.',
     role: 'reader',
     fields: JOB_ID,
-    response: OneJobOld,
+    response: LegacyJobResponse,
     sample: { job_id: '{submitted}' },
     problems: ['not-found'],
     reply: ({ serving: { node }, sent: { job_id } }) => {
       const view = workView(node.main.machine.tables, now(node.main), job_id);
       return view === undefined
         ? refusal(problem('not-found', `there is no job ${job_id}; check the id`))
-        : ok({ success: true, job: oldJob(view) });
+        : ok({ success: true, job: toLegacyJob(view) });
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'POST',
     path: '/api/jobs/{job_id}/cancel',
     operation: 'cancelJobAsBefore',
     summary: 'Cancel a job.',
     role: 'worker',
     fields: JOB_ID,
-    response: JobCancelledOld,
+    response: LegacyCancelJobResponse,
     sample: { job_id: '{submitted}' },
     problems: CANCEL.problems ?? [],
     reply: async ({ sent: { job_id }, ...asked }) =>
-      saying(await relay(asked, CANCEL, { params: { work_id: job_id } }), () => ({
+      mapReplyBody(await relay(asked, CANCEL, { params: { work_id: job_id } }), () => ({
         success: true,
         job_id,
         message: `Job ${job_id} is cancelled; if a worker has it, the worker is told to stop`,
       })),
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/raft/jobs',
     operation: 'getRaftJobs',
     summary: 'Get the state of the replicated job assignments.',
     role: 'reader',
-    response: RaftJobsOld,
+    response: LegacyRaftJobs,
     reply: ({ serving: { node } }) => {
       const { by_status, total, by_node } = assignmentStatistics(node.main.machine.tables);
-      return ok({ ...replicated(node), stats: { ...by_status, total, by_node } });
+      return ok({ ...replicationFields(node), stats: { ...by_status, total, by_node } });
     },
   }),
 ];

@@ -6,21 +6,21 @@ import { INDEX } from '../endpoint/fields.ts';
 import { LOCKS } from '../routes/locks.ts';
 import { now } from '../endpoint/query.ts';
 import type { Problem } from '../wire/problem.ts';
-import { LockedOld, UnlockedOld } from './answers.ts';
+import { LegacyLockResponse, LegacyUnlockResponse } from './answers.ts';
 import { relayAsHolder } from './named-holder.ts';
 import {
-  among,
+  findEndpoint,
   type Fields,
   relay,
-  saying,
+  mapReplyBody,
   seconds,
-  type Sent,
-  sourceRoute,
-  type SourceRoute,
+  type LegacyRequest,
+  legacyRoute,
+  type LegacyRoute,
 } from './source-route.ts';
 
-const ACQUIRE = among(LOCKS, 'PUT /v1/locks/{name}');
-const RELEASE = among(LOCKS, 'DELETE /v1/locks/{name}');
+const ACQUIRE = findEndpoint(LOCKS, 'PUT /v1/locks/{name}');
+const RELEASE = findEndpoint(LOCKS, 'DELETE /v1/locks/{name}');
 
 const LOCK = {
   name: z.string().describe('The name of the lock.'),
@@ -30,13 +30,13 @@ const LOCK = {
     .describe('The owner. Left out: the node that is asked, whichever script asks it.'),
 };
 
-type Asked = Sent<typeof LOCK>;
+type LockRequest = LegacyRequest<typeof LOCK>;
 
-function ownerOf({ serving, sent }: Asked): string {
+function ownerOf({ serving, sent }: LockRequest): string {
   return sent.owner ?? serving.node.nodeId;
 }
 
-function words({ serving, sent }: Asked, said: Fields): object {
+function lockResponse({ serving, sent }: LockRequest, said: Fields): object {
   return { ...said, lock_name: sent.name, timestamp: seconds(serving.node.clock.now()) };
 }
 
@@ -49,7 +49,7 @@ function unlessHeld(reply: Reply, answer: (found: Problem) => object): Reply {
 const HELD_BY_ANOTHER: ReadonlySet<string> = new Set(['already-claimed', 'stale-token']);
 
 /** Checks the lock's current state, because a retry replays the first outcome and the lock may have been lost since. */
-function acquisition(asked: Asked, token: unknown): Fields {
+function acquisition(asked: LockRequest, token: unknown): Fields {
   const { main } = asked.serving.node;
   const view = lockView(main.machine.tables, now(main), asked.sent.name);
   if (view?.state !== 'held') return { acquired: false, holder: '' };
@@ -62,7 +62,7 @@ const RELEASING = {
   token: INDEX.optional().describe('The fencing token. Left out: the current token of the owner.'),
 };
 
-function release(asked: Sent<typeof RELEASING>): Promise<Reply> {
+function release(asked: LegacyRequest<typeof RELEASING>): Promise<Reply> {
   const { name, token } = asked.sent;
   const [params, owner] = [{ name }, ownerOf(asked)];
   if (token !== undefined) return relay(asked, RELEASE, { params, body: { owner, token } });
@@ -78,8 +78,8 @@ function release(asked: Sent<typeof RELEASING>): Promise<Reply> {
   });
 }
 
-export const LOCK_ROUTES: readonly SourceRoute[] = [
-  sourceRoute({
+export const LOCK_ROUTES: readonly LegacyRoute[] = [
+  legacyRoute({
     method: 'POST',
     path: '/raft/lock/{name}',
     operation: 'acquireRaftLock',
@@ -93,32 +93,34 @@ export const LOCK_ROUTES: readonly SourceRoute[] = [
         .transform(Math.ceil)
         .describe('Seconds until the lock expires.'),
     },
-    response: LockedOld,
+    response: LegacyLockResponse,
     sample: { name: 'gate' },
     problems: ACQUIRE.problems ?? [],
     reply: async (asked) => {
       const { name, timeout: ttl_seconds } = asked.sent;
       const owner = ownerOf(asked);
       const question = { params: { name }, body: { owner, ttl_seconds } };
-      const reply = saying(await relay(asked, ACQUIRE, question), ({ token }) =>
-        words(asked, acquisition(asked, token)),
+      const reply = mapReplyBody(await relay(asked, ACQUIRE, question), ({ token }) =>
+        lockResponse(asked, acquisition(asked, token)),
       );
-      return unlessHeld(reply, ({ holder }) => words(asked, { acquired: false, holder }));
+      return unlessHeld(reply, ({ holder }) => lockResponse(asked, { acquired: false, holder }));
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'DELETE',
     path: '/raft/lock/{name}',
     operation: 'releaseRaftLock',
     summary: 'Release a lock.',
     role: 'worker',
     fields: RELEASING,
-    response: UnlockedOld,
+    response: LegacyUnlockResponse,
     sample: { name: 'gate' },
     problems: [...(RELEASE.problems ?? []), 'behind'],
     reply: async (asked) => {
-      const reply = saying(await release(asked), () => words(asked, { released: true }));
-      return unlessHeld(reply, () => words(asked, { released: false }));
+      const reply = mapReplyBody(await release(asked), () =>
+        lockResponse(asked, { released: true }),
+      );
+      return unlessHeld(reply, () => lockResponse(asked, { released: false }));
     },
   }),
 ];

@@ -1,8 +1,8 @@
 /** Looks up fencing tokens for legacy clients, which send the holder's name instead of its token. */
-import type { Reading, ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { QueryMoment, ReadonlyTables } from '../../projections/machine/projection.ts';
 import { type Endpoint, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { WRITE } from '../endpoint/fields.ts';
-import { now, staleness } from '../endpoint/query.ts';
+import { now, waitUntilFresh } from '../endpoint/query.ts';
 import { type Fields, relay } from './source-route.ts';
 
 const CURRENT = { consistency: 'linearizable', timeout: WRITE.timeout.parse(undefined) } as const;
@@ -13,7 +13,7 @@ interface NamedRequest {
   /** The name that the caller sent in place of a token. */
   readonly holder: string;
   /** Returns the token to send for that name. */
-  readonly findToken: (tables: ReadonlyTables, moment: Reading) => number | null;
+  readonly findToken: (tables: ReadonlyTables, moment: QueryMoment) => number | null;
 }
 
 /**
@@ -26,7 +26,7 @@ export async function relayAsHolder(
   { params, body, holder, findToken }: NamedRequest,
 ): Promise<Reply> {
   const { main } = asked.serving.node;
-  const stale = await staleness(main, CURRENT, asked);
+  const stale = await waitUntilFresh(main, CURRENT, asked);
   if (stale !== undefined) return refusal(stale);
   const token = findToken(main.machine.tables, now(main));
   // A retry may find a different token, so the idempotency fingerprint covers the holder's name instead.

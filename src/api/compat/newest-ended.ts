@@ -21,7 +21,7 @@ interface Wanted {
 }
 
 /** Yields the rows lazily, because a thousand rows can take a gigabyte. */
-export function* newestEnded(
+export function* listRecentlyEnded(
   work: ReadonlyTable<WorkRow>,
   { limit, wanted, at }: Wanted,
 ): Generator<WorkRow> {
@@ -40,11 +40,11 @@ function newestTuples(work: ReadonlyTable<WorkRow>, at: number): readonly IndexK
   const enough = Math.min(size, SCANNED_MAX);
   let tuples: readonly IndexKey[] = [];
   for (let span = FIRST_LOOK_MS; tuples.length < enough; span *= WIDER)
-    tuples = tuplesBehind(work, Math.max(0, at - span));
+    tuples = tuplesAfter(work, Math.max(0, at - span));
   return tuples.slice(-SCANNED_MAX).reverse();
 }
 
-function tuplesBehind(work: ReadonlyTable<WorkRow>, from: number): readonly IndexKey[] {
+function tuplesAfter(work: ReadonlyTable<WorkRow>, from: number): readonly IndexKey[] {
   const index = work.index('by_end');
   const tuples: IndexKey[] = [];
   for (let tuple = index.next([from], []); tuple !== undefined; tuple = index.next(tuple, []))

@@ -3,12 +3,17 @@ import { gpuPower, gpuPowers } from '../../projections/placement/gpu-power.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { listNodes } from '../../projections/nodes/node-queries.ts';
 import { NODES_MAX } from '../../projections/nodes/node-table.ts';
-import { isTroubled, type LoopLine, loopsOf } from '../state/background-loops.ts';
+import { isUnhealthy, type LoopSummary, loopsOf } from '../state/background-loops.ts';
 import { content, ok } from '../endpoint/endpoint.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { alivePeers } from '../state/alive.ts';
-import { ClusterHealthOld, GpuRankingsOld, LoopHealthOld, LoopsOld } from './answers.ts';
-import { seconds, sourceRoute, type SourceRoute } from './source-route.ts';
+import {
+  LegacyClusterHealth,
+  LegacyGpuRankings,
+  LegacyLoopHealth,
+  LegacyLoops,
+} from './answers.ts';
+import { seconds, legacyRoute, type LegacyRoute } from './source-route.ts';
 
 /** The GPU models that the legacy API ranks. Operators can add others. */
 const MODELS = ['GH200', 'H100', 'A100', 'RTX_5090', 'RTX_4090', 'A10', 'CPU'];
@@ -46,7 +51,7 @@ function rankedNodes(tables: ReadonlyTables): readonly RankedNode[] {
     .sort((one, other) => other.gpu_power - one.gpu_power);
 }
 
-function oldLoop(loop: LoopLine): object {
+function toLegacyLoop(loop: LoopSummary): object {
   const { name, status } = loop;
   const known = 'runs' in loop ? loop : { ...NEVER_RAN, last_error: loop.error };
   return {
@@ -75,9 +80,9 @@ const NEVER_RAN = {
   interval_ms: 0,
 };
 
-function loopsByName(loops: readonly LoopLine[]): object {
+function loopsByName(loops: readonly LoopSummary[]): object {
   return {
-    loops: Object.fromEntries(loops.map((loop) => [loop.name, oldLoop(loop)])),
+    loops: Object.fromEntries(loops.map((loop) => [loop.name, toLegacyLoop(loop)])),
     total_count: loops.length,
   };
 }
@@ -114,14 +119,14 @@ function diskWarnings({ nodeId, log }: ServedNode): readonly object[] {
   return disk_percent < DISK_WARNING_PERCENT ? [] : [{ node_id: nodeId, disk_percent }];
 }
 
-export const NODE_ROUTES: readonly SourceRoute[] = [
-  sourceRoute({
+export const NODE_ROUTES: readonly LegacyRoute[] = [
+  legacyRoute({
     method: 'GET',
     path: '/gpu/rankings',
     operation: 'getGpuRankings',
     summary: 'Rank nodes and GPU models by power.',
     role: 'reader',
-    response: GpuRankingsOld,
+    response: LegacyGpuRankings,
     reply: ({ serving: { node } }) => {
       const { tables } = node.main.machine;
       const rankings = rankedNodes(tables);
@@ -134,25 +139,25 @@ export const NODE_ROUTES: readonly SourceRoute[] = [
       });
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/loops/status',
     operation: 'getLoops',
     summary: 'Get the background loops of the node.',
     role: 'reader',
-    response: LoopsOld,
+    response: LegacyLoops,
     reply: ({ serving }) => ok(loopsByName(loopsOf(serving.node))),
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/loops/health',
     operation: 'getLoopHealth',
     summary: 'Get the background loops of the node and the names of those in trouble.',
     role: 'reader',
-    response: LoopHealthOld,
+    response: LegacyLoopHealth,
     reply: ({ serving }) => {
       const loops = loopsOf(serving.node);
-      const unhealthy_loops = loops.filter(isTroubled).map(({ name }) => name);
+      const unhealthy_loops = loops.filter(isUnhealthy).map(({ name }) => name);
       return ok({
         ...loopsByName(loops),
         unhealthy_count: unhealthy_loops.length,
@@ -160,17 +165,17 @@ export const NODE_ROUTES: readonly SourceRoute[] = [
       });
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/cluster/health',
     operation: 'getClusterHealth',
     summary: 'Get the health of the cluster, as the node that is asked sees it.',
     role: 'reader',
-    response: ClusterHealthOld,
+    response: LegacyClusterHealth,
     awaitsMembership: ['issues.code_version_mismatches', 'issues.memory_warnings'],
     reply: ({ serving }) => ok(healthOf(serving.node)),
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/metrics/prometheus',
     operation: 'getPrometheusMetrics',

@@ -1,27 +1,27 @@
 /** Converts work items to the format of the legacy API. */
 import type { WorkView } from '../../projections/work-queue/queries.ts';
 import type { Status } from '../../projections/work-queue/work-table.ts';
-import type { OldStatus } from './answers.ts';
+import type { LegacyStatus } from './answers.ts';
 import { seconds } from './source-route.ts';
 
-const OLD_STATUS: Readonly<Partial<Record<Status, OldStatus>>> = {
+const LEGACY_STATUS: Readonly<Partial<Record<Status, LegacyStatus>>> = {
   scheduled: 'pending',
   dead: 'failed',
 };
 
-export function oldStatus(status: Status): OldStatus {
-  return OLD_STATUS[status] ?? (status as OldStatus);
+export function toLegacyStatus(status: Status): LegacyStatus {
+  return LEGACY_STATUS[status] ?? (status as LegacyStatus);
 }
 
 /** Returns an item with the legacy field names and units. */
-export function oldWork(view: WorkView): object {
+export function toLegacyWork(view: WorkView): object {
   const { work_id, work_type, priority, config, attempts, max_attempts, timeout_seconds } = view;
   return {
     work_id,
     work_type,
     priority,
     config,
-    status: oldStatus(view.status),
+    status: toLegacyStatus(view.status),
     created_at: seconds(view.added_at),
     claimed_at: seconds(view.claimed_at),
     started_at: seconds(view.started_at),

@@ -47,11 +47,11 @@ function peersOf({ nodeId, main, peering }: ServedNode): readonly Peer[] {
 }
 
 function healthOf(peer: Peer): Health {
-  if (isMissed(peer)) return 'critical';
+  if (isDisconnectedMember(peer)) return 'critical';
   return peer.row === undefined ? 'healthy' : healthInLog(peer.row);
 }
 
-function isMissed({ isMember, link }: Peer): boolean {
+function isDisconnectedMember({ isMember, link }: Peer): boolean {
   return isMember && link?.state !== 'up';
 }
 
@@ -60,7 +60,7 @@ function healthInLog({ state, level }: NodeRow): Health {
   return state === 'suspect' || level !== 'normal' ? 'degraded' : 'healthy';
 }
 
-function described(peer: Peer): object {
+function describePeer(peer: Peer): object {
   const health = healthOf(peer);
   const { peer_id, link } = peer;
   return {
@@ -77,7 +77,7 @@ export function peerHealth(
   const count = (health: Health): number =>
     peers.filter((peer) => healthOf(peer) === health).length;
   return {
-    peers: Object.fromEntries(peers.map((peer) => [peer.peer_id, described(peer)])),
+    peers: Object.fromEntries(peers.map((peer) => [peer.peer_id, describePeer(peer)])),
     summary: {
       total_peers: peers.length,
       healthy: count('healthy'),

@@ -13,22 +13,22 @@
  */
 import { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
-import { inexactNumbers, misreadIn } from '../validation/lossy-input.ts';
+import { inexactNumbers, findLossyInput } from '../validation/lossy-input.ts';
 import { problem, type ProblemCode } from '../wire/problem.ts';
 import {
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   ok,
   refusal,
   type Reply,
-  type Serving,
+  type RequestContext,
 } from '../endpoint/endpoint.ts';
-import { readBody, readPart, type Read, together } from '../endpoint/request.ts';
+import { readBody, readPart, type Read, combineParts } from '../endpoint/request.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** A legacy route. The contract test sends its sample request and validates the response against its schema. */
-export interface SourceRoute extends Endpoint {
+export interface LegacyRoute extends Endpoint {
   readonly operation: string;
   /** The response schema. Absent if the response is plain text. */
   readonly response?: z.ZodType;
@@ -39,9 +39,9 @@ export interface SourceRoute extends Endpoint {
 }
 
 /** A legacy request with its parsed fields. */
-export interface Sent<Shape extends z.ZodRawShape> {
-  readonly serving: Serving;
-  readonly incoming: Incoming;
+export interface LegacyRequest<Shape extends z.ZodRawShape> {
+  readonly serving: RequestContext;
+  readonly incoming: EndpointRequest;
   readonly sent: z.output<z.ZodObject<Shape>>;
 }
 
@@ -63,7 +63,7 @@ interface RouteSpec<Shape extends z.ZodRawShape> {
   readonly problems?: readonly ProblemCode[];
   /** Marks a GET that changes state. Browsers and proxies must not send such a request automatically. */
   readonly writes?: boolean;
-  readonly reply: (asked: Sent<Shape>) => Promise<Reply> | Reply;
+  readonly reply: (asked: LegacyRequest<Shape>) => Promise<Reply> | Reply;
 }
 
 const PLAIN = {
@@ -75,9 +75,9 @@ const PLAIN = {
   isQueried: false,
 } as const;
 
-export function sourceRoute<const Shape extends z.ZodRawShape = Record<string, z.ZodNever>>(
+export function legacyRoute<const Shape extends z.ZodRawShape = Record<string, z.ZodNever>>(
   spec: RouteSpec<Shape>,
-): SourceRoute {
+): LegacyRoute {
   const { fields, writes, isQueried, reply, ...row } = { ...PLAIN, ...spec };
   const hasBody = spec.method === 'POST' && !isQueried;
   const parts = partsOf(spec.path, fields, hasBody);
@@ -85,13 +85,13 @@ export function sourceRoute<const Shape extends z.ZodRawShape = Record<string, z
     ...row,
     ...parts,
     reply: async (serving, incoming) => {
-      const obstacle = writes ? unasked(incoming) : undefined;
-      if (obstacle !== undefined) return inOldWords(serving, obstacle);
-      const sent = readSent(parts, incoming);
-      if (sent.kind === 'problem') return inOldWords(serving, refusal(sent.problem));
+      const obstacle = writes ? rejectUnintendedRequest(incoming) : undefined;
+      if (obstacle !== undefined) return addLegacyErrorFields(serving, obstacle);
+      const sent = parseFields(parts, incoming);
+      if (sent.kind === 'problem') return addLegacyErrorFields(serving, refusal(sent.problem));
       // The cast is safe because the parsed parts together contain exactly the fields of the spec.
-      const asked = { serving, incoming, sent: sent.values } as unknown as Sent<Shape>;
-      return inOldWords(serving, await reply(asked));
+      const asked = { serving, incoming, sent: sent.values } as unknown as LegacyRequest<Shape>;
+      return addLegacyErrorFields(serving, await reply(asked));
     },
   };
 }
@@ -115,10 +115,10 @@ function pick(fields: z.ZodRawShape, wanted: (name: string) => boolean): z.ZodRa
 
 type AllRead =
   | { readonly kind: 'read'; readonly values: Fields }
-  | Extract<ReturnType<typeof together>, { readonly kind: 'problem' }>;
+  | Extract<ReturnType<typeof combineParts>, { readonly kind: 'problem' }>;
 
-function readSent({ params, query, body }: Parts, incoming: Incoming): AllRead {
-  const request = together({
+function parseFields({ params, query, body }: Parts, incoming: EndpointRequest): AllRead {
+  const request = combineParts({
     params: readPart('params', params, incoming),
     others: query === undefined ? readLenient(body, incoming) : readPart('query', query, incoming),
   });
@@ -130,12 +130,12 @@ function readSent({ params, query, body }: Parts, incoming: Incoming): AllRead {
 const NO_FIELDS = z.object({});
 
 /** Parses the body and ignores unknown fields. */
-function readLenient(schema: z.ZodObject = NO_FIELDS, { body }: Incoming): Read<Fields> {
+function readLenient(schema: z.ZodObject = NO_FIELDS, { body }: EndpointRequest): Read<Fields> {
   const read = readBody(schema, body);
   if (read.kind === 'faults') return read;
   // Check for lost digits here. The `/v1` endpoint receives re-serialized JSON, in which the loss is undetectable.
   const inexact = inexactNumbers(() => String(body?.bytes));
-  const faults = misreadIn(schema, read.value, { inexact });
+  const faults = findLossyInput(schema, read.value, { inexact });
   return faults.length === 0 ? read : { kind: 'faults', faults };
 }
 
@@ -143,7 +143,7 @@ function readLenient(schema: z.ZodObject = NO_FIELDS, { body }: Incoming): Read<
 const OWN_SITES: ReadonlySet<unknown> = new Set([undefined, 'none', 'same-origin']);
 
 /** Rejects HEAD and cross-site requests to a GET route that changes state. */
-function unasked({ method, headers }: Incoming): Reply | undefined {
+function rejectUnintendedRequest({ method, headers }: EndpointRequest): Reply | undefined {
   if (method !== 'GET')
     return refusal(
       problem('method-not-allowed', 'this path allows only GET, because it claims work'),
@@ -159,7 +159,7 @@ function unasked({ method, headers }: Incoming): Reply | undefined {
 }
 
 /** Adds the fields `error` and `timestamp`, which legacy clients read, to an error response. */
-function inOldWords({ node }: Serving, reply: Reply): Reply {
+function addLegacyErrorFields({ node }: RequestContext, reply: Reply): Reply {
   if (reply.kind === 'content') return reply;
   const { problem: found, headers } = reply;
   return refusal({ ...found, error: found.detail, timestamp: seconds(node.clock.now()) }, headers);
@@ -173,7 +173,7 @@ export function seconds(milliseconds: number | null): number {
 }
 
 /** A request to a `/v1` endpoint on behalf of the caller. */
-interface Question {
+interface RelayRequest {
   readonly params?: Fields;
   readonly query?: Fields;
   readonly body?: Fields;
@@ -181,15 +181,15 @@ interface Question {
   readonly keyed?: Fields;
 }
 
-const EMPTY_QUESTION = { params: {}, query: {}, body: {} } as const;
+const EMPTY_REQUEST = { params: {}, query: {}, body: {} } as const;
 
 /** Calls an endpoint on behalf of the caller. An idempotency key is bound to the path of the original request. */
 export async function relay(
-  { serving, incoming }: Pick<Sent<z.ZodRawShape>, 'serving' | 'incoming'>,
+  { serving, incoming }: Pick<LegacyRequest<z.ZodRawShape>, 'serving' | 'incoming'>,
   endpoint: Endpoint,
-  question: Question,
+  question: RelayRequest,
 ): Promise<Reply> {
-  const { params, query, body, keyed = body } = { ...EMPTY_QUESTION, ...question };
+  const { params, query, body, keyed = body } = { ...EMPTY_REQUEST, ...question };
   const bytes = Buffer.from(JSON.stringify(keyed));
   return endpoint.reply(serving, {
     method: endpoint.method,
@@ -204,7 +204,7 @@ export async function relay(
 }
 
 /** Returns the leading items that fit into `bytes`, and at least one. Legacy routes have no cursor to the rest. */
-export function fitting(items: Iterable<object>, bytes: number): readonly object[] {
+export function takeWithinBytes(items: Iterable<object>, bytes: number): readonly object[] {
   const taken: object[] = [];
   let room = bytes;
   for (const item of items) {
@@ -216,14 +216,14 @@ export function fitting(items: Iterable<object>, bytes: number): readonly object
 }
 
 /** Transforms the JSON body of a successful reply. Returns an error reply unchanged. */
-export function saying(reply: Reply, words: (body: Fields) => object): Reply {
+export function mapReplyBody(reply: Reply, words: (body: Fields) => object): Reply {
   return reply.kind === 'refusal'
     ? reply
     : ok(words(JSON.parse(String(reply.body)) as Fields), reply.headers);
 }
 
 /** Finds an endpoint by its method and path, such as `POST /v1/work`. Throws if there is none. */
-export function among(endpoints: readonly Endpoint[], name: string): Endpoint {
+export function findEndpoint(endpoints: readonly Endpoint[], name: string): Endpoint {
   const found = endpoints.find(({ method, path }) => `${method} ${path}` === name);
   if (found === undefined) throw new Error(`there is no endpoint ${name}`);
   return found;

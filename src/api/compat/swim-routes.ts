@@ -7,21 +7,21 @@ import { COUNT } from '../responses/parts.ts';
 import { ok } from '../endpoint/endpoint.ts';
 import type { ServedNode, ServedSwim } from '../state/served-node.ts';
 import { SECONDS } from './answers.ts';
-import { seconds, sourceRoute, type SourceRoute } from './source-route.ts';
-import { memberCounts, type SeenNode, seenNodes } from '../admin/swim-raft.ts';
+import { seconds, legacyRoute, type LegacyRoute } from './source-route.ts';
+import { memberCounts, type ObservedNode, observedNodes } from '../admin/swim-raft.ts';
 
 const ALIVE = COUNT.describe('Nodes that are alive.');
 const SUSPECTED = COUNT.describe('Nodes that may be dead.');
 const FAILED = COUNT.describe('Nodes that are dead.');
 
-const ANSWER = z.object({
+const COMMON_FIELDS = z.object({
   node_id: z.string(),
   swim_started: z.boolean().describe('This node gossips. If not, the answer comes from the log.'),
   message: z.string().optional().describe('Why this node does not gossip.'),
   timestamp: SECONDS.describe('The time of the answer, in seconds since 1970.'),
 });
 
-const SwimStatusOld = ANSWER.extend({
+const LegacySwimStatus = COMMON_FIELDS.extend({
   swim_enabled: z.boolean().describe('The mode is `swim` or `hybrid`.'),
   swim_available: z.boolean().describe('This build has SWIM.'),
   membership_mode: z.enum(MEMBERSHIP_MODES).describe('How nodes are watched.'),
@@ -47,7 +47,7 @@ const SwimStatusOld = ANSWER.extend({
 });
 
 /** Maps node states to their legacy names. */
-const OLD_STATES = {
+const LEGACY_STATES = {
   alive: 'alive',
   suspect: 'suspected',
   dead: 'failed',
@@ -56,7 +56,7 @@ const OLD_STATES = {
 
 const MEMBER = z.object({
   id: z.string().describe('The name of the node.'),
-  state: z.enum(Object.values(OLD_STATES)).describe('Its state.'),
+  state: z.enum(Object.values(LEGACY_STATES)).describe('Its state.'),
   address: z.string().describe('Its best address; empty: it has none.'),
   addresses: z.array(z.string()).readonly().describe('All its addresses, best first.'),
   via: z.string().nullable().describe('The node that relays for it; null: none.'),
@@ -64,14 +64,14 @@ const MEMBER = z.object({
   since: SECONDS.describe('When its state or incarnation changed, in seconds since 1970.'),
 });
 
-const SwimMembersOld = ANSWER.extend({
+const LegacySwimMembers = COMMON_FIELDS.extend({
   members: z.array(MEMBER).describe('The nodes of the fleet, by name.'),
   alive_count: ALIVE,
   suspected_count: SUSPECTED,
   failed_count: FAILED,
 });
 
-function answerOf({ nodeId, swim, clock }: ServedNode): z.output<typeof ANSWER> {
+function commonFieldsOf({ nodeId, swim, clock }: ServedNode): z.output<typeof COMMON_FIELDS> {
   const swim_started = swim.gossip !== undefined;
   const message =
     swim.config.mode === 'http'
@@ -80,15 +80,15 @@ function answerOf({ nodeId, swim, clock }: ServedNode): z.output<typeof ANSWER> 
   return { node_id: nodeId, swim_started, message, timestamp: seconds(clock.now()) };
 }
 
-function statusOf(node: ServedNode): z.output<typeof SwimStatusOld> {
+function statusOf(node: ServedNode): z.output<typeof LegacySwimStatus> {
   const {
     alive_count: alive,
     suspected_count: suspected,
     failed_count: failed,
-  } = memberCounts(seenNodes(node));
+  } = memberCounts(observedNodes(node));
   const { config, gossip } = node.swim;
   return {
-    ...answerOf(node),
+    ...commonFieldsOf(node),
     swim_enabled: config.mode !== 'http',
     swim_available: true,
     membership_mode: config.mode,
@@ -98,7 +98,7 @@ function statusOf(node: ServedNode): z.output<typeof SwimStatusOld> {
   };
 }
 
-function settingsOf({ port, config }: ServedSwim): z.output<typeof SwimStatusOld>['config'] {
+function settingsOf({ port, config }: ServedSwim): z.output<typeof LegacySwimStatus>['config'] {
   const { interval_ms, suspicion_ms } = config.timing;
   return {
     bind_port: port ?? config.port ?? SWIM_PORT,
@@ -115,11 +115,11 @@ function memberOf({
   state,
   incarnation,
   state_since,
-}: SeenNode): z.output<typeof MEMBER> {
+}: ObservedNode): z.output<typeof MEMBER> {
   const [address = ''] = addresses;
   return {
     id: node_id,
-    state: OLD_STATES[state],
+    state: LEGACY_STATES[state],
     address,
     addresses,
     via: via ?? null,
@@ -128,27 +128,27 @@ function memberOf({
   };
 }
 
-export const SWIM_ROUTES: readonly SourceRoute[] = [
-  sourceRoute({
+export const SWIM_ROUTES: readonly LegacyRoute[] = [
+  legacyRoute({
     method: 'GET',
     path: '/swim/status',
     operation: 'getSwimStatus',
     summary: 'Show the state and the settings of gossip on this node.',
     role: 'reader',
-    response: SwimStatusOld,
+    response: LegacySwimStatus,
     reply: ({ serving: { node } }) => ok(statusOf(node)),
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/swim/members',
     operation: 'getSwimMembers',
     summary: 'List the nodes of the fleet as this node sees them.',
     role: 'reader',
-    response: SwimMembersOld,
+    response: LegacySwimMembers,
     reply: ({ serving: { node } }) => {
-      const seen = seenNodes(node);
+      const seen = observedNodes(node);
       const members = seen.map(memberOf).sort((one, other) => (one.id < other.id ? -1 : 1));
-      return ok({ ...answerOf(node), members, ...memberCounts(seen) });
+      return ok({ ...commonFieldsOf(node), members, ...memberCounts(seen) });
     },
   }),
 ];

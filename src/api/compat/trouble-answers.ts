@@ -3,14 +3,14 @@ import { z } from 'zod';
 import { COUNT } from '../responses/parts.ts';
 import { CLOCK, COUNTS } from './answers.ts';
 
-export const FlushedOld = z.object({
+export const LegacyFlushResponse = z.object({
   status: z.literal('flushed').describe('It was done.'),
   items_flushed: COUNT.describe('Items removed.'),
   remaining: COUNT.describe('Items left to remove; repeat the request until it is 0.'),
   work_type_filter: z.null().describe('Items of every type were removed.'),
 });
 
-export const DispatchStatsOld = z.object({
+export const LegacyDispatchStats = z.object({
   claim_rejection_stats: z
     .object({ successful_claims: COUNT.describe('Items claimed since the queues began.') })
     .describe('Claims in numbers. No item is rejected: a claim gets the next one that suits it.'),
@@ -28,7 +28,7 @@ export const DispatchStatsOld = z.object({
   leader_id: z.string().nullable(),
 });
 
-export const PeerHealthOld = z.object({
+export const LegacyPeerHealth = z.object({
   peers: z
     .record(
       z.string(),
@@ -63,7 +63,7 @@ export const PeerHealthOld = z.object({
   timestamp: CLOCK,
 });
 
-export const WebhookTestedOld = z.object({
+export const LegacyWebhookTestResponse = z.object({
   success: z
     .boolean()
     .describe('A test event is queued for every webhook, and there is at least one.'),

@@ -7,31 +7,31 @@ import { ok, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { QUEUES } from '../routes/queues.ts';
 import { COMMANDS } from '../routes/commands.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { invalid } from '../wire/problem.ts';
+import { validationProblem } from '../wire/problem.ts';
 import { peerHealth } from './peer-health.ts';
 import {
-  among,
+  findEndpoint,
   type Fields,
   relay,
-  saying,
-  type Sent,
-  sourceRoute,
-  type SourceRoute,
+  mapReplyBody,
+  type LegacyRequest,
+  legacyRoute,
+  type LegacyRoute,
 } from './source-route.ts';
 import {
-  DispatchStatsOld,
-  FlushedOld,
-  PeerHealthOld,
-  WebhookTestedOld,
+  LegacyDispatchStats,
+  LegacyFlushResponse,
+  LegacyPeerHealth,
+  LegacyWebhookTestResponse,
 } from './trouble-answers.ts';
-import { oldCounts } from './work-reads.ts';
+import { toLegacyCounts } from './work-reads.ts';
 
-const PURGE = among(QUEUES, 'POST /v1/queues/{queue}/purge');
-const BATCH = among(COMMANDS, 'POST /v1/commands/batch');
+const PURGE = findEndpoint(QUEUES, 'POST /v1/queues/{queue}/purge');
+const BATCH = findEndpoint(COMMANDS, 'POST /v1/commands/batch');
 const FLUSHED = { queue: 'default', statuses: ['failed', 'dead', 'timeout'] } as const;
 
 /** The error for an unsupported `work_type` filter. Ignoring the filter would delete results that the caller needs. */
-const ONE_TYPE = invalid([
+const ONE_TYPE = validationProblem([
   {
     pointer: '/query/work_type',
     code: 'unknown',
@@ -41,7 +41,7 @@ const ONE_TYPE = invalid([
 
 function dispatchStats({ main }: ServedNode): object {
   const { by_status, totals } = workStats(main.machine.tables);
-  const { pending, claimed, running, completed, failed } = oldCounts(by_status);
+  const { pending, claimed, running, completed, failed } = toLegacyCounts(by_status);
   const total_items = main.machine.tables.of(WORK_TABLE).size;
   return {
     claim_rejection_stats: { successful_claims: totals.claimed },
@@ -57,7 +57,7 @@ const FLAG = z
   .optional()
   .transform((text) => text?.toLowerCase() === 'true');
 
-async function testWebhooks(asked: Sent<z.ZodRawShape>): Promise<Reply> {
+async function testWebhooks(asked: LegacyRequest<z.ZodRawShape>): Promise<Reply> {
   const commands = allWebhooks(asked.serving.node.main.machine.tables).map(({ id }) => ({
     type: 'test_webhook',
     data: { id },
@@ -67,7 +67,7 @@ async function testWebhooks(asked: Sent<z.ZodRawShape>): Promise<Reply> {
       success: false,
       message: 'No webhook is configured. Add one with `quorate webhooks put`.',
     });
-  return saying(await relay(asked, BATCH, { body: { commands } }), ({ results }) => {
+  return mapReplyBody(await relay(asked, BATCH, { body: { commands } }), ({ results }) => {
     const queued = (results as readonly Fields[]).filter((result) => !('problem' in result)).length;
     return {
       success: queued === commands.length,
@@ -76,8 +76,8 @@ async function testWebhooks(asked: Sent<z.ZodRawShape>): Promise<Reply> {
   });
 }
 
-export const TROUBLE_ROUTES: readonly SourceRoute[] = [
-  sourceRoute({
+export const TROUBLESHOOTING_ROUTES: readonly LegacyRoute[] = [
+  legacyRoute({
     method: 'POST',
     path: '/work/flush_stale',
     operation: 'flushStaleWork',
@@ -85,45 +85,45 @@ export const TROUBLE_ROUTES: readonly SourceRoute[] = [
     role: 'operator',
     fields: { work_type: z.string().optional().describe('Refused: items of one type only.') },
     isQueried: true,
-    response: FlushedOld,
+    response: LegacyFlushResponse,
     problems: PURGE.problems ?? [],
     reply: async ({ sent: { work_type }, ...asked }) => {
       if (work_type !== undefined) return refusal(ONE_TYPE);
       const { queue, statuses } = FLUSHED;
       const reply = await relay(asked, PURGE, { params: { queue }, body: { statuses } });
-      return saying(reply, ({ results }) => {
+      return mapReplyBody(reply, ({ results }) => {
         const [{ purged, remaining }] = results as readonly [Fields];
         return { status: 'flushed', items_flushed: purged, remaining, work_type_filter: null };
       });
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/dispatch/stats',
     operation: 'getDispatchStats',
     summary: 'Count claims, and the items in each status.',
     role: 'reader',
-    response: DispatchStatsOld,
+    response: LegacyDispatchStats,
     reply: ({ serving }) => ok(dispatchStats(serving.node)),
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/peer-health',
     operation: 'getPeerHealth',
     summary: 'Get the health of the other nodes, as the node that is asked sees it.',
     role: 'reader',
     fields: { degraded_only: FLAG.describe('`true`: only nodes in trouble.') },
-    response: PeerHealthOld,
+    response: LegacyPeerHealth,
     reply: ({ serving, sent: { degraded_only } }) =>
       ok(peerHealth(serving.node, { isTroubledOnly: degraded_only })),
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'POST',
     path: '/webhook/test',
     operation: 'testWebhook',
     summary: 'Queue a test event for every webhook.',
     role: 'operator',
-    response: WebhookTestedOld,
+    response: LegacyWebhookTestResponse,
     reply: testWebhooks,
   }),
 ];

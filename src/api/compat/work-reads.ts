@@ -1,6 +1,6 @@
 /** Legacy routes that read the work queue. The legacy queue is the queue `default`. */
 import { z } from 'zod';
-import type { Reading, ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { QueryMoment, ReadonlyTables } from '../../projections/machine/projection.ts';
 import {
   listWork,
   workStats,
@@ -22,17 +22,17 @@ import { now } from '../endpoint/query.ts';
 import { leaderAddress } from '../admin/raft-view.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import {
-  HistoryOld,
-  NodeWorkOld,
-  OLD_STATUSES,
-  type OldStatus,
-  RaftWorkOld,
-  WorkMetricsOld,
-  WorkStatusOld,
+  LegacyHistory,
+  LegacyNodeWork,
+  LEGACY_STATUSES,
+  type LegacyStatus,
+  LegacyRaftWork,
+  LegacyWorkMetrics,
+  LegacyWorkStatus,
 } from './answers.ts';
-import { newestEnded } from './newest-ended.ts';
-import { oldStatus, oldWork } from './old-work.ts';
-import { fitting, seconds, sourceRoute, type SourceRoute } from './source-route.ts';
+import { listRecentlyEnded } from './newest-ended.ts';
+import { toLegacyStatus, toLegacyWork } from './old-work.ts';
+import { takeWithinBytes, seconds, legacyRoute, type LegacyRoute } from './source-route.ts';
 
 const QUEUE = 'default';
 const NODE_ID = z.string().min(1).describe('The id of the node.');
@@ -43,12 +43,12 @@ const LIST_MAX = 1000;
 type Counts = Readonly<Record<Status, number>>;
 
 /** Sums the item counts by legacy status. */
-export function oldCounts(by_status: Counts): Readonly<Record<OldStatus, number>> {
-  const counts = OLD_STATUSES.map((old) => [
+export function toLegacyCounts(by_status: Counts): Readonly<Record<LegacyStatus, number>> {
+  const counts = LEGACY_STATUSES.map((old) => [
     old,
-    sum(by_status, (status) => oldStatus(status) === old),
+    sum(by_status, (status) => toLegacyStatus(status) === old),
   ]);
-  return Object.fromEntries(counts) as Readonly<Record<OldStatus, number>>;
+  return Object.fromEntries(counts) as Readonly<Record<LegacyStatus, number>>;
 }
 
 function sum(by_status: Counts, counts: (status: Status) => boolean): number {
@@ -60,20 +60,20 @@ const SHOWN_BYTES_MAX = ITEMS_BYTES_MAX / 4;
 
 function firstIn(
   tables: ReadonlyTables,
-  moment: Reading,
+  moment: QueryMoment,
   status: Status,
   limit: number,
 ): readonly object[] {
   const { rows } = listWork(tables, moment, { status, limit, after: undefined });
-  return fitting(rows.map(oldWork), SHOWN_BYTES_MAX);
+  return takeWithinBytes(rows.map(toLegacyWork), SHOWN_BYTES_MAX);
 }
 
-function* oldItems(
+function* legacyItems(
   tables: ReadonlyTables,
-  moment: Reading,
+  moment: QueryMoment,
   rows: Iterable<WorkRow>,
 ): Generator<object> {
-  for (const { work_id } of rows) yield oldWork(workView(tables, moment, work_id) as WorkView);
+  for (const { work_id } of rows) yield toLegacyWork(workView(tables, moment, work_id) as WorkView);
 }
 
 function statusOf({ main }: ServedNode): object {
@@ -82,7 +82,7 @@ function statusOf({ main }: ServedNode): object {
   const { total, by_status, by_type, totals } = workStats(tables);
   return {
     total_items: total,
-    by_status: oldCounts(by_status),
+    by_status: toLegacyCounts(by_status),
     by_type,
     pending: firstIn(tables, moment, 'pending', PENDING_SHOWN),
     running: firstIn(tables, moment, 'running', RUNNING_SHOWN),
@@ -113,7 +113,7 @@ function pressureOn(tables: ReadonlyTables): object {
 }
 
 /** Returns the fields that `/raft/work` and `/raft/jobs` share. */
-export function replicated({ nodeId, main, clock }: ServedNode): object {
+export function replicationFields({ nodeId, main, clock }: ServedNode): object {
   return {
     node_id: nodeId,
     enabled: true,
@@ -124,23 +124,23 @@ export function replicated({ nodeId, main, clock }: ServedNode): object {
   };
 }
 
-export const WORK_READS: readonly SourceRoute[] = [
-  sourceRoute({
+export const WORK_READS: readonly LegacyRoute[] = [
+  legacyRoute({
     method: 'GET',
     path: '/work/status',
     operation: 'getWorkStatusAsBefore',
     summary: 'Get the state of the work queue.',
     role: 'reader',
-    response: WorkStatusOld,
+    response: LegacyWorkStatus,
     reply: ({ serving }) => ok(statusOf(serving.node)),
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/work/metrics',
     operation: 'getWorkMetricsAsBefore',
     summary: 'Count the items of work.',
     role: 'reader',
-    response: WorkMetricsOld,
+    response: LegacyWorkMetrics,
     reply: ({ serving }) => {
       const { by_status, by_type } = workStats(serving.node.main.machine.tables);
       const types = Object.entries(by_type).map(([type, total]) => [type, { total }]);
@@ -151,23 +151,23 @@ export const WORK_READS: readonly SourceRoute[] = [
       });
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/work/node/{node_id}',
     operation: 'listWorkOfNodeAsBefore',
     summary: 'List the items that a node holds.',
     role: 'reader',
     fields: { node_id: NODE_ID },
-    response: NodeWorkOld,
+    response: LegacyNodeWork,
     sample: { node_id: 'gpu-8' },
     reply: ({ serving: { node }, sent: { node_id } }) => {
       const query = { holder: node_id, limit: LIST_MAX, after: undefined };
       const { rows } = listWork(node.main.machine.tables, now(node.main), query);
-      const work_items = fitting(rows.map(oldWork), ITEMS_BYTES_MAX);
+      const work_items = takeWithinBytes(rows.map(toLegacyWork), ITEMS_BYTES_MAX);
       return ok({ node_id, work_items, count: work_items.length });
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/work/history',
     operation: 'listWorkHistoryAsBefore',
@@ -175,29 +175,30 @@ export const WORK_READS: readonly SourceRoute[] = [
     role: 'reader',
     fields: {
       limit: z.coerce.number().int().min(1).max(LIST_MAX).default(50),
-      status: z.enum(OLD_STATUSES).optional().describe('Only items in this status.'),
+      status: z.enum(LEGACY_STATUSES).optional().describe('Only items in this status.'),
     },
-    response: HistoryOld,
+    response: LegacyHistory,
     sample: { status: 'completed' },
     reply: ({ serving: { node }, sent: { limit, status } }) => {
       const { tables } = node.main.machine;
-      const wanted = (one: Status): boolean => status === undefined || oldStatus(one) === status;
+      const wanted = (one: Status): boolean =>
+        status === undefined || toLegacyStatus(one) === status;
       const moment = now(node.main);
-      const rows = newestEnded(tables.of(WORK_TABLE), { limit, wanted, at: moment.now });
-      const history = fitting(oldItems(tables, moment, rows), ITEMS_BYTES_MAX);
+      const rows = listRecentlyEnded(tables.of(WORK_TABLE), { limit, wanted, at: moment.now });
+      const history = takeWithinBytes(legacyItems(tables, moment, rows), ITEMS_BYTES_MAX);
       return ok({ history, count: history.length, limit, status_filter: status ?? null });
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/raft/work',
     operation: 'getRaftWork',
     summary: 'Get the state of the replicated work queue.',
     role: 'reader',
-    response: RaftWorkOld,
+    response: LegacyRaftWork,
     reply: ({ serving: { node } }) => {
       const { by_status, total } = workStats(node.main.machine.tables);
-      return ok({ ...replicated(node), stats: { ...oldCounts(by_status), total } });
+      return ok({ ...replicationFields(node), stats: { ...toLegacyCounts(by_status), total } });
     },
   }),
 ];

@@ -6,26 +6,32 @@ import { type WorkView, workView } from '../../projections/work-queue/queries.ts
 import { type Endpoint, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { EMPTY_BODY } from '../endpoint/exact-request.ts';
 import { WORK } from '../routes/work.ts';
-import { invalid } from '../wire/problem.ts';
-import { BatchAddedOld, BatchClaimedOld, ClaimedOld, done, WorkAddedOld } from './answers.ts';
-import { relayAsHolder } from './named-holder.ts';
-import { oldWork } from './old-work.ts';
+import { validationProblem } from '../wire/problem.ts';
 import {
-  among,
+  LegacyAddBatchResponse,
+  LegacyClaimBatchResponse,
+  LegacyClaimResponse,
+  itemStatusResponse,
+  LegacyAddResponse,
+} from './answers.ts';
+import { relayAsHolder } from './named-holder.ts';
+import { toLegacyWork } from './old-work.ts';
+import {
+  findEndpoint,
   type Fields,
   relay,
-  saying,
-  type Sent,
-  sourceRoute,
-  type SourceRoute,
+  mapReplyBody,
+  type LegacyRequest,
+  legacyRoute,
+  type LegacyRoute,
 } from './source-route.ts';
 
 /** Legacy workers never extend a lease, so the lease is long and the item's own timeout ends the claim. */
 const LEASE_SECONDS = 24 * 60 * 60;
 
-const ADD = among(WORK, 'POST /v1/work');
-const ADD_MANY = among(WORK, 'POST /v1/work/batch');
-const CLAIM = among(WORK, 'POST /v1/work/claim');
+const ADD = findEndpoint(WORK, 'POST /v1/work');
+const ADD_MANY = findEndpoint(WORK, 'POST /v1/work/batch');
+const CLAIM = findEndpoint(WORK, 'POST /v1/work/claim');
 
 const WORK_ID = z.string().min(1).describe('The id of the item.');
 const NODE_ID = z.string().min(1).describe('The id of the node.');
@@ -38,38 +44,38 @@ const ITEM = {
   depends_on: z.array(z.string()).default([]),
 };
 
-const ADDING: readonly SourceRoute[] = [
-  sourceRoute({
+const ADDING: readonly LegacyRoute[] = [
+  legacyRoute({
     method: 'POST',
     path: '/work/add',
     operation: 'addWorkAsBefore',
     summary: 'Add an item of work.',
     role: 'worker',
     fields: ITEM,
-    response: WorkAddedOld,
+    response: LegacyAddResponse,
     sample: { work_type: 'training', priority: 90, config: { board: 'hex8' } },
     problems: ADD.problems ?? [],
     reply: async ({ sent, ...asked }) => {
-      if (asked.incoming.body === undefined) return refusal(invalid([EMPTY_BODY]));
+      if (asked.incoming.body === undefined) return refusal(validationProblem([EMPTY_BODY]));
       const { work_type, priority } = sent;
-      return saying(await relay(asked, ADD, { body: sent }), ({ facts }) => {
+      return mapReplyBody(await relay(asked, ADD, { body: sent }), ({ facts }) => {
         return { status: 'added', work_id: idIn(facts), work_type, priority };
       });
     },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'POST',
     path: '/work/add_batch',
     operation: 'addWorkBatchAsBefore',
     summary: 'Add up to 100 items of work.',
     role: 'worker',
     fields: { items: z.array(z.object(ITEM)).min(1).max(100) },
-    response: BatchAddedOld,
+    response: LegacyAddBatchResponse,
     sample: { items: [{ priority: 60 }, { work_type: 'selfplay' }, { priority: 10 }] },
     problems: ADD_MANY.problems ?? [],
     reply: async ({ sent, ...asked }) => {
       const items = sent.items.map((item) => ({ ...item, work_id: randomUUID() }));
-      return saying(await relay(asked, ADD_MANY, { body: { items } }), ({ results }) =>
+      return mapReplyBody(await relay(asked, ADD_MANY, { body: { items } }), ({ results }) =>
         batchAdded(results as readonly Result[]),
       );
     },
@@ -108,25 +114,25 @@ const CLAIMER = {
     .describe('The kinds of work that the node can do, separated by commas; left out: any.'),
 };
 
-const CLAIMING: readonly SourceRoute[] = [
-  sourceRoute({
+const CLAIMING: readonly LegacyRoute[] = [
+  legacyRoute({
     method: 'GET',
     path: '/work/claim',
     operation: 'claimWorkAsBefore',
     summary: 'Claim the next item for a node.',
     role: 'worker',
     fields: CLAIMER,
-    response: ClaimedOld,
+    response: LegacyClaimResponse,
     sample: { node_id: 'gpu-7', capabilities: 'training,selfplay' },
     problems: CLAIM.problems ?? [],
     writes: true,
     reply: async (asked) =>
-      saying(await claimed(asked, 1), (body) => {
+      mapReplyBody(await relayClaim(asked, 1), (body) => {
         const [work] = itemsIn(body);
         return work === undefined ? NO_WORK : { status: 'claimed', work };
       }),
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'GET',
     path: '/work/claim_batch',
     operation: 'claimWorkBatchAsBefore',
@@ -136,12 +142,12 @@ const CLAIMING: readonly SourceRoute[] = [
       ...CLAIMER,
       max_items: z.coerce.number().int().min(1).max(10).default(5).describe('The most items.'),
     },
-    response: BatchClaimedOld,
+    response: LegacyClaimBatchResponse,
     sample: { node_id: 'gpu-8', max_items: 2 },
     problems: CLAIM.problems ?? [],
     writes: true,
     reply: async (asked) =>
-      saying(await claimed(asked, asked.sent.max_items), (body) => {
+      mapReplyBody(await relayClaim(asked, asked.sent.max_items), (body) => {
         const items = itemsIn(body);
         const status = items.length === 0 ? NO_WORK : { status: 'claimed' };
         return { ...status, count: items.length, items };
@@ -151,7 +157,10 @@ const CLAIMING: readonly SourceRoute[] = [
 
 const NO_WORK = { status: 'no_work_available' } as const;
 
-function claimed({ sent, ...asked }: Sent<typeof CLAIMER>, max: number): Promise<Reply> {
+function relayClaim(
+  { sent, ...asked }: LegacyRequest<typeof CLAIMER>,
+  max: number,
+): Promise<Reply> {
   const { node_id, capabilities = '' } = sent;
   const kinds = parseList(capabilities);
   const filter = { max, capabilities: kinds, work_types: kinds.length === 0 ? null : kinds };
@@ -159,7 +168,7 @@ function claimed({ sent, ...asked }: Sent<typeof CLAIMER>, max: number): Promise
 }
 
 function itemsIn({ claimed: items }: Fields): readonly object[] {
-  return (items as readonly WorkView[]).map(oldWork);
+  return (items as readonly WorkView[]).map(toLegacyWork);
 }
 
 const HOLDER = {
@@ -178,7 +187,10 @@ const NEVER_GRANTED = 0;
  * Relays a worker's report about an item. If the report has a `node_id` but no token, the token of that node is used. A
  * report with neither is accepted only if the item has been claimed exactly once.
  */
-function report({ sent, ...asked }: Sent<typeof HOLDER>, endpoint: Endpoint): Promise<Reply> {
+function report(
+  { sent, ...asked }: LegacyRequest<typeof HOLDER>,
+  endpoint: Endpoint,
+): Promise<Reply> {
   const { work_id, node_id, ...body } = sent;
   const token = sent.token ?? null;
   const params = { work_id };
@@ -204,66 +216,69 @@ interface Change<Shape extends z.ZodRawShape> {
 }
 
 /** Defines a route by which the holder of an item starts, completes or fails it. */
-function holding<const Shape extends z.ZodRawShape>(change: Change<Shape>): SourceRoute {
+function holderRoute<const Shape extends z.ZodRawShape>(change: Change<Shape>): LegacyRoute {
   const { verb, status, summary, fields, sample } = change;
-  const endpoint = among(WORK, `POST /v1/work/{work_id}/${verb}`);
-  return sourceRoute({
+  const endpoint = findEndpoint(WORK, `POST /v1/work/{work_id}/${verb}`);
+  return legacyRoute({
     method: 'POST',
     path: `/work/${verb}`,
     operation: `${verb}WorkAsBefore`,
     summary,
     role: 'worker',
     fields: { ...HOLDER, ...fields },
-    response: done(status),
+    response: itemStatusResponse(status),
     sample,
     problems: [...(endpoint.problems ?? []), 'behind'],
     reply: async (asked) => {
-      const held = asked as unknown as Sent<typeof HOLDER>;
-      return saying(await report(held, endpoint), () => ({ status, work_id: held.sent.work_id }));
+      const held = asked as unknown as LegacyRequest<typeof HOLDER>;
+      return mapReplyBody(await report(held, endpoint), () => ({
+        status,
+        work_id: held.sent.work_id,
+      }));
     },
   });
 }
 
-const CANCEL = among(WORK, 'POST /v1/work/{work_id}/cancel');
+const CANCEL = findEndpoint(WORK, 'POST /v1/work/{work_id}/cancel');
 
-const CHANGING: readonly SourceRoute[] = [
-  holding({
+const CHANGING: readonly LegacyRoute[] = [
+  holderRoute({
     verb: 'start',
     status: 'started',
     summary: 'Mark a claimed item as running.',
     fields: {},
     sample: { work_id: '{claimed}' },
   }),
-  holding({
+  holderRoute({
     verb: 'complete',
     status: 'completed',
     summary: 'Hand in the result of an item.',
     fields: { result: z.record(z.string(), z.unknown()).default({}) },
     sample: { work_id: '{claimed}', result: { games: 12 } },
   }),
-  holding({
+  holderRoute({
     verb: 'fail',
     status: 'failed',
     summary: 'Report that an attempt failed. The item is tried again while it has attempts left.',
     fields: { error: z.string().default('unknown') },
     sample: { work_id: '{claimed in a batch}', error: 'out of memory' },
   }),
-  sourceRoute({
+  legacyRoute({
     method: 'POST',
     path: '/work/cancel',
     operation: 'cancelWorkAsBefore',
     summary: 'Cancel an item.',
     role: 'worker',
     fields: { work_id: WORK_ID },
-    response: done('cancelled'),
+    response: itemStatusResponse('cancelled'),
     sample: { work_id: '{added last}' },
     problems: CANCEL.problems ?? [],
     reply: async ({ sent: { work_id }, ...asked }) =>
-      saying(await relay(asked, CANCEL, { params: { work_id } }), () => ({
+      mapReplyBody(await relay(asked, CANCEL, { params: { work_id } }), () => ({
         status: 'cancelled',
         work_id,
       })),
   }),
 ];
 
-export const WORK_WRITES: readonly SourceRoute[] = [...ADDING, ...CLAIMING, ...CHANGING];
+export const WORK_WRITES: readonly LegacyRoute[] = [...ADDING, ...CLAIMING, ...CHANGING];

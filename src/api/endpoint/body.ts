@@ -2,11 +2,11 @@
 import { isUtf8 } from 'node:buffer';
 import { gunzipSync } from 'node:zlib';
 import { type JsonRead, readJson } from '../../base/json.ts';
-import { invalid, problem, type Problem } from '../wire/problem.ts';
+import { validationProblem, problem, type Problem } from '../wire/problem.ts';
 import { type Body, BODY_BYTES_MAX } from './endpoint.ts';
 
 /** The error for a body that cannot be decompressed. */
-export class UnreadableBody extends Error {
+export class UnreadableBodyError extends Error {
   readonly problem: Problem;
 
   constructor(found: Problem) {
@@ -22,13 +22,13 @@ export function bodyOf(bytes: Buffer): Body | undefined {
   const isText = isUtf8(bytes) && !bytes.subarray(0, 2).includes(0);
   const json: JsonRead = isText
     ? readJson(bytes.toString())
-    : { kind: 'malformed', detail: whyNoText(bytes), path: [] };
+    : { kind: 'malformed', detail: describeEncodingError(bytes), path: [] };
   return { bytes, json };
 }
 
 const GZIP_MAGIC = '1f8b';
 
-function whyNoText(bytes: Buffer): string {
+function describeEncodingError(bytes: Buffer): string {
   if (bytes.toString('hex', 0, 2) === GZIP_MAGIC)
     return 'the body is gzip, not UTF-8 text; send the header Content-Encoding: gzip';
   return bytes.subarray(0, 4).includes(0)
@@ -43,8 +43,8 @@ const DECODERS: ReadonlyMap<string, (bytes: Buffer) => Buffer> = new Map([
   ['identity', unchanged],
   // Some HTTP libraries send the character set as the Content-Encoding.
   ['utf-8', unchanged],
-  ['gzip', gunzipped],
-  ['x-gzip', gunzipped],
+  ['gzip', gunzipBody],
+  ['x-gzip', gunzipBody],
 ]);
 
 /**
@@ -52,19 +52,19 @@ const DECODERS: ReadonlyMap<string, (bytes: Buffer) => Buffer> = new Map([
  * @param encoding the value of the `Content-Encoding` header
  * @throws UnreadableBodyError if the encoding is unsupported, or the body is corrupt or too large.
  */
-export function decoded(bytes: Buffer, encoding = ''): Buffer {
+export function decodeBody(bytes: Buffer, encoding = ''): Buffer {
   const decode = DECODERS.get(encoding.toLowerCase());
   if (decode !== undefined) return decode(bytes);
   const detail = `Content-Encoding is ${encoding}; send the body as gzip or uncompressed`;
-  throw new UnreadableBody(problem('unsupported-media-type', detail));
+  throw new UnreadableBodyError(problem('unsupported-media-type', detail));
 }
 
 /** Decompresses synchronously. The output is capped at the body limit, so this takes less time than parsing it. */
-function gunzipped(bytes: Buffer): Buffer {
+function gunzipBody(bytes: Buffer): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: BODY_BYTES_MAX });
   } catch (error) {
-    throw new UnreadableBody(problemOf(error as NodeJS.ErrnoException));
+    throw new UnreadableBodyError(problemOf(error as NodeJS.ErrnoException));
   }
 }
 
@@ -75,5 +75,5 @@ function problemOf({ code, message }: NodeJS.ErrnoException): Problem {
       `a body has at most ${BODY_BYTES_MAX} bytes once it is decompressed; split it`,
     );
   const detail = `the body is not gzip (${message}); compress it, or leave out Content-Encoding`;
-  return invalid([{ pointer: '', code: 'malformed', detail }]);
+  return validationProblem([{ pointer: '', code: 'malformed', detail }]);
 }

@@ -19,16 +19,16 @@ import {
   refusal,
   type Reply,
   routePattern,
-  type Serving,
-  type Shared,
-  unescaped,
+  type RequestContext,
+  type ServerContext,
+  unescapeParams,
 } from './endpoint.ts';
-import { answerAt } from './sending.ts';
+import { renderReply } from './sending.ts';
 
 export const CALL_METHODS = ['POST', 'PUT', 'DELETE'] as const;
 
 /** An HTTP-style request received over a websocket. */
-export interface Called {
+export interface CallRequest {
   readonly method: (typeof CALL_METHODS)[number];
   /** The path, including the query string. */
   readonly path: string;
@@ -39,10 +39,10 @@ export interface Called {
 }
 
 /** Handles the calls of one client. `gone` returns a signal that aborts when the client stops waiting. */
-export type AnswerCall = (
-  called: Called,
+export type CallHandler = (
+  called: CallRequest,
   gone: () => AbortSignal,
-) => Promise<ReturnType<typeof answerAt>>;
+) => Promise<ReturnType<typeof renderReply>>;
 
 export const STOPPING = problem(
   'shutting-down',
@@ -65,21 +65,21 @@ interface Route {
   readonly pattern: string;
 }
 
-export function callRouter(
+export function createCallRouter(
   endpoints: readonly Endpoint[],
-  shared: Shared,
-): (caller: Caller) => AnswerCall {
+  shared: ServerContext,
+): (caller: Caller) => CallHandler {
   const router = routerOf(endpoints);
   const { node, metrics } = shared;
-  const answer = async (serving: Serving, called: Called, gone: () => AbortSignal) => {
+  const answer = async (serving: RequestContext, called: CallRequest, gone: () => AbortSignal) => {
     const started = node.clock.monotonic();
     const { method, path } = called;
     const found = router.find(method, path);
     const asked = { called, gone, serving };
     const reply = found === null ? refusal(NOT_FOUND) : await replyOf(found, asked);
-    const content = answerAt(bare(path), reply, node);
+    const content = renderReply(stripQuery(path), reply, node);
     const labels = { method, route: routeOf(found), status: content.status };
-    metrics.answered(labels, node.clock.monotonic() - started);
+    metrics.observeRequest(labels, node.clock.monotonic() - started);
     return content;
   };
   return (caller) => {
@@ -113,24 +113,24 @@ function routeOf(found: Found | null): string {
   return routeIn(found)?.pattern ?? 'unknown';
 }
 
-interface Asked {
-  readonly called: Called;
+interface CallContext {
+  readonly called: CallRequest;
   readonly gone: () => AbortSignal;
-  readonly serving: Serving;
+  readonly serving: RequestContext;
 }
 
-function replyOf(found: Found, { called, gone, serving }: Asked): Reply | Promise<Reply> {
+function replyOf(found: Found, { called, gone, serving }: CallContext): Reply | Promise<Reply> {
   const route = routeIn(found);
   if (route === undefined) return refusal(UNREADABLE);
   const { endpoint } = route;
-  const obstacle = obstacleTo(endpoint, serving);
+  const obstacle = checkCall(endpoint, serving);
   if (obstacle !== undefined) return refusal(obstacle);
   const { params, searchParams: query } = found;
   const { method, path, headers, body = '' } = called;
   return endpoint.reply(serving, {
     method,
-    path: bare(path),
-    params: unescaped(params),
+    path: stripQuery(path),
+    params: unescapeParams(params),
     query,
     headers,
     body: bodyOf(Buffer.from(body)),
@@ -139,12 +139,12 @@ function replyOf(found: Found, { called, gone, serving }: Asked): Reply | Promis
   });
 }
 
-function obstacleTo({ role }: Endpoint, { node, caller }: Serving): Problem | undefined {
+function checkCall({ role }: Endpoint, { node, caller }: RequestContext): Problem | undefined {
   if (node.isStopping) return STOPPING;
   return role === null ? undefined : authorize(caller, role);
 }
 
 /** Strips the query string from a path. */
-function bare(path: string): string {
+function stripQuery(path: string): string {
   return path.replace(/\?.*$/s, '');
 }

@@ -7,7 +7,7 @@ import type { Role } from '../../projections/machine/projection.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Access } from '../access/access.ts';
 import type { Caller } from '../access/roles.ts';
-import type { AppliedIndex } from '../state/applied-index.ts';
+import type { AppliedIndexWaiter } from '../state/applied-index.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { ParkedClaims } from '../state/parked-claims.ts';
 import type { ServedNode } from '../state/served-node.ts';
@@ -26,7 +26,7 @@ export interface Body {
 }
 
 /** A request, independent of its transport. */
-export interface Incoming {
+export interface EndpointRequest {
   readonly method: string;
   readonly path: string;
   readonly params: unknown;
@@ -56,9 +56,9 @@ export type Reply =
     };
 
 /** The dependencies of an endpoint handler, and the caller. */
-export interface Serving {
+export interface RequestContext {
   readonly node: ServedNode;
-  readonly applied: (group: Group) => AppliedIndex;
+  readonly applied: (group: Group) => AppliedIndexWaiter;
   readonly claims: ParkedClaims;
   readonly metrics: Metrics;
   readonly access: Access;
@@ -67,7 +67,7 @@ export interface Serving {
 }
 
 /** The part of the context that all requests share. */
-export type Shared = Omit<Serving, 'caller'>;
+export type ServerContext = Omit<RequestContext, 'caller'>;
 
 export interface Endpoint {
   readonly method: Method;
@@ -86,7 +86,7 @@ export interface Endpoint {
   readonly operation?: string;
   /** The problem codes that the endpoint can return in addition to those common to all requests. */
   readonly problems?: readonly ProblemCode[];
-  readonly reply: (serving: Serving, incoming: Incoming) => Promise<Reply> | Reply;
+  readonly reply: (serving: RequestContext, incoming: EndpointRequest) => Promise<Reply> | Reply;
 }
 
 export const JSON_TYPE = 'application/json; charset=utf-8';
@@ -116,7 +116,7 @@ export function routePattern(path: string): string {
  * Strips a leading `~` from each path parameter. The prefix escapes the ids `.` and `..`, which clients normalize away,
  * and ids such as `stats` that collide with a route. No id contains a `~`.
  */
-export function unescaped(params: unknown): Readonly<Record<string, string>> {
+export function unescapeParams(params: unknown): Readonly<Record<string, string>> {
   const values = params as Readonly<Record<string, string>>;
   for (const name in values)
     if (values[name]?.startsWith('~') === true) return withoutTildes(values);

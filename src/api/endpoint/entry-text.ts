@@ -24,31 +24,34 @@ export const ENTRY_BYTES_MAX = FRAME_BYTES_MAX - 1024;
 const REPEATED = ['config', 'result'] as const;
 
 /** An entry and its outcome. */
-interface Led {
+interface EntryWithOutcome {
   readonly entry: Entry;
   readonly outcome: Outcome;
 }
 
-export interface Sent extends Led {
+export interface GroupEntry extends EntryWithOutcome {
   /** The name of the group that the entry belongs to. */
   readonly group: string;
 }
 
 /** Serializes an entry to at most `bytes` bytes. */
-export function entryText(sent: Sent, bytes = ENTRY_BYTES_MAX): string {
+export function entryText(sent: GroupEntry, bytes = ENTRY_BYTES_MAX): string {
   const whole = entryJson(sent.entry, sent.outcome);
   const text = JSON.stringify(whole);
   return fits(text, bytes) ? text : shorterText(withoutRepetition(whole), sent.group, bytes);
 }
 
 /** Decodes an entry and its outcome from their stored bytes. */
-export function ledOf({ frame, outcome }: Pick<RecordedEntry, 'frame' | 'outcome'>): Led {
+export function decodeRecordedEntry({
+  frame,
+  outcome,
+}: Pick<RecordedEntry, 'frame' | 'outcome'>): EntryWithOutcome {
   const entry = decodeEntry(frame);
   return { entry, outcome: decodeOutcome(outcome, entry.data) };
 }
 
 /** Serializes a complete entry. If the entry is long, its facts omit the fields that `data` already has. */
-export function wholeText({ entry, outcome }: Led): string {
+export function fullEntryText({ entry, outcome }: EntryWithOutcome): string {
   const whole = entryJson(entry, outcome);
   const text = JSON.stringify(whole);
   return fits(text, ENTRY_BYTES_MAX) ? text : JSON.stringify(withoutRepetition(whole));
@@ -79,11 +82,11 @@ function shorterText(entry: EntryJson, group: string, bytes: number): string {
   const text = JSON.stringify(entry);
   return fits(text, bytes)
     ? text
-    : JSON.stringify(shortened(entry, group, Buffer.byteLength(text) - bytes));
+    : JSON.stringify(dropLargestFields(entry, group, Buffer.byteLength(text) - bytes));
 }
 
 /** Drops the largest fields of an entry that is `excess` bytes too long. */
-function shortened(entry: EntryJson, group: string, excess: number): EntryJson {
+function dropLargestFields(entry: EntryJson, group: string, excess: number): EntryJson {
   const members: string[] = [];
   let left = excess + NOTE_BYTES;
   for (const part of partsOf(entry).toSorted((one, other) => other.bytes - one.bytes)) {
@@ -91,7 +94,7 @@ function shortened(entry: EntryJson, group: string, excess: number): EntryJson {
     members.push(part.pointer);
     left -= part.bytes;
   }
-  return lacking(entry, { members, path: pathOf(group, entry.index) });
+  return omitFields(entry, { members, path: pathOf(group, entry.index) });
 }
 
 /** The space reserved for the `left_out` field. */
@@ -114,7 +117,7 @@ function part(pointer: string, value: unknown): Part {
   return { pointer, bytes: Buffer.byteLength(JSON.stringify(value)) };
 }
 
-function lacking(entry: EntryJson, left_out: LeftOut): EntryJson {
+function omitFields(entry: EntryJson, left_out: LeftOut): EntryJson {
   const isThere = (pointer: string): boolean => !left_out.members.includes(pointer);
   const data = Object.entries(entry.data).filter(([name]) => isThere(pointerTo(['data', name])));
   return {

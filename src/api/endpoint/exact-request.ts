@@ -3,31 +3,31 @@
  * (`lossy-input.ts`).
  */
 import { z } from 'zod';
-import { below, shown } from '../validation/field-errors.ts';
-import { inexactNumbers, misreadIn } from '../validation/lossy-input.ts';
+import { locateUnder, echoValue } from '../validation/field-errors.ts';
+import { inexactNumbers, findLossyInput } from '../validation/lossy-input.ts';
 import { outlineOf } from '../validation/outline.ts';
-import { invalid, type RequestFault } from '../wire/problem.ts';
-import { type Endpoint, type Incoming, refusal } from './endpoint.ts';
+import { validationProblem, type FieldError } from '../wire/problem.ts';
+import { type Endpoint, type EndpointRequest, refusal } from './endpoint.ts';
 import { isObject, readPart } from './request.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-type Faults = readonly RequestFault[];
-type Check = (incoming: Incoming, endpoint: Endpoint) => Faults;
+type FieldErrors = readonly FieldError[];
+type Check = (incoming: EndpointRequest, endpoint: Endpoint) => FieldErrors;
 
-const NONE: Faults = [];
+const NONE: FieldErrors = [];
 const NO_FIELDS = z.object({});
 const NO_PARAMETERS = z.strictObject({});
 /** Handlers that are already wrapped with the checks. */
 const CHECKING = new WeakSet<Endpoint['reply']>();
 
 /** Wraps an endpoint so that it rejects requests that it would misread. */
-export function exact(endpoint: Endpoint): Endpoint {
+export function withStrictChecks(endpoint: Endpoint): Endpoint {
   const { reply } = endpoint;
   if (CHECKING.has(reply)) return endpoint;
   const checks = checksOf(endpoint);
   const checking: Endpoint['reply'] = (serving, incoming) => {
     const faults = checks.flatMap((check) => check(incoming, endpoint));
-    return faults.length === 0 ? reply(serving, incoming) : refusal(invalid(faults));
+    return faults.length === 0 ? reply(serving, incoming) : refusal(validationProblem(faults));
   };
   CHECKING.add(checking);
   return { ...endpoint, reply: checking };
@@ -38,11 +38,11 @@ function checksOf({ method, path }: Endpoint): readonly Check[] {
   if (!path.startsWith('/v1/')) return [];
   return method === 'GET'
     ? [unreadQuery, unreadBody]
-    : [unreadQuery, unreadConditions, lostBody, misreadBody, saidTwice];
+    : [unreadQuery, unreadConditions, missingBody, misreadBody, conflictingFields];
 }
 
 /** Rejects query parameters on an endpoint that has none. Other endpoints validate their own query. */
-function unreadQuery(incoming: Incoming, { query }: Endpoint): Faults {
+function unreadQuery(incoming: EndpointRequest, { query }: Endpoint): FieldErrors {
   if (query !== undefined) return NONE;
   const read = readPart('query', NO_PARAMETERS, incoming);
   return read.kind === 'faults' ? read.faults : NONE;
@@ -51,14 +51,14 @@ function unreadQuery(incoming: Incoming, { query }: Endpoint): Faults {
 /** The longest body tolerated on a GET. Some clients send `{}` or `null` with every request. */
 const BLANK_BYTES = 4;
 
-function unreadBody({ headers }: Incoming): Faults {
+function unreadBody({ headers }: EndpointRequest): FieldErrors {
   const detail = 'the body of a GET is not read; send its fields as parameters after ?';
   return Number(headers['content-length']) > BLANK_BYTES
     ? [{ pointer: '', code: 'unknown', detail }]
     : NONE;
 }
 
-function unreadConditions({ headers }: Incoming, endpoint: Endpoint): Faults {
+function unreadConditions({ headers }: EndpointRequest, endpoint: Endpoint): FieldErrors {
   const sent = ['if-none-match', 'if-match'].filter((name) => headers[name] !== undefined);
   const [unread, detail] =
     endpoint.headers === undefined
@@ -72,7 +72,7 @@ function unreadConditions({ headers }: Incoming, endpoint: Endpoint): Faults {
   }));
 }
 
-export const EMPTY_BODY: RequestFault = {
+export const EMPTY_BODY: FieldError = {
   pointer: '',
   code: 'missing',
   detail: 'the body is empty; send a JSON object, at least {}',
@@ -82,7 +82,7 @@ export const EMPTY_BODY: RequestFault = {
 const DISPENSABLE: ReadonlySet<string> = new Set(['token', 'reason', 'excluded_nodes', 'to']);
 
 /** Detects a Content-Type without a body. The usual cause is an empty file or an unset variable in a script. */
-function lostBody({ body, headers }: Incoming, endpoint: Endpoint): Faults {
+function missingBody({ body, headers }: EndpointRequest, endpoint: Endpoint): FieldErrors {
   const isLost = body === undefined && headers['content-type'] !== undefined;
   return isLost && takesData(endpoint) ? [EMPTY_BODY] : NONE;
 }
@@ -94,36 +94,39 @@ function takesData({ method, body = NO_FIELDS }: Endpoint): boolean {
 }
 
 /** Wraps an endpoint so that it rejects a request without a body, even if the request has no Content-Type. */
-export function needingBody(endpoint: Endpoint): Endpoint {
+export function requireBody(endpoint: Endpoint): Endpoint {
   return {
     ...endpoint,
     reply: (serving, incoming) =>
       incoming.body === undefined
-        ? refusal(invalid([EMPTY_BODY]))
+        ? refusal(validationProblem([EMPTY_BODY]))
         : endpoint.reply(serving, incoming),
   };
 }
 
 /** Returns the parsed body, or undefined if it is missing or malformed. The endpoint reports malformed JSON. */
-function jsonIn({ body }: Incoming): unknown {
+function jsonIn({ body }: EndpointRequest): unknown {
   return body?.json.kind === 'json' ? body.json.value : undefined;
 }
 
-function misreadBody(incoming: Incoming, { body: schema = NO_FIELDS }: Endpoint): Faults {
+function misreadBody(
+  incoming: EndpointRequest,
+  { body: schema = NO_FIELDS }: Endpoint,
+): FieldErrors {
   const inexact = inexactNumbers(() => String(incoming.body?.bytes));
-  return misreadIn(schema, jsonIn(incoming), { inPath: incoming.params as Fields, inexact });
+  return findLossyInput(schema, jsonIn(incoming), { inPath: incoming.params as Fields, inexact });
 }
 
 /** Detects fields of a DELETE that have different values in the query and in the body. */
-function saidTwice(incoming: Incoming): Faults {
+function conflictingFields(incoming: EndpointRequest): FieldErrors {
   const [query, body] = [incoming.query as Fields, jsonIn(incoming)];
   if (incoming.method !== 'DELETE' || !isObject(body)) return NONE;
   return Object.keys(query)
     .filter((name) => Object.hasOwn(body, name) && !isSame(body[name], query[name]))
     .map((name) => {
-      const pointer = below('/query')([name]);
+      const pointer = locateUnder('/query')([name]);
       const detail = 'the body has another value for this field; send it in one place';
-      return { pointer, code: 'contradiction', detail, ...shown(pointer, query[name]) };
+      return { pointer, code: 'contradiction', detail, ...echoValue(pointer, query[name]) };
     });
 }
 

@@ -29,7 +29,7 @@ export function list<Item>(
 ): Reply {
   const { rows, next } = page({ limit, after: cursor });
   const texts = rows.map((row) => JSON.stringify(row));
-  const fitting = countOfFitting(texts);
+  const fitting = countFittingItems(texts);
   // Query again with a lower limit to get the cursor for the shorter page.
   if (fitting < rows.length) return list({ limit: fitting, cursor }, page);
   return content(`{"items":[${texts.join(',')}],"cursor":${JSON.stringify(cursorOf(next))}}`, {
@@ -38,7 +38,7 @@ export function list<Item>(
 }
 
 /** Returns how many of the leading items fit into a response, and at least one. */
-function countOfFitting(texts: readonly string[]): number {
+function countFittingItems(texts: readonly string[]): number {
   let room = ITEMS_BYTES_MAX;
   const beyond = texts.findIndex((text) => {
     room -= Buffer.byteLength(text) + 1;
@@ -48,7 +48,7 @@ function countOfFitting(texts: readonly string[]): number {
 }
 
 /** Returns a page that contains `item` if the item exists and matches `wanted`, and an empty page otherwise. */
-export function only<Item extends object>(
+export function singleItemPage<Item extends object>(
   item: Item | undefined,
   wanted: { readonly [Name in keyof Item]?: Item[Name] | undefined },
 ): Reply {

@@ -8,17 +8,17 @@ import type { Fact, Outcome } from '../../projections/machine/outcome.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import { isKeysFull } from '../../projections/machine/sessions.ts';
-import type { Answer } from '../../protocols/group/answer.ts';
+import type { ProposalResponse } from '../../protocols/group/answer.ts';
 import { nodesBehind } from '../../protocols/upgrade/upgrade.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { authorize } from '../access/access.ts';
 import type { Caller } from '../access/roles.ts';
 import type { Locate } from '../validation/field-errors.ts';
-import { misreadIn } from '../validation/lossy-input.ts';
-import { type Bounds, parse } from '../validation/parse.ts';
-import { explained, explainedResults, namedFields } from './remedies.ts';
+import { findLossyInput } from '../validation/lossy-input.ts';
+import { type ValidationLimits, parse } from '../validation/parse.ts';
+import { explainRefusal, explainResults, namedFields } from './remedies.ts';
 import { type OutcomeJson, outcomeJson } from '../wire/entry.ts';
-import { invalid, problem, type Problem, type ProblemCode } from '../wire/problem.ts';
+import { validationProblem, problem, type Problem, type ProblemCode } from '../wire/problem.ts';
 import { urlToHttpOptions } from 'node:url';
 import { type NewWebhook, PUT_WEBHOOK } from '../../projections/webhooks/webhooks.ts';
 import { type AllowList, refusalOfUrl } from '../../protocols/webhooks/allow-list.ts';
@@ -26,7 +26,7 @@ import type { Keyring } from '../../protocols/webhooks/keyring.ts';
 import { isSigningSecret } from '../../protocols/webhooks/message.ts';
 import { createHash } from 'node:crypto';
 
-export type Prepared =
+export type PrepareResult =
   | {
       readonly kind: 'prepared';
       readonly rule: CommandRule;
@@ -40,30 +40,30 @@ export interface Proposal {
 }
 
 /** The locations of a proposal's parts in the request, for the JSON pointers in errors. */
-export interface Places {
+export interface ProposalLocations {
   readonly type: string;
   readonly data: Locate;
   /** Limits on the search for validation errors. The default is a thorough search. */
-  readonly bounds?: Bounds | undefined;
+  readonly bounds?: ValidationLimits | undefined;
 }
 
 /** Parses the data with the command's schema. Rejects internal commands and commands above the caller's role. */
 export function prepare(
   group: Group,
   { type, data }: Proposal,
-  places: Places,
+  places: ProposalLocations,
   caller: Caller,
-): Prepared {
+): PrepareResult {
   const rule = group.machine.command(type);
-  if (rule === undefined) return refused(unknownType(type, places));
+  if (rule === undefined) return rejectProposal(unknownType(type, places));
   const forbidden = notForClients(group, type, rule) ?? authorize(caller, rule.role);
   return forbidden === undefined
-    ? sealed(group, type, parsed(rule, data, places), places.data)
-    : refused(forbidden);
+    ? encryptSecrets(group, type, parseCommand(rule, data, places), places.data)
+    : rejectProposal(forbidden);
 }
 
 /** The locations of a command that is proposed by name, and the numbers in the request that lost precision. */
-export interface NamedPlaces extends Places {
+export interface NamedProposalLocations extends ProposalLocations {
   /** Absent if the whole request has already been checked for lost precision. */
   readonly inexact?: () => ReadonlySet<number>;
 }
@@ -72,29 +72,31 @@ export interface NamedPlaces extends Places {
 export function prepareNamed(
   group: Group,
   proposal: Proposal,
-  places: NamedPlaces,
+  places: NamedProposalLocations,
   caller: Caller,
-): Prepared {
+): PrepareResult {
   const prepared = prepare(group, proposal, places, caller);
   if (prepared.kind === 'problem') return prepared;
   const { data: locate, inexact } = places;
-  const faults = misreadIn(prepared.rule.schema, proposal.data, { locate, inexact });
-  return faults.length === 0 ? prepared : refused(invalid(faults.slice(0, places.bounds?.faults)));
+  const faults = findLossyInput(prepared.rule.schema, proposal.data, { locate, inexact });
+  return faults.length === 0
+    ? prepared
+    : rejectProposal(validationProblem(faults.slice(0, places.bounds?.faults)));
 }
 
-function parsed(rule: CommandRule, data: unknown, places: Places): Prepared {
+function parseCommand(rule: CommandRule, data: unknown, places: ProposalLocations): PrepareResult {
   const read = parse(rule.schema, data, places.data, places.bounds);
   return read.kind === 'read'
     ? { kind: 'prepared', rule, data: read.value }
-    : refused(invalid(read.faults));
+    : rejectProposal(validationProblem(read.faults));
 }
 
-function refused(found: Problem): Prepared {
+function rejectProposal(found: Problem): PrepareResult {
   return { kind: 'problem', problem: found };
 }
 
-function unknownType(type: string, { type: pointer }: Places): Problem {
-  return invalid([
+function unknownType(type: string, { type: pointer }: ProposalLocations): Problem {
+  return validationProblem([
     {
       pointer,
       code: 'unknown',
@@ -126,7 +128,7 @@ function tooNew(group: Group, reason: string): Problem {
 }
 
 /** The response body of a successful write. */
-export interface Written extends OutcomeJson {
+export interface WriteResponse extends OutcomeJson {
   readonly index: number;
   readonly term: number;
   /** The fencing token, if the command granted one. */
@@ -137,32 +139,46 @@ export interface Written extends OutcomeJson {
   readonly dry_run?: boolean;
 }
 
-export type Answered =
-  | { readonly kind: 'written'; readonly written: Written; readonly replayed: boolean }
+export type WriteResult =
+  | { readonly kind: 'written'; readonly written: WriteResponse; readonly replayed: boolean }
   | { readonly kind: 'problem'; readonly problem: Problem; readonly replayed: boolean };
 
 /** The fields of the proposed command. */
 type Data = Readonly<Record<string, unknown>>;
 
-type Said<Kind extends Answer['kind']> = Extract<Answer, { readonly kind: Kind }>;
+type AnswerOfKind<Kind extends ProposalResponse['kind']> = Extract<
+  ProposalResponse,
+  { readonly kind: Kind }
+>;
 
 const ANSWERS: {
-  readonly [Kind in Answer['kind']]: (answer: Said<Kind>, data?: Data) => Answered;
+  readonly [Kind in ProposalResponse['kind']]: (
+    answer: AnswerOfKind<Kind>,
+    data?: Data,
+  ) => WriteResult;
 } = {
   answered: ({ outcome, index, term, replayed, first }, data) =>
-    ledTo(outcome, { index, term, replayed, data: namedFields(outcome, data, first) }),
+    outcomeToWriteResult(outcome, {
+      index,
+      term,
+      replayed,
+      data: namedFields(outcome, data, first),
+    }),
   refused: ({ kind: _kind, code, detail = REASONS[code], ...members }) =>
     failed(problem(code, detail, members)),
   unknown: () => failed(commitUnknown()),
 };
 
 /** Converts the group's response to a proposal into a write result or a problem. */
-export function answered<Kind extends Answer['kind']>(answer: Said<Kind>, data?: Data): Answered {
-  const form: (answer: Said<Kind>, data?: Data) => Answered = ANSWERS[answer.kind];
+export function toWriteResult<Kind extends ProposalResponse['kind']>(
+  answer: AnswerOfKind<Kind>,
+  data?: Data,
+): WriteResult {
+  const form: (answer: AnswerOfKind<Kind>, data?: Data) => WriteResult = ANSWERS[answer.kind];
   return form(answer, data);
 }
 
-type EngineCode = Said<'refused'>['code'];
+type EngineCode = AnswerOfKind<'refused'>['code'];
 
 const REASONS: { readonly [Code in EngineCode]: string } = {
   backpressure:
@@ -186,11 +202,11 @@ export function commitUnknown(): Problem {
   );
 }
 
-function failed(found: Problem): Answered {
+function failed(found: Problem): WriteResult {
   return { kind: 'problem', problem: found, replayed: false };
 }
 
-interface Place {
+interface OutcomeContext {
   readonly data?: Data | undefined;
   readonly index: number;
   readonly term: number;
@@ -198,19 +214,19 @@ interface Place {
   readonly replayed: boolean;
 }
 
-type Leading<Kind extends Outcome['kind']> = (
+type OutcomeConverter<Kind extends Outcome['kind']> = (
   outcome: Extract<Outcome, { readonly kind: Kind }>,
-  place: Place,
-) => Answered;
+  place: OutcomeContext,
+) => WriteResult;
 
-const LEADING: { readonly [Kind in Outcome['kind']]: Leading<Kind> } = {
+const OUTCOME_CONVERTERS: { readonly [Kind in Outcome['kind']]: OutcomeConverter<Kind> } = {
   applied: ({ kind: outcome, facts, results }, { index, term, replayed }) => {
     const written = {
       index,
       term,
       outcome,
       facts,
-      results: explainedResults(results),
+      results: explainResults(results),
       token: grantedToken(facts),
     };
     return { kind: 'written', written, replayed };
@@ -222,7 +238,7 @@ const LEADING: { readonly [Kind in Outcome['kind']]: Leading<Kind> } = {
     const { code, about } = refusal;
     // Clients treat a rejection with an index as final, and retry a rejection without an index after a delay.
     const members = isKeysFull(refusal) ? { reason: 'keys-full' } : { index };
-    const found = problem(code, explained(refusal, data), { ...members, ...about });
+    const found = problem(code, explainRefusal(refusal, data), { ...members, ...about });
     return { kind: 'problem', problem: found, replayed };
   },
   skipped: ({ type }, { replayed }) => {
@@ -238,11 +254,11 @@ const LEADING: { readonly [Kind in Outcome['kind']]: Leading<Kind> } = {
 };
 
 /** Converts the outcome at a log position into a write result or a problem. */
-export function ledTo<Kind extends Outcome['kind']>(
+export function outcomeToWriteResult<Kind extends Outcome['kind']>(
   outcome: Extract<Outcome, { readonly kind: Kind }>,
-  place: Place,
-): Answered {
-  const leading: Leading<Kind> = LEADING[outcome.kind];
+  place: OutcomeContext,
+): WriteResult {
+  const leading: OutcomeConverter<Kind> = OUTCOME_CONVERTERS[outcome.kind];
   return leading(outcome, place);
 }
 
@@ -265,16 +281,16 @@ function isGrant(fact: Fact): fact is Fact & { readonly token: number } {
 //
 // Validation errors never quote these fields.
 
-export interface Sealing {
+export interface SecretEncryption {
   readonly keyring: Keyring;
   readonly allow: AllowList;
 }
 
 /** The encryption settings of each group. A group without settings rejects commands that contain secrets. */
-const SEALINGS = new WeakMap<Group, Sealing>();
+const ENCRYPTION_BY_GROUP = new WeakMap<Group, SecretEncryption>();
 
-export function sealFor(group: Group, sealing: Sealing): void {
-  SEALINGS.set(group, sealing);
+export function setSecretEncryption(group: Group, sealing: SecretEncryption): void {
+  ENCRYPTION_BY_GROUP.set(group, sealing);
 }
 
 const NO_KEY = problem(
@@ -285,40 +301,45 @@ const NO_SECRET =
   'must be whsec_ and 24 to 64 bytes in base64; make one with `echo whsec_$(openssl rand -base64 32)`';
 
 /** Returns the command with its secrets encrypted, so that it can be written to the log. */
-export function sealed(group: Group, type: string, prepared: Prepared, locate: Locate): Prepared {
+export function encryptSecrets(
+  group: Group,
+  type: string,
+  prepared: PrepareResult,
+  locate: Locate,
+): PrepareResult {
   if (type !== PUT_WEBHOOK || prepared.kind === 'problem') return prepared;
-  const sealing = SEALINGS.get(group);
+  const sealing = ENCRYPTION_BY_GROUP.get(group);
   return sealing === undefined
     ? { kind: 'problem', problem: NO_KEY }
-    : sealedWebhook(sealing, prepared, locate);
+    : encryptWebhook(sealing, prepared, locate);
 }
 
-function sealedWebhook(
-  { keyring, allow }: Sealing,
-  prepared: Extract<Prepared, { readonly kind: 'prepared' }>,
+function encryptWebhook(
+  { keyring, allow }: SecretEncryption,
+  prepared: Extract<PrepareResult, { readonly kind: 'prepared' }>,
   locate: Locate,
-): Prepared {
+): PrepareResult {
   const { id, url, events, format, secret, former_secret = '' } = prepared.data as NewWebhook;
   const faults = Object.entries({
-    url: faultOfUrl(allow, url),
-    secret: faultOfSecret(secret, { isOptional: format === 'slack' }),
-    former_secret: faultOfSecret(former_secret, { isOptional: true }),
+    url: validateUrl(allow, url),
+    secret: validateSecret(secret, { isOptional: format === 'slack' }),
+    former_secret: validateSecret(former_secret, { isOptional: true }),
   }).flatMap(([name, detail]) =>
     detail === undefined ? [] : [{ pointer: locate([name]), code: 'invalid-value', detail }],
   );
-  if (faults.length > 0) return { kind: 'problem', problem: invalid(faults) };
+  if (faults.length > 0) return { kind: 'problem', problem: validationProblem(faults) };
   const secrets = [secret, former_secret].filter((text) => text !== '');
   const data = {
     id,
     url: new URL(url).origin,
     events,
     format,
-    secret: keyring.seal(id, { url, secrets }),
+    secret: keyring.encrypt(id, { url, secrets }),
   };
   return { ...prepared, data };
 }
 
-function faultOfUrl(allow: AllowList, text: string): string | undefined {
+function validateUrl(allow: AllowList, text: string): string | undefined {
   return isHttpUrl(text)
     ? refusalOfUrl(allow, new URL(text))
     : 'must be a URL that begins with https:// or http://';
@@ -333,7 +354,7 @@ function isHttpUrl(text: string): boolean {
   }
 }
 
-function faultOfSecret(
+function validateSecret(
   secret: string,
   { isOptional }: { readonly isOptional: boolean },
 ): string | undefined {

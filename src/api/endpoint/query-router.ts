@@ -6,13 +6,13 @@ import createRouter from 'find-my-way';
 import { problem } from '../wire/problem.ts';
 import {
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   PARAM_LENGTH_MAX,
   refusal,
   type Reply,
   routePattern,
-  type Serving,
-  unescaped,
+  type RequestContext,
+  unescapeParams,
 } from './endpoint.ts';
 import type { Query } from './query.ts';
 
@@ -20,7 +20,7 @@ import type { Query } from './query.ts';
  * Waits until the read may be served or the caller disconnects.
  * @returns a function that builds the reply from the state at the time it is called
  */
-export type AskPath = (path: string, gone: AbortSignal) => Promise<() => Reply>;
+export type ReadHandler = (path: string, gone: AbortSignal) => Promise<() => Reply>;
 
 const GET = 'GET';
 
@@ -29,9 +29,12 @@ const BARE = {
   method: GET,
   headers: {},
   body: undefined,
-} satisfies Partial<Incoming>;
+} satisfies Partial<EndpointRequest>;
 
-export function queryRouter(endpoints: readonly Endpoint[], serving: Serving): AskPath {
+export function createQueryRouter(
+  endpoints: readonly Endpoint[],
+  serving: RequestContext,
+): ReadHandler {
   const router = createRouter({
     maxParamLength: PARAM_LENGTH_MAX,
     onBadUrl: () => undefined,
@@ -54,7 +57,7 @@ export function queryRouter(endpoints: readonly Endpoint[], serving: Serving): A
     if (found.store === null) return () => refusal(UNREADABLE);
     return (found.store as Query).fresh(serving, {
       path,
-      params: unescaped(params),
+      params: unescapeParams(params),
       query,
       ...BARE,
       gone: () => gone,

@@ -11,26 +11,33 @@
  * Entries committed since then may be missing from the response.
  */
 import { z } from 'zod';
-import type { Reading, Role } from '../../projections/machine/projection.ts';
+import type { QueryMoment, Role } from '../../projections/machine/projection.ts';
 import type { Group } from '../../protocols/group/group.ts';
-import type { Waited } from '../state/applied-index.ts';
+import type { WaitResult } from '../state/applied-index.ts';
 import { historyHeader } from '../wire/history.ts';
 import { problem, type Problem, type ProblemCode } from '../wire/problem.ts';
-import { answeredWithin } from '../../base/deadline.ts';
-import { type Endpoint, type Incoming, ok, refusal, type Reply, type Serving } from './endpoint.ts';
+import { withTimeout } from '../../base/deadline.ts';
+import {
+  type Endpoint,
+  type EndpointRequest,
+  ok,
+  refusal,
+  type Reply,
+  type RequestContext,
+} from './endpoint.ts';
 import { READ } from './fields.ts';
-import { readPart, together } from './request.ts';
+import { readPart, combineParts } from './request.ts';
 
 type Shape = z.ZodRawShape;
 type Values<Fields extends Shape> = z.output<z.ZodObject<Fields>>;
 
 /** The arguments of a read handler. */
-export interface Asked<Params extends Shape, Query extends Shape> {
-  readonly serving: Serving;
+export interface ReadRequest<Params extends Shape, Query extends Shape> {
+  readonly serving: RequestContext;
   readonly group: Group;
   readonly params: Values<Params>;
   readonly query: Values<Query>;
-  readonly incoming: Incoming;
+  readonly incoming: EndpointRequest;
 }
 
 interface QuerySpec<Params extends Shape, Query extends Shape, Answer> {
@@ -46,14 +53,14 @@ interface QuerySpec<Params extends Shape, Query extends Shape, Answer> {
   readonly problems?: readonly ProblemCode[];
   /** The default consistency level. The caller can override it. */
   readonly consistency: Consistency;
-  readonly reply: (asked: Asked<Params, Query>) => Answer;
+  readonly reply: (asked: ReadRequest<Params, Query>) => Answer;
 }
 
 /**
  * Waits until this node is fresh enough to serve the read.
  * @returns a function that builds the reply from the state at the time it is called
  */
-type Fresh = (serving: Serving, incoming: Incoming) => Promise<() => Reply>;
+type Fresh = (serving: RequestContext, incoming: EndpointRequest) => Promise<() => Reply>;
 
 /** A read endpoint that is served from memory. */
 export interface Query extends Endpoint {
@@ -67,8 +74,8 @@ export function query<
 >(spec: QuerySpec<Params, Fields, Reply>): Query {
   const reader = readerOf(spec);
   const fresh: Fresh = (serving, incoming) =>
-    freshly(reader, { serving, incoming }, (asked, position) =>
-      from(position(), reader.reply(asked)),
+    prepareRead(reader, { serving, incoming }, (asked, position) =>
+      withPositionHeaders(position(), reader.reply(asked)),
     );
   return {
     ...endpointOf(spec, reader),
@@ -83,7 +90,7 @@ interface LongSpec<Params extends Shape, Fields extends Shape> extends QuerySpec
   Promise<Reply>
 > {
   /** Waits until there is data to return. Resolves to a problem if the read cannot proceed. */
-  readonly arrived?: (asked: Asked<Params, Fields>) => Promise<Problem | undefined>;
+  readonly arrived?: (asked: ReadRequest<Params, Fields>) => Promise<Problem | undefined>;
 }
 
 /** Defines an asynchronous read, such as a disk read or a long poll. It selects the group as `query` does. */
@@ -93,16 +100,19 @@ export function longQuery<
 >(spec: LongSpec<Params, Fields>): Endpoint {
   const reader = readerOf(spec);
   const arrived = (spec.arrived ?? AT_ONCE) as (
-    asked: Asked<Shape, Shape>,
+    asked: ReadRequest<Shape, Shape>,
   ) => Promise<Problem | undefined>;
   return {
     ...endpointOf(spec, reader),
     reply: async (serving, incoming) => {
-      const answer = await freshly(reader, { serving, incoming }, async (asked, position) => {
+      const answer = await prepareRead(reader, { serving, incoming }, async (asked, position) => {
         const obstacle = await arrived(asked);
         // Capture the position first, because entries applied during the read may be missing from the response.
         const before = position();
-        return from(before, obstacle === undefined ? await reader.reply(asked) : refusal(obstacle));
+        return withPositionHeaders(
+          before,
+          obstacle === undefined ? await reader.reply(asked) : refusal(obstacle),
+        );
       });
       return answer();
     },
@@ -115,7 +125,7 @@ interface Reader<Answer> {
   readonly consistency: Consistency;
   readonly params: z.ZodObject;
   readonly query: z.ZodObject;
-  readonly reply: (asked: Asked<Shape, Shape>) => Answer;
+  readonly reply: (asked: ReadRequest<Shape, Shape>) => Answer;
 }
 
 function readerOf<Params extends Shape, Fields extends Shape, Answer>(
@@ -156,41 +166,41 @@ function declaredIn({
   };
 }
 
-interface Question {
-  readonly serving: Serving;
-  readonly incoming: Incoming;
+interface ReadContext {
+  readonly serving: RequestContext;
+  readonly incoming: EndpointRequest;
 }
 
 /** Parses a read and waits until it may be served. Returns a function that builds the reply or the error. */
-async function freshly<Answer>(
+async function prepareRead<Answer>(
   reader: Reader<unknown>,
-  { serving, incoming }: Question,
-  answer: (asked: Asked<Shape, Shape>, position: () => Headers) => Answer,
+  { serving, incoming }: ReadContext,
+  answer: (asked: ReadRequest<Shape, Shape>, position: () => Headers) => Answer,
 ): Promise<() => Answer | Reply> {
-  const request = together({
+  const request = combineParts({
     params: readPart('params', reader.params, incoming),
     query: readPart('query', reader.query, incoming),
   });
-  if (request.kind === 'problem') return refusing(request.problem);
+  if (request.kind === 'problem') return rejectRead(request.problem);
   const { params, query: options } = request.values;
   const group = await groupNamed(serving, params, options);
-  if (group === undefined) return refusing(unknownGroup({ ...options, ...params }['group']));
+  if (group === undefined) return rejectRead(unknownGroup({ ...options, ...params }['group']));
   const freshness = { consistency: reader.consistency, ...options } as Freshness;
-  const stale = await staleness(group, freshness, { serving, incoming });
-  if (stale !== undefined) return refusing(stale);
+  const stale = await waitUntilFresh(group, freshness, { serving, incoming });
+  if (stale !== undefined) return rejectRead(stale);
   return () =>
     answer({ serving, group, params, query: options, incoming }, () =>
       POSITION_HEADERS[freshness.consistency](group),
     );
 }
 
-function refusing(found: Problem): () => Reply {
+function rejectRead(found: Problem): () => Reply {
   return () => refusal(found);
 }
 
 type Headers = Reply['headers'];
 
-function from(position: Headers, reply: Reply): Reply {
+function withPositionHeaders(position: Headers, reply: Reply): Reply {
   return { ...reply, headers: Object.assign({}, reply.headers, position) };
 }
 
@@ -224,7 +234,7 @@ export function unknownGroup(name: unknown): Problem {
 }
 
 function groupNamed(
-  { node }: Serving,
+  { node }: RequestContext,
   params: Values<Shape>,
   options: Values<Shape>,
 ): Group | Promise<Group | undefined> {
@@ -239,7 +249,7 @@ interface Freshness {
 }
 
 /** The problem code and remedy for each way in which a wait for an entry can fail. */
-const WAITS: Readonly<Record<Exclude<Waited, 'reached'>, readonly [ProblemCode, string]>> = {
+const WAITS: Readonly<Record<Exclude<WaitResult, 'reached'>, readonly [ProblemCode, string]>> = {
   late: ['behind', 'check the index, allow a longer timeout'],
   crowded: ['backpressure', 'too many reads wait already, so try again later'],
   stopped: ['shutting-down', 'this node is stopping, so try again later'],
@@ -252,14 +262,14 @@ export function notApplied(waited: keyof typeof WAITS, entry: string, members = 
 }
 
 /** Waits until the group's local state is fresh enough for the read. Returns a problem if the wait fails. */
-export async function staleness(
+export async function waitUntilFresh(
   group: Group,
   freshness: Freshness,
-  { serving, incoming }: Question,
+  { serving, incoming }: ReadContext,
 ): Promise<Problem | undefined> {
   const { clock } = serving.node;
   const until = clock.monotonic() + freshness.timeout;
-  const point = await answeredWithin(readPoint(group, freshness), {
+  const point = await withTimeout(readPoint(group, freshness), {
     clock,
     within: freshness.timeout,
     otherwise: UNANSWERED,
@@ -274,7 +284,7 @@ export async function staleness(
   const within = until - clock.monotonic();
   if (group.machine.position.index >= wanted) return undefined;
   const signal = incoming.gone();
-  const waited = await serving.applied(group).reaches({ index: wanted, within, signal });
+  const waited = await serving.applied(group).waitFor({ index: wanted, within, signal });
   if (waited === 'reached') return undefined;
   const { index } = group.machine.position;
   return notApplied(waited, `entry ${wanted}`, { index, wanted });
@@ -303,7 +313,7 @@ function leaderIn(point: Point): Readonly<Record<string, unknown>> {
 /** Returns a resource with the index of its last change as the ETag, or 304 if If-None-Match equals that ETag. */
 function resource(
   body: object,
-  { changed, incoming }: { readonly changed: number; readonly incoming: Incoming },
+  { changed, incoming }: { readonly changed: number; readonly incoming: EndpointRequest },
 ): Reply {
   const etag = `"${changed}"`;
   if (incoming.headers['if-none-match'] === etag)
@@ -319,13 +329,13 @@ export function notFound(what: string, remedy = 'check the id, or list those tha
 export function resourceOr404(
   what: string,
   view: { readonly changed_index: number } | undefined,
-  incoming: Incoming,
+  incoming: EndpointRequest,
 ): Reply {
   if (view === undefined) return notFound(what);
   return resource(view, { changed: view.changed_index, incoming });
 }
 
 /** Returns the read context for the group's current time. */
-export function now(group: Group): Reading {
+export function now(group: Group): QueryMoment {
   return group.machine.readingAt(group.now());
 }

@@ -121,25 +121,25 @@ function isAboutKey(outcome: Outcome): boolean {
  * Returns the rejection message with the relevant fields and a remedy.
  * @param data the fields of the rejected command
  */
-export function explained(refusal: Refused, data: Fields = {}): string {
+export function explainRefusal(refusal: Refused, data: Fields = {}): string {
   const { detail } = refusal;
   const { limit } = { ...refusal.about };
   // These recorded texts already include the limit and the remedy.
   if (detail.endsWith('; delete one first')) return detail;
   const named = [...subjectOf(data, refusal), ['limit', limit] as const]
-    .filter(([, value]) => isNews(value, detail))
+    .filter(([, value]) => isWorthQuoting(value, detail))
     .map(([name, value]) => `${name} ${JSON.stringify(value)}`);
   const fields = named.length === 0 ? '' : ` (${named.join(', ')})`;
   return `${detail}${fields}; ${remedyOf(refusal)}`;
 }
 
 /** Adds fields and a remedy to each rejected item in the results of a batch command. */
-export function explainedResults(
+export function explainResults(
   results: readonly unknown[] | undefined,
 ): readonly unknown[] | undefined {
   if (results?.some(isRefused) !== true) return results;
   return results.map((result) =>
-    isRefused(result) ? { ...result, detail: explained(result) } : result,
+    isRefused(result) ? { ...result, detail: explainRefusal(result) } : result,
   );
 }
 
@@ -158,7 +158,7 @@ function subjectOf(data: Fields, { code }: Refused): readonly (readonly [string,
 /**
  * Reports whether a value is worth quoting: a number, or a string that is neither `default` nor already in the text.
  */
-function isNews(value: unknown, detail: string): boolean {
+function isWorthQuoting(value: unknown, detail: string): boolean {
   if (typeof value === 'number') return true;
   return typeof value === 'string' && value !== 'default' && !detail.split(' ').includes(value);
 }

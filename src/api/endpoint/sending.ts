@@ -3,11 +3,17 @@
  * limits the memory held by unsent responses.
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { type ByteBudget, inMib } from '../../base/byte-budget.ts';
+import { type ByteBudget, formatMib } from '../../base/byte-budget.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { LONG_LENGTH, offHeap } from '../wire/off-heap.ts';
 import { type Problem, problem, PROBLEM_TYPE } from '../wire/problem.ts';
-import { type Body, type Incoming, refusal, type Reply, unescaped } from './endpoint.ts';
+import {
+  type Body,
+  type EndpointRequest,
+  refusal,
+  type Reply,
+  unescapeParams,
+} from './endpoint.ts';
 import { historyHeader } from '../wire/history.ts';
 import type { Caller } from '../access/roles.ts';
 
@@ -20,14 +26,14 @@ export function pathOf({ url }: FastifyRequest): string {
 type Content = Extract<Reply, { readonly kind: 'content' }>;
 
 export function send(node: ServedNode, reply: Reply, to: FastifyReply): FastifyReply {
-  const { status, headers, body } = answerAt(pathOf(to.request), reply, node);
+  const { status, headers, body } = renderReply(pathOf(to.request), reply, node);
   if (body.length < LONG_LENGTH) return to.code(status).headers(headers).send(body);
   const { answers } = node.main.memory;
   // Only reads are rejected under memory pressure. A read can be retried, but a write's result must be delivered.
-  const refused = to.request.method === 'GET' ? refusalOfRead(body.length, answers) : undefined;
+  const refused = to.request.method === 'GET' ? checkReadBudget(body.length, answers) : undefined;
   if (refused !== undefined) return send(node, refusal(refused), to);
   const bytes = offHeap(body);
-  count(bytes.length, answers, to);
+  chargeUntilSent(bytes.length, answers, to);
   return to.code(status).headers(headers).send(bytes);
 }
 
@@ -35,7 +41,7 @@ export function send(node: ServedNode, reply: Reply, to: FastifyReply): FastifyR
  * Charges a response to the budget until it is sent or the socket closes. A pipelined response that is queued behind
  * another emits no `close` event when the socket closes, so the socket is watched too.
  */
-function count(bytes: number, answers: ByteBudget, { raw, request }: FastifyReply): void {
+function chargeUntilSent(bytes: number, answers: ByteBudget, { raw, request }: FastifyReply): void {
   const { socket } = request.raw;
   if (socket.destroyed) return;
   const release = (): void => {
@@ -49,9 +55,9 @@ function count(bytes: number, answers: ByteBudget, { raw, request }: FastifyRepl
 }
 
 /** Renders a reply and adds the common headers, which identify the position of `main` and its leader. */
-export function answerAt(path: string, reply: Reply, { main, nodeId }: ServedNode): Content {
+export function renderReply(path: string, reply: Reply, { main, nodeId }: ServedNode): Content {
   const { term, leader_id = '' } = main.status();
-  const { status, headers, body } = rendered(reply, path);
+  const { status, headers, body } = renderProblem(reply, path);
   const common = {
     'quorate-index': String(main.machine.position.index),
     'quorate-term': String(term),
@@ -64,7 +70,7 @@ export function answerAt(path: string, reply: Reply, { main, nodeId }: ServedNod
 }
 
 /** Serializes a problem with the request path as its `instance`. Returns other replies unchanged. */
-function rendered(reply: Reply, instance: string): Content {
+function renderProblem(reply: Reply, instance: string): Content {
   if (reply.kind === 'content') return reply;
   const found = { ...reply.problem, instance };
   const headers = {
@@ -91,11 +97,14 @@ function retryAfter({ retry_after_seconds: wait }: Problem): Readonly<Record<str
 const ALWAYS_SENT_LENGTH = 256 * 1024;
 
 /** Returns a backpressure problem, or undefined if a response of this length may be sent. */
-export function refusalOfRead(length: number, { isFull, limit }: ByteBudget): Problem | undefined {
+export function checkReadBudget(
+  length: number,
+  { isFull, limit }: ByteBudget,
+): Problem | undefined {
   if (length <= ALWAYS_SENT_LENGTH || !isFull) return undefined;
   return problem(
     'backpressure',
-    `the answers that clients of this node have not taken yet have reached their limit of ${inMib(limit)}; try again later, or ask another node`,
+    `the answers that clients of this node have not taken yet have reached their limit of ${formatMib(limit)}; try again later, or ask another node`,
     { limit_bytes: limit },
   );
 }
@@ -107,7 +116,7 @@ export interface Exchange {
   readonly reply: FastifyReply;
 }
 
-export class Received implements Incoming {
+export class FastifyEndpointRequest implements EndpointRequest {
   readonly #exchange: Exchange;
 
   constructor(exchange: Exchange) {
@@ -123,14 +132,14 @@ export class Received implements Incoming {
   }
 
   get params(): unknown {
-    return unescaped(this.#exchange.request.params);
+    return unescapeParams(this.#exchange.request.params);
   }
 
   get query(): unknown {
     return this.#exchange.request.query;
   }
 
-  get headers(): Incoming['headers'] {
+  get headers(): EndpointRequest['headers'] {
     return this.#exchange.request.headers;
   }
 

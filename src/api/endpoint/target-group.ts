@@ -7,16 +7,16 @@
  *   {"group": "job/7", "incarnation": 41, …}     41 is the entry of `main` that created the group
  */
 import { z } from 'zod';
-import { liveGroup, liveGroupNamed } from '../../projections/groups/group-table.ts';
+import { liveGroup, liveGroupByName } from '../../projections/groups/group-table.ts';
 import { tokenOffset } from '../../projections/machine/histories.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { problem, type Problem } from '../wire/problem.ts';
-import { type Incoming, refusal, type Reply, type Serving } from './endpoint.ts';
+import { type EndpointRequest, refusal, type Reply, type RequestContext } from './endpoint.ts';
 import { COUNT, MAIN } from './fields.ts';
-import { staleness, unknownGroup, notApplied } from './query.ts';
+import { waitUntilFresh, unknownGroup, notApplied } from './query.ts';
 
 /** The body fields that select the target group of a write. */
-export const MEANT = {
+export const TARGET_GROUP_FIELDS = {
   group: z.string().min(1).max(255).default(MAIN),
   incarnation: z
     .int()
@@ -28,7 +28,7 @@ export const MEANT = {
 };
 
 /** The query parameter that selects the group of a read. */
-export const IN_GROUP = {
+export const GROUP_QUERY = {
   group: z
     .string()
     .min(1)
@@ -38,8 +38,8 @@ export const IN_GROUP = {
 };
 
 /** The query parameters that select the group of a write to a resource endpoint. */
-export const MEANT_IN_QUERY = {
-  ...IN_GROUP,
+export const TARGET_GROUP_QUERY = {
+  ...GROUP_QUERY,
   incarnation: COUNT.optional().describe(
     'Write only to the group that this entry of `main` created, not to a later group of the same name.',
   ),
@@ -48,11 +48,11 @@ export const MEANT_IN_QUERY = {
 const NAMES = /\{(\w+)\}/g;
 
 /** Returns the parameter names in a path template. */
-export function namesIn(template: string): readonly string[] {
+export function pathParamNames(template: string): readonly string[] {
   return [...template.matchAll(NAMES)].map(([, name]) => name as string);
 }
 
-export interface Meant {
+export interface TargetGroup {
   readonly group: string;
   readonly incarnation?: number | undefined;
 }
@@ -63,46 +63,46 @@ type Found =
 
 interface Wait {
   readonly timeout: number;
-  readonly incoming: Incoming;
+  readonly incoming: EndpointRequest;
 }
 
 /** Runs `write` on the target group. For `main` it runs synchronously, so a frame's commands are proposed in order. */
-export async function inMeantGroup(
-  serving: Serving,
-  meant: Meant,
+export async function withTargetGroup(
+  serving: RequestContext,
+  meant: TargetGroup,
   wait: Wait,
   write: (group: Group) => Reply | Promise<Reply>,
 ): Promise<Reply> {
   if (meant.group === MAIN && meant.incarnation === undefined) return write(serving.node.main);
-  const found = await meantGroup(serving, meant, wait);
+  const found = await resolveGroup(serving, meant, wait);
   return found.kind === 'problem' ? refusal(found.problem) : write(found.group);
 }
 
-function meantGroup(serving: Serving, meant: Meant, wait: Wait): Promise<Found> {
+function resolveGroup(serving: RequestContext, meant: TargetGroup, wait: Wait): Promise<Found> {
   const { group: name, incarnation } = meant;
   return incarnation === undefined
-    ? named(serving, name, wait)
-    : createdBy(serving, { name, incarnation }, wait);
+    ? resolveByName(serving, name, wait)
+    : resolveByIncarnation(serving, { name, incarnation }, wait);
 }
 
-async function named(serving: Serving, name: string, wait: Wait): Promise<Found> {
-  const group = name === MAIN ? serving.node.main : await other(serving, name, wait);
+async function resolveByName(serving: RequestContext, name: string, wait: Wait): Promise<Found> {
+  const group = name === MAIN ? serving.node.main : await loadGroup(serving, name, wait);
   return group === undefined ? refused(unknownGroup(name)) : { kind: 'found', group };
 }
 
 /**
  * Loads a group other than `main`. Waits briefly for a new group, whose creation this node may not have applied yet.
  */
-async function other(
-  serving: Serving,
+async function loadGroup(
+  serving: RequestContext,
   name: string,
   { timeout, incoming }: Wait,
 ): Promise<Group | undefined> {
   const { node } = serving;
-  const state = (): string | undefined => liveGroupNamed(node.main.machine.tables, name)?.state;
+  const state = (): string | undefined => liveGroupByName(node.main.machine.tables, name)?.state;
   const until = node.clock.monotonic() + timeout / 4;
   if (state() === undefined)
-    await staleness(
+    await waitUntilFresh(
       node.main,
       { consistency: 'linearizable', timeout: timeout / 4 },
       { serving, incoming },
@@ -118,8 +118,8 @@ const FOUNDING_MS = 10;
 /**
  * Resolves a group by incarnation. Waits for the entry that created it, because the name may refer to an older group.
  */
-async function createdBy(
-  serving: Serving,
+async function resolveByIncarnation(
+  serving: RequestContext,
   { name, incarnation }: { readonly name: string; readonly incarnation: number },
   { timeout, incoming }: Wait,
 ): Promise<Found> {
@@ -128,10 +128,10 @@ async function createdBy(
   const index = incarnation - tokenOffset(main.machine.tables);
   // Leave half of the timeout for the write itself.
   const wait = { index, within: timeout / 2, signal: incoming.gone() };
-  const waited = await serving.applied(main).reaches(wait);
+  const waited = await serving.applied(main).waitFor(wait);
   if (waited !== 'reached') return refused(notApplied(waited, `entry ${index} of main`));
   if (liveGroup(main.machine.tables, name)?.incarnation === incarnation)
-    return named(serving, name, { timeout, incoming });
+    return resolveByName(serving, name, { timeout, incoming });
   return refused(
     problem(
       'conflict',

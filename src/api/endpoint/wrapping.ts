@@ -4,7 +4,7 @@
  */
 import type { z } from 'zod';
 import type { ItemResult } from '../../projections/work-queue/adding.ts';
-import type { Answered } from './proposal.ts';
+import type { WriteResult } from './proposal.ts';
 import { problem } from '../wire/problem.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -15,7 +15,7 @@ export interface Wrapping {
   /** Extracts the schemas of the request fields from the command's schema. */
   readonly shape: (schema: z.ZodObject) => z.ZodRawShape;
   readonly data: (fields: Fields) => Fields;
-  readonly answer: (whole: Answered) => Answered;
+  readonly answer: (whole: WriteResult) => WriteResult;
 }
 
 export const UNWRAPPED: Wrapping = {
@@ -31,11 +31,11 @@ export function onlyItemOf(list: string): Wrapping {
     depth: 2,
     shape: (schema) => (schema.shape[list] as unknown as z.ZodArray<z.ZodObject>).element.shape,
     data: (fields) => ({ [list]: [fields] }),
-    answer: onlyAnswer,
+    answer: unwrapSingleResult,
   };
 }
 
-function onlyAnswer(whole: Answered): Answered {
+function unwrapSingleResult(whole: WriteResult): WriteResult {
   if (whole.kind === 'problem') return whole;
   // Batch commands return one result per item.
   const [item] = whole.written.results as readonly ItemResult[];

@@ -13,32 +13,44 @@
  * the command conditional on the index at which its subject last changed.
  */
 import { z } from 'zod';
-import type { Command, RetryMark } from '../../log/format/command.ts';
+import type { Command, DedupKey } from '../../log/format/command.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
 import { fieldsOf } from './remedies.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
-import type { Answer } from '../../protocols/group/answer.ts';
+import type { ProposalResponse } from '../../protocols/group/answer.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
 import { type Locate, pointerTo } from '../validation/field-errors.ts';
-import { answered, type Answered, commitUnknown, fingerprint, ledTo, prepare } from './proposal.ts';
+import {
+  toWriteResult,
+  type WriteResult,
+  commitUnknown,
+  fingerprint,
+  outcomeToWriteResult,
+  prepare,
+} from './proposal.ts';
 import { problem, type ProblemCode } from '../wire/problem.ts';
 import { parseSessionKey } from '../../base/session-key.ts';
-import { answeredWithin } from '../../base/deadline.ts';
+import { withTimeout } from '../../base/deadline.ts';
 import {
   type Body,
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   type Method,
   ok,
   refusal,
   type Reply,
-  type Serving,
+  type RequestContext,
 } from './endpoint.ts';
 import { MAIN, WRITE, WRITE_HEADERS } from './fields.ts';
-import { inMeantGroup, type Meant, MEANT_IN_QUERY, namesIn } from './target-group.ts';
-import { objectIn, readPart, together } from './request.ts';
+import {
+  withTargetGroup,
+  type TargetGroup,
+  TARGET_GROUP_QUERY,
+  pathParamNames,
+} from './target-group.ts';
+import { objectIn, readPart, combineParts } from './request.ts';
 import { type Fields, UNWRAPPED, type Wrapping } from './wrapping.ts';
 
 type WriteHeaders = z.output<typeof WRITE_HEADERS>;
@@ -56,7 +68,7 @@ export interface Write {
   readonly data: Readonly<Record<string, unknown>>;
   readonly headers: WriteHeaders;
   readonly options: WriteOptions;
-  readonly incoming: Incoming;
+  readonly incoming: EndpointRequest;
 }
 
 interface CommandSpec {
@@ -110,10 +122,10 @@ export function command(spec: CommandSpec): Endpoint {
   const options = z.strictObject({ ...WRITE, ...ofGroup.query, ...query });
   // Every command schema is an object, so its fields can be split between the path and the body.
   const shape = wrapping.shape(rule.schema as unknown as z.ZodObject);
-  const declared: Declared = {
+  const declared: CommandRoute = {
     type,
     wrapping,
-    named: namesIn(path),
+    named: pathParamNames(path),
     options,
     fills: Object.entries(fills),
     revise,
@@ -128,13 +140,13 @@ export function command(spec: CommandSpec): Endpoint {
     headers: WRITE_HEADERS,
     body: bodySchema(declared, shape),
     problems: [...WRITE_PROBLEMS, ...ofGroup.problems, ...problems],
-    reply: (serving, incoming) => written(declared, serving, incoming),
+    reply: (serving, incoming) => handleWrite(declared, serving, incoming),
   };
 }
 
 /** The additional query parameters and problem codes of a write that can target any group. */
 const OF_GROUP = {
-  query: MEANT_IN_QUERY,
+  query: TARGET_GROUP_QUERY,
   problems: ['unknown-group', 'sealed', 'behind'],
 } as const;
 const NOTHING_OF_GROUP = { query: {}, problems: [] } as const;
@@ -142,11 +154,11 @@ const NOTHING_OF_GROUP = { query: {}, problems: [] } as const;
 /** Returns the schema of the path parameters. */
 function paramsSchema(path: string, shape: z.ZodRawShape): z.ZodObject {
   return z.object(
-    Object.fromEntries(namesIn(path).map((name) => [name, shape[name] as z.ZodType])),
+    Object.fromEntries(pathParamNames(path).map((name) => [name, shape[name] as z.ZodType])),
   );
 }
 
-interface Declared {
+interface CommandRoute {
   readonly type: string;
   readonly wrapping: Wrapping;
   /** The command fields that come from the path. */
@@ -156,7 +168,7 @@ interface Declared {
   readonly revise: (data: Fields) => Fields;
 }
 
-function bodySchema({ named, fills }: Declared, shape: z.ZodRawShape): z.ZodObject {
+function bodySchema({ named, fills }: CommandRoute, shape: z.ZodRawShape): z.ZodObject {
   const body = z.object(pick(shape, (name) => !named.includes(name)));
   return body.partial(Object.fromEntries(fills.map(([name]) => [name, true])));
 }
@@ -165,8 +177,12 @@ function pick(shape: z.ZodRawShape, wanted: (name: string) => boolean): z.ZodRaw
   return Object.fromEntries(Object.entries(shape).filter(([name]) => wanted(name)));
 }
 
-function written(declared: Declared, serving: Serving, incoming: Incoming): Reply | Promise<Reply> {
-  const request = together({
+function handleWrite(
+  declared: CommandRoute,
+  serving: RequestContext,
+  incoming: EndpointRequest,
+): Reply | Promise<Reply> {
+  const request = combineParts({
     query: readPart('query', declared.options, incoming),
     headers: readPart('headers', WRITE_HEADERS, incoming),
     body: objectIn(incoming.body),
@@ -175,8 +191,12 @@ function written(declared: Declared, serving: Serving, incoming: Incoming): Repl
   const { headers, body, query } = request.values;
   const { options, named, inQuery } = partsOf(query);
   const { type, wrapping, revise } = declared;
-  return inMeantGroup(serving, named, { timeout: options.timeout, incoming }, async (group) => {
-    const fields = inPath(declared, incoming, Object.assign(filled(declared), inQuery, body));
+  return withTargetGroup(serving, named, { timeout: options.timeout, incoming }, async (group) => {
+    const fields = inPath(
+      declared,
+      incoming,
+      Object.assign(generateDefaults(declared), inQuery, body),
+    );
     const places = { type: '', data: locate(declared, Object.keys(inQuery)) };
     const proposal = { type, data: wrapping.data(fields) };
     const prepared = prepare(group, proposal, places, serving.caller);
@@ -189,7 +209,7 @@ function written(declared: Declared, serving: Serving, incoming: Incoming): Repl
 
 interface QueryParts {
   readonly options: WriteOptions;
-  readonly named: Meant;
+  readonly named: TargetGroup;
   /** The command fields that were sent in the query. */
   readonly inQuery: Fields;
 }
@@ -209,22 +229,22 @@ function partsOf(query: Fields): QueryParts {
 
 /** Copies the path parameters into `fields`. */
 function inPath(
-  { named }: Declared,
-  { params }: Incoming,
+  { named }: CommandRoute,
+  { params }: EndpointRequest,
   fields: Record<string, unknown>,
 ): Fields {
   for (const name of named) fields[name] = (params as Fields)[name];
   return fields;
 }
 
-function filled({ fills }: Declared): Record<string, unknown> {
+function generateDefaults({ fills }: CommandRoute): Record<string, unknown> {
   const fields: Record<string, unknown> = {};
   for (const [name, generate] of fills) fields[name] = generate();
   return fields;
 }
 
 /** Returns a function that maps a command field to its JSON pointer in the path, the query or the body. */
-function locate({ named, wrapping }: Declared, inQuery: readonly string[]): Locate {
+function locate({ named, wrapping }: CommandRoute, inQuery: readonly string[]): Locate {
   return (path) => {
     const own = path.slice(wrapping.depth);
     const first = String(own[0]);
@@ -234,35 +254,35 @@ function locate({ named, wrapping }: Declared, inQuery: readonly string[]): Loca
 }
 
 /** Proposes a prepared command, or evaluates it without writing if the request is a dry run. */
-export function propose(serving: Serving, group: Group, write: Write): Promise<Answered> {
-  const asked = signed(commandOf(write), serving.caller);
+export function propose(serving: RequestContext, group: Group, write: Write): Promise<WriteResult> {
+  const asked = withActor(commandOf(write), serving.caller);
   return write.options.dry_run
     ? Promise.resolve(dryRun(group, asked))
-    : settled(serving, group, asked, write);
+    : proposeAndWait(serving, group, asked, write);
 }
 
 /** Proposes a command and waits for its outcome until the timeout. */
-export async function settled(
-  { node, metrics, caller }: Serving,
+export async function proposeAndWait(
+  { node, metrics, caller }: RequestContext,
   group: Group,
   asked: Command,
   { rule, options }: Pick<Write, 'rule' | 'options'>,
-): Promise<Answered> {
-  if (!options.forward && !group.isLeader) return elsewhere(group);
+): Promise<WriteResult> {
+  if (!options.forward && !group.isLeader) return redirectToLeader(group);
   const started = node.clock.monotonic();
-  const proposed = group.propose(signed(asked, caller), rule.traffic, leaderWaitOf(options));
-  const answer = await answeredWithin(proposed, {
+  const proposed = group.propose(withActor(asked, caller), rule.traffic, leaderWaitOf(options));
+  const answer = await withTimeout(proposed, {
     clock: node.clock,
     within: options.timeout,
     otherwise: undefined,
   });
-  metrics.committed(node.clock.monotonic() - started);
-  if (answer !== undefined) return answered(answer, fieldsIfRefused(answer, asked));
+  metrics.observeCommit(node.clock.monotonic() - started);
+  if (answer !== undefined) return toWriteResult(answer, fieldsIfRefused(answer, asked));
   return { kind: 'problem', problem: commitUnknown(), replayed: false };
 }
 
 /** Returns the command's fields if it was rejected. Only rejection messages quote them. */
-function fieldsIfRefused(answer: Answer, asked: Command): Fields | undefined {
+function fieldsIfRefused(answer: ProposalResponse, asked: Command): Fields | undefined {
   return answer.kind === 'answered' && answer.outcome.kind === 'refused'
     ? fieldsOf(asked)
     : undefined;
@@ -278,7 +298,7 @@ function leaderWaitOf({ forward, timeout }: WriteOptions): Milliseconds {
 }
 
 /** Returns `not-leader` with the leader's id, or `no-leader`, for a caller that disabled forwarding. */
-function elsewhere(group: Group): Answered {
+function redirectToLeader(group: Group): WriteResult {
   const { leader: leader_id } = group;
   const found =
     leader_id === undefined
@@ -294,14 +314,14 @@ function elsewhere(group: Group): Answered {
   return { kind: 'problem', problem: found, replayed: false };
 }
 
-export function replyTo(result: Answered): Reply {
+export function replyTo(result: WriteResult): Reply {
   const headers: Record<string, string> = result.replayed ? { 'idempotency-replayed': 'true' } : {};
   return result.kind === 'written' ? ok(result.written, headers) : refusal(result.problem, headers);
 }
 
-function dryRun(group: Group, asked: Command): Answered {
+function dryRun(group: Group, asked: Command): WriteResult {
   const { index, term, at } = group.machine.momentAt(0);
-  const led = ledTo(group.machine.dryRun({ ...asked, at }), {
+  const led = outcomeToWriteResult(group.machine.dryRun({ ...asked, at }), {
     index,
     term,
     replayed: false,
@@ -313,7 +333,7 @@ function dryRun(group: Group, asked: Command): Answered {
 }
 
 /** Sets the actor if it is missing, so that entries record their author even when one endpoint calls another. */
-function signed(asked: Command, caller: Caller): Command {
+function withActor(asked: Command, caller: Caller): Command {
   return asked.actor === undefined ? Object.assign({}, asked, { actor: actorOf(caller) }) : asked;
 }
 
@@ -329,13 +349,13 @@ export function commandOf({ type, data, headers, incoming }: Omit<Write, 'option
   };
 }
 
-function retryMark(headers: WriteHeaders, incoming: Incoming): RetryMark | undefined {
+function retryMark(headers: WriteHeaders, incoming: EndpointRequest): DedupKey | undefined {
   const key = headers['idempotency-key'];
   if (key === undefined) return undefined;
-  return parseSessionKey(key) ?? { key, print: printOf(incoming) };
+  return parseSessionKey(key) ?? { key, print: fingerprintOf(incoming) };
 }
 
-function printOf({ method, path, query, body }: Incoming): string {
+function fingerprintOf({ method, path, query, body }: EndpointRequest): string {
   return fingerprint(`${method} ${path}${fieldsIn(query as Fields)}\n`, bytesOf(body));
 }
 

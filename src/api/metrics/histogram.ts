@@ -41,7 +41,7 @@ class Series {
   }
 }
 
-export class Durations {
+export class DurationHistogram {
   readonly #name: string;
   readonly #help: string;
   /** The series by label string. The map is unbounded, so labels must never come from client input. */

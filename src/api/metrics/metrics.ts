@@ -5,8 +5,8 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Usage } from '../../log/write/usage.ts';
-import { troubledLoops } from '../state/background-loops.ts';
-import { Durations } from './histogram.ts';
+import { countUnhealthyLoops } from '../state/background-loops.ts';
+import { DurationHistogram } from './histogram.ts';
 import { measureTraining, measureWebhooks } from './event-metrics.ts';
 import { measureFleet } from './fleet-metrics.ts';
 import type { ServedNode } from '../state/served-node.ts';
@@ -21,7 +21,7 @@ const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
 const BATCH = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
 
 /** A metric that is read on scrape. It is a counter if its name ends in `_total`, and a gauge otherwise. */
-interface Reading {
+interface ScrapedMetric {
   readonly name: string;
   readonly help: string;
   readonly read: (node: ServedNode) => number;
@@ -31,11 +31,11 @@ interface Reading {
 
 const LEVELS = { none: 0, throttle: 1, batch: 2, reject: 3 } as const;
 
-function ofLog(name: string, help: string, read: (usage: Usage) => number): Reading {
+function ofLog(name: string, help: string, read: (usage: Usage) => number): ScrapedMetric {
   return { name: `quorate_log_${name}`, help, read: ({ log }) => read(log.usage()) };
 }
 
-const READINGS: readonly Reading[] = [
+const READINGS: readonly ScrapedMetric[] = [
   ofLog('queue_entries', 'Entries that wait for the disk.', (usage) => usage.entries),
   ofLog('queue_bytes', 'Bytes that wait for the disk.', (usage) => usage.bytes),
   ofLog(
@@ -141,7 +141,7 @@ const READINGS: readonly Reading[] = [
   {
     name: 'quorate_troubled_loops',
     help: 'Background loops that fail more often than not; background_loops in /status names them.',
-    read: troubledLoops,
+    read: countUnhealthyLoops,
   },
   {
     name: 'process_cpu_seconds_total',
@@ -159,7 +159,9 @@ const READINGS: readonly Reading[] = [
 ];
 
 function divergencesOf(node: ServedNode): number {
-  return node.groups().reduce((sum, { comparing }) => sum + comparing.divergences.found, 0);
+  return node
+    .groups()
+    .reduce((sum, { digestCheck: comparing }) => sum + comparing.divergences.found, 0);
 }
 
 interface RequestLabels {
@@ -171,11 +173,14 @@ interface RequestLabels {
 export class Metrics {
   readonly #registry = new Registry();
   readonly #node: ServedNode;
-  readonly #requests = new Durations(
+  readonly #requests = new DurationHistogram(
     'quorate_http_request_duration_seconds',
     'Time to answer a request.',
   );
-  readonly #commits = new Durations('quorate_commit_duration_seconds', 'From proposed to applied.');
+  readonly #commits = new DurationHistogram(
+    'quorate_commit_duration_seconds',
+    'From proposed to applied.',
+  );
   readonly #delay: IntervalHistogram;
   readonly #unlisten: () => void;
 
@@ -197,13 +202,13 @@ export class Metrics {
   }
 
   /** Registers a metric that is read on scrape. */
-  gauge(reading: Reading): void {
+  gauge(reading: ScrapedMetric): void {
     const isCounter = reading.name.endsWith('_total') && reading.isGauge !== true;
     if (isCounter) this.#counter(reading);
     else this.#gauge(reading);
   }
 
-  #gauge({ name, help, read }: Reading): void {
+  #gauge({ name, help, read }: ScrapedMetric): void {
     const node = this.#node;
     const gauge: Gauge = new Gauge({
       name,
@@ -213,7 +218,7 @@ export class Metrics {
     });
   }
 
-  #counter({ name, help, read }: Reading): void {
+  #counter({ name, help, read }: ScrapedMetric): void {
     const node = this.#node;
     const counter: Counter = new Counter({
       name,
@@ -226,11 +231,11 @@ export class Metrics {
     });
   }
 
-  answered({ method, route, status }: RequestLabels, milliseconds: number): void {
+  observeRequest({ method, route, status }: RequestLabels, milliseconds: number): void {
     this.#requests.observe(`method="${method}",route="${route}",status="${status}"`, milliseconds);
   }
 
-  committed(milliseconds: number): void {
+  observeCommit(milliseconds: number): void {
     this.#commits.observe('', milliseconds);
   }
 

@@ -7,7 +7,7 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { listQueues, type QueueView } from '../../projections/work-queue/queries.ts';
 import { QUEUES_MAX, TOTALS } from '../../projections/work-queue/queues.ts';
-import { HELD, ripeAt, WAITING, WORK } from '../../projections/work-queue/work-table.ts';
+import { HELD, readyAt, WAITING, WORK } from '../../projections/work-queue/work-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { ServedNode } from '../state/served-node.ts';
 
@@ -28,7 +28,7 @@ export function measureWork(registry: Registry, { main }: ServedNode): void {
     registers,
     collect: () => {
       items.reset();
-      for (const [queue, view] of labelled(queues()))
+      for (const [queue, view] of labelQueues(queues()))
         for (const [state, statuses] of Object.entries(STATES))
           items.inc({ queue, state }, sum(statuses.map((status) => view.by_status[status])));
     },
@@ -41,7 +41,7 @@ export function measureWork(registry: Registry, { main }: ServedNode): void {
     registers,
     collect: () => {
       events.reset();
-      for (const [queue, view] of labelled(queues()))
+      for (const [queue, view] of labelQueues(queues()))
         for (const event of TOTALS) events.inc({ queue, event }, view.totals[event]);
     },
   });
@@ -53,7 +53,7 @@ export function measureWork(registry: Registry, { main }: ServedNode): void {
     registers,
     collect: () => {
       const ages = new Map<string, number>();
-      for (const [queue, view] of labelled(queues())) {
+      for (const [queue, view] of labelQueues(queues())) {
         const age = ageOfOldest(main, view.queue);
         ages.set(queue, Math.max(ages.get(queue) ?? 0, age));
       }
@@ -64,7 +64,7 @@ export function measureWork(registry: Registry, { main }: ServedNode): void {
 }
 
 /** Pairs each queue with its metric label. The queues are ordered by name. */
-function labelled(queues: readonly QueueView[]): readonly (readonly [string, QueueView])[] {
+function labelQueues(queues: readonly QueueView[]): readonly (readonly [string, QueueView])[] {
   return queues.map((view, place) => [place < QUEUES_SHOWN ? view.queue : OTHERS, view]);
 }
 
@@ -81,6 +81,6 @@ function ageOfOldest(main: Group, queue: string): number {
   if (first === undefined) return 0;
   const row = work.at(first);
   // `added_at` is in log time and the due time is in wall-clock time. The clocks differ after a system suspend.
-  const age = Math.min(main.now() - row.added_at, main.wallClock() - ripeAt(row));
+  const age = Math.min(main.now() - row.added_at, main.wallClock() - readyAt(row));
   return Math.max(0, age) / 1000;
 }

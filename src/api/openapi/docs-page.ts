@@ -7,9 +7,9 @@ import { PROBLEMS } from '../wire/problem.ts';
 import { SCRIPT } from './docs-script.ts';
 import { STYLE } from './docs-style.ts';
 import type { JsonSchema } from './json-schemas.ts';
-import type { Description, Operation, Parameter } from './openapi.ts';
+import type { OpenApiDocument, Operation, Parameter } from './openapi.ts';
 import { AREAS } from './operations.ts';
-import { escaped, fieldHtml, fieldsHtml, nameOf, prose, typeOf } from './schema-html.ts';
+import { escapeHtml, fieldHtml, fieldsHtml, nameOf, proseHtml, typeHtml } from './schema-html.ts';
 
 function hashOf(text: string): string {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
@@ -25,7 +25,7 @@ export const PAGE_HEADERS = {
 };
 
 /** An operation with its method and path, and the named schemas of the document. */
-interface Placed {
+interface RoutedOperation {
   readonly method: string;
   readonly path: string;
   readonly operation: Operation;
@@ -36,30 +36,30 @@ interface Placed {
  * Reports whether the operation gets a "Try it" form. Only reads do, because they change nothing. The stream is
  * excluded because a form cannot open a websocket.
  */
-function canBeTried({ method, path, operation }: Placed): boolean {
+function canBeTried({ method, path, operation }: RoutedOperation): boolean {
   const { 'x-quorate-role': role = 'reader' } = operation;
   return method === 'get' && role === 'reader' && path !== '/v1/stream';
 }
 
 function inputHtml({ name, in: place, schema, description }: Parameter): string {
-  const attributes = `name="${escaped(name)}" title="${escaped(String(description))}"`;
+  const attributes = `name="${escapeHtml(name)}" title="${escapeHtml(String(description))}"`;
   const values = schema['enum'] as readonly unknown[] | undefined;
   const input =
     values === undefined
       ? `<input ${attributes}${place === 'path' ? ' required' : ''}>`
       : `<select ${attributes}><option value=""></option>${values.map(optionHtml).join('')}</select>`;
-  return `<label>${escaped(name)}${input}</label>`;
+  return `<label>${escapeHtml(name)}${input}</label>`;
 }
 
 function optionHtml(value: unknown): string {
-  return `<option>${escaped(String(value))}</option>`;
+  return `<option>${escapeHtml(String(value))}</option>`;
 }
 
-function tryHtml(placed: Placed): string {
+function tryHtml(placed: RoutedOperation): string {
   if (!canBeTried(placed)) return '';
   const inputs = placed.operation.parameters.filter(({ in: place }) => place !== 'header');
   return (
-    `<h3>Try it</h3><form data-path="${escaped(placed.path)}">${inputs.map(inputHtml).join('')}` +
+    `<h3>Try it</h3><form data-path="${escapeHtml(placed.path)}">${inputs.map(inputHtml).join('')}` +
     '<button>Send</button></form><pre hidden role="status" tabindex="0"></pre>'
   );
 }
@@ -79,64 +79,67 @@ function parametersHtml({ parameters }: Operation): string {
 /**
  * Renders the type and fields of a schema. A named schema is expanded inline, so that the user need not follow a link.
  */
-function shown(schema: JsonSchema, schemas: Placed['schemas']): string {
+function schemaHtml(schema: JsonSchema, schemas: RoutedOperation['schemas']): string {
   const name = nameOf(schema);
-  return `<p class="soft">${typeOf(schema)}</p>${fieldsHtml(name === undefined ? schema : (schemas[name] ?? {}))}`;
+  return `<p class="soft">${typeHtml(schema)}</p>${fieldsHtml(name === undefined ? schema : (schemas[name] ?? {}))}`;
 }
 
-function bodyHtml({ operation: { requestBody }, schemas, path, method }: Placed): string {
+function bodyHtml({ operation: { requestBody }, schemas, path, method }: RoutedOperation): string {
   const json = requestBody?.content['application/json'];
   if (json === undefined) return '';
   const example = JSON.stringify(json.example, null, 2);
   const command = `curl -X ${method.toUpperCase()} http://127.0.0.1:8770${path} \\\n  -H 'content-type: application/json' -d '${example}'`;
   return (
-    `<h3>Example</h3><pre tabindex="0">${escaped(command)}</pre>` +
-    `<h3>Body</h3>${shown(json.schema, schemas)}`
+    `<h3>Example</h3><pre tabindex="0">${escapeHtml(command)}</pre>` +
+    `<h3>Body</h3>${schemaHtml(json.schema, schemas)}`
   );
 }
 
-function answerHtml({ operation: { responses }, schemas }: Placed): string {
+function responseHtml({ operation: { responses }, schemas }: RoutedOperation): string {
   const json = responses['200']?.content?.['application/json'];
-  return json === undefined ? '' : `<h3>Answer</h3>${shown(json.schema, schemas)}`;
+  return json === undefined ? '' : `<h3>Answer</h3>${schemaHtml(json.schema, schemas)}`;
 }
 
 function refusalsHtml({ responses }: Operation): string {
   const lines = Object.entries(responses)
     .filter(([status]) => status !== '200')
-    .map(([status, { description }]) => `<dt>${status}</dt><dd>${prose(description)}</dd>`);
+    .map(([status, { description }]) => `<dt>${status}</dt><dd>${proseHtml(description)}</dd>`);
   return `<h3>Refusals</h3><dl>${lines.join('')}</dl>`;
 }
 
-function operationHtml(placed: Placed): string {
+function operationHtml(placed: RoutedOperation): string {
   const { method, path, operation } = placed;
   const { operationId, summary, description } = operation;
   return (
-    `<details class="operation" id="${escaped(operationId)}"><summary><span class="method ${method}">${method.toUpperCase()}</span>` +
-    `<code class="path">${escaped(path)}</code><span class="soft">${prose(summary)}</span></summary><div>` +
-    `<p>${prose(description)}</p>${tryHtml(placed)}${bodyHtml(placed)}${parametersHtml(operation)}` +
-    `${answerHtml(placed)}${refusalsHtml(operation)}</div></details>`
+    `<details class="operation" id="${escapeHtml(operationId)}"><summary><span class="method ${method}">${method.toUpperCase()}</span>` +
+    `<code class="path">${escapeHtml(path)}</code><span class="soft">${proseHtml(summary)}</span></summary><div>` +
+    `<p>${proseHtml(description)}</p>${tryHtml(placed)}${bodyHtml(placed)}${parametersHtml(operation)}` +
+    `${responseHtml(placed)}${refusalsHtml(operation)}</div></details>`
   );
 }
 
-function placedIn({ paths, components: { schemas } }: Description): readonly Placed[] {
+function listOperations({
+  paths,
+  components: { schemas },
+}: OpenApiDocument): readonly RoutedOperation[] {
   return Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({ method, path, operation, schemas })),
   );
 }
 
-function areasHtml(all: readonly Placed[]): string {
+function areasHtml(all: readonly RoutedOperation[]): string {
   return AREAS.map(({ name, description }) => {
     const own = all.filter(({ operation }) => operation.tags.includes(name));
-    return `<section class="area"><h2 id="${name}">${name}</h2><p>${prose(description)}</p>${own.map(operationHtml).join('\n')}</section>`;
+    return `<section class="area"><h2 id="${name}">${name}</h2><p>${proseHtml(description)}</p>${own.map(operationHtml).join('\n')}</section>`;
   }).join('\n');
 }
 
-function schemasHtml(schemas: Placed['schemas']): string {
+function schemasHtml(schemas: RoutedOperation['schemas']): string {
   return Object.entries(schemas)
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(
       ([name, schema]) =>
-        `<details class="schema" id="schema-${name}"><summary><code>${name}</code> <span class="soft">${prose(schema.description)}</span></summary><div>${fieldsHtml(schema)}</div></details>`,
+        `<details class="schema" id="schema-${name}"><summary><code>${name}</code> <span class="soft">${proseHtml(schema.description)}</span></summary><div>${fieldsHtml(schema)}</div></details>`,
     )
     .join('\n');
 }
@@ -145,23 +148,23 @@ function problemRow([code, { status, title }]: [
   string,
   { status: number; title: string },
 ]): string {
-  return `<tr><td><code>${code}</code></td><td>${status}</td><td>${escaped(title)}</td></tr>`;
+  return `<tr><td><code>${code}</code></td><td>${status}</td><td>${escapeHtml(title)}</td></tr>`;
 }
 
-export function documentationPage(description: Description, version: string): string {
+export function renderDocsPage(description: OpenApiDocument, version: string): string {
   const links = [...AREAS.map(({ name }) => name), 'Schemas', 'Problems'].map(
     (name) => `<li><a href="#${name}">${name}</a></li>`,
   );
   return `<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><title>Quorate ${escaped(version)}: API</title>
+<html lang="en"><head><meta charset="utf-8"><title>Quorate ${escapeHtml(version)}: API</title>
 <meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="data:,">
 <style>${STYLE}</style></head><body>
-<header><h1>Quorate ${escaped(version)}: API</h1>
+<header><h1>Quorate ${escapeHtml(version)}: API</h1>
 <p>The same as <a href="/openapi.json">OpenAPI 3.1</a>, for generators. Back to the <a href="/">dashboard</a>.</p>
 <nav aria-label="Areas"><ul>${links.join('')}</ul></nav>
 <div class="tools"><label>Find an operation<input id="find" type="search" placeholder="claim work"></label>
 <label>Token, if this node asks for one<input id="token" type="password" autocomplete="off"></label></div></header>
-<main>${areasHtml(placedIn(description))}
+<main>${areasHtml(listOperations(description))}
 <section><h2 id="Schemas">Schemas</h2>${schemasHtml(description.components.schemas)}</section>
 <section><h2 id="Problems">Problems</h2><p>Each refusal has one of these codes.</p>
 <table><thead><tr><th>code</th><th>status</th><th>meaning</th></tr></thead><tbody>${Object.entries(PROBLEMS).map(problemRow).join('\n')}</tbody></table></section></main>

@@ -30,15 +30,15 @@ export class JsonSchemas {
     const { $defs, ...root } = z.toJSONSchema(schema, {
       io: 'input',
       unrepresentable: 'any',
-      override: ({ jsonSchema }) => nameFormat(jsonSchema),
+      override: ({ jsonSchema }) => setIntegerFormat(jsonSchema),
     });
     this.#keep($defs as Readonly<Record<string, JsonSchema>> | undefined);
-    return rooted(root as JsonSchema);
+    return rewriteRefs(root as JsonSchema);
   }
 
   #keep(definitions: Readonly<Record<string, JsonSchema>> = {}): void {
     const named = Object.entries(definitions).filter(([name]) => !name.startsWith(UNNAMED));
-    for (const [name, definition] of named) this.components[name] ??= rooted(definition);
+    for (const [name, definition] of named) this.components[name] ??= rewriteRefs(definition);
   }
 }
 
@@ -46,7 +46,7 @@ export class JsonSchemas {
  * Marks unbounded integers as `int64`. Code generators assume 32 bits if no format is given, and fencing tokens are
  * larger.
  */
-function nameFormat(schema: z.core.JSONSchema.BaseSchema): void {
+function setIntegerFormat(schema: z.core.JSONSchema.BaseSchema): void {
   if (schema.type !== 'integer') return;
   if (schema.maximum === Number.MAX_SAFE_INTEGER) {
     delete schema.maximum;
@@ -60,7 +60,7 @@ const DATA: ReadonlySet<string> = new Set(['default', 'examples', 'enum', 'const
 /** Keywords to omit. `id` holds the schema's name, which is already its key under `components`. */
 const DROPPED: ReadonlySet<string> = new Set(['$schema', 'id', '~standard']);
 
-function rooted(schema: JsonSchema): JsonSchema {
+function rewriteRefs(schema: JsonSchema): JsonSchema {
   const reference = schema['$ref'];
   if (typeof reference === 'string') return { ...schema, ...referenceTo(reference) };
   const keywords = Object.entries(schema).filter(([keyword]) => !DROPPED.has(keyword));
@@ -68,13 +68,14 @@ function rooted(schema: JsonSchema): JsonSchema {
 }
 
 function valueOf(keyword: string, value: unknown): unknown {
-  if (keyword === 'properties') return described(value as Readonly<Record<string, JsonSchema>>);
-  return DATA.has(keyword) ? value : within(value);
+  if (keyword === 'properties')
+    return describeProperties(value as Readonly<Record<string, JsonSchema>>);
+  return DATA.has(keyword) ? value : rewriteNested(value);
 }
 
-function within(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(within);
-  return typeof value === 'object' && value !== null ? rooted(value as JsonSchema) : value;
+function rewriteNested(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(rewriteNested);
+  return typeof value === 'object' && value !== null ? rewriteRefs(value as JsonSchema) : value;
 }
 
 function referenceTo(reference: string): JsonSchema {
@@ -82,13 +83,13 @@ function referenceTo(reference: string): JsonSchema {
   return name.startsWith(UNNAMED) ? { $ref: undefined } : { $ref: COMPONENTS + name };
 }
 
-function described(
+function describeProperties(
   properties: Readonly<Record<string, JsonSchema>>,
 ): Readonly<Record<string, JsonSchema>> {
   return Object.fromEntries(
     Object.entries(properties).map(([name, schema]) => [
       name,
-      withDescription(name, rooted(schema)),
+      withDescription(name, rewriteRefs(schema)),
     ]),
   );
 }

@@ -6,7 +6,7 @@ import type { z } from 'zod';
 import type { Role } from '../../projections/machine/projection.ts';
 import { Problem, Written } from '../responses/parts.ts';
 import { PROBLEM_TYPE, PROBLEMS, type ProblemCode } from '../wire/problem.ts';
-import { documentationPage, PAGE_HEADERS } from './docs-page.ts';
+import { renderDocsPage, PAGE_HEADERS } from './docs-page.ts';
 import { content, type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { exampleBody, exampleOfSample } from './examples.ts';
 import { type JsonSchema, JsonSchemas, withDescription } from './json-schemas.ts';
@@ -18,7 +18,7 @@ import { WRITE_HEADERS } from '../endpoint/fields.ts';
 const ROLES: readonly Role[] = ['reader', 'worker', 'operator', 'admin'];
 
 /** Problem codes that any request can return. */
-const ALWAYS: readonly ProblemCode[] = [
+const COMMON_PROBLEMS: readonly ProblemCode[] = [
   'validation-failed',
   'forbidden',
   'internal',
@@ -26,7 +26,7 @@ const ALWAYS: readonly ProblemCode[] = [
 ];
 
 /** Additional problem codes of requests that require a role. */
-const WITH_ROLE: readonly ProblemCode[] = ['unauthenticated'];
+const AUTH_PROBLEMS: readonly ProblemCode[] = ['unauthenticated'];
 
 const SECURITY_SCHEMES = {
   bearer: {
@@ -43,11 +43,11 @@ const SECURITY_SCHEMES = {
 } as const;
 const SECURITY = Object.keys(SECURITY_SCHEMES).map((name) => ({ [name]: [] }));
 
-type Place = 'path' | 'query' | 'header';
+type ParameterLocation = 'path' | 'query' | 'header';
 
 export interface Parameter {
   readonly name: string;
-  readonly in: Place;
+  readonly in: ParameterLocation;
   readonly required: boolean;
   readonly description?: string;
   readonly schema: JsonSchema;
@@ -73,14 +73,14 @@ interface Content {
 /** Responses by HTTP status. */
 type Responses = Readonly<Record<string, { readonly description: string } & Partial<Content>>>;
 
-export interface Description {
+export interface OpenApiDocument {
   readonly openapi: string;
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
   readonly components: { readonly schemas: Readonly<Record<string, JsonSchema>> };
 }
 
 /** Builds OpenAPI operations from endpoints, and collects the named schemas that they use. */
-class Describing {
+class OperationBuilder {
   readonly schemas = new JsonSchemas();
 
   operation(endpoint: Endpoint): Operation {
@@ -89,7 +89,7 @@ class Describing {
       operationId: operationIdOf(endpoint),
       tags: [areaOf(endpoint)],
       summary,
-      description: roleInWords(role),
+      description: describeRole(role),
       ...(role === null ? { security: [] } : { 'x-quorate-role': role }),
       parameters: [
         ...this.#parameters('path', params),
@@ -101,7 +101,7 @@ class Describing {
     };
   }
 
-  #parameters(place: Place, schema: z.ZodObject | undefined): readonly Parameter[] {
+  #parameters(place: ParameterLocation, schema: z.ZodObject | undefined): readonly Parameter[] {
     if (schema === undefined) return [];
     const { properties = {}, required = [] } = this.schemas.of(schema);
     return Object.entries(properties).map(([name, property]) => {
@@ -153,7 +153,7 @@ function exampleOf(endpoint: Endpoint, schema: JsonSchema): unknown {
 }
 
 function problemsOf({ role, problems = [] }: Endpoint): readonly ProblemCode[] {
-  return [...ALWAYS, ...(role === null ? [] : WITH_ROLE), ...problems];
+  return [...COMMON_PROBLEMS, ...(role === null ? [] : AUTH_PROBLEMS), ...problems];
 }
 
 function byStatus(codes: readonly ProblemCode[]): ReadonlyMap<number, readonly ProblemCode[]> {
@@ -165,7 +165,7 @@ function byStatus(codes: readonly ProblemCode[]): ReadonlyMap<number, readonly P
   return statuses;
 }
 
-function roleInWords(role: Role | null): string {
+function describeRole(role: Role | null): string {
   if (role === null) return 'Needs no token.';
   const higher = ROLES.slice(ROLES.indexOf(role) + 1);
   return higher.length === 0
@@ -174,8 +174,8 @@ function roleInWords(role: Role | null): string {
 }
 
 /** Builds the complete OpenAPI document. */
-export function openApi(endpoints: readonly Endpoint[], version: string): Description {
-  const describing = new Describing();
+export function buildOpenApi(endpoints: readonly Endpoint[], version: string): OpenApiDocument {
+  const describing = new OperationBuilder();
   const paths: Record<string, Record<string, Operation>> = {};
   for (const endpoint of endpoints) {
     const methods = (paths[endpoint.path] ??= {});
@@ -194,11 +194,11 @@ export function openApi(endpoints: readonly Endpoint[], version: string): Descri
     security: SECURITY,
     paths,
     components: { schemas: describing.schemas.components, securitySchemes: SECURITY_SCHEMES },
-  } as Description;
+  } as OpenApiDocument;
 }
 
 /** Returns the endpoints `/openapi.json` and `/docs`. Both are included in the document that they serve. */
-export function documentation(
+export function createDocsEndpoints(
   endpoints: readonly Endpoint[],
   version: string,
 ): readonly Endpoint[] {
@@ -214,17 +214,17 @@ export function documentation(
     path: '/docs',
     summary: 'Show the documentation of this API.',
     role: null,
-    reply: () => content(documentationPage(once(), version), PAGE_HEADERS),
+    reply: () => content(renderDocsPage(once(), version), PAGE_HEADERS),
   };
   const all = [...endpoints, described, shown];
-  let description: Description | undefined;
+  let description: OpenApiDocument | undefined;
   // Cached, because the endpoints do not change while a node runs.
-  const once = (): Description => (description ??= openApi(all, version));
+  const once = (): OpenApiDocument => (description ??= buildOpenApi(all, version));
   return [described, shown];
 }
 
 /** Response schemas of endpoints that declare none in their endpoint table. */
-const ANSWERS: Readonly<Record<string, z.ZodType>> = {
+const RESPONSE_SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   'GET /v1/commands': Commands,
   'POST /v1/commands/batch': BatchWritten,
 };
@@ -232,10 +232,10 @@ const ANSWERS: Readonly<Record<string, z.ZodType>> = {
 /** Returns the schema of the endpoint's response, or undefined if the response is not JSON. */
 export function responseOf(endpoint: Endpoint): z.ZodType | undefined {
   const { method, path, response } = endpoint;
-  return response ?? ANSWERS[`${method} ${path}`] ?? answerOfWrite(endpoint);
+  return response ?? RESPONSE_SCHEMAS[`${method} ${path}`] ?? writeResponseOf(endpoint);
 }
 
 /** Returns the response schema of an endpoint that proposes a single command. The response is the command's outcome. */
-function answerOfWrite({ headers }: Endpoint): z.ZodType | undefined {
+function writeResponseOf({ headers }: Endpoint): z.ZodType | undefined {
   return headers === WRITE_HEADERS ? Written : undefined;
 }

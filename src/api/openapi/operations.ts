@@ -82,9 +82,9 @@ function wordsOf(path: string): readonly string[] {
 
 /** Joins words in camel case. For example, `add` and `work` become `addWork`. */
 export function camelCase(words: readonly string[]): string {
-  return words.map((word, place) => (place === 0 ? word : capitalised(word))).join('');
+  return words.map((word, place) => (place === 0 ? word : capitalise(word))).join('');
 }
 
-function capitalised(word: string): string {
+function capitalise(word: string): string {
   return word.charAt(0).toUpperCase() + word.slice(1);
 }

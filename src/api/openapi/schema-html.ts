@@ -9,13 +9,13 @@ const ENTITIES: Readonly<Record<string, string>> = {
   '"': '&quot;',
 };
 
-export function escaped(text: string): string {
+export function escapeHtml(text: string): string {
   return text.replaceAll(/[&<>"]/g, (sign) => ENTITIES[sign] ?? sign);
 }
 
 /** Escapes a description for HTML, and renders text in backticks as code. */
-export function prose(text = ''): string {
-  return escaped(text).replaceAll(/`([^`]+)`/g, '<code>$1</code>');
+export function proseHtml(text = ''): string {
+  return escapeHtml(text).replaceAll(/`([^`]+)`/g, '<code>$1</code>');
 }
 
 /** Returns the name of the referenced schema, or undefined if the schema is not a reference. */
@@ -24,19 +24,21 @@ export function nameOf({ $ref }: JsonSchema): string | undefined {
 }
 
 /** Renders the type of a schema, with links to named schemas. */
-export function typeOf(schema: JsonSchema): string {
+export function typeHtml(schema: JsonSchema): string {
   const name = nameOf(schema);
-  if (name !== undefined) return `<a href="#schema-${escaped(name)}">${escaped(name)}</a>`;
-  const values = valuesOf(schema).map((value) => `<code>${escaped(JSON.stringify(value))}</code>`);
+  if (name !== undefined) return `<a href="#schema-${escapeHtml(name)}">${escapeHtml(name)}</a>`;
+  const values = valuesOf(schema).map(
+    (value) => `<code>${escapeHtml(JSON.stringify(value))}</code>`,
+  );
   return values.length > 0 ? values.join(' or ') : typeOfUnnamed(schema);
 }
 
 function typeOfUnnamed(schema: JsonSchema): string {
-  const choices = [...new Set(choicesOf(schema).map(typeOf))];
+  const choices = [...new Set(choicesOf(schema).map(typeHtml))];
   if (choices.length > 0) return choices.join(' or ');
-  if (schema['type'] === 'array') return `list of ${typeOf(schema['items'] as JsonSchema)}`;
+  if (schema['type'] === 'array') return `list of ${typeHtml(schema['items'] as JsonSchema)}`;
   const types = (schema['type'] ?? 'any JSON') as string | readonly string[];
-  return escaped([types].flat().join(' or '));
+  return escapeHtml([types].flat().join(' or '));
 }
 
 /** Renders the bounds and the default value of a schema. */
@@ -47,7 +49,7 @@ function limitsOf(schema: JsonSchema): string {
     limit === undefined ? '' : `, ${name} ${limit as number}`,
   );
   const otherwise =
-    standard === undefined ? '' : `, default <code>${escaped(JSON.stringify(standard))}</code>`;
+    standard === undefined ? '' : `, default <code>${escapeHtml(JSON.stringify(standard))}</code>`;
   return words.join('') + otherwise;
 }
 
@@ -60,8 +62,8 @@ interface Field {
 export function fieldHtml({ name, schema, isRequired }: Field): string {
   const required = isRequired ? ', <b>required</b>' : '';
   return (
-    `<dt><code>${escaped(name)}</code> <span class="soft">${typeOf(schema)}${required}${limitsOf(schema)}</span></dt>` +
-    `<dd>${prose(schema.description)}${fieldsHtml(schema)}</dd>`
+    `<dt><code>${escapeHtml(name)}</code> <span class="soft">${typeHtml(schema)}${required}${limitsOf(schema)}</span></dt>` +
+    `<dd>${proseHtml(schema.description)}${fieldsHtml(schema)}</dd>`
   );
 }
 

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { JOB_STATUSES } from '../../projections/jobs/job-states.ts';
 import { DC_STATUSES } from '../../projections/jobs/result-table.ts';
 import { GATE_STATES } from '../../projections/jobs/gate-table.ts';
-import { HEALTHS } from '../../projections/nodes/datacenters.ts';
+import { HEALTH_STATES } from '../../projections/nodes/datacenters.ts';
 import { COUNT, INDEX, OBJECT, pageOf, TIME, TOKEN } from './parts.ts';
 
 export const DcManager = z
@@ -110,7 +110,7 @@ export const Datacenters = z
         .object({
           dc_id: z.string(),
           health: z
-            .enum(HEALTHS)
+            .enum(HEALTH_STATES)
             .describe('The health of the datacenter. Prefer a healthy one for new jobs.'),
           managers: COUNT.describe('Managers that are alive.'),
           workers: COUNT.describe('Workers that are alive.'),

@@ -21,9 +21,9 @@ import {
   AssignmentStats,
   Placement,
 } from '../responses/assignments.ts';
-import { type Endpoint, type Incoming, ok } from '../endpoint/endpoint.ts';
-import { exact } from '../endpoint/exact-request.ts';
-import { list, LIST, only } from '../endpoint/list.ts';
+import { type Endpoint, type EndpointRequest, ok } from '../endpoint/endpoint.ts';
+import { withStrictChecks } from '../endpoint/exact-request.ts';
+import { list, LIST, singleItemPage } from '../endpoint/list.ts';
 import { notFound, query, resourceOr404 } from '../endpoint/query.ts';
 import { objectIn } from '../endpoint/request.ts';
 import { command } from '../endpoint/write.ts';
@@ -31,9 +31,9 @@ import { command } from '../endpoint/write.ts';
 const JOB = { job_id: IDENTIFIER };
 const NEW = { method: 'POST', path: '/v1/assignments', problems: ['exists'] } as const;
 
-const assigning = exact(command({ ...NEW, type: 'assign_job' }));
+const assigning = withStrictChecks(command({ ...NEW, type: 'assign_job' }));
 
-const placing = exact(
+const placing = withStrictChecks(
   command({
     ...NEW,
     type: 'place_job',
@@ -43,7 +43,7 @@ const placing = exact(
   }),
 );
 
-function bringsCandidates({ body }: Incoming): boolean {
+function bringsCandidates({ body }: EndpointRequest): boolean {
   const sent = objectIn(body);
   return sent.kind === 'read' && 'candidates' in sent.value;
 }
@@ -84,7 +84,10 @@ const ENDPOINTS: readonly Endpoint[] = [
         return list(asked, (page) =>
           listAssignments(tables, { node_id: asked.node, status: asked.status }, page),
         );
-      return only(assignmentView(tables, asked.job), { node_id: asked.node, status: asked.status });
+      return singleItemPage(assignmentView(tables, asked.job), {
+        node_id: asked.node,
+        status: asked.status,
+      });
     },
   }),
   query({
@@ -140,4 +143,4 @@ const ENDPOINTS: readonly Endpoint[] = [
   })),
 ];
 
-export const ASSIGNMENTS = ENDPOINTS.map(exact);
+export const ASSIGNMENTS = ENDPOINTS.map(withStrictChecks);

@@ -14,34 +14,34 @@
 import { z } from 'zod';
 import type { Command } from '../../log/format/command.ts';
 import type { Claim, ClaimRequest } from '../../projections/work-queue/claiming.ts';
-import { claimable } from '../../projections/work-queue/claiming.ts';
+import { hasClaimableWork } from '../../projections/work-queue/claiming.ts';
 import { stillHeld } from '../../projections/work-queue/queries.ts';
 import { claimerOf } from '../../projections/work-queue/shape.ts';
 import { CLAIM_FILTER } from '../../projections/placement/claim-filter.ts';
-import { inMib } from '../../base/byte-budget.ts';
+import { formatMib } from '../../base/byte-budget.ts';
 import { Claimed } from '../responses/work.ts';
 import { CUT_OFF } from '../state/group-contact.ts';
-import { type Parked, PARKED_MAX } from '../state/parked-claims.ts';
-import type { Answered } from '../endpoint/proposal.ts';
+import { type ParkResult, PARKED_MAX } from '../state/parked-claims.ts';
+import type { WriteResult } from '../endpoint/proposal.ts';
 import { problem } from '../wire/problem.ts';
 import {
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   ok,
   refusal,
   type Reply,
-  type Serving,
+  type RequestContext,
 } from '../endpoint/endpoint.ts';
 import { WAIT_MS_MAX, WRITE, WRITE_HEADERS } from '../endpoint/fields.ts';
 import { now } from '../endpoint/query.ts';
-import { readBody, readPart, together } from '../endpoint/request.ts';
+import { readBody, readPart, combineParts } from '../endpoint/request.ts';
 import { leaderOf } from '../admin/status.ts';
 import {
   commandOf,
   propose,
   replyTo,
   ruleOf,
-  settled,
+  proposeAndWait,
   type Write,
   WRITE_PROBLEMS,
 } from '../endpoint/write.ts';
@@ -59,8 +59,8 @@ const BODY = z.strictObject({
   wait_seconds: WAIT.default(0).describe('Seconds to wait for work if there is none.'),
 });
 
-async function claim(serving: Serving, incoming: Incoming): Promise<Reply> {
-  const request = together({
+async function claim(serving: RequestContext, incoming: EndpointRequest): Promise<Reply> {
+  const request = combineParts({
     query: readPart('query', OPTIONS, incoming),
     headers: readPart('headers', WRITE_HEADERS, incoming),
     body: readBody(BODY, incoming.body),
@@ -71,12 +71,14 @@ async function claim(serving: Serving, incoming: Incoming): Promise<Reply> {
   const write: Write = { rule: RULE, type: 'claim_work', data, headers, options, incoming };
   if (options.dry_run) return replyWith(NO_ITEMS, await propose(serving, serving.node.main, write));
   // The cast is safe because BODY is the command's schema plus `wait_seconds`.
-  const claiming = new Claiming(serving, write, data as unknown as ClaimRequest);
-  return claiming.within(wait_seconds * 1000);
+  const claiming = new ClaimOperation(serving, write, data as unknown as ClaimRequest);
+  return claiming.run(wait_seconds * 1000);
 }
 
 /** The reply for each way in which a wait can end without an offer. */
-const UNPARKED: { readonly [Kind in Exclude<Parked, 'offered'>]: (serving: Serving) => Reply } = {
+const UNPARKED: {
+  readonly [Kind in Exclude<ParkResult, 'offered'>]: (serving: RequestContext) => Reply;
+} = {
   // Without a leader, there may be work that this node has not applied.
   late: ({ node }) =>
     leaderOf(node.main) === undefined
@@ -91,7 +93,7 @@ const UNPARKED: { readonly [Kind in Exclude<Parked, 'offered'>]: (serving: Servi
     refusal(
       problem(
         'backpressure',
-        `${claims.size} claims wait on this node; the limit is ${PARKED_MAX}, or ${inMib(main.memory.clients.limit)} of memory together with websockets; ask again later or ask another node`,
+        `${claims.size} claims wait on this node; the limit is ${PARKED_MAX}, or ${formatMib(main.memory.clients.limit)} of memory together with websockets; ask again later or ask another node`,
         { limit: PARKED_MAX, limit_bytes: main.memory.clients.limit },
       ),
     ),
@@ -103,19 +105,19 @@ const UNPARKED: { readonly [Kind in Exclude<Parked, 'offered'>]: (serving: Servi
 const NO_ITEMS: readonly object[] = [];
 const NOTHING = { claimed: NO_ITEMS, facts: [], results: [] };
 
-function replyWith(claimed: readonly object[], result: Answered): Reply {
+function replyWith(claimed: readonly object[], result: WriteResult): Reply {
   if (result.kind === 'problem') return replyTo(result);
   return replyTo({ ...result, written: { ...result.written, claimed } });
 }
 
 /** Runs one claim request, from the first attempt to the reply. */
-class Claiming {
-  readonly #serving: Serving;
+class ClaimOperation {
+  readonly #serving: RequestContext;
   readonly #write: Write;
   readonly #command: Command;
   readonly #request: ClaimRequest;
 
-  constructor(serving: Serving, write: Write, request: ClaimRequest) {
+  constructor(serving: RequestContext, write: Write, request: ClaimRequest) {
     this.#serving = serving;
     this.#write = write;
     this.#command = commandOf(write);
@@ -127,12 +129,12 @@ class Claiming {
   }
 
   /** Retries the claim until it has a result or `wait` milliseconds have passed. */
-  async within(wait: number): Promise<Reply> {
+  async run(wait: number): Promise<Reply> {
     const { clock } = this.#serving.node;
     const until = clock.monotonic() + wait;
     const signal = this.#write.incoming.gone();
     for (;;) {
-      const answer = await this.#tried();
+      const answer = await this.#attempt();
       if (answer !== undefined) return answer;
       const within = until - clock.monotonic();
       const parked = await this.#serving.claims.park({
@@ -146,9 +148,9 @@ class Claiming {
   }
 
   /** Makes one attempt. Returns the reply, or undefined if there was nothing to claim. */
-  async #tried(): Promise<Reply | undefined> {
+  async #attempt(): Promise<Reply | undefined> {
     if (!this.#isWorthProposing()) return undefined;
-    const result = await this.#proposed();
+    const result = await this.#propose();
     return this.#isFinal(result) ? this.#reply(result) : undefined;
   }
 
@@ -160,28 +162,29 @@ class Claiming {
     if (this.#request.work_id !== null) return true;
     if (main.machine.recognise(this.#command, main.now()) !== undefined) return true;
     const { node_id, filter } = this.#request;
-    return claimable(main.machine.tables, now(main), node_id, filter ?? ANYTHING);
+    return hasClaimableWork(main.machine.tables, now(main), node_id, filter ?? ANYTHING);
   }
 
-  async #proposed(): Promise<Answered> {
-    const result = await settled(
+  async #propose(): Promise<WriteResult> {
+    const result = await proposeAndWait(
       this.#serving,
       this.#serving.node.main,
       this.#command,
       this.#write,
     );
     // A rejected or replayed claim took no item, so wake the next waiter.
-    if (result.kind === 'problem' || result.replayed) this.#serving.claims.passOn(this.#claimer());
+    if (result.kind === 'problem' || result.replayed)
+      this.#serving.claims.wakeNext(this.#claimer());
     return result;
   }
 
   /** Reports whether the result is final. Only an empty result without an idempotency key allows another attempt. */
-  #isFinal(result: Answered): boolean {
+  #isFinal(result: WriteResult): boolean {
     if (result.kind === 'problem' || this.#command.once !== undefined) return true;
     return claimsIn(result).length > 0;
   }
 
-  #reply(result: Answered): Reply {
+  #reply(result: WriteResult): Reply {
     if (result.kind === 'problem') return replyTo(result);
     const { main } = this.#serving.node;
     return replyWith(stillHeld(main.machine.tables, now(main), claimsIn(result)), result);
@@ -193,7 +196,7 @@ class Claiming {
   }
 }
 
-function claimsIn(result: Extract<Answered, { readonly kind: 'written' }>): readonly Claim[] {
+function claimsIn(result: Extract<WriteResult, { readonly kind: 'written' }>): readonly Claim[] {
   // The cast is safe because claim_work returns one claim per result.
   return (result.written.results ?? []) as readonly Claim[];
 }

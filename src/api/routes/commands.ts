@@ -5,21 +5,21 @@ import type { CommandRule } from '../../projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Caller } from '../access/roles.ts';
-import { below, FAULTS_MAX, pointerTo } from '../validation/field-errors.ts';
-import { type Answered, type Prepared, prepareNamed } from '../endpoint/proposal.ts';
-import { invalid, type Problem, type RequestFault } from '../wire/problem.ts';
+import { locateUnder, FIELD_ERRORS_MAX, pointerTo } from '../validation/field-errors.ts';
+import { type WriteResult, type PrepareResult, prepareNamed } from '../endpoint/proposal.ts';
+import { validationProblem, type Problem, type FieldError } from '../wire/problem.ts';
 import { parseSessionKey } from '../../base/session-key.ts';
 import {
   type Body,
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   ok,
   refusal,
   type Reply,
-  type Serving,
+  type RequestContext,
 } from '../endpoint/endpoint.ts';
 import { MAIN, WRITE, WRITE_HEADERS } from '../endpoint/fields.ts';
-import { inMeantGroup, MEANT } from '../endpoint/target-group.ts';
+import { withTargetGroup, TARGET_GROUP_FIELDS } from '../endpoint/target-group.ts';
 import { query } from '../endpoint/query.ts';
 import {
   isObject,
@@ -27,13 +27,13 @@ import {
   type Read,
   readBody,
   readPart,
-  together,
+  combineParts,
 } from '../endpoint/request.ts';
 import {
   commandOf,
   propose,
   replyTo,
-  settled,
+  proposeAndWait,
   WRITE_PROBLEMS,
   type WriteOptions,
 } from '../endpoint/write.ts';
@@ -47,8 +47,11 @@ const PROPOSAL = z.strictObject({
   type: z.string().min(1).max(TYPE_LENGTH_MAX).describe('The name of a command.'),
   data: z.record(z.string(), z.unknown()).default({}).describe('Its fields.'),
 });
-const ONE = PROPOSAL.extend(MEANT);
-const MANY = z.strictObject({ ...MEANT, commands: z.array(PROPOSAL).min(1).max(BATCH_MAX) });
+const ONE = PROPOSAL.extend(TARGET_GROUP_FIELDS);
+const MANY = z.strictObject({
+  ...TARGET_GROUP_FIELDS,
+  commands: z.array(PROPOSAL).min(1).max(BATCH_MAX),
+});
 const OPTIONS = z.strictObject(WRITE);
 const BATCH_OPTIONS = z.strictObject({ forward: WRITE.forward, timeout: WRITE.timeout });
 
@@ -78,16 +81,16 @@ function readOne(body: Body | undefined): Read<z.output<typeof ONE>> {
   return { kind: 'read', value: { type, data, group: MAIN } };
 }
 
-async function one(serving: Serving, incoming: Incoming): Promise<Reply> {
-  const request = together({
+async function proposeOne(serving: RequestContext, incoming: EndpointRequest): Promise<Reply> {
+  const request = combineParts({
     query: readPart('query', OPTIONS, incoming),
     headers: readPart('headers', WRITE_HEADERS, incoming),
     body: readOne(incoming.body),
   });
   if (request.kind === 'problem') return refusal(request.problem);
   const { body, headers, query: options } = request.values;
-  return inMeantGroup(serving, body, { timeout: options.timeout, incoming }, async (group) => {
-    const places = { type: '/type', data: below('/data') };
+  return withTargetGroup(serving, body, { timeout: options.timeout, incoming }, async (group) => {
+    const places = { type: '/type', data: locateUnder('/data') };
     const prepared = prepareNamed(group, body, places, serving.caller);
     if (prepared.kind === 'problem') return refusal(prepared.problem);
     const { rule, data } = prepared;
@@ -96,21 +99,21 @@ async function one(serving: Serving, incoming: Incoming): Promise<Reply> {
   });
 }
 
-async function many(serving: Serving, incoming: Incoming): Promise<Reply> {
-  const request = together({
+async function proposeBatch(serving: RequestContext, incoming: EndpointRequest): Promise<Reply> {
+  const request = combineParts({
     query: readPart('query', BATCH_OPTIONS, incoming),
     headers: readPart('headers', BATCH_HEADERS, incoming),
     body: readBody(MANY, incoming.body),
   });
   if (request.kind === 'problem') return refusal(request.problem);
   const { body, headers, query: options } = request.values;
-  return inMeantGroup(serving, body, { timeout: options.timeout, incoming }, async (group) => {
-    const batch = preparedBatch(group, body.commands, serving.caller);
+  return withTargetGroup(serving, body, { timeout: options.timeout, incoming }, async (group) => {
+    const batch = prepareBatch(group, body.commands, serving.caller);
     if (batch.kind === 'problem') return refusal(batch.problem);
-    return proposed(serving, group, {
+    return proposeAll(serving, group, {
       commands: batch.commands.map(({ rule, type, data }, place) => ({
         rule,
-        command: numbered(commandOf({ rule, type, data, headers, incoming }), place),
+        command: withBatchKey(commandOf({ rule, type, data, headers, incoming }), place),
       })),
       options: { ...options, dry_run: false },
     });
@@ -118,12 +121,12 @@ async function many(serving: Serving, incoming: Incoming): Promise<Reply> {
 }
 
 /** Derives a separate idempotency key for each command of a batch, so that a retry deduplicates each command. */
-function numbered(asked: Command, place: number): Command {
+function withBatchKey(asked: Command, place: number): Command {
   if (asked.once === undefined || !('key' in asked.once)) return asked;
   return { ...asked, once: { ...asked.once, key: `${asked.once.key}/${place}` } };
 }
 
-type PreparedCommand = Extract<Prepared, { readonly kind: 'prepared' }> & {
+type PreparedCommand = Extract<PrepareResult, { readonly kind: 'prepared' }> & {
   readonly type: string;
 };
 
@@ -132,26 +135,27 @@ type Batch =
   | { readonly kind: 'problem'; readonly problem: Problem };
 
 /** Validates all commands of a batch. If any is invalid, returns the collected errors and no commands. */
-function preparedBatch(group: Group, proposals: readonly Proposal[], caller: Caller): Batch {
+function prepareBatch(group: Group, proposals: readonly Proposal[], caller: Caller): Batch {
   const commands: PreparedCommand[] = [];
-  const faults: RequestFault[] = [];
+  const faults: FieldError[] = [];
   for (const [place, proposal] of proposals.entries()) {
-    if (faults.length >= FAULTS_MAX) break;
+    if (faults.length >= FIELD_ERRORS_MAX) break;
     const at = pointerTo(['commands', place]);
-    const places = { type: `${at}/type`, data: below(`${at}/data`) };
+    const places = { type: `${at}/type`, data: locateUnder(`${at}/data`) };
     const prepared = prepareNamed(group, proposal, places, caller);
     if (prepared.kind === 'prepared') commands.push({ ...prepared, type: proposal.type });
-    else faults.push(...faultsFrom(prepared.problem, at));
+    else faults.push(...fieldErrorsOf(prepared.problem, at));
   }
   return batchOf(commands, faults);
 }
 
-function batchOf(commands: readonly PreparedCommand[], faults: readonly RequestFault[]): Batch {
-  if (faults.length > 0) return { kind: 'problem', problem: invalid(faults.slice(0, FAULTS_MAX)) };
+function batchOf(commands: readonly PreparedCommand[], faults: readonly FieldError[]): Batch {
+  if (faults.length > 0)
+    return { kind: 'problem', problem: validationProblem(faults.slice(0, FIELD_ERRORS_MAX)) };
   return { kind: 'batch', commands };
 }
 
-function faultsFrom({ errors, code, detail }: Problem, pointer: string): readonly RequestFault[] {
+function fieldErrorsOf({ errors, code, detail }: Problem, pointer: string): readonly FieldError[] {
   return errors ?? [{ pointer: `${pointer}/type`, code, detail }];
 }
 
@@ -164,18 +168,18 @@ interface ProposedBatch {
 }
 
 /** Proposes the commands together and in order, so that they share fsyncs. Returns the results in the same order. */
-async function proposed(
-  serving: Serving,
+async function proposeAll(
+  serving: RequestContext,
   group: Group,
   { commands, options }: ProposedBatch,
 ): Promise<Reply> {
   const results = await Promise.all(
-    commands.map(({ rule, command }) => settled(serving, group, command, { rule, options })),
+    commands.map(({ rule, command }) => proposeAndWait(serving, group, command, { rule, options })),
   );
   return ok({ results: results.map(resultOf) });
 }
 
-function resultOf(result: Answered): object {
+function resultOf(result: WriteResult): object {
   return result.kind === 'written' ? result.written : { problem: result.problem };
 }
 
@@ -225,7 +229,7 @@ export const COMMANDS: readonly Endpoint[] = [
     headers: WRITE_HEADERS,
     body: ONE,
     problems: PROBLEMS,
-    reply: one,
+    reply: proposeOne,
   },
   {
     method: 'POST',
@@ -236,6 +240,6 @@ export const COMMANDS: readonly Endpoint[] = [
     headers: WRITE_HEADERS,
     body: MANY,
     problems: PROBLEMS,
-    reply: many,
+    reply: proposeBatch,
   },
 ];

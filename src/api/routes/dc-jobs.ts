@@ -4,10 +4,10 @@ import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { DcJob, DcJobPage, WorkflowPage } from '../responses/dc-jobs.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { list, LIST } from '../endpoint/list.ts';
-import { IN_GROUP } from '../endpoint/target-group.ts';
+import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { now, query, resourceOr404 } from '../endpoint/query.ts';
 
-const PLACE = { job_id: IDENTIFIER, dc_id: IDENTIFIER };
+const DC_JOB_PARAMS = { job_id: IDENTIFIER, dc_id: IDENTIFIER };
 
 export const DC_JOBS: readonly Endpoint[] = [
   query({
@@ -15,7 +15,7 @@ export const DC_JOBS: readonly Endpoint[] = [
     operation: 'listDcJobs',
     summary: 'List the jobs inside datacenters.',
     response: DcJobPage,
-    query: { ...IN_GROUP, ...LIST, job: IDENTIFIER.optional() },
+    query: { ...GROUP_QUERY, ...LIST, job: IDENTIFIER.optional() },
     consistency: 'local',
     reply: ({ group, query: asked }) =>
       list(asked, (page) =>
@@ -27,8 +27,8 @@ export const DC_JOBS: readonly Endpoint[] = [
     operation: 'getDcJob',
     summary: 'Get a job inside a datacenter, as its manager coordinates it.',
     response: DcJob,
-    params: PLACE,
-    query: IN_GROUP,
+    params: DC_JOB_PARAMS,
+    query: GROUP_QUERY,
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
@@ -41,8 +41,8 @@ export const DC_JOBS: readonly Endpoint[] = [
     operation: 'listWorkflows',
     summary: 'List the workflows of a job inside a datacenter, with their parts on workers.',
     response: WorkflowPage,
-    params: PLACE,
-    query: { ...IN_GROUP, ...LIST },
+    params: DC_JOB_PARAMS,
+    query: { ...GROUP_QUERY, ...LIST },
     consistency: 'local',
     reply: ({ group, params, query: asked }) =>
       list(asked, (page) => listWorkflows(group.machine.tables, { ...page, ...params })),

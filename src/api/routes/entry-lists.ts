@@ -11,13 +11,13 @@ import { decodeEntry } from '../../log/format/command.ts';
 import { PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
-import type { Matches } from '../validation/glob.ts';
-import { entryText, ledOf, wholeText } from '../endpoint/entry-text.ts';
+import type { NameMatcher } from '../validation/glob.ts';
+import { entryText, decodeRecordedEntry, fullEntryText } from '../endpoint/entry-text.ts';
 
 /** The maximum size of a response, regardless of `limit`. The first entry is included even if it is larger. */
-export const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
+export const RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
 /** Half of a page's size is for complete entries. The other half is reserved for shortened entries. */
-const WHOLE_BYTES_MAX = ANSWER_BYTES_MAX / 2;
+const WHOLE_BYTES_MAX = RESPONSE_BYTES_MAX / 2;
 const SHORT_BYTES_MAX = WHOLE_BYTES_MAX / PAGE_ENTRIES;
 /** The maximum number of entries that one request scans for matches. */
 const SCANNED_MAX = 10_000;
@@ -25,17 +25,17 @@ const SCANNED_MAX = 10_000;
 const SLICE_BYTES = 64 * 1024;
 
 /** Encodes an entry for the response. */
-type Form = (entry: RecordedEntry) => string | Buffer;
+type EntryEncoder = (entry: RecordedEntry) => string | Buffer;
 
 export function textOf(recorded: RecordedEntry): string {
-  return wholeText(ledOf(recorded));
+  return fullEntryText(decodeRecordedEntry(recorded));
 }
 
 export function bytesOf({ frame, outcome }: RecordedEntry): Buffer {
-  return Buffer.concat([...counted(frame), ...counted(outcome)]);
+  return Buffer.concat([...lengthPrefixed(frame), ...lengthPrefixed(outcome)]);
 }
 
-function counted(bytes: Uint8Array): readonly Uint8Array[] {
+function lengthPrefixed(bytes: Uint8Array): readonly Uint8Array[] {
   const length = Buffer.allocUnsafe(4);
   length.writeUInt32BE(bytes.length);
   return [length, bytes];
@@ -44,17 +44,21 @@ function counted(bytes: Uint8Array): readonly Uint8Array[] {
 interface Scan {
   readonly after: number;
   readonly limit: number;
-  readonly type?: Matches | undefined;
+  readonly type?: NameMatcher | undefined;
 }
 
 /** The entries that a scan matched, and the last index that it covered. */
-export interface Found {
+export interface ScanResult {
   readonly entries: readonly Buffer[];
   readonly covered: number;
 }
 
-export async function scan(group: Group, { after, limit, type }: Scan, form: Form): Promise<Found> {
-  const basket = new Basket({ limit, type, form });
+export async function scan(
+  group: Group,
+  { after, limit, type }: Scan,
+  form: EntryEncoder,
+): Promise<ScanResult> {
+  const basket = new EntryCollector({ limit, type, form });
   const range = { to: after + SCANNED_MAX, bytes: SLICE_BYTES };
   for await (const chunk of group.history.read(after + 1, range)) {
     if (!chunk.every((entry) => basket.take(entry))) break;
@@ -63,19 +67,19 @@ export async function scan(group: Group, { after, limit, type }: Scan, form: For
   return { entries: basket.entries, covered: Math.max(after, basket.covered) };
 }
 
-interface BasketOptions extends Pick<Scan, 'limit' | 'type'> {
-  readonly form: Form;
+interface EntryCollectorOptions extends Pick<Scan, 'limit' | 'type'> {
+  readonly form: EntryEncoder;
 }
 
 /** Collects matching entries up to the count and size limits. */
-class Basket {
+class EntryCollector {
   /** The encoded entries. Buffers keep them off the heap, because many scans can run at once. */
   readonly entries: Buffer[] = [];
   covered = 0;
-  readonly #options: BasketOptions;
+  readonly #options: EntryCollectorOptions;
   #bytes = 0;
 
-  constructor(options: BasketOptions) {
+  constructor(options: EntryCollectorOptions) {
     this.#options = options;
   }
 
@@ -93,7 +97,7 @@ class Basket {
 
   #keep(form: string | Buffer): boolean {
     this.#bytes += Buffer.byteLength(form);
-    if (this.entries.length > 0 && this.#bytes > ANSWER_BYTES_MAX) return false;
+    if (this.entries.length > 0 && this.#bytes > RESPONSE_BYTES_MAX) return false;
     this.entries.push(Buffer.from(form));
     return true;
   }
@@ -113,5 +117,5 @@ export async function pageTexts(group: Group, first: number): Promise<readonly B
 }
 
 function textWithin(bytes: number, recorded: RecordedEntry, { id }: Group): string {
-  return entryText({ ...ledOf(recorded), group: id.id }, bytes);
+  return entryText({ ...decodeRecordedEntry(recorded), group: id.id }, bytes);
 }

@@ -1,23 +1,23 @@
 /** `POST /v1/nodes/{node_id}/heartbeat` receives liveness and load reports from nodes that have no log. */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import type { Heard } from '../../protocols/fleet/fleet.ts';
+import type { HeartbeatResult } from '../../protocols/fleet/fleet.ts';
 import { REPORT } from '../../protocols/fleet/report.ts';
 import { INVITATION } from '../../protocols/swim/invitation.ts';
 import { problem } from '../wire/problem.ts';
 import {
   type Endpoint,
-  type Incoming,
+  type EndpointRequest,
   ok,
   refusal,
   type Reply,
-  type Serving,
+  type RequestContext,
 } from '../endpoint/endpoint.ts';
-import { readBody, readPart, together } from '../endpoint/request.ts';
+import { readBody, readPart, combineParts } from '../endpoint/request.ts';
 
 const PARAMS = z.object({ node_id: IDENTIFIER });
 
-export const HeardReport = z
+export const HeartbeatResponse = z
   .object({
     node_id: z.string(),
     is_drained: z
@@ -29,10 +29,10 @@ export const HeardReport = z
     ),
   })
   .meta({ id: 'HeartbeatHeard', description: 'The leader received the report.' });
-export type HeardReport = z.output<typeof HeardReport>;
+export type HeartbeatResponse = z.output<typeof HeartbeatResponse>;
 
-async function heartbeat({ node }: Serving, incoming: Incoming): Promise<Reply> {
-  const request = together({
+async function heartbeat({ node }: RequestContext, incoming: EndpointRequest): Promise<Reply> {
+  const request = combineParts({
     params: readPart('params', PARAMS, incoming),
     body: readBody(REPORT, incoming.body),
   });
@@ -48,9 +48,9 @@ async function heartbeat({ node }: Serving, incoming: Incoming): Promise<Reply> 
 }
 
 const REPLIES: {
-  readonly [Kind in Heard['kind']]: (
-    heard: Extract<Heard, { readonly kind: Kind }>,
-    known: Omit<HeardReport, 'is_drained'>,
+  readonly [Kind in HeartbeatResult['kind']]: (
+    heard: Extract<HeartbeatResult, { readonly kind: Kind }>,
+    known: Omit<HeartbeatResponse, 'is_drained'>,
   ) => Reply;
 } = {
   heard: ({ is_drained }, known) => ok({ ...known, is_drained }),
@@ -79,7 +79,7 @@ export const HEARTBEAT: Endpoint = {
   path: '/v1/nodes/{node_id}/heartbeat',
   operation: 'reportNode',
   summary: 'Report that a registered node is alive, with its load. Nothing is written to the log.',
-  response: HeardReport,
+  response: HeartbeatResponse,
   role: 'worker',
   params: PARAMS,
   body: REPORT,

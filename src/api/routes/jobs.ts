@@ -10,7 +10,7 @@ import {
 } from '../../projections/jobs/job-queries.ts';
 import { JOB_STATUSES } from '../../projections/jobs/job-states.ts';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import { datacenters } from '../../projections/nodes/datacenters.ts';
+import { listDatacenters } from '../../projections/nodes/datacenters.ts';
 import {
   Datacenters,
   DcManager,
@@ -21,15 +21,15 @@ import {
   WorkflowDcResultPage,
 } from '../responses/jobs.ts';
 import { type Endpoint, type Method, ok } from '../endpoint/endpoint.ts';
-import { exact } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/exact-request.ts';
 import { INDEX } from '../endpoint/fields.ts';
 import { list, LIST } from '../endpoint/list.ts';
-import { IN_GROUP } from '../endpoint/target-group.ts';
+import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { query, resourceOr404 } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
 
 const JOB = { job_id: IDENTIFIER };
-const PLACE = { ...JOB, dc_id: IDENTIFIER };
+const DC_JOB_PARAMS = { ...JOB, dc_id: IDENTIFIER };
 
 const READS: readonly Endpoint[] = [
   query({
@@ -38,7 +38,7 @@ const READS: readonly Endpoint[] = [
     summary: 'List the jobs across datacenters.',
     response: JobPage,
     query: {
-      ...IN_GROUP,
+      ...GROUP_QUERY,
       ...LIST,
       status: z.enum(JOB_STATUSES).optional().describe('Only jobs in this status.'),
     },
@@ -52,7 +52,7 @@ const READS: readonly Endpoint[] = [
     summary: 'Get a job, with its leader and its manager in each datacenter.',
     response: Job,
     params: JOB,
-    query: IN_GROUP,
+    query: GROUP_QUERY,
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
@@ -65,7 +65,7 @@ const READS: readonly Endpoint[] = [
     operation: 'listDcManagers',
     summary: 'List the managers of jobs in each datacenter (the DC-manager map).',
     response: DcManagerPage,
-    query: { ...IN_GROUP, ...LIST, job: IDENTIFIER.optional() },
+    query: { ...GROUP_QUERY, ...LIST, job: IDENTIFIER.optional() },
     consistency: 'local',
     reply: ({ group, query: asked }) =>
       list(asked, (page) => listDcManagers(group.machine.tables, { ...page, job_id: asked.job })),
@@ -75,8 +75,8 @@ const READS: readonly Endpoint[] = [
     operation: 'getDcManager',
     summary: 'Get the manager of a job in a datacenter.',
     response: DcManager,
-    params: PLACE,
-    query: IN_GROUP,
+    params: DC_JOB_PARAMS,
+    query: GROUP_QUERY,
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
@@ -90,7 +90,7 @@ const READS: readonly Endpoint[] = [
     summary: 'List the results of the workflows of a job, by datacenter.',
     response: WorkflowDcResultPage,
     params: JOB,
-    query: { ...IN_GROUP, ...LIST },
+    query: { ...GROUP_QUERY, ...LIST },
     consistency: 'local',
     reply: ({ group, params, query: asked }) =>
       list(asked, (page) => listWorkflowResults(group.machine.tables, { ...page, ...params })),
@@ -100,7 +100,7 @@ const READS: readonly Endpoint[] = [
     operation: 'listGates',
     summary: 'List the gates that coordinate jobs.',
     response: GatePage,
-    query: { ...IN_GROUP, ...LIST },
+    query: { ...GROUP_QUERY, ...LIST },
     consistency: 'local',
     reply: ({ group, query: asked }) =>
       list(asked, (page) => listGates(group.machine.tables, page)),
@@ -111,7 +111,7 @@ const READS: readonly Endpoint[] = [
     summary: 'List the datacenters with their health, best first.',
     response: Datacenters,
     consistency: 'local',
-    reply: ({ group }) => ok({ items: datacenters(group.machine.tables) }),
+    reply: ({ group }) => ok({ items: listDatacenters(group.machine.tables) }),
   }),
 ];
 
@@ -166,4 +166,4 @@ export const JOBS = [
     );
     return { ...write(entry), operation };
   }),
-].map(exact);
+].map(withStrictChecks);

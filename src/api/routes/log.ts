@@ -17,14 +17,14 @@ import { TYPE_FILTER } from '../validation/type-filter.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { Groups, LogEntry, LogPage, LogRange, LogStats } from '../responses/log.ts';
 import { CUT_OFF } from '../state/group-contact.ts';
-import { divergence } from '../wire/history.ts';
-import { behind } from '../stream/ahead.ts';
+import { findDivergence } from '../wire/history.ts';
+import { catchUpToCursor } from '../stream/ahead.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { content, type Endpoint, JSON_TYPE, ok, type Reply } from '../endpoint/endpoint.ts';
-import { bytesOf, type Found, pageTexts, scan, textOf } from './entry-lists.ts';
+import { bytesOf, type ScanResult, pageTexts, scan, textOf } from './entry-lists.ts';
 import { COUNT, INDEX, LIMIT, MAIN, WAIT } from '../endpoint/fields.ts';
 import { OTHER_GROUPS } from './groups.ts';
-import { type Asked, longQuery, notFound, query } from '../endpoint/query.ts';
+import { type ReadRequest, longQuery, notFound, query } from '../endpoint/query.ts';
 
 const ITEMS = Buffer.from('{"items":[');
 const COMMA = Buffer.from(',');
@@ -55,7 +55,7 @@ const RANGE = {
   type: TYPES,
   wait: WAIT,
 };
-type Range = Asked<{ readonly group?: z.ZodString }, typeof RANGE>;
+type Range = ReadRequest<{ readonly group?: z.ZodString }, typeof RANGE>;
 
 async function entries({ group, query: range, incoming }: Range): Promise<Reply> {
   return incoming.headers['accept'] === OCTETS
@@ -64,13 +64,13 @@ async function entries({ group, query: range, incoming }: Range): Promise<Reply>
 }
 
 /** Checks the client's cursor, then long-polls until an entry follows `after` or the wait expires. */
-async function arrived(asked: Range): Promise<Problem | undefined> {
+async function waitForCursor(asked: Range): Promise<Problem | undefined> {
   const { serving, group, query: range } = asked;
   const { clock } = serving.node;
   const cursor = { index: range.after, history: range.history };
-  const obstacle = await behind({ group, clock, applied: serving.applied(group) }, cursor);
+  const obstacle = await catchUpToCursor({ group, clock, applied: serving.applied(group) }, cursor);
   if (obstacle !== undefined) return obstacle;
-  const found = divergence(group, cursor);
+  const found = findDivergence(group, cursor);
   if (found !== undefined) {
     const { detail, head: index, ...particulars } = found;
     return problem(
@@ -79,10 +79,10 @@ async function arrived(asked: Range): Promise<Problem | undefined> {
       { index, ...particulars },
     );
   }
-  return news(asked);
+  return waitForEntries(asked);
 }
 
-async function news({
+async function waitForEntries({
   serving,
   group,
   query: range,
@@ -91,17 +91,17 @@ async function news({
   const { after, wait } = range;
   if (wait === 0) return undefined;
   const signal = incoming.gone();
-  const waited = await serving.applied(group).reaches({ index: after + 1, within: wait, signal });
+  const waited = await serving.applied(group).waitFor({ index: after + 1, within: wait, signal });
   return waited === 'cut-off' ? CUT_OFF : undefined;
 }
 
-function json(group: Group, { entries: found, covered }: Found): Reply {
+function json(group: Group, { entries: found, covered }: ScanResult): Reply {
   const head = group.machine.position.index;
-  return listed(found, `"covered":${covered},"head":${head}`);
+  return listReply(found, `"covered":${covered},"head":${head}`);
 }
 
 /** Builds the response from the already serialized entries, to avoid parsing and serializing them again. */
-function listed(items: Found['entries'], members: string, headers = {}): Reply {
+function listReply(items: ScanResult['entries'], members: string, headers = {}): Reply {
   const separated = items.flatMap((item) => [COMMA, item]).slice(1);
   return content(Buffer.concat([ITEMS, ...separated, Buffer.from(`],${members}}`)]), {
     'content-type': JSON_TYPE,
@@ -109,7 +109,7 @@ function listed(items: Found['entries'], members: string, headers = {}): Reply {
   });
 }
 
-function octets({ entries: found, covered }: Found): Reply {
+function octets({ entries: found, covered }: ScanResult): Reply {
   return content(Buffer.concat(found), {
     'content-type': OCTETS,
     'quorate-covered': String(covered),
@@ -118,7 +118,7 @@ function octets({ entries: found, covered }: Found): Reply {
 
 const ONE = { index: COUNT };
 
-async function entry({ group, params }: Asked<typeof ONE, z.ZodRawShape>): Promise<Reply> {
+async function entry({ group, params }: ReadRequest<typeof ONE, z.ZodRawShape>): Promise<Reply> {
   const { index } = params;
   const found = await group.history.entry(index);
   if (found === undefined)
@@ -129,17 +129,17 @@ async function entry({ group, params }: Asked<typeof ONE, z.ZodRawShape>): Promi
 
 const PAGE = { page: INDEX };
 
-async function page({ group, params }: Asked<typeof PAGE, z.ZodRawShape>): Promise<Reply> {
+async function page({ group, params }: ReadRequest<typeof PAGE, z.ZodRawShape>): Promise<Reply> {
   const first = firstOfPage(params.page);
   const texts = await pageTexts(group, first);
   if (texts.length === 0)
     return notFound(`page ${params.page} yet`, 'the header Quorate-Index names the newest entry');
   const complete = texts.length === PAGE_ENTRIES;
   const members = `"page":${params.page},"first":${first},"complete":${complete}`;
-  return listed(texts, members, REVALIDATED);
+  return listReply(texts, members, REVALIDATED);
 }
 
-function stats({ group, serving }: Asked<z.ZodRawShape, z.ZodRawShape>): Reply {
+function stats({ group, serving }: ReadRequest<z.ZodRawShape, z.ZodRawShape>): Reply {
   const { index, term, at, skipped, faults } = group.machine.position;
   const { first, last } = serving.node.log.bounds(group.id);
   return ok({
@@ -172,7 +172,7 @@ function logOf(
       query: RANGE,
       consistency: 'local',
       problems: ['compacted', 'diverged'],
-      arrived,
+      arrived: waitForCursor,
       reply: entries,
     }),
     query({
@@ -237,14 +237,14 @@ function groupLines(node: ServedNode): readonly object[] {
   // Incarnations are unique, even if a group name is reused.
   const incarnations = new Set(awake.map(({ id }) => id.incarnation));
   const resting = rowsOf(node).filter(({ incarnation }) => !incarnations.has(incarnation));
-  return [...awake.map(groupLine), ...resting.map(restingLine)];
+  return [...awake.map(groupLine), ...resting.map(unloadedGroupLine)];
 }
 
 function rowsOf({ hosting }: ServedNode): readonly GroupRow[] {
   return hosting === undefined ? [] : hosting.rows();
 }
 
-function restingLine({ id, incarnation, voters }: GroupRow): object {
+function unloadedGroupLine({ id, incarnation, voters }: GroupRow): object {
   return { group: id, incarnation, state: 'resting', voters };
 }
 

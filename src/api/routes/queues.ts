@@ -3,7 +3,7 @@ import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { Queue, QueuePage, WorkPurged } from '../responses/work.ts';
 import { listQueues, queueView } from '../../projections/work-queue/queries.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
-import { exact } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/exact-request.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { notFound, query } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
@@ -54,4 +54,4 @@ const ENDPOINTS: readonly Endpoint[] = [
   },
 ];
 
-export const QUEUES = ENDPOINTS.map(exact);
+export const QUEUES = ENDPOINTS.map(withStrictChecks);

@@ -2,20 +2,20 @@
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { MERGED_MAX, statsSteps } from '../../projections/stats/stat-queries.ts';
-import { faultOfTime } from '../validation/times.ts';
+import { checkTimestamp } from '../validation/times.ts';
 import { parseDuration } from '../../base/quantities.ts';
 import { INDEX } from '../endpoint/fields.ts';
 import { COUNT, TIME } from '../responses/parts.ts';
-import { invalid } from '../wire/problem.ts';
+import { validationProblem } from '../wire/problem.ts';
 import { type Endpoint, ok, refusal, type Reply } from '../endpoint/endpoint.ts';
-import { IN_GROUP } from '../endpoint/target-group.ts';
+import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { query } from '../endpoint/query.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
 const STEP_MS = 60_000;
 
 const A_TIME = z.preprocess((text, context) => {
-  const fault = faultOfTime('at', Number(text) || text);
+  const fault = checkTimestamp('at', Number(text) || text);
   if (fault !== undefined) context.addIssue({ code: 'custom', message: fault.detail });
   return text;
 }, INDEX);
@@ -47,7 +47,7 @@ const StatsWindows = z
 
 function tooMany(): Reply {
   const detail = `the range holds more than ${MERGED_MAX} windows; ask for a shorter one`;
-  return refusal(invalid([{ pointer: '/query/from', code: 'too-big', detail }]));
+  return refusal(validationProblem([{ pointer: '/query/from', code: 'too-big', detail }]));
 }
 
 interface Range {
@@ -66,7 +66,9 @@ function isBackwards({ from = 0, to = Number.POSITIVE_INFINITY }: Range): boolea
 
 function backwards({ from, to }: Range): Reply {
   const detail = `the range would begin after its end, ${to}; swap from and to`;
-  return refusal(invalid([{ pointer: '/query/from', code: 'too-big', detail, value: from }]));
+  return refusal(
+    validationProblem([{ pointer: '/query/from', code: 'too-big', detail, value: from }]),
+  );
 }
 
 export const STATS: readonly Endpoint[] = [
@@ -76,7 +78,7 @@ export const STATS: readonly Endpoint[] = [
     summary: 'Get the measurements of a job, merged over all nodes.',
     response: StatsWindows,
     query: {
-      ...IN_GROUP,
+      ...GROUP_QUERY,
       job: IDENTIFIER,
       from: A_TIME.optional().describe(
         'The start of the range, in milliseconds since 1970. By default, an hour before `to`.',

@@ -13,8 +13,8 @@ import { STATUSES } from '../../projections/work-queue/work-table.ts';
 import type { ProblemCode } from '../wire/problem.ts';
 import { CLAIM } from './claim.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
-import { exact, needingBody } from '../endpoint/exact-request.ts';
-import { list, LIST, only } from '../endpoint/list.ts';
+import { withStrictChecks, requireBody } from '../endpoint/exact-request.ts';
+import { list, LIST, singleItemPage } from '../endpoint/list.ts';
 import { now, query, resourceOr404 } from '../endpoint/query.ts';
 import { onlyItemOf } from '../endpoint/wrapping.ts';
 import { command } from '../endpoint/write.ts';
@@ -58,7 +58,7 @@ const ENDPOINTS: readonly Endpoint[] = [
       const { status, queue, holder, work_id } = asked;
       if (work_id !== undefined) {
         const view = workView(group.machine.tables, now(group), work_id);
-        return only(holder === undefined ? view : ifHeld(view), {
+        return singleItemPage(holder === undefined ? view : ifHeld(view), {
           status,
           queue,
           claimed_by: holder,
@@ -91,7 +91,7 @@ const ENDPOINTS: readonly Endpoint[] = [
     },
   }),
   {
-    ...needingBody(
+    ...requireBody(
       command({
         method: 'POST',
         path: '/v1/work',
@@ -136,4 +136,4 @@ const ENDPOINTS: readonly Endpoint[] = [
   },
 ];
 
-export const WORK = ENDPOINTS.map(exact);
+export const WORK = ENDPOINTS.map(withStrictChecks);

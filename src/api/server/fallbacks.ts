@@ -3,17 +3,17 @@
  * rejects, exceptions from endpoints, and input that is not valid HTTP.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { Compacted, faultOf } from '../../log/format/fault.ts';
+import { Compacted, toLogError } from '../../log/format/fault.ts';
 import {
-  type FaultLog,
+  type ErrorLog,
   problem,
   type Problem,
   PROBLEM_TYPE,
   type ProblemCode,
 } from '../wire/problem.ts';
-import { quoted } from '../validation/field-errors.ts';
+import { quoteInput } from '../validation/field-errors.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { UnreadableBody } from '../endpoint/body.ts';
+import { UnreadableBodyError } from '../endpoint/body.ts';
 import {
   BODY_BYTES_MAX,
   type Endpoint,
@@ -34,7 +34,7 @@ export function refuseOtherMethods(
   endpoints: readonly Endpoint[],
 ): void {
   const readsAnId = (method: Method, path: string): boolean =>
-    method === 'GET' && endpoints.some((endpoint) => readsLastWord(endpoint, path));
+    method === 'GET' && endpoints.some((endpoint) => takesLastSegmentAsId(endpoint, path));
   for (const [path, known] of methodsByPath(endpoints)) {
     const allow = known.join(', ');
     server.route({
@@ -55,7 +55,7 @@ export function refuseOtherMethods(
 /**
  * Reports whether a GET endpoint takes the path's last segment as an id. `GET /v1/work/claim` reads the item `claim`.
  */
-function readsLastWord(endpoint: Endpoint, path: string): boolean {
+function takesLastSegmentAsId(endpoint: Endpoint, path: string): boolean {
   return (
     endpoint.method === 'GET' &&
     endpoint.path.replace(/\{\w+\}$/, '*') === path.replace(/\w+$/, '*')
@@ -87,13 +87,17 @@ const REFUSED_BY_FASTIFY: Readonly<Record<string, readonly [ProblemCode, string]
 };
 
 /** Installs the handlers that convert exceptions and unknown paths to problems. */
-export function answerFaults(server: FastifyInstance, node: ServedNode, log: FaultLog): void {
-  server.setErrorHandler(faultAnswer(node, log));
+export function installErrorHandlers(
+  server: FastifyInstance,
+  node: ServedNode,
+  log: ErrorLog,
+): void {
+  server.setErrorHandler(createErrorHandler(node, log));
   server.setNotFoundHandler((request, reply) => send(node, refusal(unknownPath(request)), reply));
 }
 
 function unknownPath({ url }: FastifyRequest): Problem {
-  const path = quoted(url.replace(/\?.*/, ''));
+  const path = quoteInput(url.replace(/\?.*/, ''));
   return problem(
     'not-found',
     `there is no path ${path}; GET /docs lists the paths, and a / in a name is written %2F`,
@@ -102,18 +106,18 @@ function unknownPath({ url }: FastifyRequest): Problem {
 
 function unknownMediaType({ headers }: FastifyRequest): Problem {
   const type = headers['content-type'];
-  const sent = type === undefined ? 'missing' : quoted(type);
+  const sent = type === undefined ? 'missing' : quoteInput(type);
   return problem('unsupported-media-type', `Content-Type is ${sent}; send application/json`);
 }
 
 /** Returns a handler that converts an exception to a problem and logs internal errors. */
-export function faultAnswer(
+export function createErrorHandler(
   node: ServedNode,
-  log: FaultLog,
+  log: ErrorLog,
 ): (error: unknown, request: FastifyRequest, reply: FastifyReply) => void {
   return (error, request, reply) => {
     const { method, url } = request;
-    const found = problemOfRequest(error as Fault, request);
+    const found = problemOfRequest(error as CodedError, request);
     if (found.code === 'internal' && !hungUp(request))
       log.error({ err: error, method, url }, 'request_failed');
     // Fastify would close the connection while the client is still sending, and the client would never read the error.
@@ -128,18 +132,18 @@ function hungUp({ raw }: FastifyRequest): boolean {
   return raw.destroyed && !raw.complete;
 }
 
-interface Fault extends Error {
+interface CodedError extends Error {
   readonly code?: string;
 }
 
-function problemOfRequest(error: Fault, request: FastifyRequest): Problem {
-  if (error instanceof UnreadableBody) return error.problem;
+function problemOfRequest(error: CodedError, request: FastifyRequest): Problem {
+  if (error instanceof UnreadableBodyError) return error.problem;
   return error.code === 'FST_ERR_CTP_INVALID_MEDIA_TYPE'
     ? unknownMediaType(request)
     : problemOf(error);
 }
 
-function problemOf(error: Fault): Problem {
+function problemOf(error: CodedError): Problem {
   if (error instanceof Compacted) {
     const { oldest, snapshot } = error;
     return problem(
@@ -155,8 +159,8 @@ function problemOf(error: Fault): Problem {
 /**
  * Returns the detail of an internal error. Only a full disk is named, because other errors may leak paths and values.
  */
-function causeOf(error: Fault): string {
-  return faultOf(error).code === 'no-space'
+function causeOf(error: CodedError): string {
+  return toLogError(error).code === 'no-space'
     ? 'the disk of this node is full; free space or enlarge it, then try again'
     : 'the cause is in the log of this node';
 }
@@ -164,7 +168,7 @@ function causeOf(error: Fault): string {
 // Errors from the HTTP parser, such as invalid HTTP, oversized headers and timeouts, occur before a request exists. The
 // problem is written directly to the socket, which is then closed.
 
-interface ParserFault extends Error {
+interface ParserError extends Error {
   readonly code?: string;
 }
 
@@ -188,15 +192,15 @@ const PROBLEMS: Readonly<Record<string, Problem>> = {
   ),
 };
 
-export function hangUp({ code = '' }: ParserFault, socket: Duplex): void {
+export function handleClientError({ code = '' }: ParserError, socket: Duplex): void {
   // The socket is not writable if the response was already sent or the client disconnected.
   if (!socket.writable) return;
-  socket.end(answerOf(PROBLEMS[code] ?? NO_HTTP));
+  socket.end(formatRawResponse(PROBLEMS[code] ?? NO_HTTP));
   const cut = setTimeout(() => socket.destroy(), LINGER_MS);
   socket.once('close', () => clearTimeout(cut));
 }
 
-function answerOf(found: Problem): string {
+function formatRawResponse(found: Problem): string {
   const body = JSON.stringify(found);
   const lines = [
     `HTTP/1.1 ${found.status} ${STATUS_CODES[found.status]}`,

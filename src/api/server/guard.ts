@@ -17,7 +17,7 @@ declare module 'fastify' {
 }
 
 /** The role required by a route that declares none, so that an omission fails closed. */
-const UNSAID: Role = 'admin';
+const DEFAULT_ROLE: Role = 'admin';
 
 export class Guard {
   readonly #access: Access;
@@ -40,7 +40,7 @@ export class Guard {
   }
 
   #roleFor({ is404, routeOptions: { url, config } }: FastifyRequest): Role | null {
-    const { role = UNSAID } = config;
+    const { role = DEFAULT_ROLE } = config;
     return is404 || this.#open.includes(String(url)) ? null : role;
   }
 }

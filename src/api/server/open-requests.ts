@@ -5,7 +5,7 @@
 import type { ServerResponse } from 'node:http';
 import type { FastifyInstance } from 'fastify';
 
-export class Unanswered {
+export class OpenRequests {
   readonly #replies = new Set<ServerResponse>();
   #isClosing = false;
   #settle: () => void = () => undefined;
@@ -17,27 +17,27 @@ export class Unanswered {
   /** Must be constructed after all components that have to close first. */
   constructor(server: FastifyInstance) {
     // Upgrades emit no `request` event, so long-lived connections are not counted.
-    server.server.on('request', (_request, reply: ServerResponse) => this.#came(reply));
+    server.server.on('request', (_request, reply: ServerResponse) => this.#track(reply));
     // The hooks of a scope run after the hooks of the root server.
     void server.register((scope, _options, done) => {
       scope.addHook('preClose', (closed) => {
         this.#isClosing = true;
-        this.#look();
+        this.#settleIfIdle();
         closed();
       });
       done();
     });
   }
 
-  #came(reply: ServerResponse): void {
+  #track(reply: ServerResponse): void {
     this.#replies.add(reply);
     reply.once('close', () => {
       this.#replies.delete(reply);
-      this.#look();
+      this.#settleIfIdle();
     });
   }
 
-  #look(): void {
+  #settleIfIdle(): void {
     if (this.#isClosing && this.#replies.size === 0) this.#settle();
   }
 }

@@ -12,16 +12,16 @@ import { fastify, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Group } from '../../protocols/group/group.ts';
 import { type Access, LOCAL_ACCESS } from '../access/access.ts';
 import { Guard } from './guard.ts';
-import { permittedReads } from '../endpoint/permitted-reads.ts';
+import { createAuthorizedReads } from '../endpoint/permitted-reads.ts';
 import { SESSION_ENDPOINTS } from '../admin/session.ts';
-import { AppliedIndex } from '../state/applied-index.ts';
-import { Contacts } from '../state/contacts.ts';
-import type { FaultLog, Problem } from '../wire/problem.ts';
+import { AppliedIndexWaiter } from '../state/applied-index.ts';
+import { ContactMonitor } from '../state/contacts.ts';
+import type { ErrorLog, Problem } from '../wire/problem.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { PAGE } from '../page/page.ts';
 import { ParkedClaims } from '../state/parked-claims.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { SOURCE_ENDPOINTS } from '../compat/source-endpoints.ts';
+import { LEGACY_ENDPOINTS } from '../compat/source-endpoints.ts';
 import {
   NOT_AN_UPGRADE,
   STREAM_PATH,
@@ -31,8 +31,8 @@ import {
 } from '../stream/stream.ts';
 import { acceptInBursts } from './accept-burst.ts';
 import { ASSIGNMENTS } from '../routes/assignments.ts';
-import { bodyOf, decoded, type UnreadableBody } from '../endpoint/body.ts';
-import { callRouter, STOPPING } from '../endpoint/call-router.ts';
+import { bodyOf, decodeBody, type UnreadableBodyError } from '../endpoint/body.ts';
+import { createCallRouter, STOPPING } from '../endpoint/call-router.ts';
 import { COMMANDS } from '../routes/commands.ts';
 import {
   BODY_BYTES_MAX,
@@ -41,27 +41,32 @@ import {
   PARAM_LENGTH_MAX,
   refusal,
   routePattern,
-  type Serving,
-  type Shared,
+  type RequestContext,
+  type ServerContext,
 } from '../endpoint/endpoint.ts';
-import { exact } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/exact-request.ts';
 import { JOBS } from '../routes/jobs.ts';
 import { LOCKS } from '../routes/locks.ts';
 import { LOG } from '../routes/log.ts';
 import { DC_JOBS } from '../routes/dc-jobs.ts';
 import { SNAPSHOT } from '../admin/snapshot.ts';
-import { documentation } from '../openapi/openapi.ts';
+import { createDocsEndpoints } from '../openapi/openapi.ts';
 import { PEERS_PATH, servePeers } from './peers.ts';
 import { QUEUES } from '../routes/queues.ts';
 import { RAFT } from '../admin/raft.ts';
 import { serveRelay } from './relay.ts';
-import { type Exchange, Received, send } from '../endpoint/sending.ts';
+import { type Exchange, FastifyEndpointRequest, send } from '../endpoint/sending.ts';
 import { SERVICE } from '../admin/service.ts';
 import { NODES } from '../routes/nodes.ts';
 import { UPGRADE } from '../admin/upgrade.ts';
 import { STATS } from '../routes/stats.ts';
 import { TRAINING } from '../routes/training.ts';
-import { answerFaults, faultAnswer, hangUp, refuseOtherMethods } from './fallbacks.ts';
+import {
+  installErrorHandlers,
+  createErrorHandler,
+  handleClientError,
+  refuseOtherMethods,
+} from './fallbacks.ts';
 import { WEBHOOKS } from '../routes/webhooks.ts';
 import { WORK } from '../routes/work.ts';
 
@@ -77,7 +82,7 @@ const SOCKETS_MAX = 12_000;
 const SLOW_CHECK_MS = 2_000;
 
 interface ServerOptions {
-  readonly logger?: FaultLog;
+  readonly logger?: ErrorLog;
   /** Access control. By default, every local caller has full access. */
   readonly access?: Access;
   /** The TLS certificate and key in PEM format. Without them, the server uses plain HTTP. */
@@ -127,20 +132,20 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
 
 /** All endpoints, in documentation order. The legacy endpoints ignore unknown fields. */
 export const ENDPOINTS: readonly Endpoint[] = [
-  ...OWN_ENDPOINTS.map(exact),
-  ...SOURCE_ENDPOINTS,
+  ...OWN_ENDPOINTS.map(withStrictChecks),
+  ...LEGACY_ENDPOINTS,
   ...PAGE,
 ];
 
 /** Builds the HTTP server of a node. The caller must call `listen` or `inject`. */
 export function buildServer(node: ServedNode, options: ServerOptions = {}): FastifyInstance {
   const { logger: log, access } = { ...DEFAULTS, ...options };
-  const server = listener(node, log, options.tls);
+  const server = createFastify(node, log, options.tls);
   server.server.maxConnections = SOCKETS_MAX;
   acceptInBursts(server.server, node.clock);
   const metrics = new Metrics(node);
-  const contacts = new Contacts(node.main, node.clock);
-  const serving = servingOf({ node, metrics, access }, server, contacts);
+  const contacts = new ContactMonitor(node.main, node.clock);
+  const serving = createServerContext({ node, metrics, access }, server, contacts);
   acceptJson(server);
   guard(server, node, access);
   measure(server, metrics);
@@ -152,8 +157,8 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
     applied: serving.applied,
     contacts,
     access,
-    readsOf: permittedReads(ENDPOINTS, serving),
-    callsOf: callRouter(ENDPOINTS, serving),
+    readsOf: createAuthorizedReads(ENDPOINTS, serving),
+    callsOf: createCallRouter(ENDPOINTS, serving),
   });
   countWaiting(metrics, serving, streams);
   const refuse = (found: Problem, reply: FastifyReply): FastifyReply =>
@@ -161,14 +166,18 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
   streams.serve(server, refuse);
   servePeers(server, node, refuse);
   serveRelay(server, node, (reply) => refuse(NOT_AN_UPGRADE, reply));
-  const endpoints = [...served, ...documentation([...served, STREAM], node.version)];
+  const endpoints = [...served, ...createDocsEndpoints([...served, STREAM], node.version)];
   for (const endpoint of endpoints) addEndpoint(server, serving, endpoint);
   refuseOtherMethods(server, node, endpoints);
-  answerFaults(server, node, log);
+  installErrorHandlers(server, node, log);
   return server;
 }
 
-function listener(node: ServedNode, log: FaultLog, tls: ServerOptions['tls']): FastifyInstance {
+function createFastify(
+  node: ServedNode,
+  log: ErrorLog,
+  tls: ServerOptions['tls'],
+): FastifyInstance {
   const bounds = {
     headersTimeout: HEADERS_MS_MAX,
     maxHeaderSize: HEADER_BYTES_MAX,
@@ -179,8 +188,8 @@ function listener(node: ServedNode, log: FaultLog, tls: ServerOptions['tls']): F
     bodyLimit: BODY_BYTES_MAX,
     requestTimeout: REQUEST_MS_MAX,
     connectionTimeout: IDLE_MS_MAX,
-    clientErrorHandler: hangUp,
-    frameworkErrors: faultAnswer(node, log),
+    clientErrorHandler: handleClientError,
+    frameworkErrors: createErrorHandler(node, log),
     return503OnClosing: false,
     exposeHeadRoutes: true,
     routerOptions: { maxParamLength: PARAM_LENGTH_MAX },
@@ -197,14 +206,14 @@ export function useCertificate({ server }: FastifyInstance, { cert, key }: Certi
   if (server instanceof HttpsServer) server.setSecureContext({ cert, key });
 }
 
-function servingOf(
-  parts: Pick<Shared, 'node' | 'metrics' | 'access'>,
+function createServerContext(
+  parts: Pick<ServerContext, 'node' | 'metrics' | 'access'>,
   server: FastifyInstance,
-  contacts: Contacts,
-): Shared {
+  contacts: ContactMonitor,
+): ServerContext {
   const { node } = parts;
   // The entry of an unloaded group is garbage collected. A group is never unloaded while it has waiters.
-  const waiting = new WeakMap<Group, AppliedIndex>();
+  const waiting = new WeakMap<Group, AppliedIndexWaiter>();
   const claims = new ParkedClaims(node.main, node.clock, contacts.of(node.main));
   server.server.once('listening', () => contacts.start());
   server.addHook('preClose', (done) => {
@@ -217,7 +226,8 @@ function servingOf(
     ...parts,
     claims,
     applied: (group) => {
-      const applied = waiting.get(group) ?? new AppliedIndex(group, node.clock, contacts.of(group));
+      const applied =
+        waiting.get(group) ?? new AppliedIndexWaiter(group, node.clock, contacts.of(group));
       waiting.set(group, applied);
       return applied;
     },
@@ -237,9 +247,9 @@ function acceptJson(server: FastifyInstance): void {
     { parseAs: 'buffer' },
     ({ headers }, bytes: Buffer, done) => {
       try {
-        done(null, bodyOf(decoded(bytes, headers['content-encoding'])));
+        done(null, bodyOf(decodeBody(bytes, headers['content-encoding'])));
       } catch (error) {
-        done(error as UnreadableBody);
+        done(error as UnreadableBodyError);
       }
     },
   );
@@ -258,7 +268,7 @@ function guard(server: FastifyInstance, node: ServedNode, access: Access): void 
 function measure(server: FastifyInstance, metrics: Metrics): void {
   server.addHook('onResponse', (request, { statusCode: status, elapsedTime }, done) => {
     const route = request.routeOptions.url ?? 'unknown';
-    metrics.answered({ method: request.method, route, status }, elapsedTime);
+    metrics.observeRequest({ method: request.method, route, status }, elapsedTime);
     done();
   });
   server.addHook('onClose', (_server, done) => {
@@ -277,20 +287,24 @@ function exposition(metrics: Metrics): Endpoint {
   };
 }
 
-function addEndpoint(server: FastifyInstance, shared: Shared, endpoint: Endpoint): void {
+function addEndpoint(server: FastifyInstance, shared: ServerContext, endpoint: Endpoint): void {
   server.route({
     method: endpoint.method,
     url: routePattern(endpoint.path),
     config: { role: endpoint.role },
     handler: (request, reply) => {
-      void answer({ caller: request.caller, ...shared }, endpoint, { request, reply });
+      void handleRequest({ caller: request.caller, ...shared }, endpoint, { request, reply });
     },
   });
 }
 
-async function answer(serving: Serving, endpoint: Endpoint, exchange: Exchange): Promise<void> {
+async function handleRequest(
+  serving: RequestContext,
+  endpoint: Endpoint,
+  exchange: Exchange,
+): Promise<void> {
   try {
-    const answered = await endpoint.reply(serving, new Received(exchange));
+    const answered = await endpoint.reply(serving, new FastifyEndpointRequest(exchange));
     void send(serving.node, answered, exchange.reply);
   } catch (fault) {
     // Sending an error invokes Fastify's error handler.
@@ -298,7 +312,7 @@ async function answer(serving: Serving, endpoint: Endpoint, exchange: Exchange):
   }
 }
 
-function countWaiting(metrics: Metrics, { claims }: Shared, streams: Streams): void {
+function countWaiting(metrics: Metrics, { claims }: ServerContext, streams: Streams): void {
   metrics.gauge({
     name: 'quorate_stream_subscribers',
     help: 'Open websockets.',

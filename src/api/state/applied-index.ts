@@ -5,7 +5,7 @@
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Group } from '../../protocols/group/group.ts';
-import { type Contact, SELF_SUFFICIENT } from './group-contact.ts';
+import { type Contact, ALWAYS_IN_CONTACT } from './group-contact.ts';
 
 /** The maximum number of waiters per group. Further waits are rejected immediately. */
 export const WAITERS_MAX = 10_000;
@@ -16,11 +16,11 @@ export const WAITER_BYTES = 12 * 1024;
  * The result of a wait. `crowded` means too many waiters, `stopped` that the node is shutting down, and `cut-off` that
  * the node has lost contact with the quorum.
  */
-export type Waited = 'reached' | 'late' | 'crowded' | 'stopped' | 'cut-off';
+export type WaitResult = 'reached' | 'late' | 'crowded' | 'stopped' | 'cut-off';
 
 interface Waiter {
   readonly index: number;
-  readonly settle: (waited: Waited) => void;
+  readonly settle: (waited: WaitResult) => void;
 }
 
 interface Wait {
@@ -30,7 +30,7 @@ interface Wait {
   readonly signal?: AbortSignal | undefined;
 }
 
-export class AppliedIndex {
+export class AppliedIndexWaiter {
   readonly #group: Group;
   readonly #clock: Clock;
   readonly #contact: Contact;
@@ -40,16 +40,16 @@ export class AppliedIndex {
   #unwatch: () => void = () => undefined;
   #stopped = false;
 
-  constructor(group: Group, clock: Clock, contact = SELF_SUFFICIENT) {
+  constructor(group: Group, clock: Clock, contact = ALWAYS_IN_CONTACT) {
     this.#group = group;
     this.#clock = clock;
     this.#contact = contact;
   }
 
   /** Resolves when the index has been applied or the wait has failed. */
-  reaches(wait: Wait): Promise<Waited> {
+  waitFor(wait: Wait): Promise<WaitResult> {
     if (this.#group.machine.position.index >= wait.index) return Promise.resolve('reached');
-    const hopeless = this.#hopeless(wait);
+    const hopeless = this.#immediateFailure(wait);
     return hopeless === undefined ? this.#wait(wait) : Promise.resolve(hopeless);
   }
 
@@ -59,16 +59,16 @@ export class AppliedIndex {
     this.#settleAll('stopped');
   }
 
-  #settleAll(waited: Waited): void {
+  #settleAll(waited: WaitResult): void {
     for (const waiter of this.#waiters) waiter.settle(waited);
   }
 
-  #hopeless(wait: Wait): Waited | undefined {
+  #immediateFailure(wait: Wait): WaitResult | undefined {
     if (this.#stopped) return 'stopped';
     return isOver(wait) ? 'late' : this.#obstacle();
   }
 
-  #obstacle(): Waited | undefined {
+  #obstacle(): WaitResult | undefined {
     if (this.#contact.isCutOff()) return 'cut-off';
     return this.#isCrowded() ? 'crowded' : undefined;
   }
@@ -77,7 +77,7 @@ export class AppliedIndex {
     return this.#waiters.size >= WAITERS_MAX || this.#group.memory.reads.isFull;
   }
 
-  #wait({ index, within, signal }: Wait): Promise<Waited> {
+  #wait({ index, within, signal }: Wait): Promise<WaitResult> {
     return new Promise((resolve) => {
       const late = (): void => waiter.settle('late');
       const cancel = this.#clock.after(within, late);

@@ -2,28 +2,28 @@
 import type { LoopStatus } from '../../base/loop.ts';
 import type { LoopSource, ServedNode } from './served-node.ts';
 
-export type LoopLine =
+export type LoopSummary =
   LoopStatus | { readonly name: string; readonly status: 'unknown'; error: string };
 
-export function loopsOf({ loops }: ServedNode): readonly LoopLine[] {
+export function loopsOf({ loops }: ServedNode): readonly LoopSummary[] {
   return loops.flatMap(statusesOf);
 }
 
 /** Counts the loops that fail in most runs or whose status cannot be read. */
-export function troubledLoops(node: ServedNode): number {
-  return loopsOf(node).filter(isTroubled).length;
+export function countUnhealthyLoops(node: ServedNode): number {
+  return loopsOf(node).filter(isUnhealthy).length;
 }
 
-export function isTroubled({ status }: LoopLine): boolean {
-  return !WELL.has(status);
+export function isUnhealthy({ status }: LoopSummary): boolean {
+  return !HEALTHY_STATUSES.has(status);
 }
 
-const WELL: ReadonlySet<LoopLine['status']> = new Set(['running', 'stopped']);
+const HEALTHY_STATUSES: ReadonlySet<LoopSummary['status']> = new Set(['running', 'stopped']);
 
 /**
  * Returns the loops of one source. An exception becomes an `unknown` status, so that other sources are still reported.
  */
-function statusesOf(source: LoopSource): readonly LoopLine[] {
+function statusesOf(source: LoopSource): readonly LoopSummary[] {
   try {
     return source.loops();
   } catch (error) {

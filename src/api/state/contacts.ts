@@ -7,10 +7,10 @@ import {
   type CheckedGroup,
   type Contact,
   GroupContact,
-  SELF_SUFFICIENT,
+  ALWAYS_IN_CONTACT,
 } from './group-contact.ts';
 
-export class Contacts {
+export class ContactMonitor {
   readonly #main: CheckedGroup;
   readonly #clock: Clock;
   readonly #byGroup = new WeakMap<CheckedGroup, GroupContact>();
@@ -24,7 +24,7 @@ export class Contacts {
   }
 
   of(group: CheckedGroup): Contact {
-    return isReplicated(group) ? this.#contactOf(group) : SELF_SUFFICIENT;
+    return isReplicated(group) ? this.#contactOf(group) : ALWAYS_IN_CONTACT;
   }
 
   start(): void {

@@ -35,7 +35,10 @@ export interface Contact {
 }
 
 /** The contact of an unreplicated group, which is never cut off. */
-export const SELF_SUFFICIENT: Contact = { isCutOff: () => false, onCutOff: () => () => undefined };
+export const ALWAYS_IN_CONTACT: Contact = {
+  isCutOff: () => false,
+  onCutOff: () => () => undefined,
+};
 
 export type CheckedGroup = Pick<Group, 'id' | 'leader' | 'machine' | 'read' | 'status'>;
 

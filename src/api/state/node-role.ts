@@ -8,12 +8,12 @@ export function removalOf({ peering }: ServedNode): Removal | null {
 }
 
 /** Returns the node's role, or `removed`. The engine itself reports a removed node as a follower without a leader. */
-export function partOf(node: ServedNode): EngineRole | 'removed' {
+export function nodeRoleOf(node: ServedNode): EngineRole | 'removed' {
   return removalOf(node) === null ? node.main.status().role : 'removed';
 }
 
 /** Returns the message for the operator of a removed node. */
-export function wordsOfRemoval({ index }: Removal): string {
+export function describeRemoval({ index }: Removal): string {
   return (
     `it was removed from the members by entry ${index}; stop it, ` +
     'or start it with an emptied directory and --join to let it take part again'

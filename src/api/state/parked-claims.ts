@@ -13,26 +13,26 @@
  * loses the race. There is no cost while no claim is parked.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Kept } from '../../projections/tables/row-store.ts';
+import type { StoredRow } from '../../projections/tables/row-store.ts';
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
 import { QUEUES, type QueueRow } from '../../projections/work-queue/queues.ts';
 import { ClaimSearch } from '../../projections/work-queue/claim-search.ts';
-import { FirstFit } from '../../projections/work-queue/first-fit.ts';
-import { BY_ARRIVAL, type Items } from '../../projections/work-queue/pending-items.ts';
+import { FirstFitTree } from '../../projections/work-queue/first-fit.ts';
+import { BY_ARRIVAL, type ItemTree } from '../../projections/work-queue/pending-items.ts';
 import type { Claimer } from '../../projections/work-queue/shape.ts';
 import { WORK, type WorkRow } from '../../projections/work-queue/work-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { WAITER_BYTES } from './applied-index.ts';
-import { type Contact, SELF_SUFFICIENT } from './group-contact.ts';
+import { type Contact, ALWAYS_IN_CONTACT } from './group-contact.ts';
 
 /** The maximum number of parked claims. Further claims are rejected immediately with `backpressure`. */
 export const PARKED_MAX = 10_000;
 /** The estimated memory per byte of request body, which is held raw, parsed, and as the sets of a search. */
 const BODY_COPIES = 8;
 
-export type Parked = 'offered' | 'late' | 'crowded' | 'stopped' | 'cut-off';
+export type ParkResult = 'offered' | 'late' | 'crowded' | 'stopped' | 'cut-off';
 
-interface Parking {
+interface ParkRequest {
   readonly claimer: Claimer;
   /** The size of the request body in bytes. */
   readonly sent: number;
@@ -44,7 +44,7 @@ interface Waiter {
   readonly claimer: Claimer;
   readonly bytes: number;
   readonly search: ClaimSearch;
-  readonly settle: (parked: Parked) => void;
+  readonly settle: (parked: ParkResult) => void;
 }
 
 type Change = AppliedEntry['changes'][number];
@@ -59,7 +59,7 @@ export class ParkedClaims {
   #unwatch: () => void = () => undefined;
   #stopped = false;
 
-  constructor(group: Group, clock: Clock, contact = SELF_SUFFICIENT) {
+  constructor(group: Group, clock: Clock, contact = ALWAYS_IN_CONTACT) {
     this.#group = group;
     this.#clock = clock;
     this.#contact = contact;
@@ -69,13 +69,13 @@ export class ParkedClaims {
     return this.#waiters.size;
   }
 
-  park(parking: Parking): Promise<Parked> {
-    const hopeless = this.#hopeless(parking);
+  park(parking: ParkRequest): Promise<ParkResult> {
+    const hopeless = this.#immediateFailure(parking);
     return hopeless === undefined ? this.#wait(parking) : Promise.resolve(hopeless);
   }
 
   /** Wakes the next waiter on each of the claimer's queues. Called when a woken claim did not take an item. */
-  passOn({ queues }: Claimer): void {
+  wakeNext({ queues }: Claimer): void {
     for (const queue of queues) this.#wakeOneOf(queue);
   }
 
@@ -85,16 +85,16 @@ export class ParkedClaims {
     this.#settleAll('stopped');
   }
 
-  #settleAll(parked: Parked): void {
+  #settleAll(parked: ParkResult): void {
     for (const waiter of this.#waiters) waiter.settle(parked);
   }
 
-  #hopeless({ within }: Parking): Parked | undefined {
+  #immediateFailure({ within }: ParkRequest): ParkResult | undefined {
     if (this.#stopped) return 'stopped';
     return this.#contact.isCutOff() ? 'cut-off' : this.#obstacle(within);
   }
 
-  #obstacle(within: Milliseconds): Parked | undefined {
+  #obstacle(within: Milliseconds): ParkResult | undefined {
     if (within <= 0) return 'late';
     return this.#isCrowded() ? 'crowded' : undefined;
   }
@@ -103,7 +103,7 @@ export class ParkedClaims {
     return this.#waiters.size >= PARKED_MAX || this.#group.memory.clients.isFull;
   }
 
-  #wait({ claimer, sent, within, signal }: Parking): Promise<Parked> {
+  #wait({ claimer, sent, within, signal }: ParkRequest): Promise<ParkResult> {
     return new Promise((resolve) => {
       const late = (): void => waiter.settle('late');
       const cancel = this.#clock.after(within, late);
@@ -154,7 +154,7 @@ export class ParkedClaims {
   }
 
   #offer(rows: readonly WorkRow[]): void {
-    const items = new FirstFit(BY_ARRIVAL);
+    const items = new FirstFitTree(BY_ARRIVAL);
     for (const row of rows) items.put(row);
     for (const waiter of this.#waiters) {
       if (items.isEmpty) return;
@@ -174,7 +174,7 @@ export class ParkedClaims {
 }
 
 /** Wakes the waiter if it can claim one of the items, and removes that item from `items`. */
-function wakeFor(items: Items, { search, settle }: Waiter): void {
+function wakeFor(items: ItemTree, { search, settle }: Waiter): void {
   const row = items.first(search);
   if (row === undefined) return;
   items.take(row);
@@ -184,16 +184,16 @@ function wakeFor(items: Items, { search, settle }: Waiter): void {
 /** Returns the changed item if the change made it pending or available to more nodes. */
 function offeredBy({ table, before, after }: Change): readonly WorkRow[] {
   if (!isOf(table, WORK)) return [];
-  const [was, is] = [before as Kept<WorkRow> | undefined, after as WorkRow | undefined];
-  return isPending(is) && isNews(was, is) ? [is] : [];
+  const [was, is] = [before as StoredRow<WorkRow> | undefined, after as WorkRow | undefined];
+  return isPending(is) && becameClaimable(was, is) ? [is] : [];
 }
 
-function isNews(was: Kept<WorkRow> | undefined, is: WorkRow): boolean {
+function becameClaimable(was: StoredRow<WorkRow> | undefined, is: WorkRow): boolean {
   return !isPending(was) || is.excluded_nodes.length < was.excluded_nodes.length;
 }
 
 /** Reports whether a row is pending. Only ended items are stored as packed strings. */
-function isPending(row: Kept<WorkRow> | undefined): row is WorkRow {
+function isPending(row: StoredRow<WorkRow> | undefined): row is WorkRow {
   return typeof row === 'object' && row.status === 'pending';
 }
 

@@ -26,7 +26,7 @@ export interface LoopSource {
 }
 
 /** Reports and finishes the cluster's upgrade to the next rules version. */
-export type Upgrading = Pick<Upgrade, 'status' | 'finish'>;
+export type UpgradeControl = Pick<Upgrade, 'status' | 'finish'>;
 
 /** The node's connections to its peers, and the state derived from them. */
 export interface Peering {
@@ -40,7 +40,7 @@ export interface Peering {
   readonly lastElection: ElectionReport | null;
   /** The configured voters compared with the committed voters. Undefined if either list is empty. */
   readonly voterConfig: VoterConfig | undefined;
-  readonly upgrade: Upgrading;
+  readonly upgrade: UpgradeControl;
   /** Queries whether the leader of `main` accepts commands. Resolves to undefined if no leader responds. */
   leaderIntake(): Promise<Intake | undefined>;
   /** Accepts a peer connection over a websocket. Undefined if such connections are disabled. */

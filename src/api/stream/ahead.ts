@@ -13,8 +13,8 @@
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Cursor } from '../../protocols/group/lineage.ts';
-import type { AppliedIndex } from '../state/applied-index.ts';
-import { answeredWithin } from '../../base/deadline.ts';
+import type { AppliedIndexWaiter } from '../state/applied-index.ts';
+import { withTimeout } from '../../base/deadline.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 
 /**
@@ -22,17 +22,20 @@ import { problem, type Problem } from '../wire/problem.ts';
  */
 const WAIT_MS_MAX: Milliseconds = 5_000;
 
-interface Here {
+interface CursorContext {
   readonly group: Group;
   readonly clock: Clock;
-  readonly applied: AppliedIndex;
+  readonly applied: AppliedIndexWaiter;
 }
 
 /** Waits until this node has applied the client's cursor. Returns a problem if the wait fails. */
-export async function behind(here: Here, cursor: Cursor): Promise<Problem | undefined> {
+export async function catchUpToCursor(
+  here: CursorContext,
+  cursor: Cursor,
+): Promise<Problem | undefined> {
   const { group, clock } = here;
   if (isKnown(group, cursor)) return undefined;
-  const point = await answeredWithin(group.read(), {
+  const point = await withTimeout(group.read(), {
     clock,
     within: WAIT_MS_MAX,
     otherwise: UNANSWERED,
@@ -44,11 +47,11 @@ export async function behind(here: Here, cursor: Cursor): Promise<Problem | unde
     );
   return cursor.index > point.index
     ? undefined
-    : arrival(here, wantedFor(cursor, point.index, group));
+    : waitForIndex(here, targetIndexFor(cursor, point.index, group));
 }
 
 /** Returns the index to wait for. An unknown history can begin at any entry up to the newest one. */
-function wantedFor(cursor: Cursor, newest: number, { lineage }: Group): number {
+function targetIndexFor(cursor: Cursor, newest: number, { lineage }: Group): number {
   return lineage.partingFrom(cursor) === undefined ? cursor.index : newest;
 }
 
@@ -60,8 +63,11 @@ type Point = Awaited<ReturnType<Group['read']>>;
 
 const UNANSWERED: Point = { kind: 'refused', code: 'no-leader' };
 
-async function arrival({ group, applied }: Here, wanted: number): Promise<Problem | undefined> {
-  const waited = await applied.reaches({ index: wanted, within: WAIT_MS_MAX });
+async function waitForIndex(
+  { group, applied }: CursorContext,
+  wanted: number,
+): Promise<Problem | undefined> {
+  const waited = await applied.waitFor({ index: wanted, within: WAIT_MS_MAX });
   if (waited === 'reached') return undefined;
   const { index } = group.machine.position;
   return problem(

@@ -1,7 +1,7 @@
 /**
  * A batch holds consecutive entries that match a filter. It is encoded as JSON once and shared by all its subscribers.
  */
-import type { Matches } from '../validation/glob.ts';
+import type { NameMatcher } from '../validation/glob.ts';
 import { ENTRY_BYTES_MAX } from '../endpoint/entry-text.ts';
 
 /** The limits of one frame. An entry that would push a frame over the client's size limit starts a new frame. */
@@ -12,7 +12,7 @@ export const BATCH_BYTES_MAX = 256 * 1024;
 export interface Filter {
   readonly text: string;
   /** The predicate on the entry type, or undefined to match all entries. */
-  readonly matches: Matches | undefined;
+  readonly matches: NameMatcher | undefined;
 }
 
 /** An entry that can be put into a batch. */
@@ -37,8 +37,8 @@ export interface Batch {
 const NO_ITEMS = Buffer.alloc(0);
 
 /** Collects entries until a frame is full. */
-export class Gathering {
-  readonly #matches: Matches | undefined;
+export class BatchBuilder {
+  readonly #matches: NameMatcher | undefined;
   #texts: string[] = [];
   #bytes = 0;
   #covered = 0;
@@ -52,7 +52,7 @@ export class Gathering {
    * Adds the entry if it matches. Returns false if the entry belongs in the next frame. An empty batch accepts any
    * entry.
    */
-  look(item: Item): boolean {
+  tryAdd(item: Item): boolean {
     if (this.#isFull || (this.#wants(item) && !this.#keep(item.json()))) return false;
     this.#covered = item.index;
     this.#at = item.at;

@@ -9,8 +9,8 @@
  *                                     └─ no free slot, or the ref is in use ─▶ refused {ref, problem}
  * ```
  */
-import type { AnswerCall } from '../endpoint/call-router.ts';
-import { invalid, problem } from '../wire/problem.ts';
+import type { CallHandler } from '../endpoint/call-router.ts';
+import { validationProblem, problem } from '../wire/problem.ts';
 import type { Call, Ref } from './messages.ts';
 import { FAILED, type Replies } from './replies.ts';
 
@@ -20,7 +20,7 @@ import { FAILED, type Replies } from './replies.ts';
 const CALLS_MAX = 1000;
 
 interface CallsOptions {
-  readonly answerCall: AnswerCall;
+  readonly answerCall: CallHandler;
   readonly replies: Replies;
   /** Called with an internal error, for logging. */
   readonly onFault: (error: unknown) => void;
@@ -38,7 +38,7 @@ export class Calls {
     const { replies } = this.#options;
     if (this.#underWay.has(call.ref)) replies.refuse(call.ref, TAKEN);
     else if (this.#underWay.size >= CALLS_MAX) replies.refuse(call.ref, CROWDED);
-    else void this.#answer(call);
+    else void this.#handle(call);
   }
 
   /** Cancels any wait of the call. The response is still sent when the call completes. */
@@ -50,7 +50,7 @@ export class Calls {
     for (const waiting of this.#underWay.values()) waiting.abort();
   }
 
-  async #answer(call: Call): Promise<void> {
+  async #handle(call: Call): Promise<void> {
     const { answerCall, replies, onFault } = this.#options;
     const { ref } = call;
     const gone = new LazyAbort();
@@ -59,7 +59,7 @@ export class Calls {
       const { status, headers, body } = await answerCall(call, () => gone.signal);
       // Write endpoints always respond with JSON, so the body can be embedded as is.
       const text = `{"status":${status},"headers":${JSON.stringify(headers)},"body":${String(body)}}`;
-      replies.answer('answered', ref, text);
+      replies.respond('answered', ref, text);
     } catch (error) {
       onFault(error);
       replies.refuse(ref, FAILED);
@@ -86,7 +86,7 @@ class LazyAbort {
   }
 }
 
-const TAKEN = invalid([
+const TAKEN = validationProblem([
   {
     pointer: '/ref',
     code: 'taken',

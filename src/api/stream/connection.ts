@@ -15,27 +15,27 @@ import { WebSocket } from 'ws';
 import type { Clock } from '../../base/time.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Caller } from '../access/roles.ts';
-import type { AnswerCall } from '../endpoint/call-router.ts';
-import type { AskPath } from '../endpoint/query-router.ts';
+import type { CallHandler } from '../endpoint/call-router.ts';
+import type { ReadHandler } from '../endpoint/query-router.ts';
 import { type Contact, CUT_OFF } from '../state/group-contact.ts';
-import { type Divergence, divergence } from '../wire/history.ts';
-import { invalid, problem, type Problem } from '../wire/problem.ts';
+import { type Divergence, findDivergence } from '../wire/history.ts';
+import { validationProblem, problem, type Problem } from '../wire/problem.ts';
 import { Calls } from './calls.ts';
 import { Liveness } from './liveness.ts';
 import {
-  type Asking,
+  type RequestMessage,
   type Message,
-  type MessagesRead,
-  readFrameText,
+  type ParsedFrame,
+  parseFrameText,
   unknownMember,
 } from './messages.ts';
-import { Outlet, STALL_MS_MAX } from './outlet.ts';
-import { type Answers, Proposals } from './proposals.ts';
+import { FrameSender, STALL_MS_MAX } from './outlet.ts';
+import { type ResponseDetail, Proposals } from './proposals.ts';
 import { Reads } from './reads.ts';
 import { Replies } from './replies.ts';
-import type { Slices } from './slices.ts';
+import type { TimeSlicer } from './slices.ts';
 import { Subscription, type SubscriptionEnd, type SubscriptionOptions } from './subscription.ts';
-import { type Following, Unsubscribed } from './unsubscribed.ts';
+import { type SubscriptionHandle, NullSubscription } from './unsubscribed.ts';
 
 /** The close codes that the server sends. Clients choose their next action by the code. */
 export const CLOSE = {
@@ -61,16 +61,16 @@ interface ConnectionOptions extends Pick<
   readonly after: number | 'none';
   /** The history that `after` belongs to, if the client sent one. */
   readonly history: string | undefined;
-  readonly answers: Answers;
+  readonly answers: ResponseDetail;
   readonly group: Group;
   readonly contact: Contact;
   readonly caller: Caller;
   /** Reports whether the client's token is still valid with the same role. */
   readonly isAdmitted: () => boolean;
   /** Serves reads by path. */
-  readonly askPath: AskPath;
-  readonly answerCall: AnswerCall;
-  readonly slices: Slices;
+  readonly askPath: ReadHandler;
+  readonly answerCall: CallHandler;
+  readonly slices: TimeSlicer;
   /** Reports whether the group's name still resolves to this group. The group may have ended or been unloaded. */
   readonly isServed: () => boolean;
   readonly clock: Clock;
@@ -84,9 +84,9 @@ interface ConnectionOptions extends Pick<
 export class Connection {
   readonly #socket: WebSocket;
   readonly #options: ConnectionOptions;
-  readonly #outlet: Outlet;
+  readonly #outlet: FrameSender;
   readonly #liveness: Liveness;
-  readonly #subscription: Following;
+  readonly #subscription: SubscriptionHandle;
   readonly #replies: Replies;
   readonly #proposals: Proposals;
   readonly #reads: Reads;
@@ -103,7 +103,12 @@ export class Connection {
     const untaken = memory.answers;
     this.#liveness = new Liveness(socket);
     const onFrame = (length: number): void => this.#liveness.sent(length);
-    this.#outlet = new Outlet(socket, { clock, untaken, onFrame, onRoom: () => this.#hasRoom() });
+    this.#outlet = new FrameSender(socket, {
+      clock,
+      untaken,
+      onFrame,
+      onRoom: () => this.#onRoom(),
+    });
     this.#replies = new Replies(this.#outlet);
     const answering = { ...options, outlet: this.#outlet, replies: this.#replies };
     this.#proposals = new Proposals(answering);
@@ -111,11 +116,11 @@ export class Connection {
     setMaxListeners(0, this.#closing.signal);
     this.#reads = new Reads({ ...answering, untaken, closed: this.#closing.signal });
     this.#calls = new Calls(answering);
-    this.#subscription = this.#following(options);
+    this.#subscription = this.#createSubscription(options);
     this.#closed = new Promise((resolve) => {
-      socket.once('close', () => resolve(this.#gone()));
+      socket.once('close', () => resolve(this.#onClosed()));
     });
-    socket.on('message', (data, isBinary) => this.#heard(data as Buffer, isBinary));
+    socket.on('message', (data, isBinary) => this.#onFrame(data as Buffer, isBinary));
     // Every socket error is followed by a `close` event, which is handled above.
     socket.on('error', () => undefined);
   }
@@ -123,7 +128,8 @@ export class Connection {
   start(): void {
     const { group, after, history, contact } = this.#options;
     if (after !== 'none') this.#unwatch = contact.onCutOff(() => this.#cutOff());
-    const obstacle = after === 'none' ? undefined : divergence(group, { index: after, history });
+    const obstacle =
+      after === 'none' ? undefined : findDivergence(group, { index: after, history });
     if (obstacle === undefined) this.#subscription.start();
     else this.#diverged(obstacle);
   }
@@ -135,8 +141,8 @@ export class Connection {
   beat(): void {
     this.#proposals.beat();
     this.#checkLiveness();
-    if (this.#options.isAdmitted()) this.#goOn();
-    else this.#turnAway();
+    if (this.#options.isAdmitted()) this.#advance();
+    else this.#closeUnauthorized();
   }
 
   #checkLiveness(): void {
@@ -144,42 +150,47 @@ export class Connection {
     // Otherwise a waiting claim could be granted an item that the client never receives.
     if (this.#liveness.isSilent) this.#calls.abandonAll();
     // Pongs may go unread while the send buffer is full. The stall timeout applies in that case.
-    if (this.#liveness.isDead && this.#outlet.hasRoom) this.#sendAway(STALL_MS_MAX);
+    if (this.#liveness.isDead && this.#outlet.hasRoom) this.#closeStalled(STALL_MS_MAX);
   }
 
-  #goOn(): void {
-    if (!this.#options.isServed()) void this.leave();
-    else if (this.#outlet.isStalled) this.#sendAway(this.#outlet.patience);
+  #advance(): void {
+    if (!this.#options.isServed()) void this.shutDown();
+    else if (this.#outlet.isStalled) this.#closeStalled(this.#outlet.stallTimeout);
     else if (this.#outlet.hasRoom) this.#subscription.progress();
     // Wake a replay that is blocked on its client, so that it releases its memory if other replays need it.
     else this.#subscription.pump();
   }
 
   /** Completes the in-flight messages, sends `goaway` and closes the connection within CLOSE_MS_MAX. */
-  async leave(): Promise<void> {
-    this.#cutSoon();
+  async shutDown(): Promise<void> {
+    this.#scheduleTerminate();
     this.#replies.refuseAll(LEAVING);
     await Promise.race([this.#replies.idle(), this.#closed]);
-    this.#outlet.message({ kind: 'goaway', reason: 'shutdown', retry_after_seconds: 1, nodes: [] });
+    this.#outlet.sendMessage({
+      kind: 'goaway',
+      reason: 'shutdown',
+      retry_after_seconds: 1,
+      nodes: [],
+    });
     this.#socket.close(CLOSE.stopping, 'this node is stopping');
     await this.#closed;
   }
 
-  #following({ after, ...options }: ConnectionOptions): Following {
-    if (after === 'none') return new Unsubscribed(options.group);
+  #createSubscription({ after, ...options }: ConnectionOptions): SubscriptionHandle {
+    if (after === 'none') return new NullSubscription(options.group);
     const outlet = this.#outlet;
     return new Subscription({ ...options, after, outlet, onEnd: (end) => this.#ended(end) });
   }
 
-  #cutSoon(): void {
+  #scheduleTerminate(): void {
     this.#cancelCut();
     this.#cancelCut = this.#options.clock.after(CLOSE_MS_MAX, () => this.#socket.terminate());
   }
 
-  async #gone(): Promise<void> {
+  async #onClosed(): Promise<void> {
     this.#cancelCut();
     this.#unwatch();
-    this.#outlet.gone();
+    this.#outlet.markClosed();
     this.#closing.abort();
     this.#calls.abandonAll();
     this.#replies.stop();
@@ -187,7 +198,7 @@ export class Connection {
     this.#options.onClose(this);
   }
 
-  #hasRoom(): void {
+  #onRoom(): void {
     this.#liveness.reset();
     if (this.#socket.isPaused) this.#socket.resume();
     // Serve reads first, or the subscription would fill the buffer again.
@@ -195,82 +206,82 @@ export class Connection {
     this.#subscription.pump();
   }
 
-  #heard(data: Buffer, isBinary: boolean): void {
+  #onFrame(data: Buffer, isBinary: boolean): void {
     // Ignore messages once the socket is closing, because no response can be sent.
     if (this.#socket.readyState !== WebSocket.OPEN) return;
-    const read = isBinary ? NOT_TEXT : readFrameText(data.toString());
-    if (read.kind === 'bad') this.#fail(invalid(read.faults), CLOSE.badFrame);
+    const read = isBinary ? NOT_TEXT : parseFrameText(data.toString());
+    if (read.kind === 'bad') this.#fail(validationProblem(read.faults), CLOSE.badFrame);
     else this.#take(read, data);
   }
 
-  #take({ messages, isArray }: MessagesRead, frame: Buffer): void {
-    this.#replies.frameCame(isArray);
-    this.#proposals.frameCame(frame);
-    for (const message of messages) this.#answer(message);
-    this.#proposals.frameTaken();
+  #take({ messages, isArray }: ParsedFrame, frame: Buffer): void {
+    this.#replies.beginFrame(isArray);
+    this.#proposals.beginFrame(frame);
+    for (const message of messages) this.#dispatch(message);
+    this.#proposals.endFrame();
     if (!this.#outlet.hasRoom) this.#socket.pause();
   }
 
-  #answer(message: Message): void {
+  #dispatch(message: Message): void {
     if (message.kind === 'abandon') this.#calls.abandon(message.ref);
     else if (this.#replies.begin(message.ref)) this.#begin(message);
   }
 
-  #begin(message: Asking): void {
+  #begin(message: RequestMessage): void {
     const unknown = unknownMember(message);
-    if (unknown !== undefined) this.#replies.refuse(message.ref, invalid([unknown]));
+    if (unknown !== undefined) this.#replies.refuse(message.ref, validationProblem([unknown]));
     else if (message.kind === 'propose') this.#proposals.take(message);
     else if (message.kind === 'get') this.#reads.take(message);
     else this.#calls.take(message);
   }
 
   #diverged({ detail, ...particulars }: Divergence): void {
-    this.#outlet.message({ kind: 'diverged', id: 1, ...particulars });
+    this.#outlet.sendMessage({ kind: 'diverged', id: 1, ...particulars });
     this.#socket.close(CLOSE.diverged, detail.slice(0, 100));
   }
 
   #ended(end: SubscriptionEnd): void {
     if (end.kind === 'compacted') {
-      this.#outlet.message({ id: 1, ...end });
+      this.#outlet.sendMessage({ id: 1, ...end });
       this.#socket.close(CLOSE.compacted, `the oldest entry here is ${end.oldest}`);
       return;
     }
-    if (end.kind === 'left') return this.#sendOn(end.covered);
+    if (end.kind === 'left') return this.#closeForNewHistory(end.covered);
     this.#options.onFault(end.error);
     this.#fail(problem('internal', 'the cause is in the log of this node'), CLOSE.internal);
   }
 
   /** Closes the connection because a new history began. The client receives the new history when it reconnects. */
-  #sendOn(covered: number): void {
-    this.#outlet.message({ kind: 'goaway', reason: 'new_history', resume_after: covered });
+  #closeForNewHistory(covered: number): void {
+    this.#outlet.sendMessage({ kind: 'goaway', reason: 'new_history', resume_after: covered });
     this.#socket.close(CLOSE.newHistory, `a new history begins; resume after ${covered}`);
   }
 
   #cutOff(): void {
     this.#unwatch();
     this.#fail(CUT_OFF, CLOSE.cutOff);
-    this.#cutSoon();
+    this.#scheduleTerminate();
   }
 
-  #turnAway(): void {
+  #closeUnauthorized(): void {
     this.#fail(TOKEN_GONE, CLOSE.tokenGone);
-    this.#cutSoon();
+    this.#scheduleTerminate();
   }
 
   #fail(found: Problem, code: number): void {
-    this.#outlet.message({ kind: 'error', problem: found });
+    this.#outlet.sendMessage({ kind: 'error', problem: found });
     this.#socket.close(code, found.detail.slice(0, 100));
   }
 
-  #sendAway(waited: number): void {
+  #closeStalled(waited: number): void {
     const { covered } = this.#subscription;
-    this.#outlet.message({ kind: 'goaway', reason: 'no_progress', resume_after: covered });
+    this.#outlet.sendMessage({ kind: 'goaway', reason: 'no_progress', resume_after: covered });
     this.#socket.close(
       CLOSE.noProgress,
       `the client read nothing for ${waited} ms; resume after ${covered}`,
     );
     // The close frame is queued behind the unread data, so the client may never receive it.
-    this.#cutSoon();
+    this.#scheduleTerminate();
   }
 }
 

@@ -14,7 +14,7 @@ import type { AppliedEntry } from '../../projections/machine/machine.ts';
 import { memoryOf } from '../../projections/tables/row-bytes.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { entryText } from '../endpoint/entry-text.ts';
-import { type Batch, type Filter, Gathering, type Item } from './batch.ts';
+import { type Batch, type Filter, BatchBuilder, type Item } from './batch.ts';
 
 const RING_ENTRIES = 8192;
 /** The memory limits of the ring for `main` and for other groups, of which a node can have thousands. */
@@ -24,9 +24,9 @@ export const GROUP_RING_BYTES_MAX = 256 * 1024;
 const SHARED_MAX = 256;
 
 /** Schedules a task for the end of this event-loop turn. Returns a function that cancels the task. */
-export type Soon = (task: () => void) => () => void;
+export type TaskScheduler = (task: () => void) => () => void;
 
-const nextTurn: Soon = (task) => {
+const nextTurn: TaskScheduler = (task) => {
   const immediate = setImmediate(task);
   return () => clearImmediate(immediate);
 };
@@ -62,7 +62,7 @@ class RecentEntry implements Item {
 
 export class Hub {
   readonly #group: Group;
-  readonly #soon: Soon;
+  readonly #soon: TaskScheduler;
   readonly #bytesMax: number;
   readonly #wakes = new Set<() => void>();
   readonly #shared = new Map<string, Batch>();
@@ -74,7 +74,7 @@ export class Hub {
   /** Cancels the scheduled wake-up. Undefined if none is scheduled. */
   #callOff: (() => void) | undefined;
 
-  constructor(group: Group, soon: Soon = nextTurn) {
+  constructor(group: Group, soon: TaskScheduler = nextTurn) {
     this.#group = group;
     this.#soon = soon;
     this.#bytesMax = group.id.incarnation > 0 ? GROUP_RING_BYTES_MAX : RING_BYTES_MAX;
@@ -92,7 +92,7 @@ export class Hub {
   }
 
   /** Reports whether the ring holds all applied entries after this index. */
-  reaches(after: number): boolean {
+  covers(after: number): boolean {
     return after >= this.#first - 1;
   }
 
@@ -108,9 +108,9 @@ export class Hub {
   }
 
   #gather(after: number, filter: Filter): Batch {
-    const gathering = new Gathering(filter);
+    const gathering = new BatchBuilder(filter);
     let index = after + 1;
-    while (index <= this.#last && gathering.look(this.#at(index))) index += 1;
+    while (index <= this.#last && gathering.tryAdd(this.#at(index))) index += 1;
     return gathering.batch();
   }
 
@@ -124,7 +124,7 @@ export class Hub {
     this.#first = this.#last + 1;
     this.#unlisten = this.#group.onApplied(
       (applied, frame) => this.#push(applied, frame),
-      (index) => this.#leap(index),
+      (index) => this.#onSnapshot(index),
     );
   }
 
@@ -155,8 +155,8 @@ export class Hub {
    * Resets the ring after a snapshot is installed. Wakes the subscribers, because the next entry may be a long time
    * away.
    */
-  #leap(index: number): void {
-    this.#jump(index + 1);
+  #onSnapshot(index: number): void {
+    this.#resetTo(index + 1);
     this.#wakeSoon();
   }
 
@@ -165,14 +165,14 @@ export class Hub {
   }
 
   #makeRoomFor(index: number): void {
-    if (index !== this.#last + 1) this.#jump(index);
+    if (index !== this.#last + 1) this.#resetTo(index);
     if (this.#last - this.#first + 1 === RING_ENTRIES) this.#drop();
   }
 
   /**
    * Empties the ring and restarts it at `to`, because a peer's snapshot replaced entries that were never applied here.
    */
-  #jump(to: number): void {
+  #resetTo(to: number): void {
     this.#ring = [];
     this.#bytes = 0;
     this.#first = to;

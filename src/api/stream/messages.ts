@@ -10,8 +10,13 @@
  * ```
  */
 import { z } from 'zod';
-import type { RequestFault } from '../wire/problem.ts';
-import { below, malformed, noSuchField, pointerTo } from '../validation/field-errors.ts';
+import type { FieldError } from '../wire/problem.ts';
+import {
+  locateUnder,
+  malformedJsonError,
+  noSuchField,
+  pointerTo,
+} from '../validation/field-errors.ts';
 import { ANYTHING, memberOf, outlineOf } from '../validation/outline.ts';
 import { parse } from '../validation/parse.ts';
 import { CALL_METHODS } from '../endpoint/call-router.ts';
@@ -81,12 +86,12 @@ export type Call = z.output<typeof CALL>;
 export type Message = Propose | Get | Call | z.output<typeof ABANDON>;
 
 /** A message that gets a response. */
-export type Asking = Propose | Get | Call;
+export type RequestMessage = Propose | Get | Call;
 
 const OUTLINES = { propose: outlineOf(PROPOSE), get: outlineOf(GET), call: outlineOf(CALL) };
 
 /** Returns an error for the first unknown field of a message, such as a misspelled `key`. */
-export function unknownMember(message: Asking): RequestFault | undefined {
+export function unknownMember(message: RequestMessage): FieldError | undefined {
   const outline = OUTLINES[message.kind];
   for (const name in message)
     if (memberOf(outline, name) === ANYTHING)
@@ -94,18 +99,18 @@ export function unknownMember(message: Asking): RequestFault | undefined {
   return undefined;
 }
 
-export interface MessagesRead {
+export interface ParsedFrame {
   readonly kind: 'messages';
   readonly messages: readonly Message[];
   readonly isArray: boolean;
 }
 
-type FrameRead = MessagesRead | { readonly kind: 'bad'; readonly faults: readonly RequestFault[] };
+type FrameRead = ParsedFrame | { readonly kind: 'bad'; readonly faults: readonly FieldError[] };
 
 /** Parses a text frame. Never throws. */
-export function readFrameText(text: string): FrameRead {
+export function parseFrameText(text: string): FrameRead {
   const read = readJson(text);
-  if (read.kind === 'malformed') return { kind: 'bad', faults: [malformed(read)] };
+  if (read.kind === 'malformed') return { kind: 'bad', faults: [malformedJsonError(read)] };
   const { value } = read;
   if (!Array.isArray(value)) return readMessages([value], false);
   return value.length > FRAME_MESSAGES_MAX
@@ -128,7 +133,7 @@ const areHeaders: Passes = (headers) =>
   Object.keys(headers).every((name) => HEADER_NAME.test(name) && typeof headers[name] === 'string');
 
 /** Fast-path checks for each kind of message. A message that fails them is parsed with the full schema. */
-const PLAIN: Readonly<Record<Asking['kind'], readonly Passes[]>> = {
+const PLAIN: Readonly<Record<RequestMessage['kind'], readonly Passes[]>> = {
   propose: [
     hasRef,
     ({ type }) => typeof type === 'string' && type.length <= TYPE_LENGTH_MAX,
@@ -147,15 +152,15 @@ const PLAIN: Readonly<Record<Asking['kind'], readonly Passes[]>> = {
 };
 
 /** Reports whether a message passes the fast-path checks, which are about ten times faster than the schema. */
-function isPlain(value: unknown): value is Asking {
+function isPlain(value: unknown): value is RequestMessage {
   return (
     isObject(value) &&
-    isAsking(value['kind']) &&
+    isRequestKind(value['kind']) &&
     PLAIN[value['kind']].every((passes) => passes(value))
   );
 }
 
-function isAsking(kind: unknown): kind is Asking['kind'] {
+function isRequestKind(kind: unknown): kind is RequestMessage['kind'] {
   return kind === 'propose' || kind === 'get' || kind === 'call';
 }
 
@@ -166,14 +171,14 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 function readMessages(values: readonly unknown[], isArray: boolean): FrameRead {
   return values.every(isPlain)
     ? { kind: 'messages', messages: values, isArray }
-    : judged(values, isArray);
+    : parseWithSchema(values, isArray);
 }
 
 /** Parses the messages with the full schema. */
-function judged(values: readonly unknown[], isArray: boolean): FrameRead {
+function parseWithSchema(values: readonly unknown[], isArray: boolean): FrameRead {
   const messages: Message[] = [];
   for (const [place, value] of values.entries()) {
-    const read = parse(MESSAGE, value, below(isArray ? `/${place}` : ''));
+    const read = parse(MESSAGE, value, locateUnder(isArray ? `/${place}` : ''));
     if (read.kind === 'faults') return { kind: 'bad', faults: read.faults };
     messages.push(read.value);
   }

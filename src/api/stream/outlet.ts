@@ -35,7 +35,7 @@ export interface Socket {
   send(data: string | Buffer, how: typeof TEXT, sent: (error?: Error | null) => void): void;
 }
 
-interface OutletOptions {
+interface FrameSenderOptions {
   readonly clock: Clock;
   /** The budget for the unsent bytes of all clients of this node. */
   readonly untaken: ByteBudget;
@@ -44,7 +44,7 @@ interface OutletOptions {
   readonly onFrame?: (length: number) => void;
 }
 
-export class Outlet {
+export class FrameSender {
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #untaken: ByteBudget;
@@ -62,7 +62,7 @@ export class Outlet {
 
   constructor(
     socket: Socket,
-    { clock, untaken, onRoom, onFrame = () => undefined }: OutletOptions,
+    { clock, untaken, onRoom, onFrame = () => undefined }: FrameSenderOptions,
   ) {
     this.#socket = socket;
     this.#clock = clock;
@@ -80,36 +80,36 @@ export class Outlet {
     return this.#drainedAt === undefined;
   }
 
-  get patience(): Milliseconds {
+  get stallTimeout(): Milliseconds {
     return this.#untaken.isFull ? CROWDED_STALL_MS_MAX : STALL_MS_MAX;
   }
 
   get isStalled(): boolean {
     if (this.#drainedAt === undefined) return false;
-    return this.#clock.monotonic() - this.#drainedAt >= this.patience;
+    return this.#clock.monotonic() - this.#drainedAt >= this.stallTimeout;
   }
 
   /** Sends one message as JSON. Does nothing if the socket is closing. */
-  message(message: object): void {
-    this.frame(JSON.stringify(message));
+  sendMessage(message: object): void {
+    this.sendFrame(JSON.stringify(message));
   }
 
   /** Sends one text frame. */
-  frame(text: string | Buffer): void {
+  sendFrame(text: string | Buffer): void {
     if (!this.isOpen) return;
     this.#socket.send(offHeap(text), TEXT, this.#sent);
     this.#onFrame(text.length);
     this.#count();
-    if (this.#holdsEnough) this.#drainedAt ??= this.#clock.monotonic();
+    if (this.#isFull) this.#drainedAt ??= this.#clock.monotonic();
   }
 
   /** Releases the buffered bytes from the budget after the socket has closed. */
-  gone(): void {
+  markClosed(): void {
     this.#isGone = true;
     this.#count();
   }
 
-  get #holdsEnough(): boolean {
+  get #isFull(): boolean {
     return this.#counted >= BUFFERED_HIGH || (this.#counted > 0 && this.#untaken.isFull);
   }
 

@@ -10,46 +10,47 @@
  * Brief responses omit the facts, which mostly repeat the request. A proposal that has no outcome within two
  * heartbeats, for example because the quorum is lost, fails with `commit-unknown` and may or may not be applied.
  */
-import type { Command, RetryMark } from '../../log/format/command.ts';
+import type { Command, DedupKey } from '../../log/format/command.ts';
 import type { Clock } from '../../base/time.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { Waiters } from '../../base/waiters.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
-import { below } from '../validation/field-errors.ts';
+import { locateUnder } from '../validation/field-errors.ts';
 import {
-  answered,
-  type Answered,
+  toWriteResult,
+  type WriteResult,
   commitUnknown,
   fingerprint,
-  type NamedPlaces,
+  type NamedProposalLocations,
   prepareNamed,
-  type Written,
+  type WriteResponse,
 } from '../endpoint/proposal.ts';
 import { inexactNumbers } from '../validation/lossy-input.ts';
-import { BRIEFLY } from '../validation/parse.ts';
+import { TIGHT_LIMITS } from '../validation/parse.ts';
 import type { Problem } from '../wire/problem.ts';
 import { parseSessionKey } from '../../base/session-key.ts';
 import type { Propose, Ref } from './messages.ts';
 import { FAILED, type Replies } from './replies.ts';
 
-const PLACES = { type: '/type', data: below('/data') };
+const LOCATIONS = { type: '/type', data: locateUnder('/data') };
 
 /** The level of detail in responses to proposals. */
-export type Answers = 'full' | 'brief';
+export type ResponseDetail = 'full' | 'brief';
 
-const TELLING: { readonly [Kind in Answers]: (written: Written) => object } = {
-  full: (written) => written,
-  brief: ({ index, term, outcome, of, token, results }) => {
-    return { index, term, outcome, of, token, results };
-  },
-};
+const RESPONSE_FORMATS: { readonly [Kind in ResponseDetail]: (written: WriteResponse) => object } =
+  {
+    full: (written) => written,
+    brief: ({ index, term, outcome, of, token, results }) => {
+      return { index, term, outcome, of, token, results };
+    },
+  };
 
 interface ProposalsOptions {
   readonly group: Group;
   readonly caller: Caller;
   readonly replies: Replies;
   readonly clock: Clock;
-  readonly answers: Answers;
+  readonly answers: ResponseDetail;
   readonly onCommitted: (milliseconds: number) => void;
   /** Called with an internal error, for logging. */
   readonly onFault: (error: unknown) => void;
@@ -59,33 +60,33 @@ export class Proposals {
   readonly #options: ProposalsOptions;
   readonly #group: Group;
   readonly #replies: Replies;
-  readonly #telling: (written: Written) => object;
+  readonly #telling: (written: WriteResponse) => object;
   readonly #underWay = new Waiters<Ref>();
   /** The number of the newest proposal at the last heartbeat. */
   #beaten = 0;
   /** Records the latency of the first proposal in the current frame. */
   #timed: (() => void) | undefined;
   /** The validation context of the current frame. */
-  #places: NamedPlaces = PLACES;
+  #places: NamedProposalLocations = LOCATIONS;
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
     this.#group = options.group;
     this.#replies = options.replies;
-    this.#telling = TELLING[options.answers];
+    this.#telling = RESPONSE_FORMATS[options.answers];
   }
 
   /** Starts processing a frame. The latency of its first proposal is measured. */
-  frameCame(frame: Buffer): void {
-    this.#places = { ...PLACES, inexact: inexactNumbers(() => frame.toString()) };
+  beginFrame(frame: Buffer): void {
+    this.#places = { ...LOCATIONS, inexact: inexactNumbers(() => frame.toString()) };
     const { clock, onCommitted } = this.#options;
     const started = clock.monotonic();
     this.#timed = () => onCommitted(clock.monotonic() - started);
   }
 
   /** Releases the frame, so that an idle connection does not keep it in memory. */
-  frameTaken(): void {
-    this.#places = PLACES;
+  endFrame(): void {
+    this.#places = LOCATIONS;
     this.#timed = undefined;
   }
 
@@ -100,7 +101,7 @@ export class Proposals {
     this.#group.propose(this.#commandOf(message, data), rule.traffic).then(
       (answer) => {
         timed?.();
-        if (this.#isOpen(number)) this.#settle(ref, answered(answer, data));
+        if (this.#isOpen(number)) this.#settle(ref, toWriteResult(answer, data));
       },
       (error: unknown) => {
         this.#options.onFault(error);
@@ -113,7 +114,7 @@ export class Proposals {
    * Rejects a proposal and limits error reporting for the rest of the frame, which could otherwise block for seconds.
    */
   #refuse(ref: Ref, found: Problem): void {
-    this.#places = { ...this.#places, bounds: BRIEFLY };
+    this.#places = { ...this.#places, bounds: TIGHT_LIMITS };
     this.#replies.refuse(ref, found);
   }
 
@@ -136,17 +137,17 @@ export class Proposals {
     return this.#underWay.take(number) !== undefined;
   }
 
-  #settle(ref: Ref, result: Answered): void {
+  #settle(ref: Ref, result: WriteResult): void {
     if (result.kind === 'problem') this.#replies.refuse(ref, result.problem);
-    else this.#replies.answer('proposed', ref, JSON.stringify(this.#telling(result.written)));
+    else this.#replies.respond('proposed', ref, JSON.stringify(this.#telling(result.written)));
   }
 }
 
-function keyMark(key: string, request: unknown): RetryMark {
+function keyMark(key: string, request: unknown): DedupKey {
   return parseSessionKey(key) ?? { key, print: fingerprint(JSON.stringify(request)) };
 }
 
-function retryMark({ type, data, key, session, seq }: Propose): RetryMark | undefined {
+function retryMark({ type, data, key, session, seq }: Propose): DedupKey | undefined {
   if (key !== undefined) return keyMark(key, [type, data]);
   return session === undefined || seq === undefined ? undefined : { session, seq };
 }

@@ -11,18 +11,18 @@
  */
 import type { ByteBudget } from '../../base/byte-budget.ts';
 import type { Reply } from '../endpoint/endpoint.ts';
-import type { AskPath } from '../endpoint/query-router.ts';
-import { refusalOfRead } from '../endpoint/sending.ts';
+import type { ReadHandler } from '../endpoint/query-router.ts';
+import { checkReadBudget } from '../endpoint/sending.ts';
 import type { Get, Ref } from './messages.ts';
-import type { Outlet } from './outlet.ts';
+import type { FrameSender } from './outlet.ts';
 import { FAILED, type Replies } from './replies.ts';
-import type { Slices } from './slices.ts';
+import type { TimeSlicer } from './slices.ts';
 
 interface ReadsOptions {
-  readonly askPath: AskPath;
-  readonly outlet: Outlet;
+  readonly askPath: ReadHandler;
+  readonly outlet: FrameSender;
   readonly replies: Replies;
-  readonly slices: Slices;
+  readonly slices: TimeSlicer;
   readonly untaken: ByteBudget;
   /** Aborted when the connection is closed. */
   readonly closed: AbortSignal;
@@ -48,7 +48,7 @@ export class Reads {
 
   take({ ref, path }: Get): void {
     this.#options.askPath(path, this.#options.closed).then(
-      (answer) => this.#answer({ ref, answer }),
+      (answer) => this.#serve({ ref, answer }),
       (error: unknown) => this.#fail(ref, error),
     );
   }
@@ -57,19 +57,19 @@ export class Reads {
   pump(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
-    for (const ready of waiting) this.#answer(ready);
+    for (const ready of waiting) this.#serve(ready);
   }
 
-  #answer(ready: Ready): void {
+  #serve(ready: Ready): void {
     const { outlet, slices } = this.#options;
     // Drop the read if the connection is closing.
     if (!outlet.isOpen) return;
     if (!outlet.hasRoom) this.#waiting.push(ready);
-    else if (slices.isOver) this.#answerNext(ready);
+    else if (slices.isOver) this.#deferToNextSlice(ready);
     else this.#lookUp(ready);
   }
 
-  #answerNext(ready: Ready): void {
+  #deferToNextSlice(ready: Ready): void {
     this.#waiting.push(ready);
     if (this.#goesOn) return;
     this.#goesOn = true;
@@ -81,18 +81,19 @@ export class Reads {
 
   #lookUp({ ref, answer }: Ready): void {
     try {
-      this.#tell(ref, answer());
+      this.#send(ref, answer());
     } catch (error) {
       this.#fail(ref, error);
     }
   }
 
-  #tell(ref: Ref, reply: Reply): void {
+  #send(ref: Ref, reply: Reply): void {
     const { replies, untaken } = this.#options;
     if (reply.kind === 'refusal') return replies.refuse(ref, reply.problem);
-    const refused = refusalOfRead(reply.body.length, untaken);
+    const refused = checkReadBudget(reply.body.length, untaken);
     if (refused !== undefined) replies.refuse(ref, refused);
-    else replies.answer('got', ref, `{${standingOf(reply)},"body":${String(reply.body)}}`);
+    else
+      replies.respond('got', ref, `{${formatPositionFields(reply)},"body":${String(reply.body)}}`);
   }
 
   #fail(ref: Ref, error: unknown): void {
@@ -105,7 +106,7 @@ export class Reads {
 /**
  * Formats the index and age headers as JSON fields. The age is in seconds, or null if the node has never seen a leader.
  */
-function standingOf({ headers }: Reply): string {
+function formatPositionFields({ headers }: Reply): string {
   const [index, age] = [headers['quorate-index'], headers['quorate-age']];
   return age === undefined
     ? `"index":${index}`

@@ -10,7 +10,7 @@
  */
 import { problem, type Problem } from '../wire/problem.ts';
 import type { Ref } from './messages.ts';
-import type { Outlet } from './outlet.ts';
+import type { FrameSender } from './outlet.ts';
 
 /** The maximum number of in-flight messages per connection. Further messages are rejected with `backpressure`. */
 const UNDER_WAY_MAX = 4096;
@@ -18,7 +18,7 @@ const UNDER_WAY_MAX = 4096;
 const LENGTH_MAX = 256 * 1024;
 
 export class Replies {
-  readonly #outlet: Outlet;
+  readonly #outlet: FrameSender;
   #underWay = 0;
   /** The problem with which all new messages are rejected, if set. */
   #obstacle: Problem | undefined;
@@ -28,11 +28,11 @@ export class Replies {
   #isFlushing = false;
   #idle: () => void = () => undefined;
 
-  constructor(outlet: Outlet) {
+  constructor(outlet: FrameSender) {
     this.#outlet = outlet;
   }
 
-  frameCame(isArray: boolean): void {
+  beginFrame(isArray: boolean): void {
     this.#asArrays ||= isArray;
   }
 
@@ -45,7 +45,7 @@ export class Replies {
   begin(ref: Ref): boolean {
     const obstacle = this.#obstacle ?? (this.#underWay < UNDER_WAY_MAX ? undefined : CROWDED);
     if (obstacle === undefined) this.#underWay += 1;
-    else this.#add('refused', ref, refusing(obstacle));
+    else this.#add('refused', ref, serializeProblem(obstacle));
     return obstacle === undefined;
   }
 
@@ -53,14 +53,14 @@ export class Replies {
    * Sends the response to a message and releases its slot.
    * @param members the fields that follow `kind` and `ref`, as a serialized JSON object, which avoids a copy
    */
-  answer(kind: 'proposed' | 'got' | 'answered', ref: Ref, members: string): void {
+  respond(kind: 'proposed' | 'got' | 'answered', ref: Ref, members: string): void {
     this.#add(kind, ref, members);
     this.#end();
   }
 
   /** Rejects a message with a problem and releases its slot. */
   refuse(ref: Ref, found: Problem): void {
-    this.#add('refused', ref, refusing(found));
+    this.#add('refused', ref, serializeProblem(found));
     this.#end();
   }
 
@@ -104,12 +104,12 @@ export class Replies {
     this.#texts = [];
     this.#length = 0;
     if (texts.length === 0) return;
-    if (this.#asArrays) this.#outlet.frame(`[${texts.join(',')}]`);
-    else for (const text of texts) this.#outlet.frame(text);
+    if (this.#asArrays) this.#outlet.sendFrame(`[${texts.join(',')}]`);
+    else for (const text of texts) this.#outlet.sendFrame(text);
   }
 }
 
-function refusing(found: Problem): string {
+function serializeProblem(found: Problem): string {
   return JSON.stringify({ problem: found });
 }
 

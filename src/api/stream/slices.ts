@@ -11,7 +11,7 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 /** The length of a slice. It must be far below the election timeout of a few hundred milliseconds. */
 const SLICE_MS: Milliseconds = 5;
 
-export class Slices {
+export class TimeSlicer {
   readonly #clock: Clock;
   #endsAt: Milliseconds | undefined;
   #waiting: (() => void)[] = [];

@@ -15,30 +15,30 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { WebSocket } from 'ws';
 import { z } from 'zod';
 import { HISTORY_ID } from '../../projections/machine/histories.ts';
-import { inMib } from '../../base/byte-budget.ts';
+import { formatMib } from '../../base/byte-budget.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { rowBytes } from '../../protocols/group/node-memory.ts';
 import type { Access } from '../access/access.ts';
-import type { ReadsOf } from '../endpoint/permitted-reads.ts';
+import type { ReadHandlerFactory } from '../endpoint/permitted-reads.ts';
 import type { Caller } from '../access/roles.ts';
-import type { AppliedIndex } from '../state/applied-index.ts';
-import type { Contacts } from '../state/contacts.ts';
+import type { AppliedIndexWaiter } from '../state/applied-index.ts';
+import type { ContactMonitor } from '../state/contacts.ts';
 import { CUT_OFF } from '../state/group-contact.ts';
 import { HISTORY_HEADER } from '../wire/history.ts';
 import type { Metrics } from '../metrics/metrics.ts';
-import { type FaultLog, invalid, problem, type Problem } from '../wire/problem.ts';
-import { parseQuery, type Read } from '../validation/parse.ts';
-import type { AnswerCall } from '../endpoint/call-router.ts';
+import { type ErrorLog, validationProblem, problem, type Problem } from '../wire/problem.ts';
+import { parseQuery, type ParseResult } from '../validation/parse.ts';
+import type { CallHandler } from '../endpoint/call-router.ts';
 import { INDEX } from '../endpoint/fields.ts';
 import { unknownGroup } from '../endpoint/query.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { TYPE_FILTER } from '../validation/type-filter.ts';
 import { FRAME_BYTES_MAX } from '../../base/json.ts';
-import { behind } from './ahead.ts';
+import { catchUpToCursor } from './ahead.ts';
 import type { Filter } from './batch.ts';
 import { CLOSE, Connection } from './connection.ts';
 import { GROUP_RING_BYTES_MAX, Hub } from './hub.ts';
-import { Slices } from './slices.ts';
+import { TimeSlicer } from './slices.ts';
 
 /** The maximum number of open websockets. Further upgrades are rejected with `backpressure`. */
 const CONNECTIONS_MAX = 10_000;
@@ -69,23 +69,26 @@ export const STREAM_QUERY = z.strictObject({
     .describe('The form of the answers to proposals; brief: without the facts.'),
 });
 
-type Asked = z.output<typeof STREAM_QUERY>;
+type StreamQuery = z.output<typeof STREAM_QUERY>;
 
 /**
  * Returns the stream options. The history may be sent as a header, because first-release nodes reject the parameter.
  */
-function askedIn(request: FastifyRequest): Asked {
+function streamQueryOf(request: FastifyRequest): StreamQuery {
   const said = HISTORY_ID.optional().safeParse(request.headers[HISTORY_HEADER]);
   // The cast is safe because an invalid query was rejected earlier.
-  const { value } = queryIn(request) as Extract<Read<Asked>, { readonly kind: 'read' }>;
+  const { value } = queryIn(request) as Extract<
+    ParseResult<StreamQuery>,
+    { readonly kind: 'read' }
+  >;
   return { history: said.data, ...value };
 }
 
-function queryIn({ query }: FastifyRequest): Read<Asked> {
+function queryIn({ query }: FastifyRequest): ParseResult<StreamQuery> {
   return parseQuery(STREAM_QUERY, query as Readonly<Record<string, unknown>>);
 }
 
-function startIn(group: Group, { after }: Asked): number | 'none' {
+function startIn(group: Group, { after }: StreamQuery): number | 'none' {
   return after === 'head' ? group.machine.position.index : after;
 }
 
@@ -95,24 +98,24 @@ type Refuse = (found: Problem, reply: FastifyReply) => FastifyReply;
 interface StreamsOptions {
   readonly node: ServedNode;
   readonly metrics: Metrics;
-  readonly log: FaultLog;
-  readonly applied: (group: Group) => AppliedIndex;
-  readonly contacts: Contacts;
+  readonly log: ErrorLog;
+  readonly applied: (group: Group) => AppliedIndexWaiter;
+  readonly contacts: ContactMonitor;
   readonly access: Access;
-  readonly readsOf: ReadsOf;
-  readonly callsOf: (caller: Caller) => AnswerCall;
+  readonly readsOf: ReadHandlerFactory;
+  readonly callsOf: (caller: Caller) => CallHandler;
 }
 
 export class Streams {
   readonly #node: ServedNode;
   readonly #metrics: Metrics;
-  readonly #log: FaultLog;
-  readonly #applied: (group: Group) => AppliedIndex;
-  readonly #contacts: Contacts;
+  readonly #log: ErrorLog;
+  readonly #applied: (group: Group) => AppliedIndexWaiter;
+  readonly #contacts: ContactMonitor;
   readonly #access: Access;
-  readonly #readsOf: ReadsOf;
+  readonly #readsOf: ReadHandlerFactory;
   readonly #callsOf: StreamsOptions['callsOf'];
-  readonly #slices: Slices;
+  readonly #slices: TimeSlicer;
   readonly #connections = new Set<Connection>();
   readonly #hubs = new WeakMap<Group, Hub>();
   #opened = 0;
@@ -127,7 +130,7 @@ export class Streams {
     this.#access = access;
     this.#readsOf = readsOf;
     this.#callsOf = callsOf;
-    this.#slices = new Slices(node.clock);
+    this.#slices = new TimeSlicer(node.clock);
   }
 
   get open(): number {
@@ -142,7 +145,7 @@ export class Streams {
   serve(server: FastifyInstance, refuse: Refuse): void {
     void server.register(websocket, {
       errorHandler: (error, socket) => {
-        if (!isOfClient(error)) this.#log.error({ err: error }, 'websocket_failed');
+        if (!isClientError(error)) this.#log.error({ err: error }, 'websocket_failed');
         socket.terminate();
       },
       options: { maxPayload: FRAME_BYTES_MAX, perMessageDeflate: false },
@@ -154,12 +157,12 @@ export class Streams {
         url: STREAM_PATH,
         config: { role: STREAM_ROLE },
         preValidation: async (request, reply) => {
-          const found = (await this.#refusal(request)) ?? (await this.#behind(request));
+          const found = (await this.#refusal(request)) ?? (await this.#waitForCursor(request));
           return found === undefined ? undefined : refuse(found, reply);
         },
         handler: (_request, reply) => refuse(NOT_AN_UPGRADE, reply),
         wsHandler: (socket, request) => {
-          this.#connect(socket, askedIn(request), request.caller);
+          this.#connect(socket, streamQueryOf(request), request.caller);
         },
       });
       done();
@@ -168,22 +171,22 @@ export class Streams {
 
   async #refusal(request: FastifyRequest): Promise<Problem | undefined> {
     const read = queryIn(request);
-    if (read.kind === 'faults') return invalid(read.faults);
+    if (read.kind === 'faults') return validationProblem(read.faults);
     const group = await this.#node.wake(read.value.group);
     if (group === undefined) return unknownGroup(read.value.group);
-    return this.#cutOff(group, read.value) ?? this.#crowded();
+    return this.#cutOff(group, read.value) ?? this.#checkCapacity();
   }
 
-  #cutOff(group: Group, { after }: Asked): Problem | undefined {
+  #cutOff(group: Group, { after }: StreamQuery): Problem | undefined {
     return after !== 'none' && this.#contacts.of(group).isCutOff() ? CUT_OFF : undefined;
   }
 
-  #crowded(): Problem | undefined {
+  #checkCapacity(): Problem | undefined {
     const { isFull, limit } = this.#node.main.memory.clients;
     if (this.open < CONNECTIONS_MAX && !isFull) return undefined;
     return problem(
       'backpressure',
-      `${this.open} websockets are open on this node; the limit is ${CONNECTIONS_MAX}, or ${inMib(limit)} of memory together with waiting claims; close some or connect to another node`,
+      `${this.open} websockets are open on this node; the limit is ${CONNECTIONS_MAX}, or ${formatMib(limit)} of memory together with waiting claims; close some or connect to another node`,
       { limit: CONNECTIONS_MAX, limit_bytes: limit },
     );
   }
@@ -199,15 +202,15 @@ export class Streams {
     );
   }
 
-  async #behind(request: FastifyRequest): Promise<Problem | undefined> {
-    const { group: id, after, history } = askedIn(request);
+  async #waitForCursor(request: FastifyRequest): Promise<Problem | undefined> {
+    const { group: id, after, history } = streamQueryOf(request);
     const group = this.#node.group(id);
     if (group === undefined || typeof after !== 'number') return undefined;
     const here = { group, clock: this.#node.clock, applied: this.#applied(group) };
-    return behind(here, { index: after, history });
+    return catchUpToCursor(here, { index: after, history });
   }
 
-  #connect(socket: WebSocket, asked: Asked, caller: Caller): void {
+  #connect(socket: WebSocket, asked: StreamQuery, caller: Caller): void {
     const group = this.#node.group(asked.group);
     // The group may have been removed during the upgrade.
     if (group === undefined) return socket.close(CLOSE.stopping, 'the group is gone');
@@ -232,7 +235,7 @@ export class Streams {
       answers: asked.answers,
       filter: asked.type ?? EVERYTHING,
       oldest: this.#node.log.bounds(group.id).first,
-      onCommitted: (milliseconds) => this.#metrics.committed(milliseconds),
+      onCommitted: (milliseconds) => this.#metrics.observeCommit(milliseconds),
       onFault: (error) => this.#log.error({ err: error }, 'stream_failed'),
       onClose: (closed) => this.#forget(closed),
     });
@@ -267,7 +270,7 @@ export class Streams {
   async #stop({ websocketServer }: FastifyInstance): Promise<void> {
     // Reject upgrades that are still in progress, because the next line would not close them.
     websocketServer.close();
-    await Promise.all([...this.#connections].map((connection) => connection.leave()));
+    await Promise.all([...this.#connections].map((connection) => connection.shutDown()));
     this.#cancelBeat();
   }
 }
@@ -275,7 +278,7 @@ export class Streams {
 /**
  * Reports whether the client caused the error with an oversized or invalid frame. The close code informs the client.
  */
-function isOfClient(error: Error): boolean {
+function isClientError(error: Error): boolean {
   return 'code' in error && String(error.code).startsWith('WS_ERR_');
 }
 

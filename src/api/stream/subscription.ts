@@ -24,9 +24,9 @@ import type { Group } from '../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
 import type { NodeMemory } from '../../protocols/group/node-memory.ts';
 import { entryText } from '../endpoint/entry-text.ts';
-import { type Batch, type Filter, Gathering, type Item } from './batch.ts';
+import { type Batch, type Filter, BatchBuilder, type Item } from './batch.ts';
 import type { Hub } from './hub.ts';
-import type { Outlet } from './outlet.ts';
+import type { FrameSender } from './outlet.ts';
 
 /** The id of the subscription that the URL's query creates. */
 const IMPLICIT = 1;
@@ -43,7 +43,7 @@ export interface SubscriptionOptions {
   /** The memory budgets of the whole node. */
   readonly memory: NodeMemory;
   readonly hub: Hub;
-  readonly outlet: Outlet;
+  readonly outlet: FrameSender;
   readonly clock: Clock;
   readonly after: number;
   readonly filter: Filter;
@@ -99,8 +99,8 @@ export class Subscription {
     const { hub, group, after, outlet, oldest } = this.#options;
     this.#history = group.lineage.history;
     this.#leave = hub.join(() => this.pump());
-    if (!hub.reaches(after)) this.#state = 'catchup';
-    outlet.message({
+    if (!hub.covers(after)) this.#state = 'catchup';
+    outlet.sendMessage({
       kind: 'subscribed',
       id: IMPLICIT,
       after,
@@ -124,7 +124,7 @@ export class Subscription {
     const entries = head - this.#covered;
     const ms = entries === 0 ? 0 : Math.max(0, clock.now() - this.#coveredAt);
     this.#told = this.#covered;
-    outlet.message({
+    outlet.sendMessage({
       kind: 'progress',
       id: IMPLICIT,
       covered: this.#covered,
@@ -137,7 +137,7 @@ export class Subscription {
   pump(): void {
     this.#room();
     if (this.#reading !== undefined || this.#state === 'stopped') return;
-    if (this.#options.hub.reaches(this.#covered)) this.#fromHub();
+    if (this.#options.hub.covers(this.#covered)) this.#fromHub();
     else this.#catchUp();
   }
 
@@ -163,13 +163,13 @@ export class Subscription {
   #becomeLive(): void {
     if (this.#state !== 'catchup') return;
     this.#state = 'live';
-    this.#options.outlet.message({ kind: 'caught_up', id: IMPLICIT, at: this.#covered });
+    this.#options.outlet.sendMessage({ kind: 'caught_up', id: IMPLICIT, at: this.#covered });
   }
 
   #catchUp(): void {
     this.#fallBehind();
     if (!this.#options.outlet.hasRoom) return;
-    if (this.#isCrowded) this.#lookAgain(NEXT_TURN_MS);
+    if (this.#isCrowded) this.#retryAfter(NEXT_TURN_MS);
     else this.#reading = this.#fromLog();
   }
 
@@ -183,7 +183,7 @@ export class Subscription {
     const before = this.#covered;
     replays.take(REPLAY_BYTES);
     try {
-      await this.#readOn();
+      await this.#readLog();
     } catch (error) {
       this.#options.onEnd(this.#endFor(error));
       return;
@@ -193,11 +193,11 @@ export class Subscription {
     }
     // An empty read with more entries applied means that a peer's snapshot is being installed. Retry after a delay,
     // because an immediate retry loop would starve the event loop and block the installation.
-    if (this.#covered === before) this.#lookAgain(LOOK_AGAIN_MS);
+    if (this.#covered === before) this.#retryAfter(LOOK_AGAIN_MS);
     else this.pump();
   }
 
-  #lookAgain(delay: Milliseconds): void {
+  #retryAfter(delay: Milliseconds): void {
     if (this.#state === 'stopped') return;
     this.#cancelLook();
     this.#cancelLook = this.#options.clock.after(delay, () => this.pump());
@@ -207,15 +207,20 @@ export class Subscription {
     if (this.#state !== 'live') return;
     this.#state = 'catchup';
     const reason = 'client_slow';
-    this.#options.outlet.message({ kind: 'fell_behind', id: IMPLICIT, at: this.#covered, reason });
+    this.#options.outlet.sendMessage({
+      kind: 'fell_behind',
+      id: IMPLICIT,
+      at: this.#covered,
+      reason,
+    });
   }
 
   /** Reads the log until the cursor is within the hub, or up to the entry that was newest when the read began. */
-  async #readOn(): Promise<void> {
+  async #readLog(): Promise<void> {
     const { group, hub } = this.#options;
     for await (const chunk of group.history.read(this.#covered + 1, {})) {
       const isSent = await this.#sendAll(chunk);
-      if (!isSent || hub.reaches(this.#covered)) return;
+      if (!isSent || hub.covers(this.#covered)) return;
     }
   }
 
@@ -239,8 +244,8 @@ export class Subscription {
   /** Sends one frame and returns the number of entries that it covers, which is at least one. */
   #sendFirst(entries: readonly RecordedEntry[]): number {
     const { filter, group } = this.#options;
-    const gathering = new Gathering(filter);
-    const left = entries.findIndex((recorded) => !gathering.look(itemOf(recorded, group.id.id)));
+    const gathering = new BatchBuilder(filter);
+    const left = entries.findIndex((recorded) => !gathering.tryAdd(itemOf(recorded, group.id.id)));
     this.#send(gathering.batch());
     return left === -1 ? entries.length : left;
   }
@@ -262,7 +267,7 @@ export class Subscription {
       `{"kind":"entries","id":${IMPLICIT},"n":${this.#frames},` +
       `"prev":${this.#told},"last":${covered},"items":[`;
     this.#told = covered;
-    this.#options.outlet.frame(Buffer.concat([Buffer.from(start), items, FRAME_END]));
+    this.#options.outlet.sendFrame(Buffer.concat([Buffer.from(start), items, FRAME_END]));
   }
 
   #end(): void {

@@ -6,9 +6,12 @@ import type { Group } from '../../protocols/group/group.ts';
 import type { Subscription } from './subscription.ts';
 
 /** The interface that a connection uses for both real and no-op subscriptions. */
-export type Following = Pick<Subscription, 'covered' | 'start' | 'progress' | 'pump' | 'stop'>;
+export type SubscriptionHandle = Pick<
+  Subscription,
+  'covered' | 'start' | 'progress' | 'pump' | 'stop'
+>;
 
-export class Unsubscribed implements Following {
+export class NullSubscription implements SubscriptionHandle {
   readonly #group: Group;
   #letGo: () => void = () => undefined;
 

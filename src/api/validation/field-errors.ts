@@ -3,13 +3,13 @@
  * caller can fix a request in one round trip.
  */
 import type { z } from 'zod';
-import { memberOf, type Outline, outlineOf } from './outline.ts';
-import { isParent, type Malformed } from '../../base/json.ts';
-import { nearest } from '../../base/nearest.ts';
-import type { RequestFault } from '../wire/problem.ts';
+import { memberOf, type SchemaOutline, outlineOf } from './outline.ts';
+import { isContainer, type Malformed } from '../../base/json.ts';
+import { findNearest } from '../../base/nearest.ts';
+import type { FieldError } from '../wire/problem.ts';
 
 /** The maximum number of errors in a response. The errors of a large invalid batch are mostly repetitive. */
-export const FAULTS_MAX = 100;
+export const FIELD_ERRORS_MAX = 100;
 /** The maximum number of unknown fields that get a spelling suggestion, which is slow to compute. */
 const COMPARED_MAX = 3;
 /** Longer field names get no suggestion, and longer values are truncated. */
@@ -25,7 +25,7 @@ type Issue = z.core.$ZodIssue;
 export type Locate = (path: readonly PropertyKey[]) => string;
 
 /** Returns a `Locate` that prepends a fixed prefix: `/query`, `/path`, or an empty string for the body. */
-export function below(place: string): Locate {
+export function locateUnder(place: string): Locate {
   return (path) => place + pointerTo(path);
 }
 
@@ -38,37 +38,41 @@ export function pointerTo(path: readonly PropertyKey[]): string {
     .join('');
 }
 
-export function malformed({ path, detail }: Malformed): RequestFault {
+export function malformedJsonError({ path, detail }: Malformed): FieldError {
   return { pointer: pointerTo(path), code: 'malformed', detail };
 }
 
 /** A value and the schema that rejected it. */
-interface Sent {
+interface RejectedValue {
   readonly schema: z.ZodType;
   readonly value: unknown;
 }
 
-export function faultsOf(
+export function toFieldErrors(
   issues: readonly Issue[],
   locate: Locate,
-  sent: Sent,
-): readonly RequestFault[] {
+  sent: RejectedValue,
+): readonly FieldError[] {
   return issues
-    .slice(0, FAULTS_MAX)
-    .flatMap((issue) => faultsIn(issue, locate, sent))
-    .slice(0, FAULTS_MAX);
+    .slice(0, FIELD_ERRORS_MAX)
+    .flatMap((issue) => issueToFieldErrors(issue, locate, sent))
+    .slice(0, FIELD_ERRORS_MAX);
 }
 
-function faultsIn(issue: Issue, locate: Locate, { schema, value }: Sent): readonly RequestFault[] {
+function issueToFieldErrors(
+  issue: Issue,
+  locate: Locate,
+  { schema, value }: RejectedValue,
+): readonly FieldError[] {
   const { path, message: detail } = issue;
   if (issue.code !== 'unrecognized_keys') {
     const pointer = locate(path);
     return [
-      { pointer, code: codeOf(issue), detail, ...shown(pointer, path.reduce(inside, value)) },
+      { pointer, code: codeOf(issue), detail, ...echoValue(pointer, path.reduce(inside, value)) },
     ];
   }
   const outline = path.map(String).reduce(memberOf, outlineOf(schema));
-  return issue.keys.slice(0, FAULTS_MAX).map((name, place) => ({
+  return issue.keys.slice(0, FIELD_ERRORS_MAX).map((name, place) => ({
     pointer: locate([...path, name]),
     code: 'unknown',
     detail: noSuchField(name, outline, place),
@@ -76,22 +80,22 @@ function faultsIn(issue: Issue, locate: Locate, { schema, value }: Sent): readon
 }
 
 function inside(value: unknown, name: PropertyKey): unknown {
-  return isParent(value) ? Reflect.get(value, name) : undefined;
+  return isContainer(value) ? Reflect.get(value, name) : undefined;
 }
 
 /** Returns the `value` field of an error. Objects, arrays and secrets are omitted, and long strings are truncated. */
-export function shown(pointer: string, value: unknown): Pick<RequestFault, 'value'> {
-  return value === undefined || isParent(value) || SECRET.test(pointer)
+export function echoValue(pointer: string, value: unknown): Pick<FieldError, 'value'> {
+  return value === undefined || isContainer(value) || SECRET.test(pointer)
     ? {}
-    : { value: shortened(value) };
+    : { value: truncateValue(value) };
 }
 
 /** Truncates and quotes client input for use in an error message. */
-export function quoted(text: string): string {
-  return JSON.stringify(shortened(text));
+export function quoteInput(text: string): string {
+  return JSON.stringify(truncateValue(text));
 }
 
-function shortened(value: unknown): unknown {
+function truncateValue(value: unknown): unknown {
   return typeof value === 'string' ? cut(value, TEXT_LENGTH_MAX) : value;
 }
 
@@ -105,17 +109,17 @@ function cut(whole: string, length: number): string {
  * Returns the message for an unknown field, with a suggestion if a known field has a similar name.
  * @param place the number of errors reported before this one
  */
-export function noSuchField(name: string, outline: Outline, place: number): string {
-  const meant = place < COMPARED_MAX ? fieldMeant(name, outline) : undefined;
+export function noSuchField(name: string, outline: SchemaOutline, place: number): string {
+  const meant = place < COMPARED_MAX ? suggestField(name, outline) : undefined;
   return meant === undefined
     ? 'no such field; leave it out'
     : `no such field; did you mean ${meant}?`;
 }
 
-function fieldMeant(name: string, { fields }: Outline): string | undefined {
+function suggestField(name: string, { fields }: SchemaOutline): string | undefined {
   return fields === undefined || name.length > TEXT_LENGTH_MAX
     ? undefined
-    : nearest(name, [...fields.keys()]);
+    : findNearest(name, [...fields.keys()]);
 }
 
 /** Converts a zod issue code to kebab case. */

@@ -7,13 +7,13 @@ import { parseList } from '../../base/quantities.ts';
 const GLOBS_MAX = 32;
 const GLOB_LENGTH_MAX = 128;
 
-export type Matches = (name: string) => boolean;
+export type NameMatcher = (name: string) => boolean;
 
 /** Parses a comma-separated list of globs. Returns undefined if the list is invalid. */
-export function readGlobs(list: string): Matches | undefined {
+export function parseGlobs(list: string): NameMatcher | undefined {
   const globs = parseList(list.toLowerCase());
   if (globs.length === 0 || globs.length > GLOBS_MAX || !globs.every(isGlob)) return undefined;
-  const tests = globs.map(matching);
+  const tests = globs.map(compileGlob);
   return (name) => tests.some((test) => test(name));
 }
 
@@ -21,7 +21,7 @@ function isGlob(glob: string): boolean {
   return glob.length <= GLOB_LENGTH_MAX && /^[\w.:*-]+$/.test(glob);
 }
 
-function matching(glob: string): Matches {
+function compileGlob(glob: string): NameMatcher {
   const [start = '', ...rest] = glob.split('*');
   const end = rest.pop();
   if (end === undefined) return (name) => name === start;

@@ -6,11 +6,17 @@
  * such fields would be dropped silently, so they are rejected here.
  */
 import type { z } from 'zod';
-import { FAULTS_MAX, type Locate, noSuchField, pointerTo, shown } from './field-errors.ts';
-import { ANYTHING, memberOf, type Outline, outlineOf } from './outline.ts';
-import { type Fault, faultOfTime } from './times.ts';
-import { isParent } from '../../base/json.ts';
-import type { RequestFault } from '../wire/problem.ts';
+import {
+  FIELD_ERRORS_MAX,
+  type Locate,
+  noSuchField,
+  pointerTo,
+  echoValue,
+} from './field-errors.ts';
+import { ANYTHING, memberOf, type SchemaOutline, outlineOf } from './outline.ts';
+import { type FieldErrorDetail, checkTimestamp } from './times.ts';
+import { isContainer } from '../../base/json.ts';
+import type { FieldError } from '../wire/problem.ts';
 
 /** Matches integer literals of 16 or more digits, but not exponent notation such as 1e20. */
 const LONG_INTEGERS = /(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
@@ -28,13 +34,13 @@ interface Request {
 }
 
 /** Returns errors for input that the schema accepts but that would be lost or misread. */
-export function misreadIn(
+export function findLossyInput(
   schema: z.ZodType,
   value: unknown,
   request: Request = {},
-): readonly RequestFault[] {
-  const looking = new Looking(request);
-  looking.at(outlineOf(schema), value);
+): readonly FieldError[] {
+  const looking = new LossyInputChecker(request);
+  looking.visit(outlineOf(schema), value);
   return looking.faults;
 }
 
@@ -47,8 +53,8 @@ export function inexactNumbers(text: () => string): () => ReadonlySet<number> {
 }
 
 /** Walks a value together with its schema and collects errors. */
-class Looking {
-  readonly faults: RequestFault[] = [];
+class LossyInputChecker {
+  readonly faults: FieldError[] = [];
   /** The path of the value being visited. */
   readonly #path: PropertyKey[] = [];
   readonly #inPath: Fields;
@@ -61,55 +67,55 @@ class Looking {
     this.#locate = locate;
   }
 
-  at(outline: Outline, value: unknown): void {
-    if (!isParent(value)) this.#alone(value);
+  visit(outline: SchemaOutline, value: unknown): void {
+    if (!isContainer(value)) this.#checkScalar(value);
     else if (Array.isArray(value)) this.#items(outline, value);
     else this.#fields(outline, value as Fields);
   }
 
-  #alone(value: unknown): void {
-    if (isCut(value))
-      this.#fault('malformed', 'the text holds half a character; cut it between characters');
+  #checkScalar(value: unknown): void {
+    if (hasLoneSurrogate(value))
+      this.#addError('malformed', 'the text holds half a character; cut it between characters');
     if (isLong(value) && this.#inexact().has(value))
-      this.#fault('too-big', 'an integer above 2^53 would lose digits; send it as a string');
+      this.#addError('too-big', 'an integer above 2^53 would lose digits; send it as a string');
   }
 
-  #items({ element = ANYTHING }: Outline, items: readonly unknown[]): void {
+  #items({ element = ANYTHING }: SchemaOutline, items: readonly unknown[]): void {
     for (let place = 0; place < items.length; place++) {
       this.#path.push(place);
-      this.at(element, items[place]);
+      this.visit(element, items[place]);
       this.#path.pop();
     }
   }
 
-  #fields(outline: Outline, fields: Fields): void {
+  #fields(outline: SchemaOutline, fields: Fields): void {
     for (const name in fields) {
       const member = memberOf(outline, name);
       this.#path.push(name);
-      if (outline.fields === undefined) this.#alone(name);
+      if (outline.fields === undefined) this.#checkScalar(name);
       else if (member === ANYTHING) this.#unknown(outline, name, fields[name]);
       else this.#known(name, fields);
-      this.at(member, fields[name]);
+      this.visit(member, fields[name]);
       this.#path.pop();
     }
   }
 
   #known(name: string, fields: Fields): void {
     const value = fields[name];
-    const fault = faultOfTime(name, value) ?? faultOfPower(name, fields);
-    if (fault !== undefined) this.#fault(fault.code, fault.detail, value);
+    const fault = checkTimestamp(name, value) ?? checkGpuPower(name, fields);
+    if (fault !== undefined) this.#addError(fault.code, fault.detail, value);
   }
 
   /**
    * Reports an unknown field, unless the schema is strict and does so itself. A path parameter may be repeated
    * unchanged.
    */
-  #unknown(outline: Outline, name: string, said: unknown): void {
+  #unknown(outline: SchemaOutline, name: string, said: unknown): void {
     if (!outline.dropsUnknown) return;
     if (!this.#isInPath(name))
-      this.#fault('unknown', noSuchField(name, outline, this.faults.length));
+      this.#addError('unknown', noSuchField(name, outline, this.faults.length));
     else if (said !== this.#inPath[name])
-      this.#fault(
+      this.#addError(
         'contradiction',
         `the path says ${String(this.#inPath[name])}; leave the field out`,
         said,
@@ -120,10 +126,10 @@ class Looking {
     return this.#path.length === 1 && Object.hasOwn(this.#inPath, name);
   }
 
-  #fault(code: string, detail: string, value?: unknown): void {
-    if (this.faults.length === FAULTS_MAX) return;
+  #addError(code: string, detail: string, value?: unknown): void {
+    if (this.faults.length === FIELD_ERRORS_MAX) return;
     const pointer = this.#locate(this.#path);
-    this.faults.push({ pointer, code, detail, ...shown(pointer, value) });
+    this.faults.push({ pointer, code, detail, ...echoValue(pointer, value) });
   }
 }
 
@@ -131,7 +137,7 @@ class Looking {
  * Detects a `min_gpu_power_milli` that conflicts with `min_gpu_power`, which would override it. The default, 0, is
  * ignored.
  */
-function faultOfPower(name: string, fields: Fields): Fault | undefined {
+function checkGpuPower(name: string, fields: Fields): FieldErrorDetail | undefined {
   if (name !== 'min_gpu_power_milli') return undefined;
   const power = fields['min_gpu_power'];
   if (typeof power !== 'number') return undefined;
@@ -140,7 +146,7 @@ function faultOfPower(name: string, fields: Fields): Fault | undefined {
     : { code: 'contradiction', detail: `min_gpu_power says ${power}; send only one of the two` };
 }
 
-function isCut(value: unknown): boolean {
+function hasLoneSurrogate(value: unknown): boolean {
   return typeof value === 'string' && !WELL_FORMED.test(value);
 }
 
@@ -151,13 +157,13 @@ function isLong(value: unknown): value is number {
 /** Returns the parsed values of the long integers in a JSON text that do not survive conversion to a double. */
 function inexactIn(text: string): ReadonlySet<number> {
   const integers = text.replaceAll(STRINGS, '""').match(LONG_INTEGERS) ?? [];
-  return new Set(integers.filter((digits) => !comesBack(digits)).map(Number));
+  return new Set(integers.filter((digits) => !roundTrips(digits)).map(Number));
 }
 
 /**
  * Reports whether an integer serializes to the same digits. 2^63 is an exact double, but prints as 9223372036854776000.
  */
-function comesBack(digits: string): boolean {
+function roundTrips(digits: string): boolean {
   const shortest = Number(digits)
     .toExponential()
     .replaceAll(/\.|e.*/g, '');

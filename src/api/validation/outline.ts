@@ -1,16 +1,16 @@
 /** The cached structure of a schema, for walking a value with it. Querying zod at each step costs more than parsing. */
 import { z } from 'zod';
 
-export interface Outline {
+export interface SchemaOutline {
   readonly schema: z.ZodType;
   /** The fields of an object schema. */
-  readonly fields: ReadonlyMap<string, Outline> | undefined;
+  readonly fields: ReadonlyMap<string, SchemaOutline> | undefined;
   /** Whether the schema silently drops unknown fields. */
   readonly dropsUnknown: boolean;
   /** The items of a list, or the values of a record. */
-  readonly element: Outline | undefined;
+  readonly element: SchemaOutline | undefined;
   /** The keys of a record. */
-  readonly key: Outline | undefined;
+  readonly key: SchemaOutline | undefined;
   /** The maximum length of a list. */
   readonly lengthMax: number;
   /** The values of an enum. */
@@ -18,7 +18,7 @@ export interface Outline {
 }
 
 /** The outline of a value that the schema does not constrain. */
-export const ANYTHING: Outline = {
+export const ANYTHING: SchemaOutline = {
   schema: z.unknown(),
   fields: undefined,
   dropsUnknown: false,
@@ -28,9 +28,9 @@ export const ANYTHING: Outline = {
   words: [],
 };
 
-const OUTLINES = new WeakMap<z.core.$ZodType, Outline>();
+const OUTLINES = new WeakMap<z.core.$ZodType, SchemaOutline>();
 
-export function outlineOf(schema: z.core.$ZodType): Outline {
+export function outlineOf(schema: z.core.$ZodType): SchemaOutline {
   const known = OUTLINES.get(schema);
   if (known !== undefined) return known;
   const outline = { ...ANYTHING, ...partsOf(schema as z.ZodType), schema: schema as z.ZodType };
@@ -38,18 +38,18 @@ export function outlineOf(schema: z.core.$ZodType): Outline {
   return outline;
 }
 
-export function memberOf({ fields, element }: Outline, name: string): Outline {
+export function memberOf({ fields, element }: SchemaOutline, name: string): SchemaOutline {
   return (fields === undefined ? element : fields.get(name)) ?? ANYTHING;
 }
 
-function partsOf(schema: z.ZodType): Partial<Outline> | undefined {
+function partsOf(schema: z.ZodType): Partial<SchemaOutline> | undefined {
   // The cast is safe because the function is selected by the schema's type.
   return PARTS[schema.def.type]?.(schema as never);
 }
 
-const wrapped = (schema: z.ZodOptional): Outline => outlineOf(schema.unwrap());
+const wrapped = (schema: z.ZodOptional): SchemaOutline => outlineOf(schema.unwrap());
 
-const PARTS: Readonly<Record<string, (schema: never) => Partial<Outline>>> = {
+const PARTS: Readonly<Record<string, (schema: never) => Partial<SchemaOutline>>> = {
   optional: wrapped,
   nullable: wrapped,
   default: wrapped,

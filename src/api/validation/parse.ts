@@ -7,37 +7,37 @@
  * errors.
  */
 import { z } from 'zod';
-import { below, FAULTS_MAX, faultsOf, type Locate } from './field-errors.ts';
-import { ANYTHING, memberOf, type Outline, outlineOf } from './outline.ts';
-import { isParent } from '../../base/json.ts';
-import type { RequestFault } from '../wire/problem.ts';
+import { locateUnder, FIELD_ERRORS_MAX, toFieldErrors, type Locate } from './field-errors.ts';
+import { ANYTHING, memberOf, type SchemaOutline, outlineOf } from './outline.ts';
+import { isContainer } from '../../base/json.ts';
+import type { FieldError } from '../wire/problem.ts';
 
-export type Read<Value> =
+export type ParseResult<Value> =
   | { readonly kind: 'read'; readonly value: Value }
-  | { readonly kind: 'faults'; readonly faults: readonly RequestFault[] };
+  | { readonly kind: 'faults'; readonly faults: readonly FieldError[] };
 
 type Fields = Readonly<Record<string, unknown>>;
 
-export interface Bounds {
+export interface ValidationLimits {
   /** A value with fewer members than this, counted at all depths, is parsed in one step. */
   readonly members: number;
   /** The number of errors at which the check of a larger value stops. */
   readonly faults: number;
 }
 
-const THOROUGHLY: Bounds = { members: 2000, faults: FAULTS_MAX };
+const DEFAULT_LIMITS: ValidationLimits = { members: 2000, faults: FIELD_ERRORS_MAX };
 /** Tighter limits for a value that may be one of a thousand in a frame. */
-export const BRIEFLY: Bounds = { members: 32, faults: 3 };
+export const TIGHT_LIMITS: ValidationLimits = { members: 32, faults: 3 };
 const WORDING = { error: issueText };
 
 export function parse<Schema extends z.ZodType>(
   schema: Schema,
   value: unknown,
   locate: Locate,
-  bounds = THOROUGHLY,
-): Read<z.output<Schema>> {
+  bounds = DEFAULT_LIMITS,
+): ParseResult<z.output<Schema>> {
   if (roomAfter(value, bounds.members) > 0) return parseWhole(schema, value, locate);
-  const pieces = new Pieces(locate, bounds);
+  const pieces = new IncrementalValidator(locate, bounds);
   pieces.check(outlineOf(schema), value);
   return pieces.faults.length === 0
     ? parseWhole(schema, value, locate)
@@ -48,9 +48,9 @@ export function parse<Schema extends z.ZodType>(
 export function parseQuery<Schema extends z.ZodType>(
   schema: Schema,
   query: Fields,
-): Read<z.output<Schema>> {
+): ParseResult<z.output<Schema>> {
   const outline = outlineOf(schema);
-  const faults = Object.entries(query).flatMap((parameter) => slipsIn(parameter, outline));
+  const faults = Object.entries(query).flatMap((parameter) => checkParameter(parameter, outline));
   if (faults.length > 0) return { kind: 'faults', faults };
   const spelled = Object.entries(query).map(([name, text]) => {
     const lower = String(text).toLowerCase();
@@ -62,7 +62,7 @@ export function parseQuery<Schema extends z.ZodType>(
   return parse(schema, Object.fromEntries(spelled), IN_QUERY);
 }
 
-const IN_QUERY = below('/query');
+const IN_QUERY = locateUnder('/query');
 const REPEATED = {
   code: 'repeated',
   detail: 'the parameter comes twice; send it once, with commas if it takes a list',
@@ -73,13 +73,19 @@ const EMPTY = { code: 'empty', detail: 'the parameter is empty; leave it out, or
  * Rejects a repeated or empty parameter. An empty parameter usually comes from an unset script variable and would
  * change the meaning of a filter. Routes that ignore unknown parameters handle empty ones themselves.
  */
-function slipsIn([name, text]: readonly [string, unknown], outline: Outline): RequestFault[] {
+function checkParameter(
+  [name, text]: readonly [string, unknown],
+  outline: SchemaOutline,
+): FieldError[] {
   if (memberOf(outline, name) === ANYTHING) return [];
-  const slip = slipOf(text, outline);
+  const slip = parameterErrorOf(text, outline);
   return slip === undefined ? [] : [{ pointer: IN_QUERY([name]), ...slip }];
 }
 
-function slipOf(text: unknown, { dropsUnknown }: Outline): typeof EMPTY | undefined {
+function parameterErrorOf(
+  text: unknown,
+  { dropsUnknown }: SchemaOutline,
+): typeof EMPTY | undefined {
   if (Array.isArray(text)) return REPEATED;
   return text === '' && !dropsUnknown ? EMPTY : undefined;
 }
@@ -88,24 +94,24 @@ function parseWhole<Schema extends z.ZodType>(
   schema: Schema,
   value: unknown,
   locate: Locate,
-): Read<z.output<Schema>> {
-  const parsed = compiled(schema).safeParse(value, WORDING);
+): ParseResult<z.output<Schema>> {
+  const parsed = compileOnce(schema).safeParse(value, WORDING);
   return parsed.success
     ? { kind: 'read', value: parsed.data }
-    : { kind: 'faults', faults: faultsOf(parsed.error.issues, locate, { schema, value }) };
+    : { kind: 'faults', faults: toFieldErrors(parsed.error.issues, locate, { schema, value }) };
 }
 
 const COMPILED = new WeakMap<z.ZodType, z.ZodType>();
 
 /** Compiles a schema on first use, because most nodes use only a few schemas. */
-function compiled<Schema extends z.ZodType>(schema: Schema): Schema {
+function compileOnce<Schema extends z.ZodType>(schema: Schema): Schema {
   if (!COMPILED.has(schema)) COMPILED.set(schema, z.compile(schema));
   return COMPILED.get(schema) as Schema;
 }
 
 /** Subtracts one from `room` for the value and for each nested member. Stops counting when `room` is used up. */
 function roomAfter(value: unknown, room: number): number {
-  if (!isParent(value)) return room - 1;
+  if (!isContainer(value)) return room - 1;
   return Array.isArray(value)
     ? roomAfterAll(value, room - 1)
     : roomAfterFields(value as Fields, room - 1);
@@ -124,44 +130,44 @@ function roomAfterAll(members: readonly unknown[], room: number): number {
 }
 
 /** Validates a large value member by member and stops at the error limit. */
-class Pieces {
-  readonly faults: RequestFault[] = [];
+class IncrementalValidator {
+  readonly faults: FieldError[] = [];
   readonly #path: PropertyKey[] = [];
   readonly #locate: Locate;
-  readonly #bounds: Bounds;
+  readonly #bounds: ValidationLimits;
 
-  constructor(locate: Locate, bounds: Bounds) {
+  constructor(locate: Locate, bounds: ValidationLimits) {
     this.#bounds = bounds;
     this.#locate = (path) => locate([...this.#path, ...path]);
   }
 
-  check(outline: Outline, value: unknown): void {
+  check(outline: SchemaOutline, value: unknown): void {
     if (outline.schema.def.type === 'unknown') return;
     if (roomAfter(value, this.#bounds.members) > 0) this.#small(outline, value);
     else if (Array.isArray(value)) this.#list(outline, value);
     else this.#object(outline, value as Fields);
   }
 
-  #small({ schema }: Outline, value: unknown): void {
+  #small({ schema }: SchemaOutline, value: unknown): void {
     const read = parseWhole(schema, value, this.#locate);
     if (read.kind === 'faults') this.faults.push(...read.faults);
   }
 
-  #list({ element = ANYTHING, lengthMax }: Outline, items: readonly unknown[]): void {
+  #list({ element = ANYTHING, lengthMax }: SchemaOutline, items: readonly unknown[]): void {
     if (items.length <= lengthMax)
       return items.forEach((item, at) => this.#member(element, at, item));
     const detail = `the list has ${items.length} items; send at most ${lengthMax}`;
     this.faults.push({ pointer: this.#locate([]), code: 'too-big', detail });
   }
 
-  #object(outline: Outline, fields: Fields): void {
+  #object(outline: SchemaOutline, fields: Fields): void {
     for (const name of Object.keys(fields)) {
       this.#member(outline.key ?? ANYTHING, name, name);
       this.#member(memberOf(outline, name), name, fields[name]);
     }
   }
 
-  #member(outline: Outline, name: PropertyKey, value: unknown): void {
+  #member(outline: SchemaOutline, name: PropertyKey, value: unknown): void {
     if (this.faults.length >= this.#bounds.faults) return;
     this.#path.push(name);
     this.check(outline, value);

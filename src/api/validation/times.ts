@@ -2,9 +2,9 @@
  * Checks that timestamps are in milliseconds since 1970. Other units and date strings would be misread and are
  * rejected.
  */
-import type { RequestFault } from '../wire/problem.ts';
+import type { FieldError } from '../wire/problem.ts';
 
-export type Fault = Pick<RequestFault, 'code' | 'detail'>;
+export type FieldErrorDetail = Pick<FieldError, 'code' | 'detail'>;
 
 /** The smallest plausible timestamp. It is the year 1973 in milliseconds, and 5138 in seconds. */
 const MILLISECONDS_MIN = 1e11;
@@ -28,14 +28,14 @@ const NO_TIME = 'send milliseconds since 1970, such as 1900000000000';
  * Returns an error for an implausible timestamp, or undefined if the value is plausible or the field is not a
  * timestamp.
  */
-export function faultOfTime(field: string, value: unknown): Fault | undefined {
+export function checkTimestamp(field: string, value: unknown): FieldErrorDetail | undefined {
   const secondsMin = TIMES.get(field);
   if (secondsMin === undefined) return undefined;
-  if (typeof value === 'number') return faultOfUnit(value, secondsMin);
+  if (typeof value === 'number') return checkTimeUnit(value, secondsMin);
   return isDate(value) ? { code: 'invalid-type', detail: `it is a date; ${NO_TIME}` } : undefined;
 }
 
-function faultOfUnit(time: number, secondsMin: number): Fault | undefined {
+function checkTimeUnit(time: number, secondsMin: number): FieldErrorDetail | undefined {
   if (time >= MILLISECONDS_MAX)
     return {
       code: 'too-big',

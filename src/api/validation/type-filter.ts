@@ -1,7 +1,7 @@
 /** Filters entries by command type. Shared by the log endpoints, the stream and the CLI. */
 import { z } from 'zod';
 import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../projections/registry.ts';
-import { type Matches, readGlobs } from './glob.ts';
+import { type NameMatcher, parseGlobs } from './glob.ts';
 import { parseList } from '../../base/quantities.ts';
 
 /** All command types known to this build. */
@@ -30,12 +30,12 @@ function patternsIn(list: string): readonly string[] {
 }
 
 /** Parses a filter. Returns an error message if the list is invalid or a pattern matches no command. */
-function readFilter(list: string): Matches | string {
+function readFilter(list: string): NameMatcher | string {
   const patterns = patternsIn(list);
-  const matches = readGlobs(patterns.join(','));
+  const matches = parseGlobs(patterns.join(','));
   if (matches === undefined)
     return 'send a comma-separated list of up to 32 patterns, such as *_work,*_lock';
-  const futile = patterns.find((pattern) => !KNOWN_TYPES.some(readGlobs(pattern) as Matches));
+  const futile = patterns.find((pattern) => !KNOWN_TYPES.some(parseGlobs(pattern) as NameMatcher));
   return futile === undefined
     ? matches
     : `no command matches ${futile}; names begin with a verb, as in *_work. There are: ${KNOWN_TYPES.join(', ')}`;
@@ -44,7 +44,7 @@ function readFilter(list: string): Matches | string {
 export const TYPE_FILTER = z
   .string()
   .max(4096)
-  .transform((text, context): { readonly text: string; readonly matches: Matches } => {
+  .transform((text, context): { readonly text: string; readonly matches: NameMatcher } => {
     const read = readFilter(text);
     if (typeof read !== 'string') return { text, matches: read };
     context.addIssue({ code: 'custom', message: read });

@@ -1,5 +1,5 @@
 /** Reports to clients which history a response belongs to, and detects cursors from a different history. */
-import type { Parting } from '../../projections/machine/histories.ts';
+import type { HistoryDivergence } from '../../projections/machine/histories.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Cursor } from '../../protocols/group/lineage.ts';
 
@@ -24,9 +24,9 @@ export interface Divergence {
 }
 
 /** Returns the divergence of a cursor from this log, or undefined if the log contains all entries up to the cursor. */
-export function divergence(group: Group, cursor: Cursor): Divergence | undefined {
+export function findDivergence(group: Group, cursor: Cursor): Divergence | undefined {
   const parting = group.lineage.partingFrom(cursor);
-  if (parting !== undefined) return partedFrom(group, cursor, parting);
+  if (parting !== undefined) return describeParting(group, cursor, parting);
   const { index: requested } = cursor;
   const head = group.machine.position.index;
   if (requested <= head) return undefined;
@@ -34,7 +34,11 @@ export function divergence(group: Group, cursor: Cursor): Divergence | undefined
   return { requested, head, history, detail: `the newest entry here is ${head}` };
 }
 
-function partedFrom(group: Group, cursor: Cursor, { history, parted }: Parting): Divergence {
+function describeParting(
+  group: Group,
+  cursor: Cursor,
+  { history, parted }: HistoryDivergence,
+): Divergence {
   const { index: requested, history: requested_history } = cursor;
   const head = group.machine.position.index;
   const detail =

@@ -64,7 +64,7 @@ export const PROBLEMS = {
 export type ProblemCode = keyof typeof PROBLEMS;
 
 /** One validation error in a request. */
-export interface RequestFault {
+export interface FieldError {
   /** A JSON pointer into the body. Other parts of the request use the prefixes `/query`, `/path` and `/headers`. */
   readonly pointer: string;
   readonly code: string;
@@ -83,7 +83,7 @@ export interface Problem {
   readonly index?: number;
   readonly leader_id?: string;
   readonly retry_after_seconds?: number;
-  readonly errors?: readonly RequestFault[];
+  readonly errors?: readonly FieldError[];
   /** Extension members with the specifics of the error. */
   readonly [member: string]: unknown;
 }
@@ -107,7 +107,7 @@ export function problem(
 }
 
 /** Builds a `validation-failed` problem from one or more field errors. */
-export function invalid(errors: readonly RequestFault[]): Problem {
+export function validationProblem(errors: readonly FieldError[]): Problem {
   const many = errors.length === 1 ? '1 fault' : `${errors.length} faults`;
   return problem('validation-failed', `the request has ${many}`, { errors });
 }
@@ -124,6 +124,6 @@ function without(
 }
 
 /** The logger for server-side errors. Client errors are reported only in the response. */
-export interface FaultLog {
+export interface ErrorLog {
   error(what: object, name: string): void;
 }

@@ -15,15 +15,15 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
-import { damaged } from '../../log/format/fault.ts';
+import { damageError } from '../../log/format/fault.ts';
 import { groupBytes } from '../../log/format/group.ts';
-import { numbered } from '../../log/store/keys.ts';
-import type { Sighting } from '../../log/format/audit-record.ts';
-import type { Evidence, SnapshotEvidence } from '../../projections/history/evidence.ts';
+import { keyWithNumber } from '../../log/store/keys.ts';
+import type { AuditRecord } from '../../log/format/audit-record.ts';
+import type { AuditSource, AuditSnapshot } from '../../projections/history/evidence.ts';
 import { projectionsOf } from '../../projections/registry.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import { sightAnswer } from '../log/recorded-bytes.ts';
-import { jsonOf } from '../terminal/text.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import { decodeRecords } from '../log/recorded-bytes.ts';
+import { tryParseJson } from '../terminal/text.ts';
 
 export const MAGIC = Buffer.from('quorate backup 2\n');
 export const LENGTH_BYTES = 4;
@@ -52,7 +52,7 @@ const END = z.object({ groups: z.int() });
 /** One group of a backup. */
 export interface Section {
   readonly header: GroupHeader;
-  readonly evidence: Evidence;
+  readonly evidence: AuditSource;
 }
 
 export interface Backup {
@@ -69,7 +69,7 @@ export interface Backup {
  */
 export async function openBackup(path: string): Promise<Backup> {
   const file = await open(path, 'r').catch((error: Error) => {
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       `${path} cannot be read: ${error.message}; check the path and its permissions`,
     );
@@ -78,7 +78,7 @@ export async function openBackup(path: string): Promise<Backup> {
   const { value: header, next } = await jsonAt(file, MAGIC.length, HEADER);
   if (!magic.equals(MAGIC) || header === undefined) {
     await file.close();
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       `${path} is not a backup file that this release can read; name a file that \`quorate backup\` of this or an older release wrote`,
     );
@@ -105,14 +105,14 @@ async function sectionsFrom(
 }
 
 /** The file offsets of a group's snapshot and entries. */
-interface Places {
+interface SectionOffsets {
   readonly snapshot: number;
   readonly entries: number;
 }
 
-function sectionOf(file: FileHandle, header: GroupHeader, places: Places): Section {
+function sectionOf(file: FileHandle, header: GroupHeader, places: SectionOffsets): Section {
   const { group: id, incarnation, after, last, snapshot } = header;
-  const kept: SnapshotEvidence = {
+  const kept: AuditSnapshot = {
     index: after,
     where: `the snapshot of ${id} in the backup`,
     content: () => snapshotContent(file, header, places.snapshot),
@@ -122,7 +122,7 @@ function sectionOf(file: FileHandle, header: GroupHeader, places: Places): Secti
     projections: projectionsOf(id),
     first: after + 1,
     last,
-    read: () => sightings(file, after, places.entries),
+    read: () => readRecords(file, after, places.entries),
     snapshots: snapshot === null ? [] : [kept],
   };
   return { header, evidence };
@@ -137,23 +137,23 @@ async function* snapshotContent(
   { group: id, incarnation, after, snapshot }: GroupHeader,
   start: number,
 ): AsyncGenerator<Buffer> {
-  const hash = createHash('sha256').update(numbered(groupBytes({ id, incarnation }), after));
-  for await (const { bytes } of run(file, start)) {
+  const hash = createHash('sha256').update(keyWithNumber(groupBytes({ id, incarnation }), after));
+  for await (const { bytes } of readParts(file, start)) {
     hash.update(bytes);
     yield bytes;
   }
-  if (hash.digest('hex') !== snapshot) throw damaged(`the snapshot of ${id} is damaged`);
+  if (hash.digest('hex') !== snapshot) throw damageError(`the snapshot of ${id} is damaged`);
 }
 
-async function* sightings(
+async function* readRecords(
   file: FileHandle,
   after: number,
   start: number,
-): AsyncGenerator<readonly Sighting[]> {
+): AsyncGenerator<readonly AuditRecord[]> {
   let index = after + 1;
-  for await (const { bytes, next } of run(file, start)) {
+  for await (const { bytes, next } of readParts(file, start)) {
     const where = `byte ${next - bytes.length} of the backup`;
-    const part = [...sightAnswer({ bytes, where, index })];
+    const part = [...decodeRecords({ bytes, where, index })];
     yield part;
     index += part.length;
   }
@@ -168,7 +168,7 @@ interface Part {
  * Yields parts up to the next empty part. If the file is truncated, stops there, and the remaining entries are reported
  * as missing.
  */
-async function* run(file: FileHandle, start: number): AsyncGenerator<Part> {
+async function* readParts(file: FileHandle, start: number): AsyncGenerator<Part> {
   let part = await partAt(file, start);
   while (part.bytes.length > 0) {
     yield part;
@@ -192,7 +192,7 @@ async function jsonAt<Value>(
   schema: z.ZodType<Value>,
 ): Promise<{ readonly value: Value | undefined; readonly next: number }> {
   const { bytes, next } = await partAt(file, offset);
-  return { value: schema.safeParse(jsonOf(bytes.toString())).data, next };
+  return { value: schema.safeParse(tryParseJson(bytes.toString())).data, next };
 }
 
 /** Reads the part at `offset`. Returns an empty part at the end of the file, or if the part is truncated. */

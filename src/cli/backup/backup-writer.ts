@@ -1,7 +1,7 @@
 /** Writes a backup file in the format described in `backup-file.ts`. */
 import type { FileHandle } from 'node:fs/promises';
-import type { SeenEntry } from '../../log/format/audit-record.ts';
-import { recordedBytes } from '../log/recorded-bytes.ts';
+import type { AuditEntry } from '../../log/format/audit-record.ts';
+import { encodeRecord } from '../log/recorded-bytes.ts';
 import { type GroupHeader, type Header, LENGTH_BYTES, MAGIC } from './backup-file.ts';
 
 const NOTHING = Buffer.alloc(0);
@@ -9,7 +9,7 @@ const NOTHING = Buffer.alloc(0);
 /** The content of a group, as sequences of non-empty parts. */
 export interface GroupContent {
   readonly snapshot: AsyncIterable<Buffer>;
-  readonly entries: AsyncIterable<readonly SeenEntry[]>;
+  readonly entries: AsyncIterable<readonly AuditEntry[]>;
 }
 
 export class BackupWriter {
@@ -32,7 +32,7 @@ export class BackupWriter {
     try {
       await this.#json(header);
       await this.#run(content.snapshot);
-      await this.#run(recorded(content.entries));
+      await this.#run(encodeEntries(content.entries));
       this.#groups += 1;
     } catch (error) {
       await this.#file.truncate(start);
@@ -71,7 +71,7 @@ export class BackupWriter {
   }
 }
 
-async function* recorded(entries: GroupContent['entries']): AsyncGenerator<Buffer> {
+async function* encodeEntries(entries: GroupContent['entries']): AsyncGenerator<Buffer> {
   for await (const part of entries)
-    if (part.length > 0) yield Buffer.concat(part.map(recordedBytes));
+    if (part.length > 0) yield Buffer.concat(part.map(encodeRecord));
 }

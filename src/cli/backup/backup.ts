@@ -15,23 +15,23 @@ import { QuorateError } from '../../client/client.ts';
 import { syncDirectory } from '../../log/store/directory.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import { readUint64 } from '../../log/format/integer.ts';
-import type { SeenEntry, Sighting } from '../../log/format/audit-record.ts';
-import type { Evidence } from '../../projections/history/evidence.ts';
+import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
+import type { AuditSource } from '../../projections/history/evidence.ts';
 import { type GroupRow, GROUPS } from '../../projections/groups/group-table.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import type { Asking } from '../terminal/declare.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import type { ConnectionFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { grouped } from '../terminal/layout.ts';
+import { formatNumber } from '../terminal/layout.ts';
 import { openNode } from '../log/online.ts';
-import { understood } from '../terminal/node-address.ts';
-import { progressOf } from '../terminal/progress.ts';
+import { parseResponse } from '../terminal/node-address.ts';
+import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import { askNode, type Service } from '../terminal/connection.ts';
+import { withNode, type Service } from '../terminal/connection.ts';
 import { MAIN } from './backup-file.ts';
 import { BackupWriter } from './backup-writer.ts';
-import { diskFault } from './disk-fault.ts';
-import { type VerifiedBackup, withVerified } from './verified-backup.ts';
+import { wrapDiskError } from './disk-fault.ts';
+import { type VerifiedBackup, withVerifiedBackup } from './verified-backup.ts';
 
 const STATUS = z.object({ cluster: z.object({ cluster_id: z.string() }) });
 /** Maximum attempts per group. If the log is trimmed while it is read, the copy restarts from a newer snapshot. */
@@ -39,30 +39,33 @@ const TRIES_MAX = 5;
 
 export async function backUp(
   invocation: Invocation,
-  asking: Asking,
+  asking: ConnectionFlags,
   path: string,
 ): Promise<Report> {
   const { screen } = invocation;
   const partial = `${path}.partial`;
   try {
-    await written(partial, (file) => copyAll(invocation, asking, new BackupWriter(file)));
-    const data = await withVerified({ path: partial, screen }, (backup) => {
+    await withNewFile(partial, (file) => copyAll(invocation, asking, new BackupWriter(file)));
+    const data = await withVerifiedBackup({ path: partial, screen }, (backup) => {
       assertComplete(backup);
       return Promise.resolve(summaryOf(backup));
     });
     await rename(partial, path);
     await syncDirectory(dirname(path));
-    const others = data.groups === 1 ? '' : `, and ${grouped(data.groups - 1)} other groups`;
-    const line = `${path} holds main up to entry ${grouped(data.last)}${others}, and was verified`;
+    const others = data.groups === 1 ? '' : `, and ${formatNumber(data.groups - 1)} other groups`;
+    const line = `${path} holds main up to entry ${formatNumber(data.last)}${others}, and was verified`;
     return { exit: EXIT.fine, data: { file: path, ...data }, lines: [line] };
   } catch (error) {
-    throw diskFault(path, error);
+    throw wrapDiskError(path, error);
   } finally {
     await rm(partial, { force: true });
   }
 }
 
-async function written(path: string, write: (file: FileHandle) => Promise<void>): Promise<void> {
+async function withNewFile(
+  path: string,
+  write: (file: FileHandle) => Promise<void>,
+): Promise<void> {
   const file = await open(path, 'w');
   try {
     await write(file);
@@ -73,28 +76,28 @@ async function written(path: string, write: (file: FileHandle) => Promise<void>)
 
 async function copyAll(
   invocation: Invocation,
-  asking: Asking,
+  asking: ConnectionFlags,
   writer: BackupWriter,
 ): Promise<void> {
   const copied = new Set<number>();
-  await askNode(invocation, asking, async (service) => {
+  await withNode(invocation, asking, async (service) => {
     const { client, call } = service;
-    const { cluster } = understood(STATUS, await client.cluster.status(call));
+    const { cluster } = parseResponse(STATUS, await client.cluster.status(call));
     await writer.begin({ ...cluster, created_at: new Date().toISOString() });
     await copyGroup(service, writer, MAIN);
     copied.add(MAIN.incarnation);
     await copyOthers(service, writer, copied);
   });
   for (const url of asking.url.slice(1))
-    await askNode(invocation, { ...asking, url: [url] }, (service) =>
+    await withNode(invocation, { ...asking, url: [url] }, (service) =>
       copyOthers(service, writer, copied),
-    ).catch(passOver);
+    ).catch(ignoreUnreachable);
   await writer.end();
 }
 
 /** Ignores an unreachable node. `assertComplete` later detects any group that is missing as a result. */
-function passOver(error: unknown): void {
-  if (!(error instanceof CommandFault && error.exit === EXIT.unreachable)) throw error;
+function ignoreUnreachable(error: unknown): void {
+  if (!(error instanceof CommandError && error.exit === EXIT.unreachable)) throw error;
 }
 
 async function copyOthers(
@@ -110,7 +113,7 @@ async function copyOthers(
   }
   // Sealed groups are listed second, so that a group sealed in the meantime is in at least one list. Release 0.1.0 has
   // no list of sealed groups.
-  await copySealed(service, writer, copied).catch(unless('not-found'));
+  await copySealed(service, writer, copied).catch(ignoreCode('not-found'));
 }
 
 async function copySealed(
@@ -134,37 +137,45 @@ async function copySealed(
 async function isReadable({ client, call, screen }: Service, group: string): Promise<boolean> {
   const stats = await client.log
     .stats({ group }, { ...call, retry: false })
-    .catch(unless('unknown-group'));
+    .catch(ignoreCode('unknown-group'));
   if (stats === undefined)
-    screen.tell(
+    screen.printStderr(
       `${client.url} does not have the sealed log ${group}; it is not copied from there.`,
     );
   return stats !== undefined;
 }
 
-function unless(code: QuorateError['code']): (error: unknown) => undefined {
+function ignoreCode(code: QuorateError['code']): (error: unknown) => undefined {
   return (error) => {
     if (!(error instanceof QuorateError && error.code === code)) throw error;
   };
 }
 
-interface Copied extends GroupId {
+interface GroupToCopy extends GroupId {
   /** The group name to use in requests. Default: the group id. */
   readonly name?: string;
 }
 
 /** Copies a group, and retries if its log is trimmed during the copy. */
-async function copyGroup(service: Service, writer: BackupWriter, group: Copied): Promise<void> {
-  for (let tries = 1; !(await isCopied(service, writer, group)); tries += 1)
+async function copyGroup(
+  service: Service,
+  writer: BackupWriter,
+  group: GroupToCopy,
+): Promise<void> {
+  for (let tries = 1; !(await tryCopyGroup(service, writer, group)); tries += 1)
     if (tries === TRIES_MAX)
-      throw new CommandFault(
+      throw new CommandError(
         EXIT.finding,
         `the log of ${group.id} is trimmed faster than it can be read; set a longer LOG_RETENTION`,
       );
 }
 
 /** Makes one attempt to copy the group. Returns false if the log was trimmed during the copy. */
-async function isCopied(service: Service, writer: BackupWriter, group: Copied): Promise<boolean> {
+async function tryCopyGroup(
+  service: Service,
+  writer: BackupWriter,
+  group: GroupToCopy,
+): Promise<boolean> {
   try {
     await copyOnce(service, writer, group);
     return true;
@@ -179,10 +190,10 @@ function isTrimmed(error: unknown): boolean {
   return error instanceof QuorateError && ['compacted', 'not-found'].includes(error.code);
 }
 
-async function copyOnce(service: Service, writer: BackupWriter, group: Copied): Promise<void> {
+async function copyOnce(service: Service, writer: BackupWriter, group: GroupToCopy): Promise<void> {
   const { id, incarnation, name = id } = group;
   // Get the snapshot first, so that the last index read afterwards is never older than the snapshot.
-  const { snapshot, after, parts } = await beginningOf(service, name);
+  const { snapshot, after, parts } = await fetchLogStart(service, name);
   const { evidence, live } = await openNode(service, name, 'linearizable');
   const { last } = evidence;
   const { digest } = live;
@@ -192,14 +203,14 @@ async function copyOnce(service: Service, writer: BackupWriter, group: Copied): 
 }
 
 /** The start of a log: its snapshot, if any, and the index before its first entry. */
-interface Beginning {
+interface LogStart {
   /** The SHA-256 of the snapshot, or null if the log is untrimmed. */
   readonly snapshot: string | null;
   readonly after: number;
   readonly parts: AsyncIterable<Buffer>;
 }
 
-async function beginningOf(service: Service, id: string): Promise<Beginning> {
+async function fetchLogStart(service: Service, id: string): Promise<LogStart> {
   const { evidence } = await openNode(service, id);
   if (evidence.first === 1) return { snapshot: null, after: 0, parts: NO_PARTS };
   const first = await snapshotPart(service, id, { offset: 0 });
@@ -218,15 +229,15 @@ const NO_PARTS: AsyncIterable<Buffer> = {
 
 async function* entriesOf(
   { screen }: Service,
-  evidence: Evidence,
+  evidence: AuditSource,
   after: number,
-): AsyncGenerator<readonly SeenEntry[]> {
+): AsyncGenerator<readonly AuditEntry[]> {
   const { group, last: to } = evidence;
-  const course = progressOf(screen, { what: `copying ${group.id}`, from: after, to });
+  const course = createProgress(screen, { what: `copying ${group.id}`, from: after, to });
   try {
     let index = after;
     for await (const part of evidence.read(after + 1)) {
-      yield part.map(intact);
+      yield part.map(requireIntact);
       index += part.length;
       course.at(index);
     }
@@ -275,17 +286,17 @@ async function* snapshotParts(
   }
 }
 
-export function intact(sighting: Sighting): SeenEntry {
+export function requireIntact(sighting: AuditRecord): AuditEntry {
   if (sighting.kind === 'entry') return sighting;
   const { index, reason } = sighting;
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.corrupt,
     `entry ${index} is damaged at this node: ${reason}; name another node with --url`,
   );
 }
 
 /** Returns the groups that were live when `main` was copied. */
-export function livingGroups(main: ReadonlyTables): readonly GroupRow[] {
+export function liveGroups(main: ReadonlyTables): readonly GroupRow[] {
   return [...main.of(GROUPS).select('by_state', ['founded'])];
 }
 
@@ -295,11 +306,11 @@ export function livingGroups(main: ReadonlyTables): readonly GroupRow[] {
  */
 function assertComplete({ main, sections }: VerifiedBackup): void {
   const copied = new Set(sections.map(({ header: { incarnation } }) => incarnation));
-  const missing = livingGroups(main).filter(({ incarnation }) => !copied.has(incarnation));
+  const missing = liveGroups(main).filter(({ incarnation }) => !copied.has(incarnation));
   const [one] = missing;
   if (one === undefined) return;
   const names = missing.slice(0, 5).map(({ id }) => id);
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.finding,
     `the nodes that were asked do not have ${names.join(', ')}; name ${one.voters.join(' or ')} with another --url, too`,
   );

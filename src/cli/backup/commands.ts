@@ -2,27 +2,31 @@
 import { hostname } from 'node:os';
 import type { Command } from 'commander';
 import { identifier } from '../../config/values.ts';
-import { like } from '../terminal/arguments.ts';
+import { schemaParser } from '../terminal/arguments.ts';
 import type { RestoreOptions } from './restore.ts';
 import {
-  type Asking,
-  asksNode,
-  type Ends,
-  examples,
+  type ConnectionFlags,
+  addConnectionOptions,
+  type ExitCallback,
+  formatExamples,
   outputOption,
-  type Reporting,
-  shown,
+  type OutputFlags,
+  awaitAndPrint,
 } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
 
-export function addBackupCommands(program: Command, invocation: Invocation, ends: Ends): void {
-  asksNode(program.command('backup'), invocation)
+export function addBackupCommands(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
+  addConnectionOptions(program.command('backup'), invocation)
     .description('copy the logs of a running cluster to one file, and verify it')
     .argument('<file>')
-    .addHelpText('after', examples('quorate backup fleet.backup'))
-    .action(async (file: string, options: Asking & Reporting) => {
+    .addHelpText('after', formatExamples('quorate backup fleet.backup'))
+    .action(async (file: string, options: ConnectionFlags & OutputFlags) => {
       const { backUp } = await import('./backup.ts');
-      return ends(shown(invocation, options, backUp(invocation, options, file)));
+      return ends(awaitAndPrint(invocation, options, backUp(invocation, options, file)));
     });
   program
     .command('restore')
@@ -32,13 +36,13 @@ export function addBackupCommands(program: Command, invocation: Invocation, ends
     .option(
       '--node-id <name>',
       'name of the node that will use the directory',
-      like(identifier),
+      schemaParser(identifier),
       hostname(),
     )
     .addOption(outputOption())
-    .addHelpText('after', examples('quorate restore fleet.backup --data-dir ./restored'))
-    .action(async (file: string, options: RestoreOptions & Reporting) => {
+    .addHelpText('after', formatExamples('quorate restore fleet.backup --data-dir ./restored'))
+    .action(async (file: string, options: RestoreOptions & OutputFlags) => {
       const { restore } = await import('./restore.ts');
-      return ends(shown(invocation, options, restore(invocation, options, file)));
+      return ends(awaitAndPrint(invocation, options, restore(invocation, options, file)));
     });
 }

@@ -1,6 +1,6 @@
 /** Converts file system write errors into messages for the user. */
 import { codeOf } from '../../log/format/fault.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
 
 const REASONS: Readonly<Record<string, string>> = {
   ENOSPC: 'the disk is full; free space, or name a directory on another disk',
@@ -12,11 +12,11 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 /** Wraps a known file system error in a CommandError. Returns any other error unchanged. */
-export function diskFault(path: string, error: unknown): unknown {
+export function wrapDiskError(path: string, error: unknown): unknown {
   const reason = error instanceof Error ? REASONS[codeOf(error)] : undefined;
   return reason === undefined
     ? error
-    : new CommandFault(
+    : new CommandError(
         EXIT.disk,
         `${path} cannot be written: ${reason}; check the directory, its permissions and its free space`,
       );

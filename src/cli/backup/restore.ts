@@ -12,32 +12,36 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { encodeCommand } from '../../log/format/command.ts';
 import { contentsOf } from '../../log/store/directory.ts';
-import { sealFrame, stampOf } from '../../log/format/frame.ts';
+import { stampFrame, timestampOf } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { HardState } from '../../log/store/hard-state.ts';
 import { Log } from '../../log/log.ts';
-import { markPlace } from '../../log/recovery/copy-detector.ts';
+import { recordLocation } from '../../log/recovery/copy-detector.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
-import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
+import type { AuditSnapshot } from '../../projections/history/evidence.ts';
 import {
   baseHistory,
   historyFrames,
-  historyOfGroupIn,
+  deriveGroupHistory,
 } from '../../projections/machine/histories.ts';
 import { RULES_VERSION } from '../../projections/machine/rules.ts';
 import { sealedLog } from '../../projections/groups/sealed-logs.ts';
 import { readManifest } from '../../projections/machine/snapshot.ts';
 import { CLOSED } from '../../protocols/hosting/sealed-log.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
-import { grouped } from '../terminal/layout.ts';
-import { progressOf } from '../terminal/progress.ts';
+import { formatNumber } from '../terminal/layout.ts';
+import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import { ownCommand, quoted } from '../terminal/this-command.ts';
-import { intact, livingGroups } from './backup.ts';
-import { diskFault } from './disk-fault.ts';
-import { type VerifiedBackup, type VerifiedSection, withVerified } from './verified-backup.ts';
+import { ownCommand, shellQuote } from '../terminal/this-command.ts';
+import { requireIntact, liveGroups } from './backup.ts';
+import { wrapDiskError } from './disk-fault.ts';
+import {
+  type VerifiedBackup,
+  type VerifiedSection,
+  withVerifiedBackup,
+} from './verified-backup.ts';
 
 export interface RestoreOptions {
   readonly dataDir: string;
@@ -52,13 +56,15 @@ export async function restore(
   const { env, screen } = invocation;
   const { dataDir, nodeId } = options;
   await assertEmpty(dataDir);
-  const data = await withVerified({ path, screen }, (backup) => restored(backup, options, screen));
-  const start = `${ownCommand(env)} start --data-dir ${quoted(dataDir)} --node-id ${quoted(nodeId)}`;
+  const data = await withVerifiedBackup({ path, screen }, (backup) =>
+    restoreOrCleanUp(backup, options, screen),
+  );
+  const start = `${ownCommand(env)} start --data-dir ${shellQuote(dataDir)} --node-id ${shellQuote(nodeId)}`;
   const lines = [
-    `${dataDir} holds main up to entry ${grouped(data.last)}, as the cluster ${data.cluster_id}`,
+    `${dataDir} holds main up to entry ${formatNumber(data.last)}, as the cluster ${data.cluster_id}`,
     ...unhostedLines(data.unhosted, nodeId),
     `start it alone:                     ${start}`,
-    `or as the first node of a cluster:  ${start} --peers ${quoted(nodeId)}@HOST,NODE-2@HOST,NODE-3@HOST`,
+    `or as the first node of a cluster:  ${start} --peers ${shellQuote(nodeId)}@HOST,NODE-2@HOST,NODE-3@HOST`,
   ];
   return { exit: EXIT.fine, data, lines };
 }
@@ -74,25 +80,25 @@ function unhostedLines(unhosted: readonly string[], nodeId: string): readonly st
 async function assertEmpty(directory: string): Promise<void> {
   const names = await contentsOf(directory).catch(() => []);
   if (names.length === 0) return;
-  throw new CommandFault(EXIT.usage, `${directory} is not empty; name a new directory`);
+  throw new CommandError(EXIT.usage, `${directory} is not empty; name a new directory`);
 }
 
 /** Writes the backup to the data directory. On error, removes everything that it has written. */
-async function restored(
+async function restoreOrCleanUp(
   backup: VerifiedBackup,
   { dataDir, nodeId }: RestoreOptions,
   screen: Screen,
 ) {
   try {
-    return await written(backup, { dataDir, nodeId }, screen);
+    return await writeStore(backup, { dataDir, nodeId }, screen);
   } catch (error) {
     for (const name of await contentsOf(dataDir).catch(() => []))
       await rm(join(dataDir, name), { recursive: true, force: true });
-    throw diskFault(dataDir, error);
+    throw wrapDiskError(dataDir, error);
   }
 }
 
-async function written(
+async function writeStore(
   backup: VerifiedBackup,
   { dataDir: directory, nodeId }: RestoreOptions,
   screen: Screen,
@@ -111,7 +117,7 @@ async function written(
   try {
     await writeAll(backup, history, { log, nodeId, screen });
     // The restore has begun a new history. Record the store's location, so that the first start does not begin another.
-    await markPlace({ directory, storeId: log.identity.storeId });
+    await recordLocation({ directory, storeId: log.identity.storeId });
   } finally {
     await log.close();
   }
@@ -125,54 +131,54 @@ async function written(
 async function writeAll(
   backup: VerifiedBackup,
   history: string,
-  to: Omit<GroupRestoringOptions, 'section'>,
+  to: Omit<GroupRestorerOptions, 'section'>,
 ): Promise<void> {
   for (const section of backup.sections)
-    await new GroupRestoring({ ...to, section }).run(wantedHistory(backup, section, history));
+    await new GroupRestorer({ ...to, section }).run(planHistory(backup, section, history));
 }
 
 function unhostedBy(nodeId: string, { main }: VerifiedBackup): readonly string[] {
-  return livingGroups(main).flatMap(({ id, voters }) => (voters.includes(nodeId) ? [] : [id]));
+  return liveGroups(main).flatMap(({ id, voters }) => (voters.includes(nodeId) ? [] : [id]));
 }
 
-type Wanted = Parameters<typeof historyFrames>[0];
+type HistoryPlan = Parameters<typeof historyFrames>[0];
 
 /**
  * Returns the new history for a group, or undefined for a sealed log, which takes no more entries. The rules version
  * may be raised, because a new cluster is never downgraded to an older release.
  */
-function wantedHistory(
+function planHistory(
   { header, main }: VerifiedBackup,
   { evidence: { group }, rules }: VerifiedSection,
   ofMain: string,
-): Wanted {
+): HistoryPlan {
   if (sealedLog(main, group) !== undefined) return undefined;
   return {
-    history: historyOfGroupIn(ofMain, group),
+    history: deriveGroupHistory(ofMain, group),
     base: baseHistory(header.cluster_id, group),
     raisesRules: rules < 2,
   };
 }
 
-interface GroupRestoringOptions {
+interface GroupRestorerOptions {
   readonly log: Log;
   readonly nodeId: string;
   readonly screen: Screen;
   readonly section: VerifiedSection;
 }
 
-class GroupRestoring {
-  readonly #options: GroupRestoringOptions;
+class GroupRestorer {
+  readonly #options: GroupRestorerOptions;
   readonly #group: GroupId;
   /** Log time of the newest entry so far. */
   #at = 0;
 
-  constructor(options: GroupRestoringOptions) {
+  constructor(options: GroupRestorerOptions) {
     this.#options = options;
     this.#group = options.section.evidence.group;
   }
 
-  async run(wanted: Wanted): Promise<void> {
+  async run(wanted: HistoryPlan): Promise<void> {
     const { log, section } = this.#options;
     const [snapshot] = section.evidence.snapshots;
     if (snapshot !== undefined) await this.#beginAfter(snapshot);
@@ -187,7 +193,7 @@ class GroupRestoring {
    * Restores the snapshot. The log's start is written first, because a finished snapshot must never be ahead of its
    * log.
    */
-  async #beginAfter(snapshot: SnapshotEvidence): Promise<void> {
+  async #beginAfter(snapshot: AuditSnapshot): Promise<void> {
     const { log } = this.#options;
     const { index } = snapshot;
     const { position } = await manifestIn(snapshot.content());
@@ -202,16 +208,16 @@ class GroupRestoring {
   async #entries(): Promise<void> {
     const { log, screen, section } = this.#options;
     const { after, last } = section.header;
-    const course = progressOf(screen, {
+    const course = createProgress(screen, {
       what: `restoring ${this.#group.id}`,
       from: after,
       to: last,
     });
     try {
       for await (const part of section.evidence.read(after + 1)) {
-        const frames = part.map(intact).map(({ frame }) => frame);
+        const frames = part.map(requireIntact).map(({ frame }) => frame);
         await log.appendAll(this.#group, frames, 'control');
-        this.#at = Math.max(this.#at, ...frames.map(stampOf));
+        this.#at = Math.max(this.#at, ...frames.map(timestampOf));
         course.at(part.at(-1)?.index ?? after);
       }
     } finally {
@@ -219,13 +225,13 @@ class GroupRestoring {
     }
   }
 
-  async #beginHistory(wanted: Wanted): Promise<void> {
+  async #beginHistory(wanted: HistoryPlan): Promise<void> {
     const { log } = this.#options;
     const { last, lastTerm } = log.bounds(this.#group);
     const at = Math.max(this.#at, realClock.now());
     const frames = [...historyFrames(wanted, last), ...this.#rulesFrames()];
     for (const [place, frame] of frames.entries())
-      sealFrame(frame, { term: Math.max(1, lastTerm), index: last + 1 + place, at });
+      stampFrame(frame, { term: Math.max(1, lastTerm), index: last + 1 + place, at });
     await log.appendAll(this.#group, frames, 'control');
   }
 

@@ -1,9 +1,9 @@
 /** Verifies a backup file by replaying it. Each group must produce the digest that its node reported. */
-import { replay, type Stop } from '../../projections/history/replay.ts';
+import { replay, type ReplayStop } from '../../projections/history/replay.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import { progressOf } from '../terminal/progress.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import { createProgress } from '../terminal/progress.ts';
 import type { Screen } from '../terminal/screen.ts';
 import { type Backup, type Header, MAIN, openBackup, type Section } from './backup-file.ts';
 
@@ -23,7 +23,7 @@ export interface VerifiedSection extends Section {
   readonly rules: number;
 }
 
-interface Verifying {
+interface VerifyOptions {
   readonly path: string;
   readonly screen: Screen;
 }
@@ -32,45 +32,45 @@ interface Verifying {
  * Opens and verifies a backup, passes it to `use`, and closes it.
  * @throws CommandError if the file is damaged or is not a backup.
  */
-export async function withVerified<Result>(
-  verifying: Verifying,
+export async function withVerifiedBackup<Result>(
+  verifying: VerifyOptions,
   use: (backup: VerifiedBackup) => Promise<Result>,
 ): Promise<Result> {
   const backup = await openBackup(verifying.path);
   try {
-    return await use(await verified(verifying, backup));
+    return await use(await verifyBackup(verifying, backup));
   } finally {
     await backup.close();
   }
 }
 
-async function verified(verifying: Verifying, backup: Backup): Promise<VerifiedBackup> {
+async function verifyBackup(verifying: VerifyOptions, backup: Backup): Promise<VerifiedBackup> {
   const [first, ...others] = backup.sections;
-  if (first === undefined) throw cutOff(verifying, undefined);
-  const main = await tablesOf(verifying, first);
+  if (first === undefined) throw truncatedError(verifying, undefined);
+  const main = await replaySection(verifying, first);
   const sections: [VerifiedSection, ...VerifiedSection[]] = [
     { ...first, rules: rulesInForce(main) },
   ];
   for (const section of others)
-    sections.push({ ...section, rules: rulesInForce(await tablesOf(verifying, section)) });
+    sections.push({ ...section, rules: rulesInForce(await replaySection(verifying, section)) });
   if (backup.isWhole) return { header: backup.header, sections, main };
-  throw cutOff(verifying, sections.at(-1));
+  throw truncatedError(verifying, sections.at(-1));
 }
 
-function cutOff({ path }: Verifying, newest: Section | undefined): CommandFault {
+function truncatedError({ path }: VerifyOptions, newest: Section | undefined): CommandError {
   const last = newest?.header.last ?? 0;
-  return new CommandFault(
+  return new CommandError(
     EXIT.corrupt,
     `${path} is damaged after entry ${last}: its end is missing; copy it again, or use another backup`,
   );
 }
 
-async function tablesOf(
-  { path, screen }: Verifying,
+async function replaySection(
+  { path, screen }: VerifyOptions,
   { header, evidence }: Section,
 ): Promise<ReadonlyTables> {
   const { group, after, last: until } = header;
-  const course = progressOf(screen, { what: `verifying ${group}`, from: after, to: until });
+  const course = createProgress(screen, { what: `verifying ${group}`, from: after, to: until });
   const [start] = evidence.snapshots;
   const progress = (index: number): void => course.at(index);
   const options = { start, until, redecide: false, checkpoints: new Set<number>(), progress };
@@ -78,12 +78,12 @@ async function tablesOf(
   const { index, state, stop } = replayed;
   if (index === until && state.digest === header.digest) return replayed.tables;
   const place = group === MAIN.id ? '' : ` of ${group}`;
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.corrupt,
-    `${path} is damaged after entry ${index}${place}${wordsOf(stop)}; use another backup`,
+    `${path} is damaged after entry ${index}${place}${formatStop(stop)}; use another backup`,
   );
 }
 
-function wordsOf(stop: Stop | undefined): string {
+function formatStop(stop: ReplayStop | undefined): string {
   return stop?.kind === 'broken' ? `: ${stop.problem}` : '';
 }

@@ -3,14 +3,14 @@ import { z } from 'zod';
 import type { FleetNode } from '../../client/client.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import { EXIT } from '../terminal/exit.ts';
-import type { Asking } from '../terminal/declare.ts';
-import { columns } from '../terminal/layout.ts';
-import { understood } from '../terminal/node-address.ts';
+import type { ConnectionFlags } from '../terminal/declare.ts';
+import { formatColumns } from '../terminal/layout.ts';
+import { parseResponse } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
-import { askNode } from '../terminal/connection.ts';
-import { harmless } from '../terminal/text.ts';
+import { withNode } from '../terminal/connection.ts';
+import { escapeControls } from '../terminal/text.ts';
 
-export interface CheckOptions extends Asking {
+export interface CheckOptions extends ConnectionFlags {
   /** Minimum number of alive nodes. */
   readonly minPeers: number;
   /** Ids of the nodes that must be alive. */
@@ -26,19 +26,19 @@ const STATUS = z.object({
 });
 type Status = z.output<typeof STATUS>;
 
-interface Checked {
+interface CheckResult {
   readonly check: string;
   readonly ok: boolean;
   readonly detail: string;
 }
 
-interface Seen {
+interface FleetState {
   readonly status: Status;
   readonly nodes: readonly FleetNode[];
   readonly alive: readonly FleetNode[];
 }
 
-type Check = (seen: Seen, options: CheckOptions) => Checked;
+type Check = (seen: FleetState, options: CheckOptions) => CheckResult;
 
 const CHECKS: readonly Check[] = [
   ({ status: { leader_id } }) => ({
@@ -62,7 +62,7 @@ const CHECKS: readonly Check[] = [
 ];
 
 /** Checks that the nodes in `--expect` are alive. Without that option, checks every node that has not left. */
-function expectedNodes({ nodes, alive }: Seen, { expect }: CheckOptions): Checked {
+function expectedNodes({ nodes, alive }: FleetState, { expect }: CheckOptions): CheckResult {
   const known = nodes.filter(({ state }) => state !== 'left').map(({ node_id }) => node_id);
   const present = new Set(alive.map(({ node_id }) => node_id));
   const missing = (expect ?? known).filter((id) => !present.has(id));
@@ -70,22 +70,22 @@ function expectedNodes({ nodes, alive }: Seen, { expect }: CheckOptions): Checke
   return { check: 'expected nodes', ok: missing.length === 0, detail };
 }
 
-function oneVersion({ alive }: Seen): Checked {
+function oneVersion({ alive }: FleetState): CheckResult {
   // A manually registered node may have no version.
   const versions = [...new Set(alive.flatMap(({ version }) => version ?? []))].sort();
   const detail = versions.join(', ') || 'no node reports a version';
   return { check: 'one version', ok: versions.length < 2, detail };
 }
 
-function loopsWithoutError({ status }: Seen): Checked {
+function loopsWithoutError({ status }: FleetState): CheckResult {
   const failing = status.background_loops.filter((loop) => loop.status === 'error');
   const detail = failing.map(({ name }) => name).join(', ') || 'all loops work';
   return { check: 'background loops', ok: failing.length === 0, detail };
 }
 
 export function checkFleet(invocation: Invocation, options: CheckOptions): Promise<Report> {
-  return askNode(invocation, options, async ({ client, call, screen }) => {
-    const status = understood(STATUS, await client.cluster.status(call));
+  return withNode(invocation, options, async ({ client, call, screen }) => {
+    const status = parseResponse(STATUS, await client.cluster.status(call));
     // Use a local read, so that the checks also run without a leader.
     const nodes: FleetNode[] = [];
     for await (const node of client.nodes.each({}, { ...call, limit: 1000, consistency: 'local' }))
@@ -98,12 +98,12 @@ export function checkFleet(invocation: Invocation, options: CheckOptions): Promi
   });
 }
 
-function reportOf(screen: Screen, rows: readonly Checked[]): Report {
+function reportOf(screen: Screen, rows: readonly CheckResult[]): Report {
   const lines = rows.map(({ check, ok, detail }) => [
     ok ? screen.paint('green', '✓') : screen.paint('red', '✗'),
     check,
-    harmless(detail),
+    escapeControls(detail),
   ]);
   const exit = rows.every(({ ok }) => ok) ? EXIT.fine : EXIT.finding;
-  return { exit, data: rows, rows, lines: columns(lines) };
+  return { exit, data: rows, rows, lines: formatColumns(lines) };
 }

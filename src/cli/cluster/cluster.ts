@@ -1,14 +1,14 @@
 /** `quorate cluster` runs several node processes on this machine, until a signal arrives or all of them have exited. */
 import { join, resolve } from 'node:path';
 import { EXIT, type Exit } from '../terminal/exit.ts';
-import type { Reporting } from '../terminal/declare.ts';
+import type { OutputFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { columns } from '../terminal/layout.ts';
-import { type Report, show } from '../terminal/report.ts';
+import { formatColumns } from '../terminal/layout.ts';
+import { type Report, printReport } from '../terminal/report.ts';
 import { LocalCluster, type NodePlan } from './local-cluster.ts';
-import type { LocalNode, NodeEnding } from './local-node.ts';
-import { ownSecret } from './own-secret.ts';
-import { portsFrom } from './ports.ts';
+import type { LocalNode, NodeExit } from './local-node.ts';
+import { ensureLocalSecret } from './own-secret.ts';
+import { allocatePorts } from './ports.ts';
 import { ownCommand } from '../terminal/this-command.ts';
 
 export interface ClusterOptions {
@@ -19,16 +19,16 @@ export interface ClusterOptions {
   readonly raftPort: number;
 }
 
-export async function cluster(
+export async function runCluster(
   { screen, env }: Invocation,
-  options: ClusterOptions & Reporting,
+  options: ClusterOptions & OutputFlags,
 ): Promise<Exit> {
-  const local = LocalCluster.launch(screen, await plans(options, env));
-  const leaveReader = screen.outliveReader();
+  const local = LocalCluster.launch(screen, await planNodes(options, env));
+  const leaveReader = screen.ignoreClosedStdout();
   const release = stopOnSignals(local);
   try {
     if (await local.ready())
-      show(screen, await overview({ screen, env }, local.nodes), options.output);
+      printReport(screen, await overview({ screen, env }, local.nodes), options.output);
     await local.ended;
     return exitOf(await local.stop());
   } finally {
@@ -37,18 +37,18 @@ export async function cluster(
   }
 }
 
-async function plans(
+async function planNodes(
   { nodes, dir, port, raftPort }: ClusterOptions,
   env: NodeJS.ProcessEnv,
 ): Promise<readonly NodePlan[]> {
-  const ports = await portsFrom(port, nodes);
-  const raftPorts = await portsFrom(raftPort, nodes, ports);
+  const ports = await allocatePorts(port, nodes);
+  const raftPorts = await allocatePorts(raftPort, nodes, ports);
   const places = ports.map((http, place) => ({
     id: `node-${place + 1}`,
     port: http,
     raftPort: Number(raftPorts[place]),
   }));
-  const secret = await ownSecret(resolve(dir), env);
+  const secret = await ensureLocalSecret(resolve(dir), env);
   const peers = places.map((one) => `${one.id}@127.0.0.1:${one.port}:${one.raftPort}`).join(',');
   return places.map((one) => ({
     ...one,
@@ -70,7 +70,7 @@ function ownEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
  * Returns success if every node that was asked to stop exited with 0. An empty list means that all nodes had already
  * exited, which is a failure.
  */
-function exitOf(endings: readonly NodeEnding[]): Exit {
+function exitOf(endings: readonly NodeExit[]): Exit {
   const stopped = endings.length > 0 && endings.every(({ code }) => code === 0);
   return stopped ? EXIT.fine : EXIT.finding;
 }
@@ -102,7 +102,7 @@ async function overview(invocation: Invocation, nodes: readonly LocalNode[]): Pr
 }
 
 async function rowOf(node: LocalNode): Promise<Row> {
-  const { role = 'unknown' } = (await node.asked('/health')) ?? {};
+  const { role = 'unknown' } = (await node.tryGet('/health')) ?? {};
   return { node_id: node.id, url: node.url, role: String(role), pid: node.pid };
 }
 
@@ -116,9 +116,9 @@ function linesOf({ screen, env }: Invocation, rows: readonly Row[]): readonly st
   ]);
   return [
     '',
-    ...columns([head, ...table]),
+    ...formatColumns([head, ...table]),
     '',
-    ...invitation(rows, ownCommand(env)),
+    ...formatTips(rows, ownCommand(env)),
     screen.paint('dim', 'Ctrl-C stops them all.'),
     '',
   ];
@@ -128,7 +128,7 @@ function linesOf({ screen, env }: Invocation, rows: readonly Row[]): readonly st
  * Returns the commands to try. They all address a follower, which still responds after the last tip has killed the
  * leader.
  */
-function invitation(rows: readonly Row[], command: string): readonly string[] {
+function formatTips(rows: readonly Row[], command: string): readonly string[] {
   const isLeader = ({ role }: Row): boolean => role === 'leader';
   const url = (rows.find((row) => !isLeader(row)) ?? rows[0])?.url;
   const kill = rows

@@ -1,17 +1,17 @@
 /** Declares `quorate cluster`, `quorate raft …` and `quorate voters …`. */
 import { type Command, Option } from 'commander';
 import { parseList } from '../../base/quantities.ts';
-import { numberFrom } from '../terminal/arguments.ts';
+import { integerParser } from '../terminal/arguments.ts';
 import type { ClusterOptions } from './cluster.ts';
 import type { Exit } from '../terminal/exit.ts';
 import {
-  type Asking,
-  asksNode,
-  type Ends,
-  examples,
+  type ConnectionFlags,
+  addConnectionOptions,
+  type ExitCallback,
+  formatExamples,
   outputOption,
-  type Reporting,
-  shown,
+  type OutputFlags,
+  awaitAndPrint,
 } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import {
@@ -19,22 +19,26 @@ import {
   raftStatus,
   raftTransfer,
   type StatusOptions,
-  votersSet,
-  votersShown,
+  setVoters,
+  showVoters,
 } from './raft.ts';
 
 const SIZES = ['3', '5', '7'] as const;
-const port = numberFrom(0, 65_535);
+const port = integerParser(0, 65_535);
 
-export function addClusterCommands(program: Command, invocation: Invocation, ends: Ends): void {
+export function addClusterCommands(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
   addCluster(program, invocation, ends);
   addRaft(program, invocation, ends);
   addVoters(program, invocation, ends);
 }
 
-type CommandedCluster = Omit<ClusterOptions, 'nodes'> & Reporting & { readonly nodes: string };
+type ClusterFlags = Omit<ClusterOptions, 'nodes'> & OutputFlags & { readonly nodes: string };
 
-function addCluster(program: Command, invocation: Invocation, ends: Ends): void {
+function addCluster(program: Command, invocation: Invocation, ends: ExitCallback): void {
   program
     .command('cluster')
     .description('run a cluster of several nodes on this machine, each as its own process')
@@ -49,66 +53,69 @@ function addCluster(program: Command, invocation: Invocation, ends: Ends): void 
     .addOption(outputOption())
     .addHelpText(
       'after',
-      examples('quorate cluster', 'quorate cluster --nodes 5 --dir /tmp/five --port 9000'),
+      formatExamples('quorate cluster', 'quorate cluster --nodes 5 --dir /tmp/five --port 9000'),
     )
-    .action((options: CommandedCluster) =>
-      ends(clustered(invocation, { ...options, nodes: Number(options.nodes) })),
+    .action((options: ClusterFlags) =>
+      ends(loadAndRunCluster(invocation, { ...options, nodes: Number(options.nodes) })),
     );
 }
 
 /** Imports the implementation lazily, so that other commands start quickly. */
-async function clustered(
+async function loadAndRunCluster(
   invocation: Invocation,
-  options: ClusterOptions & Reporting,
+  options: ClusterOptions & OutputFlags,
 ): Promise<Exit> {
-  const { cluster } = await import('./cluster.ts');
+  const { runCluster: cluster } = await import('./cluster.ts');
   return cluster(invocation, options);
 }
 
-function addRaft(program: Command, invocation: Invocation, ends: Ends): void {
+function addRaft(program: Command, invocation: Invocation, ends: ExitCallback): void {
   const raft = program
     .command('raft')
     .description('show and control replication: leader, followers, snapshots');
-  asksNode(raft.command('status'), invocation)
+  addConnectionOptions(raft.command('status'), invocation)
     .description('show the leader, how far each follower is behind, and the last election')
     .option('--group <name>', 'group to show; a resting group is woken for it (default: main)')
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate raft status',
         'quorate raft status --url http://127.0.0.1:8771 -o json',
         'quorate raft status --group job/7',
       ),
     )
-    .action((options: StatusOptions & Reporting) =>
-      ends(shown(invocation, options, raftStatus(invocation, options))),
+    .action((options: StatusOptions & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, raftStatus(invocation, options))),
     );
-  asksNode(raft.command('transfer').argument('[node]', 'a voter (default: furthest)'), invocation)
+  addConnectionOptions(
+    raft.command('transfer').argument('[node]', 'a voter (default: furthest)'),
+    invocation,
+  )
     .description('hand leadership to a voter')
-    .addHelpText('after', examples('quorate raft transfer', 'quorate raft transfer node-2'))
-    .action((to: string | undefined, options: Asking & Reporting) => {
+    .addHelpText('after', formatExamples('quorate raft transfer', 'quorate raft transfer node-2'))
+    .action((to: string | undefined, options: ConnectionFlags & OutputFlags) => {
       const transfer = to === undefined ? options : { ...options, to };
-      return ends(shown(invocation, options, raftTransfer(invocation, transfer)));
+      return ends(awaitAndPrint(invocation, options, raftTransfer(invocation, transfer)));
     });
-  asksNode(raft.command('snapshot'), invocation)
+  addConnectionOptions(raft.command('snapshot'), invocation)
     .description('take a snapshot on the node at --url')
-    .addHelpText('after', examples('quorate raft snapshot --url http://127.0.0.1:8771'))
-    .action((options: Asking & Reporting) =>
-      ends(shown(invocation, options, raftSnapshot(invocation, options))),
+    .addHelpText('after', formatExamples('quorate raft snapshot --url http://127.0.0.1:8771'))
+    .action((options: ConnectionFlags & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, raftSnapshot(invocation, options))),
     );
 }
 
-type SettingVoters = Asking & Reporting & { readonly learners?: readonly string[] };
+type SetVotersFlags = ConnectionFlags & OutputFlags & { readonly learners?: readonly string[] };
 
-function addVoters(program: Command, invocation: Invocation, ends: Ends): void {
+function addVoters(program: Command, invocation: Invocation, ends: ExitCallback): void {
   const voters = program.command('voters').description('show and set the voters');
-  asksNode(voters.command('show'), invocation)
+  addConnectionOptions(voters.command('show'), invocation)
     .description('list the voters and learners with their addresses')
-    .addHelpText('after', examples('quorate voters show', 'quorate voters show -o json'))
-    .action((options: Asking & Reporting) =>
-      ends(shown(invocation, options, votersShown(invocation, options))),
+    .addHelpText('after', formatExamples('quorate voters show', 'quorate voters show -o json'))
+    .action((options: ConnectionFlags & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, showVoters(invocation, options))),
     );
-  asksNode(
+  addConnectionOptions(
     voters.command('set').argument('<names>', 'node ids between commas', parseList),
     invocation,
   )
@@ -120,12 +127,12 @@ function addVoters(program: Command, invocation: Invocation, ends: Ends): void {
     )
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate voters set node-1,node-2,node-4',
         'quorate voters set node-1,node-2,node-4 --learners node-3',
       ),
     )
-    .action((to: readonly string[], options: SettingVoters) =>
-      ends(shown(invocation, options, votersSet(invocation, { ...options, voters: to }))),
+    .action((to: readonly string[], options: SetVotersFlags) =>
+      ends(awaitAndPrint(invocation, options, setVoters(invocation, { ...options, voters: to }))),
     );
 }

@@ -10,30 +10,30 @@
  * watch the others continue without it.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
+import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Screen } from '../terminal/screen.ts';
-import { LocalNode, type LocalNodeOptions, type NodeEnding } from './local-node.ts';
-import { newsIn } from './node-line.ts';
+import { LocalNode, type LocalNodeOptions, type NodeExit } from './local-node.ts';
+import { summarizeLine } from './node-line.ts';
 
 /** Timeout from launch until every node is ready. */
 const READY_MS_MAX = 60_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 export type NodePlan = Omit<LocalNodeOptions, 'onLine'>;
 
 export class LocalCluster {
   readonly nodes: readonly LocalNode[];
   /** Resolves when all nodes have exited. */
-  readonly ended: Promise<readonly NodeEnding[]>;
+  readonly ended: Promise<readonly NodeExit[]>;
   readonly #screen: Screen;
   #phase: 'starting' | 'running' | 'stopping' = 'starting';
   #failed: LocalNode | undefined;
-  #stopping: Promise<readonly NodeEnding[]> | undefined;
+  #stopping: Promise<readonly NodeExit[]> | undefined;
 
   private constructor(screen: Screen, plans: readonly NodePlan[]) {
     this.#screen = screen;
     this.nodes = plans.map((plan) =>
-      LocalNode.launch({ ...plan, onLine: (line) => this.#tell(plan.id, line) }),
+      LocalNode.launch({ ...plan, onLine: (line) => this.#onLine(plan.id, line) }),
     );
     this.ended = Promise.all(this.nodes.map((node) => this.#end(node)));
   }
@@ -59,7 +59,7 @@ export class LocalCluster {
   }
 
   /** Stops the running nodes, waits for them, and returns their exit statuses. Idempotent. */
-  stop(): Promise<readonly NodeEnding[]> {
+  stop(): Promise<readonly NodeExit[]> {
     this.#phase = 'stopping';
     this.#stopping ??= Promise.all(
       this.nodes.filter(({ isRunning }) => isRunning).map((node) => node.stop()),
@@ -77,7 +77,7 @@ export class LocalCluster {
 
   async #run(): Promise<void> {
     for (const reason of await this.#reasons())
-      this.#screen.tell(this.#screen.paint('red', reason));
+      this.#screen.printStderr(this.#screen.paint('red', reason));
     if (this.#phase === 'starting') this.#phase = 'running';
   }
 
@@ -85,44 +85,44 @@ export class LocalCluster {
     if (this.#failed !== undefined) await this.#giveUp(`${this.#failed.id} did not start`);
     if (performance.now() > deadline)
       await this.#giveUp(`the nodes were not ready in time (${reason})`);
-    await pause(LOOK_MS);
+    await pause(POLL_MS);
   }
 
   async #giveUp(why: string): Promise<never> {
     const exit = exitOf(this.#failed);
     await this.stop();
-    throw new CommandFault(exit, `${why}; the others were stopped`);
+    throw new CommandError(exit, `${why}; the others were stopped`);
   }
 
-  async #end(node: LocalNode): Promise<NodeEnding> {
+  async #end(node: LocalNode): Promise<NodeExit> {
     const ending = await node.ended;
-    if (this.#phase !== 'stopping') this.#mourn(node, ending);
+    if (this.#phase !== 'stopping') this.#reportExit(node, ending);
     return ending;
   }
 
   /** Reports a node that exited unexpectedly. */
-  #mourn(node: LocalNode, { code, signal }: NodeEnding): void {
+  #reportExit(node: LocalNode, { code, signal }: NodeExit): void {
     this.#failed = node;
     const how = signal ?? `exit code ${code}`;
     this.#print(node.id, this.#screen.paint('red', `ended unexpectedly (${how})`));
     // A node killed by SIGKILL logs nothing about its exit, so its last lines are of no use.
     if (signal !== 'SIGKILL') for (const line of node.lastLines) this.#print(node.id, `  ${line}`);
-    this.#advise(node);
+    this.#printRestartHint(node);
   }
 
-  #advise(node: LocalNode): void {
+  #printRestartHint(node: LocalNode): void {
     if (this.#phase === 'running') this.#print(node.id, `start it again: ${node.command}`);
   }
 
-  #tell(id: string, line: string): void {
-    const news = newsIn(line);
+  #onLine(id: string, line: string): void {
+    const news = summarizeLine(line);
     if (news === undefined) return;
     if (news.early || this.#phase === 'running')
       this.#print(id, this.#screen.paint(news.colour, news.text));
   }
 
   #print(id: string, text: string): void {
-    this.#screen.tell(`${this.#screen.paint('bold', id)} │ ${text}`);
+    this.#screen.printStderr(`${this.#screen.paint('bold', id)} │ ${text}`);
   }
 }
 
@@ -131,7 +131,7 @@ export class LocalCluster {
  * configuration.
  */
 function exitOf(failed: LocalNode | undefined): Exit {
-  const code = failed?.ending?.code;
+  const code = failed?.exitStatus?.code;
   const known = Object.values(EXIT).find((exit) => exit === code);
   return known ?? EXIT.finding;
 }

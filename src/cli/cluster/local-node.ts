@@ -12,13 +12,13 @@ import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { connect, QuorateError } from '../../client/client.ts';
-import { ownCommand, quoted } from '../terminal/this-command.ts';
+import { ownCommand, shellQuote } from '../terminal/this-command.ts';
 
 /** Number of recent output lines to keep. */
 const LINES_MAX = 12;
 /** Time between SIGTERM and SIGKILL. */
 const STOP_MS_MAX = 30_000;
-const ANSWER_MS_MAX = 2_000;
+const REQUEST_TIMEOUT_MS = 2_000;
 
 /** The entry file of the `quorate` command, either compiled or as source. */
 const PROGRAM = join(import.meta.dirname, '..', `main${extname(import.meta.filename)}`);
@@ -36,7 +36,7 @@ export interface LocalNodeOptions {
   readonly onLine: (line: string) => void;
 }
 
-export interface NodeEnding {
+export interface NodeExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
 }
@@ -46,15 +46,15 @@ export class LocalNode {
   readonly url: string;
   /** The shell command that starts this node manually. */
   readonly command: string;
-  readonly ended: Promise<NodeEnding>;
+  readonly ended: Promise<NodeExit>;
   readonly #child: ChildProcess;
   readonly #lines: string[] = [];
-  #ending: NodeEnding | undefined;
+  #ending: NodeExit | undefined;
 
   private constructor(options: LocalNodeOptions, words: readonly string[], child: ChildProcess) {
     this.id = options.id;
     this.url = `http://127.0.0.1:${options.port}`;
-    this.command = [...secretWords(options), ownCommand(options.env), ...words.map(quoted)].join(
+    this.command = [...secretArgs(options), ownCommand(options.env), ...words.map(shellQuote)].join(
       ' ',
     );
     this.#child = child;
@@ -64,7 +64,7 @@ export class LocalNode {
   }
 
   static launch(options: LocalNodeOptions): LocalNode {
-    const words = startWords(options);
+    const words = startArgs(options);
     const child = spawn(process.execPath, [...process.execArgv, PROGRAM, ...words], {
       env: options.env,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -81,7 +81,7 @@ export class LocalNode {
   }
 
   /** The exit status, or undefined while the node runs. */
-  get ending(): NodeEnding | undefined {
+  get exitStatus(): NodeExit | undefined {
     return this.#ending;
   }
 
@@ -90,9 +90,9 @@ export class LocalNode {
   }
 
   /** Sends a GET request to the node. Returns the response body, or undefined on any error. */
-  async asked(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
+  async tryGet(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
     try {
-      const client = connect(this.url, { timeoutMs: ANSWER_MS_MAX });
+      const client = connect(this.url, { timeoutMs: REQUEST_TIMEOUT_MS });
       return await client.request({ method: 'GET', path }, { retry: false });
     } catch {
       return undefined;
@@ -102,7 +102,7 @@ export class LocalNode {
   /** Returns the node's reason for not being ready, or undefined if it is ready. */
   async unreadiness(query: Readonly<Record<string, string>> = {}): Promise<string | undefined> {
     try {
-      const client = connect(this.url, { timeoutMs: ANSWER_MS_MAX });
+      const client = connect(this.url, { timeoutMs: REQUEST_TIMEOUT_MS });
       await client.request({ method: 'GET', path: '/readyz', query }, { retry: false });
       return undefined;
     } catch (error) {
@@ -111,7 +111,7 @@ export class LocalNode {
   }
 
   /** Sends SIGTERM, then SIGKILL after a timeout, and waits for the process to exit. Idempotent. */
-  async stop(): Promise<NodeEnding> {
+  async stop(): Promise<NodeExit> {
     this.#child.kill('SIGTERM');
     const late = setTimeout(() => this.#child.kill('SIGKILL'), STOP_MS_MAX);
     const ending = await this.ended;
@@ -127,18 +127,20 @@ export class LocalNode {
     });
   }
 
-  #end({ code, signal }: NodeEnding): NodeEnding {
+  #end({ code, signal }: NodeExit): NodeExit {
     this.#ending = { code, signal };
     return this.#ending;
   }
 }
 
 /** Returns the variable assignment that passes the secret when the node is started manually. */
-function secretWords({ secretFile }: LocalNodeOptions): readonly string[] {
-  return secretFile === undefined ? [] : [`QUORATE_CLUSTER_SECRET="$(cat ${quoted(secretFile)})"`];
+function secretArgs({ secretFile }: LocalNodeOptions): readonly string[] {
+  return secretFile === undefined
+    ? []
+    : [`QUORATE_CLUSTER_SECRET="$(cat ${shellQuote(secretFile)})"`];
 }
 
-function startWords({ id, directory, port, raftPort, peers }: LocalNodeOptions): readonly string[] {
+function startArgs({ id, directory, port, raftPort, peers }: LocalNodeOptions): readonly string[] {
   const flags = {
     'node-id': id,
     'data-dir': directory,

@@ -4,9 +4,9 @@
  */
 import { z } from 'zod';
 import type { Colour } from '../terminal/screen.ts';
-import { jsonOf } from '../terminal/text.ts';
+import { tryParseJson } from '../terminal/text.ts';
 
-export interface News {
+export interface LogSummary {
   readonly colour: Colour;
   readonly text: string;
   /** Whether the message is also printed while the cluster is still starting. */
@@ -38,7 +38,7 @@ const FAILED = z.object({ err: z.object({ message: z.string() }) });
 
 type Became = z.output<typeof BECAME>;
 
-const ROLES: Readonly<Record<Became['role'], (became: Became) => News>> = {
+const ROLES: Readonly<Record<Became['role'], (became: Became) => LogSummary>> = {
   leader: ({ term, why }) => early('green', `leads in term ${term}: ${why}`),
   follower: ({ term, why }) => early('dim', `follows in term ${term}: ${why}`),
   candidate: ({ term }) => early('yellow', `asks for votes in term ${term}`),
@@ -46,26 +46,26 @@ const ROLES: Readonly<Record<Became['role'], (became: Became) => News>> = {
 };
 
 /** Formatters by log message. Listen addresses need none, because the cluster's overview table shows them. */
-const SENTENCES: Readonly<Record<string, (line: Line) => News | undefined>> = {
-  raft_became: saying(BECAME, (became) => ROLES[became.role](became)),
-  raft_configuration: saying(MEMBERS, ({ configuration }) =>
+const FORMATTERS: Readonly<Record<string, (line: Line) => LogSummary | undefined>> = {
+  raft_became: createFormatter(BECAME, (became) => ROLES[became.role](became)),
+  raft_configuration: createFormatter(MEMBERS, ({ configuration }) =>
     early('cyan', membersIn(configuration)),
   ),
-  joining: saying(PROGRESS, ({ what }) => early('dim', what)),
-  stopping: saying(SIGNALLED, ({ signal }) => early('dim', `stops (${signal})`)),
+  joining: createFormatter(PROGRESS, ({ what }) => early('dim', what)),
+  stopping: createFormatter(SIGNALLED, ({ signal }) => early('dim', `stops (${signal})`)),
 };
 
-function saying<Said>(
+function createFormatter<Said>(
   schema: z.ZodType<Said>,
-  say: (said: Said) => News,
-): (line: Line) => News | undefined {
+  say: (said: Said) => LogSummary,
+): (line: Line) => LogSummary | undefined {
   return (line) => {
     const read = schema.safeParse(line);
     return read.success ? say(read.data) : undefined;
   };
 }
 
-function early(colour: Colour, text: string): News {
+function early(colour: Colour, text: string): LogSummary {
   return { colour, text, early: true };
 }
 
@@ -85,23 +85,23 @@ function names(members: readonly z.output<typeof MEMBER>[]): string {
 }
 
 /** Returns the message to print for a line of node output, or undefined if the line is not worth printing. */
-export function newsIn(text: string): News | undefined {
-  const line = LINE.safeParse(jsonOf(text));
-  return line.success ? sentence(line.data) : spoken(text);
+export function summarizeLine(text: string): LogSummary | undefined {
+  const line = LINE.safeParse(tryParseJson(text));
+  return line.success ? summarizeJsonLine(line.data) : summarizePlainLine(text);
 }
 
 /** Recognizes the plain-text line that a node prints on a fatal error. */
-function spoken(text: string): News | undefined {
+function summarizePlainLine(text: string): LogSummary | undefined {
   return text.startsWith('quorate: ') ? early('red', text) : undefined;
 }
 
-function sentence(line: Line): News | undefined {
-  const form = SENTENCES[line.msg];
+function summarizeJsonLine(line: Line): LogSummary | undefined {
+  const form = FORMATTERS[line.msg];
   if (form !== undefined) return form(line);
-  return line.level < WARNING ? undefined : trouble(line);
+  return line.level < WARNING ? undefined : summarizeWarning(line);
 }
 
-function trouble(line: Line): News {
+function summarizeWarning(line: Line): LogSummary {
   const failed = FAILED.safeParse(line);
   const text = failed.success ? `${line.msg}: ${failed.data.err.message}` : line.msg;
   const isError = line.level >= ERROR;

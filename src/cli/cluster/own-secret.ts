@@ -10,34 +10,34 @@ import { envValue } from '../../config/env-value.ts';
 
 const NAME = 'QUORATE_CLUSTER_SECRET';
 /** Variables that provide node credentials. Any one of them is sufficient. */
-const PROOFS = [
+const CREDENTIAL_VARIABLES = [
   NAME,
   'QUORATE_CLUSTER_TLS_KEY',
   'RINGRIFT_CLUSTER_SECRET',
   'RINGRIFT_CLUSTER_AUTH_TOKEN',
 ];
 
-export interface OwnSecret {
+export interface LocalSecret {
   readonly file: string;
   readonly env: Readonly<Record<string, string>>;
 }
 
 /** Loads or generates the secret. Returns undefined if no secret is needed, or if the settings provide credentials. */
-export async function ownSecret(
+export async function ensureLocalSecret(
   directory: string,
   env: NodeJS.ProcessEnv,
-): Promise<OwnSecret | undefined> {
+): Promise<LocalSecret | undefined> {
   const isSaid = (name: string): boolean => envValue(env[name]) !== '';
-  if (!isSaid('QUORATE_AUTH_TOKENS_FILE') || PROOFS.some(isSaid)) return undefined;
+  if (!isSaid('QUORATE_AUTH_TOKENS_FILE') || CREDENTIAL_VARIABLES.some(isSaid)) return undefined;
   const file = join(directory, 'secret');
   await mkdir(directory, { recursive: true });
   // An earlier or concurrent start may have created the file already.
   await writeFile(file, randomBytes(32).toString('hex'), { flag: 'wx', mode: 0o600 }).catch(
-    unlessThere,
+    ignoreExisting,
   );
   return { file, env: { [NAME]: await readFile(file, 'utf8') } };
 }
 
-function unlessThere(error: NodeJS.ErrnoException): void {
+function ignoreExisting(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EEXIST') throw error;
 }

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
 
 const PORT_MAX = 65_535;
 
@@ -19,14 +19,14 @@ const TRIES_MAX = 1_000;
  * @param first 0 selects arbitrary free ports. Each stays bound until all are found, so that they are distinct.
  * @param others ports to avoid, because they are allocated but not yet bound
  */
-export function portsFrom(
+export function allocatePorts(
   first: number,
   count: number,
   others: readonly number[] = [],
 ): Promise<readonly number[]> {
   if (first === 0) return freePorts(count, others);
   if (first + count - 1 > PORT_MAX)
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       `${count} ports from ${first} on go beyond ${PORT_MAX}; choose a lower first port`,
     );
@@ -39,7 +39,7 @@ async function freePorts(count: number, others: readonly number[]): Promise<read
     await hold(randomInt(FREE.first, FREE.last), held, others);
   await Promise.all([...held.values()].map((server) => once(server.close(), 'close')));
   if (held.size < count)
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.finding,
       'found no free port on 127.0.0.1; stop programs that hold many ports',
     );

@@ -1,12 +1,12 @@
 /** Implements `quorate raft …` and `quorate voters …`, which show and control replication. */
 import { z } from 'zod';
 import { EXIT } from '../terminal/exit.ts';
-import type { Asking } from '../terminal/declare.ts';
+import type { ConnectionFlags } from '../terminal/declare.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
-import { columns, grouped, moment } from '../terminal/layout.ts';
-import { understood } from '../terminal/node-address.ts';
+import { formatColumns, formatNumber, formatTime } from '../terminal/layout.ts';
+import { parseResponse } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
-import { askNode, type Service } from '../terminal/connection.ts';
+import { withNode, type Service } from '../terminal/connection.ts';
 
 const MEMBER = z.object({ id: z.string(), store: z.string(), addresses: z.array(z.string()) });
 
@@ -34,7 +34,7 @@ export const REMOVED = z
 /** The offset of the node's clock from the voters' clocks. */
 const CLOCK = z.object({ offset_ms: z.number(), is_off: z.boolean(), heard: z.number() });
 
-const UNHEARD: z.output<typeof CLOCK> = { offset_ms: 0, is_off: false, heard: 0 };
+const UNKNOWN_CLOCK: z.output<typeof CLOCK> = { offset_ms: 0, is_off: false, heard: 0 };
 
 const LINK = z.object({ node_id: z.string(), state: z.string(), address: z.string().optional() });
 
@@ -73,25 +73,25 @@ const RAFT = GROUP.extend({
   consensus_mode: z.string(),
   cluster_health: z.string(),
   links: z.array(LINK),
-  clock: CLOCK.nullish().transform((clock) => clock ?? UNHEARD),
+  clock: CLOCK.nullish().transform((clock) => clock ?? UNKNOWN_CLOCK),
 });
 type Raft = z.output<typeof RAFT>;
 
-export interface StatusOptions extends Asking {
+export interface StatusOptions extends ConnectionFlags {
   /** The group to show. If undefined, shows `main` and the node's status in the cluster. */
   readonly group?: string;
 }
 
 export function raftStatus(invocation: Invocation, options: StatusOptions): Promise<Report> {
   const { group } = options;
-  return askNode(invocation, options, (service) =>
+  return withNode(invocation, options, (service) =>
     group === undefined ? statusOfNode(service) : statusOfGroup(service, group),
   );
 }
 
 async function statusOfNode({ client, call, screen }: Service): Promise<Report> {
   const data = await client.cluster.raft(call);
-  const raft = understood(RAFT, data);
+  const raft = parseResponse(RAFT, data);
   const isWell = raft.leader_id !== null && raft.removed === undefined;
   const exit = isWell ? EXIT.fine : EXIT.finding;
   return { exit, data, lines: [...factsOf(screen, raft), '', ...membersOf(screen, raft)] };
@@ -99,21 +99,21 @@ async function statusOfNode({ client, call, screen }: Service): Promise<Report> 
 
 async function statusOfGroup({ client, call, screen }: Service, name: string): Promise<Report> {
   const data = await client.cluster.raftOf(name, call);
-  const state = understood(NAMED_GROUP, data);
+  const state = parseResponse(NAMED_GROUP, data);
   const exit = state.leader_id === null ? EXIT.finding : EXIT.fine;
   const { node_id: id, role, role_since, term } = state;
   const facts = factLines(screen, [
-    ['group', `${screen.paint('bold', state.group)}${originWords(state)}`],
-    ['node', `${id}, ${role} since ${moment(role_since)}`],
-    ['leader', `${leaderWords(screen, state)}, term ${term}`],
+    ['group', `${screen.paint('bold', state.group)}${formatOrigin(state)}`],
+    ['node', `${id}, ${role} since ${formatTime(role_since)}`],
+    ['leader', `${formatLeader(screen, state)}, term ${term}`],
     ...commonFacts(state),
   ]);
   return { exit, data, lines: [...facts, '', ...membersOf(screen, state)] };
 }
 
 /** Formats the entry that created the group. Returns '' for `main`, which no entry creates. */
-function originWords({ incarnation }: z.output<typeof NAMED_GROUP>): string {
-  return incarnation === 0 ? '' : `, created by entry ${grouped(incarnation)} of main`;
+function formatOrigin({ incarnation }: z.output<typeof NAMED_GROUP>): string {
+  return incarnation === 0 ? '' : `, created by entry ${formatNumber(incarnation)} of main`;
 }
 
 type Fact = readonly [label: string, text: string];
@@ -121,36 +121,39 @@ type Fact = readonly [label: string, text: string];
 function factsOf(screen: Screen, raft: Raft): readonly string[] {
   const { term, consensus_mode: engine } = raft;
   return factLines(screen, [
-    ['node', `${screen.paint('bold', raft.node_id)}, ${roleWords(screen, raft)}`],
-    ['leader', `${leaderWords(screen, raft)}, term ${term} (${engine})`],
+    ['node', `${screen.paint('bold', raft.node_id)}, ${formatRole(screen, raft)}`],
+    ['leader', `${formatLeader(screen, raft)}, term ${term} (${engine})`],
     ['cluster', raft.cluster_health],
     ...commonFacts(raft),
-    ['clock', clockWords(screen, raft.clock)],
+    ['clock', formatClock(screen, raft.clock)],
   ]);
 }
 
 function factLines(screen: Screen, facts: readonly Fact[]): readonly string[] {
-  return columns(facts.map(([label, text]) => [screen.paint('dim', label), text]));
+  return formatColumns(facts.map(([label, text]) => [screen.paint('dim', label), text]));
 }
 
 function commonFacts(state: GroupStatus): readonly Fact[] {
   const { commit_index: commit, applied_index: applied, last_index: last } = state;
   return [
-    ['log', `committed ${grouped(commit)}, applied ${grouped(applied)}, last ${grouped(last)}`],
-    ['history', historyWords(state.history)],
-    ['last election', electionWords(state.last_election)],
-    ['timer', timerWords(state.ticks)],
+    [
+      'log',
+      `committed ${formatNumber(commit)}, applied ${formatNumber(applied)}, last ${formatNumber(last)}`,
+    ],
+    ['history', formatHistory(state.history)],
+    ['last election', formatElection(state.last_election)],
+    ['timer', formatTimer(state.ticks)],
   ];
 }
 
-function roleWords(screen: Screen, { role, role_since, removed }: Raft): string {
-  if (removed === undefined) return `${role} since ${moment(role_since)}`;
-  return screen.paint('red', removalWords(removed));
+function formatRole(screen: Screen, { role, role_since, removed }: Raft): string {
+  if (removed === undefined) return `${role} since ${formatTime(role_since)}`;
+  return screen.paint('red', formatRemoval(removed));
 }
 
 /** Formats the notice for a removed node, including what the operator should do. */
-export function removalWords({ index }: { readonly index: number }): string {
-  return `removed from the members by entry ${grouped(index)}: stop it, or empty its data directory and start it with --join`;
+export function formatRemoval({ index }: { readonly index: number }): string {
+  return `removed from the members by entry ${formatNumber(index)}: stop it, or empty its data directory and start it with --join`;
 }
 
 const HISTORY_WORDS: Readonly<Record<string, string>> = {
@@ -161,42 +164,42 @@ const HISTORY_WORDS: Readonly<Record<string, string>> = {
 };
 
 /** Formats the `history` field of `/status`. */
-export function historyWords({ state, missing }: z.output<typeof HISTORY>): string {
+export function formatHistory({ state, missing }: z.output<typeof HISTORY>): string {
   const words = HISTORY_WORDS[state];
-  return words === undefined ? state : `entries 1 to ${grouped(missing)} ${words}`;
+  return words === undefined ? state : `entries 1 to ${formatNumber(missing)} ${words}`;
 }
 
-function leaderWords(screen: Screen, { leader_id: leader }: GroupStatus): string {
+function formatLeader(screen: Screen, { leader_id: leader }: GroupStatus): string {
   return leader === null ? screen.paint('red', 'none') : screen.paint('green', leader);
 }
 
-function electionWords(election: GroupStatus['last_election']): string {
+function formatElection(election: GroupStatus['last_election']): string {
   if (election === null) return 'none since the start';
   const { node_id: id = 'it', term, at, why } = election;
-  return `${id} asked for term ${term} at ${moment(at)}: ${why}`;
+  return `${id} asked for term ${term} at ${formatTime(at)}: ${why}`;
 }
 
-function timerWords(ticks: GroupStatus['ticks']): string {
+function formatTimer(ticks: GroupStatus['ticks']): string {
   if (ticks === null) return 'none';
   const { wakes, late, max_late_ms: most } = ticks;
-  return `${grouped(wakes)} wake-ups, ${grouped(late)} of them late, ${most} ms at most`;
+  return `${formatNumber(wakes)} wake-ups, ${formatNumber(late)} of them late, ${most} ms at most`;
 }
 
-function clockWords(screen: Screen, clock: Raft['clock']): string {
+function formatClock(screen: Screen, clock: Raft['clock']): string {
   const { offset_ms: offset, is_off, heard } = clock;
   if (heard === 0) return 'not compared, because no other voter answers';
   const way = offset < 0 ? 'behind' : 'ahead of';
-  const words = `${grouped(Math.abs(offset))} ms ${way} the median of the voters`;
+  const words = `${formatNumber(Math.abs(offset))} ms ${way} the median of the voters`;
   return is_off
     ? screen.paint('red', `${words}: correct this clock; until then, other nodes lead`)
     : words;
 }
 
 /** A group status with optional links. Links belong to the node, so the status of a named group has none. */
-type Shown = GroupStatus & Partial<Pick<Raft, 'links'>>;
+type StatusWithLinks = GroupStatus & Partial<Pick<Raft, 'links'>>;
 
 /** Formats the member table. Replication progress is available only if the queried node is the leader. */
-function membersOf(screen: Screen, state: Shown): readonly string[] {
+function membersOf(screen: Screen, state: StatusWithLinks): readonly string[] {
   const link = state.links === undefined ? [] : ['LINK'];
   const titles = ['MEMBER', 'PART', 'ADDRESS', ...link, 'MATCH', 'LAG', 'HEARD'];
   const head = titles.map((title) => screen.paint('dim', title));
@@ -209,33 +212,33 @@ function membersOf(screen: Screen, state: Shown): readonly string[] {
     id,
     part,
     addresses.join(' '),
-    ...linkWords(state, id),
-    ...progressWords(state, id),
+    ...formatLink(state, id),
+    ...formatProgress(state, id),
   ]);
   const ways = titles.map((title) => (NUMBERS.has(title) ? 'right' : 'left'));
-  return columns([head, ...rows], ways);
+  return formatColumns([head, ...rows], ways);
 }
 
 const NUMBERS = new Set(['MATCH', 'LAG', 'HEARD']);
 
-function linkWords({ links, node_id }: Shown, id: string): readonly string[] {
+function formatLink({ links, node_id }: StatusWithLinks, id: string): readonly string[] {
   if (links === undefined) return [];
   if (id === node_id) return ['itself'];
   return [links.filter((link) => link.node_id === id).map(({ state }) => state)[0] ?? 'none'];
 }
 
-function progressWords(state: GroupStatus, id: string): readonly string[] {
+function formatProgress(state: GroupStatus, id: string): readonly string[] {
   const { peers, last_index, role, node_id } = state;
-  if (role === 'leader' && id === node_id) return [grouped(last_index), '0', '-'];
-  const known = peers.filter((peer) => peer.id === id).map(wordsOfPeer);
+  if (role === 'leader' && id === node_id) return [formatNumber(last_index), '0', '-'];
+  const known = peers.filter((peer) => peer.id === id).map(formatPeer);
   return known[0] ?? ['-', '-', '-'];
 }
 
-export function wordsOfPeer({ match, lag, last_contact_ms: silence }: Peer): readonly string[] {
+export function formatPeer({ match, lag, last_contact_ms: silence }: Peer): readonly string[] {
   return [
-    grouped(match),
-    typeof lag === 'number' ? grouped(lag) : '-',
-    `${grouped(silence)} ms ago`,
+    formatNumber(match),
+    typeof lag === 'number' ? formatNumber(lag) : '-',
+    `${formatNumber(silence)} ms ago`,
   ];
 }
 
@@ -246,7 +249,7 @@ const LEADERSHIP = z.object({
   learners: z.array(z.string()),
 });
 
-export interface TransferOptions extends Asking {
+export interface TransferOptions extends ConnectionFlags {
   /** The new leader. Default: the most up-to-date voter. */
   readonly to?: string;
 }
@@ -255,46 +258,50 @@ export function raftTransfer(
   invocation: Invocation,
   { to, ...asking }: TransferOptions,
 ): Promise<Report> {
-  return askNode(invocation, asking, async ({ client, call }) => {
+  return withNode(invocation, asking, async ({ client, call }) => {
     const data = await client.cluster.transfer(to, call);
-    const { leader_id: leader } = understood(LEADERSHIP, data);
+    const { leader_id: leader } = parseResponse(LEADERSHIP, data);
     const next = leader === undefined ? 'the new leader is not known yet' : `${leader} leads`;
     return { exit: EXIT.fine, data, lines: [`leadership was handed over; ${next}`] };
   });
 }
 
-export function raftSnapshot(invocation: Invocation, asking: Asking): Promise<Report> {
-  return askNode(invocation, asking, async ({ client, call }) => {
+export function raftSnapshot(invocation: Invocation, asking: ConnectionFlags): Promise<Report> {
+  return withNode(invocation, asking, async ({ client, call }) => {
     const data = await client.cluster.snapshot(call);
-    const { index } = understood(z.object({ index: z.number() }), data);
-    return { exit: EXIT.fine, data, lines: [`a snapshot of entry ${grouped(index)} was taken`] };
+    const { index } = parseResponse(z.object({ index: z.number() }), data);
+    return {
+      exit: EXIT.fine,
+      data,
+      lines: [`a snapshot of entry ${formatNumber(index)} was taken`],
+    };
   });
 }
 
-export function votersShown(invocation: Invocation, asking: Asking): Promise<Report> {
-  return askNode(invocation, asking, async ({ client, call, screen }) => {
-    const raft = understood(RAFT, await client.cluster.raft(call));
+export function showVoters(invocation: Invocation, asking: ConnectionFlags): Promise<Report> {
+  return withNode(invocation, asking, async ({ client, call, screen }) => {
+    const raft = parseResponse(RAFT, await client.cluster.raft(call));
     const { voters, outgoing, learners } = raft;
     const data = { voters, outgoing, learners };
     return { exit: EXIT.fine, data, lines: membersOf(screen, raft) };
   });
 }
 
-export interface VotersOptions extends Asking {
+export interface VotersOptions extends ConnectionFlags {
   readonly voters: readonly string[];
   /** The new learners. Default: the current learners, except those that become voters. */
   readonly learners?: readonly string[];
 }
 
-export function votersSet(
+export function setVoters(
   invocation: Invocation,
   { voters, learners, ...asking }: VotersOptions,
 ): Promise<Report> {
   const members = { voters, ...(learners && { learners }) };
-  return askNode(invocation, asking, async ({ client, call }) => {
+  return withNode(invocation, asking, async ({ client, call }) => {
     const data = await client.cluster.setVoters(members, call);
-    const state = understood(LEADERSHIP, data);
-    const lines = columns([
+    const state = parseResponse(LEADERSHIP, data);
+    const lines = formatColumns([
       ['voters', state.voters.join(', ')],
       ['learners', state.learners.join(', ') || 'none'],
     ]);

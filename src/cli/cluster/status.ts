@@ -1,20 +1,20 @@
 /** `quorate status` prints a one-screen summary of a running node. */
 import { z } from 'zod';
 import { EXIT, type Exit } from '../terminal/exit.ts';
-import type { Asking } from '../terminal/declare.ts';
+import type { ConnectionFlags } from '../terminal/declare.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
-import { columns, grouped } from '../terminal/layout.ts';
+import { formatColumns, formatNumber } from '../terminal/layout.ts';
 import {
   HISTORY,
-  historyWords,
+  formatHistory,
   PEER,
   type Peer,
-  removalWords,
+  formatRemoval,
   REMOVED,
-  wordsOfPeer,
+  formatPeer,
 } from './raft.ts';
 import type { Report } from '../terminal/report.ts';
-import { askNode } from '../terminal/connection.ts';
+import { withNode } from '../terminal/connection.ts';
 
 const LOOP = z.object({
   name: z.string(),
@@ -74,21 +74,21 @@ const STATUS = z.object({
 });
 type Status = z.output<typeof STATUS>;
 
-export function showStatus(invocation: Invocation, asking: Asking): Promise<Report> {
-  return askNode(invocation, asking, async ({ client, call, screen }) => {
+export function showStatus(invocation: Invocation, asking: ConnectionFlags): Promise<Report> {
+  return withNode(invocation, asking, async ({ client, call, screen }) => {
     const data = await client.cluster.status(call);
     const status = STATUS.parse(data);
     return { exit: exitOf(status), data, lines: linesOf(screen, client.url, status) };
   });
 }
 
-function isTroubled({ status }: LoopLine): boolean {
+function isUnhealthy({ status }: LoopLine): boolean {
   return status === 'error' || status === 'degraded';
 }
 
 function exitOf({ fault, removed, background_loops: loops }: Status): Exit {
   const isWell = fault === null && removed === undefined;
-  return isWell && !loops.some(isTroubled) ? EXIT.fine : EXIT.finding;
+  return isWell && !loops.some(isUnhealthy) ? EXIT.fine : EXIT.finding;
 }
 
 function linesOf(screen: Screen, url: string, status: Status): readonly string[] {
@@ -102,34 +102,34 @@ function linesOf(screen: Screen, url: string, status: Status): readonly string[]
     ],
     [
       'position',
-      `entry ${grouped(position.index)}, term ${position.term}, rules version ${status.rules_version}`,
+      `entry ${formatNumber(position.index)}, term ${position.term}, rules version ${status.rules_version}`,
     ],
     ['digest', status.digest],
-    ['log', logWords(log)],
-    ['history', historyWords(group.history)],
+    ['log', formatLog(log)],
+    ['history', formatHistory(group.history)],
     [
       'snapshots',
-      `${grouped(snapshots.taken)} taken since the start, newest at ${grouped(snapshots.last_index)}`,
+      `${formatNumber(snapshots.taken)} taken since the start, newest at ${formatNumber(snapshots.last_index)}`,
     ],
     [
       'entries',
-      `${grouped(status.unknown_entries)} unknown, ${grouped(status.rule_faults)} rule faults`,
+      `${formatNumber(status.unknown_entries)} unknown, ${formatNumber(status.rule_faults)} rule faults`,
     ],
-    ['up', `${grouped(status.uptime_seconds)} s, ${exitWords(status)}`],
+    ['up', `${formatNumber(status.uptime_seconds)} s, ${formatLastExit(status)}`],
   ];
   return [
-    ...columns(facts.map(([label, text]) => [screen.paint('dim', label), text])),
+    ...formatColumns(facts.map(([label, text]) => [screen.paint('dim', label), text])),
     ...peerLines(screen, status.peers),
     ...loopLines(screen, status.background_loops),
-    ...faultLine(screen, status.fault),
+    ...errorLine(screen, status.fault),
     ...removalLine(screen, status.removed),
     ...votersLine(screen, status.voter_config),
   ];
 }
 
-function logWords(log: Status['log']): string {
+function formatLog(log: Status['log']): string {
   const { level, entries, disk_fraction: full, disk_is_silent: isSilent } = log;
-  const words = `backpressure ${level}, ${grouped(entries)} waiting, disk ${percent(full)} full`;
+  const words = `backpressure ${level}, ${formatNumber(entries)} waiting, disk ${percent(full)} full`;
   return isSilent ? `${words}; the disk does not answer` : words;
 }
 
@@ -137,7 +137,7 @@ function percent(fraction: number): string {
   return `${(fraction * 100).toFixed(0)} %`;
 }
 
-function exitWords({ recovery }: Status): string {
+function formatLastExit({ recovery }: Status): string {
   return recovery.unclean_exit ? 'started after an unclean exit' : 'started after a clean exit';
 }
 
@@ -149,35 +149,35 @@ function peerLines(screen: Screen, peers: readonly Peer[]): readonly string[] {
   const rows = peers.map((peer) => [
     peer.id,
     screen.paint(peer.recent_active ? 'green' : 'red', peer.state),
-    ...wordsOfPeer(peer),
+    ...formatPeer(peer),
   ]);
-  return ['', ...columns([head, ...rows], ['left', 'left', 'right', 'right', 'right'])];
+  return ['', ...formatColumns([head, ...rows], ['left', 'left', 'right', 'right', 'right'])];
 }
 
 function loopLines(screen: Screen, loops: readonly LoopLine[]): readonly string[] {
   const head = ['LOOP', 'STATUS', 'RUNS', 'ERRORS', ''].map((title) => screen.paint('dim', title));
   const rows = loops.map((loop) => [
     loop.name,
-    screen.paint(isTroubled(loop) ? 'red' : 'green', loop.status),
+    screen.paint(isUnhealthy(loop) ? 'red' : 'green', loop.status),
     countOf(loop.runs),
     countOf(loop.errors),
-    isTroubled(loop) ? String(loop.last_error) : '',
+    isUnhealthy(loop) ? String(loop.last_error) : '',
   ]);
-  return ['', ...columns([head, ...rows], ['left', 'left', 'right', 'right'])];
+  return ['', ...formatColumns([head, ...rows], ['left', 'left', 'right', 'right'])];
 }
 
 function countOf(count: number | undefined): string {
-  return count === undefined ? '-' : grouped(count);
+  return count === undefined ? '-' : formatNumber(count);
 }
 
-function faultLine(screen: Screen, fault: string | null): readonly string[] {
+function errorLine(screen: Screen, fault: string | null): readonly string[] {
   return fault === null
     ? []
     : ['', screen.paint('red', `the node no longer applies entries: ${fault}`)];
 }
 
 function removalLine(screen: Screen, removed: Status['removed']): readonly string[] {
-  return removed === undefined ? [] : ['', screen.paint('red', removalWords(removed))];
+  return removed === undefined ? [] : ['', screen.paint('red', formatRemoval(removed))];
 }
 
 /**

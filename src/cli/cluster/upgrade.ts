@@ -3,18 +3,18 @@ import type { Command } from 'commander';
 import { z } from 'zod';
 import { EXIT } from '../terminal/exit.ts';
 import {
-  type Asking,
-  asksNode,
-  type Ends,
-  examples,
-  type Reporting,
-  shown,
+  type ConnectionFlags,
+  addConnectionOptions,
+  type ExitCallback,
+  formatExamples,
+  type OutputFlags,
+  awaitAndPrint,
 } from '../terminal/declare.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
-import { columns, moment } from '../terminal/layout.ts';
-import { understood } from '../terminal/node-address.ts';
+import { formatColumns, formatTime } from '../terminal/layout.ts';
+import { parseResponse } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
-import { askNode } from '../terminal/connection.ts';
+import { withNode } from '../terminal/connection.ts';
 
 const UPGRADE = z.object({
   rules_version: z.number(),
@@ -32,38 +32,45 @@ const UPGRADE = z.object({
 });
 type Upgrade = z.output<typeof UPGRADE>;
 
-export function addUpgradeCommands(program: Command, invocation: Invocation, ends: Ends): void {
+export function addUpgradeCommands(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
   const upgrade = program.command('upgrade').description('upgrade a cluster node by node');
-  asksNode(upgrade.command('status'), invocation)
+  addConnectionOptions(upgrade.command('status'), invocation)
     .description('show the rules version in force, and the newest one that each node supports')
-    .addHelpText('after', examples('quorate upgrade status', 'quorate upgrade status -o json'))
-    .action((options: Asking & Reporting) =>
-      ends(shown(invocation, options, upgradeStatus(invocation, options))),
+    .addHelpText(
+      'after',
+      formatExamples('quorate upgrade status', 'quorate upgrade status -o json'),
+    )
+    .action((options: ConnectionFlags & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, upgradeStatus(invocation, options))),
     );
-  asksNode(upgrade.command('finish'), invocation)
+  addConnectionOptions(upgrade.command('finish'), invocation)
     .description(
       'put the newest rules version in force; after that, no node can go back to the last release',
     )
-    .addHelpText('after', examples('quorate upgrade finish'))
-    .action((options: Asking & Reporting) =>
-      ends(shown(invocation, options, upgradeFinished(invocation, options))),
+    .addHelpText('after', formatExamples('quorate upgrade finish'))
+    .action((options: ConnectionFlags & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, finishUpgrade(invocation, options))),
     );
 }
 
-function upgradeStatus(invocation: Invocation, asking: Asking): Promise<Report> {
-  return askNode(invocation, asking, async ({ client, call, screen }) =>
+function upgradeStatus(invocation: Invocation, asking: ConnectionFlags): Promise<Report> {
+  return withNode(invocation, asking, async ({ client, call, screen }) =>
     reportOf(screen, await client.cluster.upgrade(call)),
   );
 }
 
-function upgradeFinished(invocation: Invocation, asking: Asking): Promise<Report> {
-  return askNode(invocation, asking, async ({ client, call, screen }) =>
+function finishUpgrade(invocation: Invocation, asking: ConnectionFlags): Promise<Report> {
+  return withNode(invocation, asking, async ({ client, call, screen }) =>
     reportOf(screen, await client.cluster.finishUpgrade(call)),
   );
 }
 
 function reportOf(screen: Screen, data: unknown): Report {
-  const upgrade = understood(UPGRADE, data);
+  const upgrade = parseResponse(UPGRADE, data);
   const titles = ['NODE', 'PART', 'BUILD', 'RULES'].map((title) => screen.paint('dim', title));
   const rows = upgrade.nodes.map(({ node_id, part, build, rules_version }) => [
     node_id,
@@ -71,7 +78,7 @@ function reportOf(screen: Screen, data: unknown): Report {
     build ?? '-',
     rules_version === null ? 'does not answer' : `up to ${rules_version}`,
   ]);
-  const lines = [...nextStep(upgrade), '', ...columns([titles, ...rows])];
+  const lines = [...nextStep(upgrade), '', ...formatColumns([titles, ...rows])];
   return { exit: EXIT.fine, data, lines };
 }
 
@@ -80,7 +87,7 @@ function nextStep({ rules_version, supported, behind, finishes_at }: Upgrade): r
   if (finishes_at !== null)
     return [
       `${inForce}; every node knows version ${supported}`,
-      `finish the upgrade with \`quorate upgrade finish\`; the leader does it at ${moment(finishes_at)}`,
+      `finish the upgrade with \`quorate upgrade finish\`; the leader does it at ${formatTime(finishes_at)}`,
     ];
   if (behind.length === 0) return [`${inForce}; there is nothing to finish`];
   return [inForce, `to be replaced or started first: ${behind.join(', ')}`];

@@ -4,12 +4,12 @@
  */
 import { fromEnvironment } from '../../config/sources.ts';
 import { path } from '../../config/values.ts';
-import type { StoreFault } from '../../log/offline/archive.ts';
+import type { StoreDefect } from '../../log/offline/archive.ts';
 import type { Finding } from '../../projections/history/evidence.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import { addressesIn, type Asking } from '../terminal/declare.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import { addressesIn, type ConnectionFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { askNode } from '../terminal/connection.ts';
+import { withNode } from '../terminal/connection.ts';
 import { openDirectory } from './offline.ts';
 import { openNode } from './online.ts';
 import type { LogSource } from './source.ts';
@@ -22,15 +22,18 @@ export interface LogOptions {
   readonly group: string;
 }
 
-type Place =
+type LogLocation =
   | { readonly kind: 'directory'; readonly directory: string }
   | { readonly kind: 'node'; readonly url: readonly string[] };
 
 const DIRECTORY_DEFAULT = './data';
 
 /** Returns one location for each argument that is defined. */
-function placesIn(dataDir: string | undefined, url: Asking['url'] | undefined): readonly Place[] {
-  const places: Place[] = [];
+function locationsIn(
+  dataDir: string | undefined,
+  url: ConnectionFlags['url'] | undefined,
+): readonly LogLocation[] {
+  const places: LogLocation[] = [];
   if (dataDir !== undefined) places.push({ kind: 'directory', directory: dataDir });
   if (url !== undefined) places.push({ kind: 'node', url });
   return places;
@@ -43,12 +46,12 @@ function directoryIn(env: NodeJS.ProcessEnv): string | undefined {
 }
 
 /** Returns the log's location. Command-line options take precedence over the environment. */
-function placeOf({ dataDir, url }: LogOptions, env: NodeJS.ProcessEnv): Place {
-  const said = placesIn(dataDir, url);
-  const places = said.length > 0 ? said : placesIn(directoryIn(env), addressesIn(env));
+function resolveLocation({ dataDir, url }: LogOptions, env: NodeJS.ProcessEnv): LogLocation {
+  const said = locationsIn(dataDir, url);
+  const places = said.length > 0 ? said : locationsIn(directoryIn(env), addressesIn(env));
   const [place = { kind: 'directory', directory: DIRECTORY_DEFAULT }, other] = places;
   if (other === undefined) return place;
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.usage,
     'name either a directory with --data-dir or a node with --url, not both',
   );
@@ -61,13 +64,13 @@ export function withLog<Result>(
   work: (source: LogSource) => Promise<Result>,
 ): Promise<Result> {
   const { group, token } = options;
-  const place = placeOf(options, invocation.env);
-  if (place.kind === 'directory') return closing(openDirectory(place.directory, group), work);
+  const place = resolveLocation(options, invocation.env);
+  if (place.kind === 'directory') return useAndClose(openDirectory(place.directory, group), work);
   const asking = { url: place.url, ...(token !== undefined && { token }) };
-  return askNode(invocation, asking, (service) => closing(openNode(service, group), work));
+  return withNode(invocation, asking, (service) => useAndClose(openNode(service, group), work));
 }
 
-async function closing<Result>(
+async function useAndClose<Result>(
   opened: Promise<LogSource>,
   work: (source: LogSource) => Promise<Result>,
 ): Promise<Result> {
@@ -84,6 +87,6 @@ export function storeFindings({ storeFaults, evidence }: LogSource): readonly Fi
   return storeFaults.map((fault) => findingOf(fault, evidence.group.id));
 }
 
-function findingOf({ where, offset, reason }: StoreFault, group: string): Finding {
+function findingOf({ where, offset, reason }: StoreDefect, group: string): Finding {
   return { group, index: 0, where, offset, problem: reason };
 }

@@ -1,13 +1,13 @@
 /** Declares `quorate log …`, which reads and audits a log in the directory of a stopped node or on a running node. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import {
-  asksNode,
-  type Ends,
-  examples,
+  addConnectionOptions,
+  type ExitCallback,
+  formatExamples,
   outputOption,
   readAddresses,
-  type Reporting,
-  shown,
+  type OutputFlags,
+  awaitAndPrint,
   tokenOption,
 } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
@@ -20,7 +20,7 @@ import { logStat } from './stat.ts';
 import { logVerify } from './verify.ts';
 import type { LogOptions } from './choose.ts';
 import type { Exit } from '../terminal/exit.ts';
-import { names } from '../terminal/arguments.ts';
+import { parseNames } from '../terminal/arguments.ts';
 import type { FollowOptions } from './follow.ts';
 
 const EVERY = Number.MAX_SAFE_INTEGER;
@@ -39,7 +39,7 @@ function index(text: string): number {
 }
 
 /** Adds the options that choose a log. */
-function ofLog(command: Command, invocation: Invocation): Command {
+function addLogOptions(command: Command, invocation: Invocation): Command {
   return command
     .option(
       '--data-dir <directory>',
@@ -55,13 +55,13 @@ function ofLog(command: Command, invocation: Invocation): Command {
     .addOption(outputOption());
 }
 
-function ofRange(command: Command): Command {
+function addRangeOptions(command: Command): Command {
   return command
     .option('--from <index>', 'first entry', index, 1)
     .addOption(upTo('--to <index>', 'last entry', 'the newest'));
 }
 
-export function addLogCommands(program: Command, invocation: Invocation, ends: Ends): void {
+export function addLogCommands(program: Command, invocation: Invocation, ends: ExitCallback): void {
   const log = program.command('log').description('read, check, replay and copy a log');
   addStat(log, invocation, ends);
   addFollow(log, invocation, ends);
@@ -72,19 +72,19 @@ export function addLogCommands(program: Command, invocation: Invocation, ends: E
   addRepair(log, invocation, ends);
 }
 
-function addStat(log: Command, invocation: Invocation, ends: Ends): void {
-  ofLog(log.command('stat'), invocation)
+function addStat(log: Command, invocation: Invocation, ends: ExitCallback): void {
+  addLogOptions(log.command('stat'), invocation)
     .description('show sizes, snapshots and the number of entries by type and term')
-    .addHelpText('after', examples('quorate log stat --data-dir ./data'))
-    .action((options: LogOptions & Reporting) =>
-      ends(shown(invocation, options, logStat(invocation, options))),
+    .addHelpText('after', formatExamples('quorate log stat --data-dir ./data'))
+    .action((options: LogOptions & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, logStat(invocation, options))),
     );
 }
 
-function addFollow(log: Command, invocation: Invocation, ends: Ends): void {
-  asksNode(log.command('follow'), invocation)
+function addFollow(log: Command, invocation: Invocation, ends: ExitCallback): void {
+  addConnectionOptions(log.command('follow'), invocation)
     .description('print entries as they are committed, until you stop it')
-    .option('--type <list>', 'only these types, between commas; * matches anything', names)
+    .option('--type <list>', 'only these types, between commas; * matches anything', parseNames)
     .option('--group <name>', 'the group whose log to follow (default: main)')
     .option(
       '--after <index>',
@@ -98,29 +98,29 @@ function addFollow(log: Command, invocation: Invocation, ends: Ends): void {
     )
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         "quorate log follow --type '*_work'",
         'quorate log follow --after 0 --bookmark seen.txt -o ndjson >> entries.ndjson',
       ),
     )
-    .action((options: FollowOptions) => ends(followed(invocation, options)));
+    .action((options: FollowOptions) => ends(loadAndFollow(invocation, options)));
 }
 
 /** Imports the implementation lazily, so that other commands start quickly. */
-async function followed(invocation: Invocation, options: FollowOptions): Promise<Exit> {
+async function loadAndFollow(invocation: Invocation, options: FollowOptions): Promise<Exit> {
   const { followLog } = await import('./follow.ts');
   return followLog(invocation, options);
 }
 
-function addDump(log: Command, invocation: Invocation, ends: Ends): void {
-  ofRange(ofLog(log.command('dump'), invocation))
+function addDump(log: Command, invocation: Invocation, ends: ExitCallback): void {
+  addRangeOptions(addLogOptions(log.command('dump'), invocation))
     .description('print entries with their outcomes')
     .option('--type <list>', 'only these types, between commas; * matches anything', '*')
     .addOption(upTo('--limit <count>', 'at most this many entries', 'all'))
     .option('--raw', 'print the stored frames in hexadecimal')
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate log dump --from 100 --limit 20',
         "quorate log dump --type '*_lock,claim_work' -o ndjson | jq .outcome",
       ),
@@ -128,40 +128,40 @@ function addDump(log: Command, invocation: Invocation, ends: Ends): void {
     .action((options: DumpOptions) => ends(logDump(invocation, { ...OFF, ...options })));
 }
 
-function addVerify(log: Command, invocation: Invocation, ends: Ends): void {
-  ofLog(log.command('verify'), invocation)
+function addVerify(log: Command, invocation: Invocation, ends: ExitCallback): void {
+  addLogOptions(log.command('verify'), invocation)
     .description('check frames, digests, snapshots and agreed roots, and list every fault')
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate log verify --data-dir ./data',
         'quorate log verify --url http://127.0.0.1:8770',
       ),
     )
-    .action((options: LogOptions & Reporting) =>
-      ends(shown(invocation, options, logVerify(invocation, options))),
+    .action((options: LogOptions & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, logVerify(invocation, options))),
     );
 }
 
-function addReplay(log: Command, invocation: Invocation, ends: Ends): void {
-  ofLog(log.command('replay'), invocation)
+function addReplay(log: Command, invocation: Invocation, ends: ExitCallback): void {
+  addLogOptions(log.command('replay'), invocation)
     .description('fold the log from the beginning, and print the digest and the roots')
     .addOption(upTo('--until <index>', 'last entry to fold', 'the newest'))
     .option('--redecide', 'also decide every entry again, and compare with the recorded outcomes')
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate log replay --data-dir ./data --redecide',
         'quorate log replay --until 1000 -o json',
       ),
     )
-    .action((options: ReplayCommandOptions & Reporting) =>
-      ends(shown(invocation, options, logReplay(invocation, { ...OFF, ...options }))),
+    .action((options: ReplayCommandOptions & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, logReplay(invocation, { ...OFF, ...options }))),
     );
 }
 
-function addExport(log: Command, invocation: Invocation, ends: Ends): void {
-  ofRange(ofLog(log.command('export'), invocation))
+function addExport(log: Command, invocation: Invocation, ends: ExitCallback): void {
+  addRangeOptions(addLogOptions(log.command('export'), invocation))
     .description('copy the log, as lines of JSON or as stored bytes')
     .addOption(
       new Option('--format <format>', 'form of the copy').choices(EXPORT_FORMATS).default('ndjson'),
@@ -170,7 +170,7 @@ function addExport(log: Command, invocation: Invocation, ends: Ends): void {
     .option('--resume', 'continue an interrupted export, or add what is new since the last one')
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate log export --out main.ndjson',
         'quorate log export --out main.ndjson --resume',
         'quorate log export --format raw --url http://127.0.0.1:8770 > main.log',
@@ -179,15 +179,18 @@ function addExport(log: Command, invocation: Invocation, ends: Ends): void {
     .action((options: ExportOptions) => ends(logExport(invocation, { ...OFF, ...options })));
 }
 
-function addRepair(log: Command, invocation: Invocation, ends: Ends): void {
+function addRepair(log: Command, invocation: Invocation, ends: ExitCallback): void {
   log
     .command('repair')
     .description('copy everything intact in a damaged log to a new directory')
     .requiredOption('--data-dir <directory>', 'damaged data directory, which is only read')
     .requiredOption('--to <directory>', 'new data directory; it must be empty or not exist')
     .addOption(outputOption())
-    .addHelpText('after', examples('quorate log repair --data-dir ./data --to ./data.repaired'))
-    .action((options: RepairCommandOptions & Reporting) =>
-      ends(shown(invocation, options, logRepair(invocation, options))),
+    .addHelpText(
+      'after',
+      formatExamples('quorate log repair --data-dir ./data --to ./data.repaired'),
+    )
+    .action((options: RepairCommandOptions & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, logRepair(invocation, options))),
     );
 }

@@ -1,7 +1,7 @@
 /** Compares the result of a replay with the running node, the newest agreed root and the newest snapshot. */
-import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
-import type { Replayed } from '../../projections/history/replay.ts';
-import { differences, rootsBorneOut } from '../../projections/history/verify.ts';
+import type { AuditSnapshot } from '../../projections/history/evidence.ts';
+import type { ReplayResult } from '../../projections/history/replay.ts';
+import { diffRoots, verifySnapshotRoots } from '../../projections/history/verify.ts';
 import type { SnapshotRoots } from '../../projections/machine/snapshot.ts';
 import type { LogSource } from './source.ts';
 
@@ -12,9 +12,9 @@ export interface Comparison {
   readonly differs: readonly string[];
 }
 
-export async function comparisonsOf(
+export async function compareReplay(
   source: LogSource,
-  replayed: Replayed,
+  replayed: ReplayResult,
 ): Promise<readonly Comparison[]> {
   return [
     ...withNode(source, replayed),
@@ -23,25 +23,25 @@ export async function comparisonsOf(
   ];
 }
 
-function withNode({ live }: LogSource, { index, state }: Replayed): readonly Comparison[] {
+function withNode({ live }: LogSource, { index, state }: ReplayResult): readonly Comparison[] {
   if (live?.index !== index) return [];
   const differs = live.digest === state.digest ? [] : ['digest'];
   return [{ with: 'the node itself', index, differs }];
 }
 
 /** Compares with the newest agreed root for whose index the replay recorded a checkpoint. */
-function withAgreedRoot({ agreed, checkpoints }: Replayed): readonly Comparison[] {
+function withAgreedRoot({ agreed, checkpoints }: ReplayResult): readonly Comparison[] {
   const compared = agreed.flatMap((root) =>
-    noted(checkpoints, root.at_index).map((found) => ({
+    checkpointAt(checkpoints, root.at_index).map((found) => ({
       with: `the root agreed in entry ${root.said_at}`,
       index: root.at_index,
-      differs: differences(root, found),
+      differs: diffRoots(root, found),
     })),
   );
   return compared.slice(-1);
 }
 
-function noted(
+function checkpointAt(
   checkpoints: ReadonlyMap<number, SnapshotRoots>,
   index: number,
 ): readonly SnapshotRoots[] {
@@ -55,26 +55,26 @@ function noted(
  */
 async function withSnapshot(
   { evidence }: LogSource,
-  { checkpoints, after }: Replayed,
+  { checkpoints, after }: ReplayResult,
 ): Promise<readonly Comparison[]> {
   const newest = evidence.snapshots
     .filter(({ index }) => index > after && checkpoints.has(index))
     .at(-1);
   if (newest === undefined) return [];
   const { index } = newest;
-  const found = noted(checkpoints, index);
+  const found = checkpointAt(checkpoints, index);
   const differs = await differencesFrom(newest, evidence.projections, found);
   return [{ with: 'the newest snapshot', index, differs }];
 }
 
 async function differencesFrom(
-  snapshot: SnapshotEvidence,
+  snapshot: AuditSnapshot,
   projections: LogSource['evidence']['projections'],
   found: readonly SnapshotRoots[],
 ): Promise<readonly string[]> {
   try {
-    const sealed = await rootsBorneOut({ projections }, snapshot);
-    return found.flatMap((roots) => differences(sealed, roots));
+    const sealed = await verifySnapshotRoots({ projections }, snapshot);
+    return found.flatMap((roots) => diffRoots(sealed, roots));
   } catch (error) {
     return [(error as Error).message];
   }

@@ -1,9 +1,9 @@
 /** Formats an entry and its outcome as one line of JSON, in the same form as the API. */
 import { entryJson, recordedEntryJson } from '../../api/wire/entry.ts';
 import { decodeEntry } from '../../log/format/command.ts';
-import type { SeenEntry } from '../../log/format/audit-record.ts';
+import type { AuditEntry } from '../../log/format/audit-record.ts';
 
-export function entryLine({ frame, outcome }: SeenEntry): string {
+export function formatEntryLine({ frame, outcome }: AuditEntry): string {
   const entry = decodeEntry(frame);
   if (outcome !== undefined) return JSON.stringify(recordedEntryJson(entry, outcome));
   // The outcome was not recorded. A replay would decide the entry again.

@@ -11,8 +11,8 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, readFile, rename, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
-import type { SeenEntry } from '../../log/format/audit-record.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
+import type { AuditEntry } from '../../log/format/audit-record.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
 
 export const EXPORT_FORMATS = ['ndjson', 'raw'] as const;
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];
@@ -38,7 +38,7 @@ export function manifestPath(path: string): string {
   return `${path}.manifest.json`;
 }
 
-export function frameSum(frame: Uint8Array): string {
+export function hashFrame(frame: Uint8Array): string {
   return createHash('sha256').update(frame).digest('hex');
 }
 
@@ -50,7 +50,7 @@ export async function readManifest(path: string): Promise<Manifest> {
   const text = await readFile(manifestPath(path), 'utf8').catch(() => '');
   const read = MANIFEST.safeParse(jsonOf(text));
   if (read.success) return read.data;
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.usage,
     `there is no export to resume: ${manifestPath(path)} is missing or not a manifest; leave --resume out to start a new one`,
   );
@@ -81,7 +81,7 @@ export class ExportFile {
    * @throws CommandError if the file exists.
    */
   static async create(path: string, manifest: Manifest): Promise<ExportFile> {
-    const file = new ExportFile(path, await opened(path, 'wx'), manifest);
+    const file = new ExportFile(path, await openFile(path, 'wx'), manifest);
     // Checkpoint immediately, so that the export can be resumed even before its first entry.
     await file.#checkpoint();
     return file;
@@ -89,14 +89,14 @@ export class ExportFile {
 
   /** Resumes an export. Truncates any data written after the last checkpoint. */
   static async resume(path: string, manifest: Manifest): Promise<ExportFile> {
-    const file = await opened(path, 'r+');
+    const file = await openFile(path, 'r+');
     const { size } = await file.stat();
     if (size >= manifest.bytes) {
       await file.truncate(manifest.bytes);
       return new ExportFile(path, file, manifest);
     }
     await file.close();
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       `${path} is shorter than its manifest says; export it again`,
     );
@@ -107,12 +107,12 @@ export class ExportFile {
   }
 
   /** Appends encoded entries. `last` is the last entry in `bytes`. */
-  async append(bytes: Uint8Array, last: SeenEntry): Promise<void> {
+  async append(bytes: Uint8Array, last: AuditEntry): Promise<void> {
     await this.#file.write(bytes, 0, bytes.length, this.#manifest.bytes);
     this.#manifest = {
       ...this.#manifest,
       last: last.index,
-      last_frame: frameSum(last.frame),
+      last_frame: hashFrame(last.frame),
       bytes: this.#manifest.bytes + bytes.length,
     };
     this.#unvouched += bytes.length;
@@ -138,22 +138,22 @@ export class ExportFile {
   }
 }
 
-async function opened(path: string, flags: 'wx' | 'r+'): Promise<FileHandle> {
+async function openFile(path: string, flags: 'wx' | 'r+'): Promise<FileHandle> {
   try {
     return await open(path, flags);
   } catch (error) {
-    throw unusable(path, error);
+    throw openError(path, error);
   }
 }
 
-function unusable(path: string, error: unknown): CommandFault {
+function openError(path: string, error: unknown): CommandError {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === 'EEXIST')
-    return new CommandFault(
+    return new CommandError(
       EXIT.usage,
       `${path} exists; continue it with --resume, or name another file`,
     );
-  return new CommandFault(
+  return new CommandError(
     EXIT.disk,
     `${path} cannot be written: ${message}; check the directory, its permissions and its free space`,
   );

@@ -2,24 +2,24 @@
  * `quorate log export` writes entries with their outcomes for other tools, as lines of JSON or as the stored bytes (see
  * `recorded-bytes.ts`). An export to a file can be interrupted and resumed.
  */
-import type { SeenEntry, Sighting } from '../../log/format/audit-record.ts';
-import type { Evidence } from '../../projections/history/evidence.ts';
-import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
+import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
+import type { AuditSource } from '../../projections/history/evidence.ts';
+import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
-import { counted, size } from '../terminal/layout.ts';
-import { type Course, progressOf } from '../terminal/progress.ts';
+import { formatCount, formatSize } from '../terminal/layout.ts';
+import { type Progress, createProgress } from '../terminal/progress.ts';
 import { withLog, type LogOptions } from './choose.ts';
-import { entryLine } from './entry-line.ts';
+import { formatEntryLine } from './entry-line.ts';
 import {
   ExportFile,
   type ExportFormat,
-  frameSum,
+  hashFrame,
   type Manifest,
   readManifest,
 } from './export-file.ts';
-import { damageLine } from './findings.ts';
-import { recordedBytes } from './recorded-bytes.ts';
-import { selected } from './selection.ts';
+import { formatDamage } from './findings.ts';
+import { encodeRecord } from './recorded-bytes.ts';
+import { selectEntries } from './selection.ts';
 import type { LogSource } from './source.ts';
 
 export interface ExportOptions extends LogOptions {
@@ -31,9 +31,9 @@ export interface ExportOptions extends LogOptions {
   readonly resume: boolean;
 }
 
-const ENCODINGS: Readonly<Record<ExportFormat, (seen: SeenEntry) => Uint8Array>> = {
-  ndjson: (seen) => Buffer.from(`${entryLine(seen)}\n`),
-  raw: recordedBytes,
+const ENCODINGS: Readonly<Record<ExportFormat, (seen: AuditEntry) => Uint8Array>> = {
+  ndjson: (seen) => Buffer.from(`${formatEntryLine(seen)}\n`),
+  raw: encodeRecord,
 };
 
 /** Number of entries per write. */
@@ -50,12 +50,12 @@ export function logExport(invocation: Invocation, options: ExportOptions): Promi
 
 async function toOutput(screen: Screen, source: LogSource, options: ExportOptions): Promise<Exit> {
   if (options.resume)
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       'only an export to a file can be resumed; name it with --out',
     );
   const encode = ENCODINGS[options.format];
-  const run = new Run(screen, source, options);
+  const run = new ExportReader(screen, source, options);
   for await (const part of run.parts(options.from))
     await screen.write(Buffer.concat(part.map(encode)));
   return run.exit;
@@ -64,33 +64,35 @@ async function toOutput(screen: Screen, source: LogSource, options: ExportOption
 type ToFile = ExportOptions & { readonly out: string };
 
 async function toFile(screen: Screen, source: LogSource, options: ToFile): Promise<Exit> {
-  const file = options.resume ? await resumed(source, options) : await created(source, options);
+  const file = options.resume
+    ? await resumeExport(source, options)
+    : await createExport(source, options);
   const encode = ENCODINGS[options.format];
-  const run = new Run(screen, source, options);
+  const run = new ExportReader(screen, source, options);
   try {
     for await (const part of run.parts(file.manifest.last + 1))
-      await file.append(Buffer.concat(part.map(encode)), part.at(-1) as SeenEntry);
+      await file.append(Buffer.concat(part.map(encode)), part.at(-1) as AuditEntry);
     await file.finish();
   } finally {
     await file.close();
   }
   const { last, bytes } = file.manifest;
-  screen.tell(
-    `${counted(run.entries, 'entry')} written; ${options.out} has all up to ${last}, ${size(bytes)}`,
+  screen.printStderr(
+    `${formatCount(run.entries, 'entry')} written; ${options.out} has all up to ${last}, ${formatSize(bytes)}`,
   );
   return run.exit;
 }
 
-function created({ evidence }: LogSource, { out, format, from }: ToFile): Promise<ExportFile> {
+function createExport({ evidence }: LogSource, { out, format, from }: ToFile): Promise<ExportFile> {
   const first = Math.max(from, evidence.first);
   const nothing = { last: first - 1, last_frame: '', bytes: 0, complete: false };
   return ExportFile.create(out, { group: evidence.group.id, format, from: first, ...nothing });
 }
 
-async function resumed(source: LogSource, { out, format }: ToFile): Promise<ExportFile> {
+async function resumeExport(source: LogSource, { out, format }: ToFile): Promise<ExportFile> {
   const manifest = await readManifest(out);
   if (manifest.format !== format)
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       `${out} is in the format ${manifest.format}; add --format ${manifest.format}`,
     );
@@ -106,21 +108,21 @@ async function assertSameLog(
 ): Promise<void> {
   const { bytes, last, last_frame } = manifest;
   if (bytes === 0 || (await frameSumAt(evidence, last)) === last_frame) return;
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.finding,
     `${out} ends with an entry ${last} that this log does not have, so it belongs to another log`,
   );
 }
 
-async function frameSumAt(evidence: Evidence, index: number): Promise<string | undefined> {
+async function frameSumAt(evidence: AuditSource, index: number): Promise<string | undefined> {
   const only = { from: index, to: index, type: '*', limit: 1 };
-  for await (const seen of selected(evidence, only))
-    if (seen.kind === 'entry') return frameSum(seen.frame);
+  for await (const seen of selectEntries(evidence, only))
+    if (seen.kind === 'entry') return hashFrame(seen.frame);
   return undefined;
 }
 
 /** Reads the exported range in batches, counts the entries, and reports damaged ones. */
-class Run {
+class ExportReader {
   entries = 0;
   #damaged = 0;
   readonly #screen: Screen;
@@ -138,11 +140,11 @@ class Run {
   }
 
   /** Yields non-empty batches of intact entries, starting at index `from`. */
-  async *parts(from: number): AsyncGenerator<readonly SeenEntry[]> {
+  async *parts(from: number): AsyncGenerator<readonly AuditEntry[]> {
     const to = Math.min(this.#to, this.#source.evidence.last);
-    const course = progressOf(this.#screen, { what: 'exporting', from: from - 1, to });
-    let part: SeenEntry[] = [];
-    for await (const seen of selected(this.#source.evidence, {
+    const course = createProgress(this.#screen, { what: 'exporting', from: from - 1, to });
+    let part: AuditEntry[] = [];
+    for await (const seen of selectEntries(this.#source.evidence, {
       from,
       to,
       type: '*',
@@ -157,16 +159,16 @@ class Run {
     course.end();
   }
 
-  #intact(seen: Sighting): readonly SeenEntry[] {
+  #intact(seen: AuditRecord): readonly AuditEntry[] {
     if (seen.kind === 'entry') return [seen];
     this.#damaged += 1;
-    this.#screen.tell(damageLine(seen));
+    this.#screen.printStderr(formatDamage(seen));
     return [];
   }
 
-  #counted(part: readonly SeenEntry[], course: Course): readonly SeenEntry[] {
+  #counted(part: readonly AuditEntry[], course: Progress): readonly AuditEntry[] {
     this.entries += part.length;
-    course.at((part.at(-1) as SeenEntry).index);
+    course.at((part.at(-1) as AuditEntry).index);
     return part;
   }
 }

@@ -4,13 +4,13 @@
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import type { LogEntry, QuorateError, SubscribeOptions } from '../../client/client.ts';
-import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
-import type { Asking, Reporting } from '../terminal/declare.ts';
+import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
+import type { ConnectionFlags, OutputFlags } from '../terminal/declare.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
-import { clipped, harmless } from '../terminal/text.ts';
-import { askService, type Service } from '../terminal/connection.ts';
+import { truncateToWidth, escapeControls } from '../terminal/text.ts';
+import { withService, type Service } from '../terminal/connection.ts';
 
-export interface FollowOptions extends Asking, Reporting {
+export interface FollowOptions extends ConnectionFlags, OutputFlags {
   readonly type?: readonly string[];
   readonly group?: string;
   /** The index to start after. If undefined, only new entries are printed. */
@@ -29,7 +29,7 @@ export async function followLog(invocation: Invocation, options: FollowOptions):
   // The process exits after this command, so the listeners need not be removed.
   for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => stop.abort());
   try {
-    await askService(invocation, options, (service) => follow(service, options, stop.signal));
+    await withService(invocation, options, (service) => follow(service, options, stop.signal));
   } catch (error) {
     if (!stop.signal.aborted) throw error;
   }
@@ -52,7 +52,7 @@ async function follow(
   const onRetry = ({ code, detail }: QuorateError, url: string): void => {
     if (code !== 'no-leader' || reported.has(url)) return;
     reported.add(url);
-    screen.tell(`${url}: ${harmless(detail)}. Trying again.`);
+    screen.printStderr(`${url}: ${escapeControls(detail)}. Trying again.`);
   };
   const entries = client.subscribe({ ...bookmark.cursor, types, group, signal, onRetry });
   try {
@@ -76,11 +76,11 @@ function tableLine(entry: LogEntry, screen: Screen): string {
   const result = refusal === undefined ? outcome : `${outcome}: ${refusal.code}`;
   const start = `${String(index).padStart(9)}  ${time}  ${type.padEnd(20)}  ${result.padEnd(9)}  `;
   const room = Math.max(20, screen.width - start.length);
-  return `${start}${clipped(harmless(JSON.stringify(data)), room)}`;
+  return `${start}${truncateToWidth(escapeControls(JSON.stringify(data)), room)}`;
 }
 
 /** The position of a printed entry. */
-interface Place {
+interface BookmarkPosition {
   readonly index: number;
   readonly history?: string | undefined;
 }
@@ -91,11 +91,11 @@ interface Place {
  */
 class Bookmark {
   readonly #path: string | undefined;
-  #place: Place | undefined;
+  #place: BookmarkPosition | undefined;
   #savedAt = 0;
-  #saved: Place | undefined;
+  #saved: BookmarkPosition | undefined;
 
-  private constructor(path: string | undefined, place: Place | undefined) {
+  private constructor(path: string | undefined, place: BookmarkPosition | undefined) {
     this.#path = path;
     this.#place = place;
     this.#saved = place;
@@ -103,7 +103,7 @@ class Bookmark {
 
   /** Loads the bookmark. A stored position takes precedence over `--after`, which applies only to the first run. */
   static async open({ bookmark, after: index, history }: FollowOptions): Promise<Bookmark> {
-    const kept = bookmark === undefined ? undefined : await placeIn(bookmark);
+    const kept = bookmark === undefined ? undefined : await readBookmark(bookmark);
     const first = index === undefined ? undefined : { index, history };
     return new Bookmark(bookmark, kept ?? first);
   }
@@ -113,7 +113,7 @@ class Bookmark {
     return { after: this.#place?.index, history: this.#place?.history };
   }
 
-  async move(place: Place): Promise<void> {
+  async move(place: BookmarkPosition): Promise<void> {
     this.#place = place;
     if (performance.now() - this.#savedAt >= BOOKMARK_MS) await this.save();
   }
@@ -122,7 +122,7 @@ class Bookmark {
     if (this.#path === undefined || this.#place === this.#saved) return;
     const partial = `${this.#path}.partial`;
     await writeFile(partial, `${textOf(this.#place)}\n`).catch((error: Error) => {
-      throw new CommandFault(
+      throw new CommandError(
         EXIT.usage,
         `--bookmark ${this.#path} cannot be written: ${error.message}; check its directory and permissions`,
       );
@@ -133,14 +133,14 @@ class Bookmark {
   }
 }
 
-function textOf(place: Place | undefined): string {
+function textOf(place: BookmarkPosition | undefined): string {
   return [place?.index, place?.history].filter((part) => part !== undefined).join(' ');
 }
 
-async function placeIn(path: string): Promise<Place | undefined> {
+async function readBookmark(path: string): Promise<BookmarkPosition | undefined> {
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       `${path} cannot be read: ${error.message}; check the path and its permissions`,
     );
@@ -148,5 +148,5 @@ async function placeIn(path: string): Promise<Place | undefined> {
   if (text === undefined) return undefined;
   const [, index, history] = /^(\d{1,15})(?: (\S{1,300}))?$/.exec(text.trim()) ?? [];
   if (index !== undefined) return { index: Number(index), history };
-  throw new CommandFault(EXIT.usage, `${path} is no bookmark; name a new file, or delete it`);
+  throw new CommandError(EXIT.usage, `${path} is no bookmark; name a new file, or delete it`);
 }

@@ -8,11 +8,11 @@ import { cloneStopped } from '../../log/offline/clone.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import { storeDirectory } from '../../log/recovery/open.ts';
 import type { SnapshotStore } from '../../log/snapshots/snapshot-file.ts';
-import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
+import type { AuditSnapshot } from '../../projections/history/evidence.ts';
 import { projectionsOf } from '../../projections/registry.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import { isLiving } from '../terminal/living-node.ts';
-import { removedWithUs } from './removed-with-us.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import { isNodeRunning } from '../terminal/living-node.ts';
+import { removeOnExit } from './removed-with-us.ts';
 import type { LogSource } from './source.ts';
 
 /**
@@ -21,7 +21,7 @@ import type { LogSource } from './source.ts';
  */
 export function assertLog(directory: string): void {
   if (existsSync(storeDirectory(directory))) return;
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.usage,
     `there is no log in ${directory}; pass the directory of a node with --data-dir, or the address of a running node with --url`,
   );
@@ -29,7 +29,7 @@ export function assertLog(directory: string): void {
 
 export async function openDirectory(directory: string, group: string): Promise<LogSource> {
   assertLog(directory);
-  const clone = await cloneStopped(directory, isLiving, removedWithUs);
+  const clone = await cloneStopped(directory, isNodeRunning, removeOnExit);
   try {
     return await openClone({ directory, clone: clone.directory, group }, () => clone.dispose());
   } catch (error) {
@@ -38,14 +38,14 @@ export async function openDirectory(directory: string, group: string): Promise<L
   }
 }
 
-interface Cloned {
+interface CloneOptions {
   readonly directory: string;
   readonly clone: string;
   readonly group: string;
 }
 
 async function openClone(
-  { directory, clone, group }: Cloned,
+  { directory, clone, group }: CloneOptions,
   dispose: () => Promise<void>,
 ): Promise<LogSource> {
   const archive = await readableArchive(clone);
@@ -58,14 +58,14 @@ async function openClone(
   const snapshots = (await store.list()).toReversed().map(({ index, path }) => ({
     index,
     where: path.replace(clone, directory),
-    content: () => wholeContent(store, index),
+    content: () => readVerifiedContent(store, index),
   }));
   const evidence = {
     group: id,
     projections: projectionsOf(group),
     ...archive.bounds(id),
     read: (from: number) => archive.read(id, from),
-    snapshots: snapshots satisfies readonly SnapshotEvidence[],
+    snapshots: snapshots satisfies readonly AuditSnapshot[],
   };
   const snapshotIndices = snapshots.map(({ index }) => index);
   const { faults: storeFaults } = archive;
@@ -82,7 +82,7 @@ async function readableArchive(clone: string): Promise<Archive> {
   const faults = opened.faults.map(
     ({ where, offset, reason }) => `${where}, byte ${offset}: ${reason}`,
   );
-  throw new CommandFault(EXIT.corrupt, `the log cannot be read\n${faults.join('\n')}`);
+  throw new CommandError(EXIT.corrupt, `the log cannot be read\n${faults.join('\n')}`);
 }
 
 function groupNamed(archive: Archive, name: string): GroupId {
@@ -94,7 +94,7 @@ function groupNamed(archive: Archive, name: string): GroupId {
   // A log that was never written to has no groups yet.
   if (found !== undefined || name === 'main') return found ?? { id: name, incarnation: 0 };
   const known = groups.slice(0, NAMED_MAX).map(fullName).join(', ');
-  throw new CommandFault(EXIT.usage, `there is no group ${name} in this log; it has: ${known}`);
+  throw new CommandError(EXIT.usage, `there is no group ${name} in this log; it has: ${known}`);
 }
 
 /** Maximum number of groups listed in an error message. */
@@ -112,7 +112,10 @@ function newestFirst(one: GroupId, other: GroupId): number {
  * Yields a snapshot's content after a first full read has verified it, so that damage is reported as such and not as a
  * parse error.
  */
-async function* wholeContent(snapshots: SnapshotStore, index: number): AsyncGenerator<Uint8Array> {
+async function* readVerifiedContent(
+  snapshots: SnapshotStore,
+  index: number,
+): AsyncGenerator<Uint8Array> {
   for await (const slice of await snapshots.open(index)) void slice;
   yield* await snapshots.open(index);
 }

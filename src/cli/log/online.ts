@@ -3,10 +3,10 @@
  * applied index at the start of the audit.
  */
 import type { ReadOptions } from '../../client/client.ts';
-import type { Sighting } from '../../log/format/audit-record.ts';
+import type { AuditRecord } from '../../log/format/audit-record.ts';
 import { projectionsOf } from '../../projections/registry.ts';
 import type { Service } from '../terminal/connection.ts';
-import { sightAnswer } from './recorded-bytes.ts';
+import { decodeRecords } from './recorded-bytes.ts';
 import type { LivePosition, LogSource } from './source.ts';
 
 /** Entries per request. This is the maximum that a node returns. */
@@ -46,11 +46,11 @@ async function* parts(
   { client, call }: Service,
   group: string,
   { from, last }: { readonly from: number; readonly last: number },
-): AsyncGenerator<readonly Sighting[]> {
+): AsyncGenerator<readonly AuditRecord[]> {
   for (let next = from; next <= last;) {
     const limit = Math.min(PART_ENTRIES, last - next + 1);
     const bytes = await client.log.frames({ after: next - 1, limit, group }, call);
-    const part = [...sightAnswer({ bytes, where: `answer after ${next - 1}`, index: next })];
+    const part = [...decodeRecords({ bytes, where: `answer after ${next - 1}`, index: next })];
     yield part;
     // Stop on an empty response. The remaining entries are reported as missing.
     if (part.length === 0) return;

@@ -8,13 +8,13 @@
  *
  * Lengths are big-endian byte counts. An outcome that was not recorded has length 0.
  */
-import { placeOf, readFrame } from '../../log/format/frame.ts';
-import type { SeenDamage, SeenEntry, Sighting } from '../../log/format/audit-record.ts';
+import { readStamp, readFrame } from '../../log/format/frame.ts';
+import type { AuditDamage, AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
 
 const LENGTH_BYTES = 4;
 const NOT_RECORDED = Buffer.alloc(0);
 
-export function recordedBytes({ frame, outcome = NOT_RECORDED }: SeenEntry): Buffer {
+export function encodeRecord({ frame, outcome = NOT_RECORDED }: AuditEntry): Buffer {
   return Buffer.concat([lengthOf(frame), frame, lengthOf(outcome), outcome]);
 }
 
@@ -24,7 +24,7 @@ function lengthOf(bytes: Uint8Array): Buffer {
   return length;
 }
 
-export interface Answer {
+export interface RecordBatch {
   readonly bytes: Buffer;
   /** The location to show in error messages, such as `answer after 1000`. */
   readonly where: string;
@@ -33,7 +33,7 @@ export interface Answer {
 }
 
 /** Decodes the records of one response. If a record is truncated, yields a damage record and stops. */
-export function* sightAnswer({ bytes, where, index }: Answer): Generator<Sighting> {
+export function* decodeRecords({ bytes, where, index }: RecordBatch): Generator<AuditRecord> {
   let offset = 0;
   for (let expected = index; offset < bytes.length; expected += 1) {
     const record = recordAt(bytes, offset);
@@ -41,7 +41,7 @@ export function* sightAnswer({ bytes, where, index }: Answer): Generator<Sightin
       yield damage({ index: expected, where, offset, reason: 'the answer is cut off' });
       return;
     }
-    yield sighted(record, { index: expected, where, offset });
+    yield toAuditRecord(record, { index: expected, where, offset });
     offset = record.next;
   }
 }
@@ -53,28 +53,31 @@ interface RawRecord {
 }
 
 function recordAt(bytes: Buffer, offset: number): RawRecord | undefined {
-  const frame = counted(bytes, offset);
-  const outcome = frame === undefined ? undefined : counted(bytes, frame.next);
+  const frame = readLengthPrefixed(bytes, offset);
+  const outcome = frame === undefined ? undefined : readLengthPrefixed(bytes, frame.next);
   if (frame === undefined || outcome === undefined) return undefined;
   return { frame: frame.part, outcome: outcome.part, next: outcome.next };
 }
 
-function counted(bytes: Buffer, offset: number): { part: Buffer; next: number } | undefined {
+function readLengthPrefixed(
+  bytes: Buffer,
+  offset: number,
+): { part: Buffer; next: number } | undefined {
   if (offset + LENGTH_BYTES > bytes.length) return undefined;
   const start = offset + LENGTH_BYTES;
   const next = start + bytes.readUInt32BE(offset);
   return next > bytes.length ? undefined : { part: bytes.subarray(start, next), next };
 }
 
-type Spot = Pick<SeenDamage, 'index' | 'where' | 'offset'>;
+type RecordLocation = Pick<AuditDamage, 'index' | 'where' | 'offset'>;
 
-function damage(spot: Spot & { readonly reason: string }): SeenDamage {
+function damage(spot: RecordLocation & { readonly reason: string }): AuditDamage {
   return { kind: 'damage', what: 'entry', ...spot };
 }
 
-function sighted({ frame, outcome }: RawRecord, spot: Spot): Sighting {
+function toAuditRecord({ frame, outcome }: RawRecord, spot: RecordLocation): AuditRecord {
   const read = readFrame(frame, 0);
   if (read.kind !== 'frame') return damage({ ...spot, reason: 'the frame is damaged' });
   const recorded = outcome.length === 0 ? undefined : outcome;
-  return { ...spot, kind: 'entry', index: placeOf(frame).index, frame, outcome: recorded };
+  return { ...spot, kind: 'entry', index: readStamp(frame).index, frame, outcome: recorded };
 }

@@ -3,7 +3,7 @@
  * pager.
  */
 import { rmSync } from 'node:fs';
-import type { Leaving } from '../../log/offline/clone.ts';
+import type { TempDirectoryFactory } from '../../log/offline/clone.ts';
 
 /** Exit codes by signal, following the shell convention of 128 plus the signal number. */
 const ENDED_BY = { SIGINT: 130, SIGTERM: 143 } as const;
@@ -14,11 +14,11 @@ const ENDED_BY = { SIGINT: 130, SIGTERM: 143 } as const;
  */
 const REMOVALS_MAX = 20;
 
-export const removedWithUs: Leaving = (make) => {
+export const removeOnExit: TempDirectoryFactory = (make) => {
   let directory: string | undefined;
   // Register the listeners before creating the directory. An unhandled signal can end the process between any two
   // statements.
-  const stay = atTheEnd(() => {
+  const stay = onExit(() => {
     if (directory !== undefined) removeWhileWritten(directory, REMOVALS_MAX);
   });
   directory = make();
@@ -29,7 +29,7 @@ export const removedWithUs: Leaving = (make) => {
  * Runs `task` when the process exits, and returns a function that cancels it. The signal listeners stay registered
  * while the task runs, so that a second signal does not interrupt it.
  */
-function atTheEnd(task: () => void): () => void {
+function onExit(task: () => void): () => void {
   const exit = (signal: keyof typeof ENDED_BY): never => process.exit(ENDED_BY[signal]);
   // Re-raise SIGHUP instead of exiting. Without a terminal, Node 20 aborts in `process.exit`, because it cannot restore
   // the terminal settings.

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { REPAIR_FILE, repairLog, type RepairRecord } from '../../log/offline/repair.ts';
 import { EXIT } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { columns } from '../terminal/layout.ts';
-import { isLiving } from '../terminal/living-node.ts';
+import { formatColumns } from '../terminal/layout.ts';
+import { isNodeRunning } from '../terminal/living-node.ts';
 import type { Report } from '../terminal/report.ts';
 import { assertLog } from './offline.ts';
-import { removedWithUs } from './removed-with-us.ts';
-import { ownCommand, quoted } from '../terminal/this-command.ts';
+import { removeOnExit } from './removed-with-us.ts';
+import { ownCommand, shellQuote } from '../terminal/this-command.ts';
 
 export interface RepairCommandOptions {
   readonly dataDir: string;
@@ -28,15 +28,15 @@ export async function logRepair(
     target,
     drawId: randomUUID,
     now,
-    isRunning: isLiving,
-    leaving: removedWithUs,
+    isRunning: isNodeRunning,
+    leaving: removeOnExit,
   });
-  const exit = isLess(record) ? EXIT.finding : EXIT.fine;
+  const exit = hasLosses(record) ? EXIT.finding : EXIT.fine;
   return { exit, data: { target, ...record }, lines: linesOf(invocation, record, target) };
 }
 
 /** Reports whether the repair dropped any data. */
-function isLess({ groups, ...record }: RepairRecord): boolean {
+function hasLosses({ groups, ...record }: RepairRecord): boolean {
   return findingsIn(record).length > 0 || groups.some(({ left_out }) => left_out !== undefined);
 }
 
@@ -60,11 +60,11 @@ function linesOf(
     left_out === undefined ? '-' : `from ${left_out.from}: ${left_out.reason}`,
   ]);
   return [
-    ...columns([head, ...rows]),
+    ...formatColumns([head, ...rows]),
     ...findingsIn(record).map((finding) => `left out: ${finding}`),
     '',
     `${target} holds everything intact; ${join(target, REPAIR_FILE)} lists what was left out, and why`,
     `${source} was not changed; keep it until you have checked that nothing is missing`,
-    `next: ${ownCommand(env)} log verify --data-dir ${quoted(target)}`,
+    `next: ${ownCommand(env)} log verify --data-dir ${shellQuote(target)}`,
   ];
 }

@@ -3,17 +3,17 @@
  * decides every entry again and compares each outcome with the recorded one.
  */
 import { performance } from 'node:perf_hooks';
-import { replay, type Replayed, type Stop } from '../../projections/history/replay.ts';
+import { replay, type ReplayResult, type ReplayStop } from '../../projections/history/replay.ts';
 import { firstStart } from '../../projections/history/verify.ts';
-import type { SnapshotEvidence } from '../../projections/history/evidence.ts';
-import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
+import type { AuditSnapshot } from '../../projections/history/evidence.ts';
+import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { columns, grouped, seconds } from '../terminal/layout.ts';
-import { progressOf } from '../terminal/progress.ts';
+import { formatColumns, formatNumber, formatSeconds } from '../terminal/layout.ts';
+import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
 import { storeFindings, withLog, type LogOptions } from './choose.ts';
-import { type Comparison, comparisonsOf } from './comparisons.ts';
-import { ADVICE } from './findings.ts';
+import { type Comparison, compareReplay } from './comparisons.ts';
+import { REPAIR_ADVICE } from './findings.ts';
 import type { LogSource } from './source.ts';
 
 export interface ReplayCommandOptions extends LogOptions {
@@ -24,7 +24,7 @@ export interface ReplayCommandOptions extends LogOptions {
 
 interface Run {
   readonly source: LogSource;
-  readonly replayed: Replayed;
+  readonly replayed: ReplayResult;
   readonly seconds: number;
   readonly comparisons: readonly Comparison[];
   readonly redecided: boolean;
@@ -32,12 +32,12 @@ interface Run {
 
 export function logReplay(invocation: Invocation, options: ReplayCommandOptions): Promise<Report> {
   return withLog(invocation, options, async (source) => {
-    const run = await runOf(invocation, source, options);
+    const run = await runReplay(invocation, source, options);
     return { exit: exitOf(run), data: dataOf(run), lines: linesOf(invocation, run) };
   });
 }
 
-async function runOf(
+async function runReplay(
   { screen }: Invocation,
   source: LogSource,
   options: ReplayCommandOptions,
@@ -45,21 +45,21 @@ async function runOf(
   const { redecide } = options;
   const until = Math.min(options.until, source.evidence.last);
   const { snapshot: start } = startOf(source);
-  const course = progressOf(screen, { what: 'replaying', from: start?.index ?? 0, to: until });
+  const course = createProgress(screen, { what: 'replaying', from: start?.index ?? 0, to: until });
   const checkpoints = new Set(source.snapshotIndices);
   const progress = (index: number): void => course.at(index);
   const began = performance.now();
   const replayed = await replay(source.evidence, { start, until, redecide, checkpoints, progress });
   const took = (performance.now() - began) / 1000;
   course.end();
-  const comparisons = await comparisonsOf(source, replayed);
+  const comparisons = await compareReplay(source, replayed);
   return { source, replayed, seconds: took, comparisons, redecided: redecide };
 }
 
-function startOf({ evidence }: LogSource): { readonly snapshot: SnapshotEvidence | undefined } {
+function startOf({ evidence }: LogSource): { readonly snapshot: AuditSnapshot | undefined } {
   const start = firstStart(evidence, evidence.snapshots);
   if (start !== undefined) return start;
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.finding,
     `the log begins at entry ${evidence.first} and there is no snapshot to start from; ` +
       'stop the node and replay its directory with --data-dir',
@@ -67,7 +67,7 @@ function startOf({ evidence }: LogSource): { readonly snapshot: SnapshotEvidence
 }
 
 /** Failure conditions with their exit codes, most severe first. */
-const SIGNS: readonly (readonly [(run: Run) => boolean, Exit])[] = [
+const FAILURE_CONDITIONS: readonly (readonly [(run: Run) => boolean, Exit])[] = [
   [({ source }) => storeFindings(source).length > 0, EXIT.corrupt],
   [({ replayed }) => replayed.stop?.kind === 'broken', EXIT.corrupt],
   [({ replayed }) => replayed.stop?.kind === 'difference', EXIT.finding],
@@ -75,7 +75,7 @@ const SIGNS: readonly (readonly [(run: Run) => boolean, Exit])[] = [
 ];
 
 function exitOf(run: Run): Exit {
-  const [, exit] = SIGNS.find(([shows]) => shows(run)) ?? [undefined, EXIT.fine];
+  const [, exit] = FAILURE_CONDITIONS.find(([shows]) => shows(run)) ?? [undefined, EXIT.fine];
   return exit;
 }
 
@@ -105,22 +105,24 @@ function linesOf({ screen }: Invocation, run: Run): readonly string[] {
   const { source, replayed, seconds: took, comparisons, redecided } = run;
   const { after, index, entries, decided, state } = replayed;
   const how = redecided ? 'decided again and compared' : 'folded as recorded';
-  const rate = grouped(entries / Math.max(took, 1e-6));
-  const facts = columns([
+  const rate = formatNumber(entries / Math.max(took, 1e-6));
+  const facts = formatColumns([
     ['log', `${source.name}, group ${source.evidence.group.id}`],
-    ['entries', `${grouped(entries)}, from ${after + 1} to ${index}, ${how}`],
-    ['time', `${seconds(took * 1000)}, ${rate} entries/s`],
-    ['decided', decidedWords(decided, redecided)],
+    ['entries', `${formatNumber(entries)}, from ${after + 1} to ${index}, ${how}`],
+    ['time', `${formatSeconds(took * 1000)}, ${rate} entries/s`],
+    ['decided', formatDecided(decided, redecided)],
     ['digest', state.digest],
   ]);
-  const roots = columns(Object.entries(state.roots).map(([name, root]) => [`  ${name}`, root]));
+  const roots = formatColumns(
+    Object.entries(state.roots).map(([name, root]) => [`  ${name}`, root]),
+  );
   const verdicts = comparisons.map((it) => verdict(screen, it));
   return [...facts, 'roots', ...roots, ...verdicts, ...stopLines(screen, run)];
 }
 
-function decidedWords(decided: number, redecided: boolean): string {
-  if (redecided || decided === 0) return grouped(decided);
-  return `${grouped(decided)}, whose outcomes were not recorded`;
+function formatDecided(decided: number, redecided: boolean): string {
+  if (redecided || decided === 0) return formatNumber(decided);
+  return `${formatNumber(decided)}, whose outcomes were not recorded`;
 }
 
 function verdict(
@@ -138,15 +140,18 @@ function stopLines(screen: Invocation['screen'], { replayed: { stop } }: Run): r
   return lines.map((line) => screen.paint('red', line));
 }
 
-function brokenLines({ index, problem }: Extract<Stop, { kind: 'broken' }>): readonly string[] {
+function brokenLines({
+  index,
+  problem,
+}: Extract<ReplayStop, { kind: 'broken' }>): readonly string[] {
   return [
     `the replay stops before entry ${index}: ${problem}`,
     '`quorate log verify` lists every fault',
-    ADVICE,
+    REPAIR_ADVICE,
   ];
 }
 
-function differenceLines(stop: Extract<Stop, { kind: 'difference' }>): readonly string[] {
+function differenceLines(stop: Extract<ReplayStop, { kind: 'difference' }>): readonly string[] {
   const { index, entry, recorded, decided } = stop;
   return [
     `entry ${index} (${entry.type}) is the first that this build decides differently`,

@@ -1,9 +1,9 @@
 /** Selects entries by index range, type and count. */
 import { TYPE_FILTER } from '../../api/validation/type-filter.ts';
 import { decodeEntry } from '../../log/format/command.ts';
-import type { Sighting } from '../../log/format/audit-record.ts';
-import type { Evidence } from '../../projections/history/evidence.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
+import type { AuditRecord } from '../../log/format/audit-record.ts';
+import type { AuditSource } from '../../projections/history/evidence.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
 
 export interface Selection {
   readonly from: number;
@@ -14,11 +14,11 @@ export interface Selection {
 }
 
 /** Yields the selected entries in order. Damage records within the range are yielded regardless of the type filter. */
-export async function* selected(
-  evidence: Evidence,
+export async function* selectEntries(
+  evidence: AuditSource,
   { from, to, type, limit }: Selection,
-): AsyncGenerator<Sighting> {
-  const isMeant = matching(type);
+): AsyncGenerator<AuditRecord> {
+  const isMeant = createTypeFilter(type);
   let left = limit;
   for await (const sightings of evidence.read(Math.max(from, evidence.first))) {
     const meant = sightings.filter((seen) => seen.index <= to && isMeant(seen)).slice(0, left);
@@ -30,10 +30,10 @@ export async function* selected(
 
 const ANYTHING = '*';
 
-function matching(list: string): (seen: Sighting) => boolean {
+function createTypeFilter(list: string): (seen: AuditRecord) => boolean {
   if (list === ANYTHING) return () => true;
   const filter = TYPE_FILTER.safeParse(list);
   if (!filter.success)
-    throw new CommandFault(EXIT.usage, `--type: ${filter.error.issues[0]?.message}`);
+    throw new CommandError(EXIT.usage, `--type: ${filter.error.issues[0]?.message}`);
   return (seen) => seen.kind === 'damage' || filter.data.matches(decodeEntry(seen.frame).type);
 }

@@ -1,17 +1,17 @@
 /**
  * The source of a log, which is either the directory of a stopped node or a running node. Both provide the same
- * `Evidence` interface, so every audit runs on either.
+ * `AuditSource` interface, so every audit runs on either.
  */
-import type { Evidence } from '../../projections/history/evidence.ts';
-import type { StoreFault } from '../../log/offline/archive.ts';
+import type { AuditSource } from '../../projections/history/evidence.ts';
+import type { StoreDefect } from '../../log/offline/archive.ts';
 
 /** A log, open for reading. */
 export interface LogSource {
   /** The directory or the node's address, for display. */
   readonly name: string;
-  readonly evidence: Evidence;
+  readonly evidence: AuditSource;
   /** Store errors that belong to no entry. Always empty for a running node, which does not expose them. */
-  readonly storeFaults: readonly StoreFault[];
+  readonly storeFaults: readonly StoreDefect[];
   /** The index and digest that a running node reports. Undefined for a directory. */
   readonly live: LivePosition | undefined;
   /** The indices of the snapshots to compare with, in ascending order. */

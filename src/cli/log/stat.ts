@@ -1,18 +1,18 @@
 /** `quorate log stat` summarizes the contents of a log without folding it. */
 import type { Entry } from '../../log/format/command.ts';
-import type { Evidence } from '../../projections/history/evidence.ts';
+import type { AuditSource } from '../../projections/history/evidence.ts';
 import { survey, type Survey } from '../../projections/history/survey.ts';
 import { EXIT } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { columns, grouped, moment, size } from '../terminal/layout.ts';
-import { progressOf } from '../terminal/progress.ts';
+import { formatColumns, formatNumber, formatTime, formatSize } from '../terminal/layout.ts';
+import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
 import { storeFindings, withLog, type LogOptions } from './choose.ts';
 import type { LogSource } from './source.ts';
 
 export function logStat(invocation: Invocation, options: LogOptions): Promise<Report> {
   return withLog(invocation, options, async (source) => {
-    const seen = await surveyed(invocation, source.evidence);
+    const seen = await surveyLog(invocation, source.evidence);
     const faults = storeFindings(source).length + seen.findings.count;
     const data = dataOf(source, seen, faults);
     const exit = faults === 0 ? EXIT.fine : EXIT.corrupt;
@@ -20,9 +20,9 @@ export function logStat(invocation: Invocation, options: LogOptions): Promise<Re
   });
 }
 
-async function surveyed({ screen }: Invocation, evidence: Evidence): Promise<Survey> {
+async function surveyLog({ screen }: Invocation, evidence: AuditSource): Promise<Survey> {
   const { first, last } = evidence;
-  const course = progressOf(screen, { what: 'reading', from: first - 1, to: last });
+  const course = createProgress(screen, { what: 'reading', from: first - 1, to: last });
   try {
     return await survey(evidence, (index) => course.at(index));
   } finally {
@@ -64,31 +64,31 @@ function byCount(one: readonly [string, number], other: readonly [string, number
 function linesOf({ screen }: Invocation, stat: Stat): readonly string[] {
   const facts: readonly (readonly [string, string])[] = [
     ['log', `${stat.log}, group ${stat.group}`],
-    ['entries', `${grouped(stat.entries)}, from ${stat.oldest} to ${stat.last}`],
-    ['bytes', size(stat.bytes)],
-    ['time', `${moment(stat.first_at)} to ${moment(stat.last_at)}`],
+    ['entries', `${formatNumber(stat.entries)}, from ${stat.oldest} to ${stat.last}`],
+    ['bytes', formatSize(stat.bytes)],
+    ['time', `${formatTime(stat.first_at)} to ${formatTime(stat.last_at)}`],
     ['snapshots', stat.snapshots.length === 0 ? 'none' : `at ${stat.snapshots.join(', ')}`],
-    ['agreed roots', grouped(stat.agreed_roots)],
-    ['outcomes', outcomesWords(stat.unrecorded_outcomes)],
-    ['faults', faultsWords(stat.faults)],
+    ['agreed roots', formatNumber(stat.agreed_roots)],
+    ['outcomes', formatOutcomes(stat.unrecorded_outcomes)],
+    ['faults', formatErrorCount(stat.faults)],
   ];
   return [
-    ...columns(facts.map(([label, text]) => [screen.paint('dim', label), text])),
+    ...formatColumns(facts.map(([label, text]) => [screen.paint('dim', label), text])),
     ...tally(screen.paint('dim', 'TYPE'), stat.types),
     ...tally(screen.paint('dim', 'TERM'), stat.terms),
   ];
 }
 
-function outcomesWords(unrecorded: number): string {
+function formatOutcomes(unrecorded: number): string {
   if (unrecorded === 0) return 'all recorded';
-  return `${grouped(unrecorded)} not recorded; they are computed again when needed`;
+  return `${formatNumber(unrecorded)} not recorded; they are computed again when needed`;
 }
 
-function faultsWords(faults: number): string {
-  return faults === 0 ? 'none' : `${grouped(faults)}; \`quorate log verify\` lists them`;
+function formatErrorCount(faults: number): string {
+  return faults === 0 ? 'none' : `${formatNumber(faults)}; \`quorate log verify\` lists them`;
 }
 
 function tally(title: string, counts: Readonly<Record<string, number>>): readonly string[] {
-  const rows = Object.entries(counts).map(([name, count]) => [name, grouped(count)]);
-  return ['', ...columns([[title, ''], ...rows], ['left', 'right'])];
+  const rows = Object.entries(counts).map(([name, count]) => [name, formatNumber(count)]);
+  return ['', ...formatColumns([[title, ''], ...rows], ['left', 'right'])];
 }

@@ -1,18 +1,18 @@
 /** `quorate log verify` cross-checks the frames, digests, snapshots and agreed roots of a log. */
-import { verify, type Verified } from '../../projections/history/verify.ts';
+import { verify, type VerifyResult } from '../../projections/history/verify.ts';
 import type { Finding } from '../../projections/history/evidence.ts';
 import { EXIT } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { columns, counted } from '../terminal/layout.ts';
-import { Courses } from '../terminal/progress.ts';
+import { formatColumns, formatCount } from '../terminal/layout.ts';
+import { MultiPassProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
 import { storeFindings, withLog, type LogOptions } from './choose.ts';
-import { ADVICE, findingLines } from './findings.ts';
+import { REPAIR_ADVICE, formatFindings } from './findings.ts';
 import type { LogSource } from './source.ts';
 
 export function logVerify(invocation: Invocation, options: LogOptions): Promise<Report> {
   return withLog(invocation, options, async (source) => {
-    const verified = await verifiedSource(invocation, source);
+    const verified = await verifySource(invocation, source);
     const findings = [...storeFindings(source), ...verified.findings];
     const data = dataOf(source, verified, findings);
     return {
@@ -24,9 +24,12 @@ export function logVerify(invocation: Invocation, options: LogOptions): Promise<
   });
 }
 
-async function verifiedSource({ screen }: Invocation, { evidence }: LogSource): Promise<Verified> {
+async function verifySource(
+  { screen }: Invocation,
+  { evidence }: LogSource,
+): Promise<VerifyResult> {
   const span = { from: evidence.first - 1, to: evidence.last };
-  const courses = new Courses(screen, span);
+  const courses = new MultiPassProgress(screen, span);
   try {
     return await verify(evidence, {
       surveying: (index) => courses.at('looking', index),
@@ -37,7 +40,7 @@ async function verifiedSource({ screen }: Invocation, { evidence }: LogSource): 
   }
 }
 
-function dataOf(source: LogSource, verified: Verified, findings: readonly Finding[]) {
+function dataOf(source: LogSource, verified: VerifyResult, findings: readonly Finding[]) {
   const { evidence, name } = source;
   return {
     log: name,
@@ -54,25 +57,28 @@ function dataOf(source: LogSource, verified: Verified, findings: readonly Findin
   };
 }
 
-interface Shown {
+interface VerifyOutput {
   readonly source: LogSource;
-  readonly verified: Verified;
+  readonly verified: VerifyResult;
   readonly findings: readonly Finding[];
 }
 
-function linesOf({ screen }: Invocation, { source, verified, findings }: Shown): readonly string[] {
+function linesOf(
+  { screen }: Invocation,
+  { source, verified, findings }: VerifyOutput,
+): readonly string[] {
   const { survey, snapshots, compared, replayed } = verified;
   const ranges = replayed.map(({ after, index }) => `${after + 1} to ${index}`);
-  const facts = columns([
+  const facts = formatColumns([
     ['log', `${source.name}, group ${source.evidence.group.id}`],
-    ['read', counted(survey.counts.entries, 'entry')],
+    ['read', formatCount(survey.counts.entries, 'entry')],
     ['replayed', ranges.length === 0 ? 'nothing' : ranges.join(', ')],
     [
       'compared',
-      `${counted(compared, 'root')} of the state, ${counted(snapshots, 'snapshot')} read`,
+      `${formatCount(compared, 'root')} of the state, ${formatCount(snapshots, 'snapshot')} read`,
     ],
   ]);
   if (findings.length === 0) return [...facts, screen.paint('green', 'no faults found')];
-  const verdict = screen.paint('red', `${counted(findings.length, 'fault')}; ${ADVICE}`);
-  return [...facts, '', ...findingLines(screen, findings), '', verdict];
+  const verdict = screen.paint('red', `${formatCount(findings.length, 'fault')}; ${REPAIR_ADVICE}`);
+  return [...facts, '', ...formatFindings(screen, findings), '', verdict];
 }

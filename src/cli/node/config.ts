@@ -2,7 +2,12 @@
  * Loads the configuration for the CLI, and implements `quorate config`, which lists every setting with its value,
  * origin and description.
  */
-import { type Config, type Loaded, loadConfig, type Origin } from '../../config/config.ts';
+import {
+  type Config,
+  type ConfigResult,
+  loadConfig,
+  type SettingOrigin,
+} from '../../config/config.ts';
 import {
   flagOf,
   PREFIX,
@@ -11,12 +16,12 @@ import {
   type SettingName,
   SETTINGS,
 } from '../../config/settings.ts';
-import type { Fault } from '../../config/sources.ts';
-import { misreadLine, textOf } from '../../config/text-file.ts';
+import type { SettingError } from '../../config/sources.ts';
+import { findUndecodableLine, textOf } from '../../config/text-file.ts';
 import { flag as SWITCH, isList, path as PATH } from '../../config/values.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { columns } from '../terminal/layout.ts';
+import { formatColumns } from '../terminal/layout.ts';
 import { readFile } from 'node:fs/promises';
 import type { Report } from '../terminal/report.ts';
 import { ownCommand } from '../terminal/this-command.ts';
@@ -31,10 +36,10 @@ export interface ConfigOptions {
  * Loads the configuration from the flags, the environment and the file.
  * @throws CommandError if the file cannot be read.
  */
-export async function configured(
+export async function readConfig(
   { env }: Invocation,
   { config, flags }: ConfigOptions,
-): Promise<Loaded> {
+): Promise<ConfigResult> {
   if (config === undefined) return loadConfig({ env, flags });
   const path = PATH.safeParse(config).data ?? config;
   return loadConfig({ env, flags, file: { path, text: await textIn(path) } });
@@ -42,9 +47,9 @@ export async function configured(
 
 async function textIn(path: string): Promise<string> {
   const bytes = await bytesOf(path);
-  const line = misreadLine(bytes);
+  const line = findUndecodableLine(bytes);
   if (line === undefined) return textOf(bytes);
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.configuration,
     `${path} is not UTF-8 at line ${line}; save it in that encoding`,
   );
@@ -54,7 +59,7 @@ async function bytesOf(path: string): Promise<Buffer> {
   try {
     return await readFile(path);
   } catch (error) {
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.configuration,
       `${path} cannot be read: ${(error as Error).message}; check the path and its permissions`,
     );
@@ -62,26 +67,33 @@ async function bytesOf(path: string): Promise<Buffer> {
 }
 
 /** Formats all configuration errors, each with an example of a valid value. */
-export function faultLines(faults: readonly Fault[], { env }: Invocation): readonly string[] {
+export function formatConfigErrors(
+  faults: readonly SettingError[],
+  { env }: Invocation,
+): readonly string[] {
   const count =
     faults.length === 1 ? 'one setting is wrong' : `${faults.length} settings are wrong`;
-  return [`${count}:`, ...faults.flatMap(linesOfFault), `all settings: ${ownCommand(env)} config`];
+  return [
+    `${count}:`,
+    ...faults.flatMap(formatConfigError),
+    `all settings: ${ownCommand(env)} config`,
+  ];
 }
 
-function linesOfFault({ name, problem, example }: Fault): readonly string[] {
+function formatConfigError({ name, problem, example }: SettingError): readonly string[] {
   const lines = [`  ${name} ${problem}`];
   return example === '' ? lines : [...lines, `    like: ${example}`];
 }
 
 export async function showConfig(invocation: Invocation, options: ConfigOptions): Promise<Report> {
-  const loaded = await configured(invocation, options);
+  const loaded = await readConfig(invocation, options);
   if (loaded.kind === 'faults') {
     const { faults } = loaded;
     return {
       exit: EXIT.configuration,
       data: { faults },
       rows: faults,
-      lines: faultLines(faults, invocation),
+      lines: formatConfigErrors(faults, invocation),
     };
   }
   const rows = loaded.origins.map((origin) => rowOf(origin, loaded.config));
@@ -91,14 +103,14 @@ export async function showConfig(invocation: Invocation, options: ConfigOptions)
 interface Row {
   readonly name: string;
   readonly value: string | null;
-  readonly origin: Origin['kind'];
+  readonly origin: SettingOrigin['kind'];
   readonly said_as: string;
   /** False if the node ignores this setting. */
   readonly in_force: boolean;
   readonly comment: string;
 }
 
-function rowOf({ name, text, kind, as }: Origin, { cluster }: Config): Row {
+function rowOf({ name, text, kind, as }: SettingOrigin, { cluster }: Config): Row {
   const { comment, inCluster }: Setting<unknown> = SETTINGS[name];
   const said = { name: `${PREFIX}${name}`, value: text ?? null, origin: kind, said_as: as };
   if (cluster === undefined || inCluster === undefined) return { ...said, in_force: true, comment };
@@ -113,7 +125,7 @@ function tableOf({ screen }: Invocation, rows: readonly Row[]): readonly string[
     origin === 'default' ? screen.paint('dim', 'default') : screen.paint('cyan', as),
     screen.paint(in_force ? 'dim' : 'yellow', comment),
   ]);
-  return columns([head, ...lines]);
+  return formatColumns([head, ...lines]);
 }
 
 /** The command-line flag of each setting. */

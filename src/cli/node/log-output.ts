@@ -43,11 +43,11 @@ export class LogOutput implements DestinationStream {
       this.#leftOut += 1;
       return;
     }
-    this.#tellLeftOut();
+    this.#logDropped();
     this.#stream.write(this.#options.form(line));
   }
 
-  #tellLeftOut(): void {
+  #logDropped(): void {
     if (this.#leftOut === 0) return;
     const line = {
       level: WARNING,

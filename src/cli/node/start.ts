@@ -12,38 +12,41 @@ import { type Logger, pino } from 'pino';
 import { prettyFactory } from 'pino-pretty';
 import { envValue } from '../../config/env-value.ts';
 import { SET_QUEUE_LIMITS } from '../../config/settings.ts';
-import { unreadFlags } from '../../config/source-flags.ts';
-import { TlsFault } from '../../config/tls-files.ts';
+import { findIgnoredVariables } from '../../config/source-flags.ts';
+import { TlsFileError } from '../../config/tls-files.ts';
 import type { Config } from '../../config/config.ts';
 import { readNodeFile } from '../../log/store/node-file.ts';
-import { damageIn } from '../../log/recovery/quarantine.ts';
-import { type FaultCode, faultOf, LogFault } from '../../log/format/fault.ts';
+import { readDamageMark } from '../../log/recovery/quarantine.ts';
+import { type LogErrorCode, toLogError, LogError } from '../../log/format/fault.ts';
 import type { Node, NodeEnd } from '../../node/node.ts';
-import { startRepairing } from '../../node/self-repair.ts';
-import { type ConfigOptions, configured, faultLines } from './config.ts';
-import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
+import { startWithRepair } from '../../node/self-repair.ts';
+import { type ConfigOptions, readConfig, formatConfigErrors } from './config.ts';
+import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import { boundHeapGrowth } from './v8-tuning.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
-import { isLiving } from '../terminal/living-node.ts';
+import { isNodeRunning } from '../terminal/living-node.ts';
 import { LogOutput } from './log-output.ts';
-import { welcome } from './welcome.ts';
+import { printWelcome } from './welcome.ts';
 
 export async function start(invocation: Invocation, options: ConfigOptions): Promise<Exit> {
   boundHeapGrowth();
-  const loaded = await configured(invocation, options);
+  const loaded = await readConfig(invocation, options);
   if (loaded.kind === 'faults')
-    throw new CommandFault(EXIT.configuration, faultLines(loaded.faults, invocation).join('\n'));
+    throw new CommandError(
+      EXIT.configuration,
+      formatConfigErrors(loaded.faults, invocation).join('\n'),
+    );
   const { config } = loaded;
   const logger = loggerFor(invocation.screen, config);
-  const release = invocation.screen.outliveReader();
+  const release = invocation.screen.ignoreClosedStdout();
   const signal = listenForSignal(logger);
   try {
-    await assertUnserved(config.dataDir);
+    await assertNotInUse(config.dataDir);
     warnOfQueueLimits(config, logger);
     warnOfUnreadFlags(invocation, logger);
     warnOfQuotedSecret(config, logger);
-    const end = await lives({ config, logger, invocation, signal });
-    if (end.kind === 'fault') throw endedBy(end.fault);
+    const end = await runWithRestart({ config, logger, invocation, signal });
+    if (end.kind === 'fault') throw fatalError(end.fault);
     return EXIT.fine;
   } finally {
     signal.release();
@@ -59,40 +62,40 @@ function loggerFor(screen: Screen, { logLevel: level, nodeId }: Config): Logger 
   return pino({ level, base: { node_id: nodeId } }, new LogOutput(screen.stdout, form));
 }
 
-interface Living {
+interface RunContext {
   readonly config: Config;
   readonly logger: Logger;
   readonly invocation: Invocation;
-  readonly signal: Signalled;
+  readonly signal: SignalListener;
 }
 
 /**
  * Runs the node, and restarts it once without its store if it exits with a damage marker. A second failure has another
  * cause, such as the build, and needs an operator.
  */
-async function lives(living: Living): Promise<NodeEnd> {
-  const end = await life(living);
+async function runWithRestart(living: RunContext): Promise<NodeEnd> {
+  const end = await runOnce(living);
   if (end.kind !== 'fault' || living.signal.wasHeard()) return end;
-  if ((await damageIn(living.config.dataDir)) === undefined) return end;
+  if ((await readDamageMark(living.config.dataDir)) === undefined) return end;
   living.logger.error({ err: end.fault }, 'restarting_after_damage');
-  return life(living);
+  return runOnce(living);
 }
 
-async function life(living: Living): Promise<NodeEnd> {
-  const node = await started(living.config, living.logger);
-  welcome(living, node).catch((err: unknown) => living.logger.warn({ err }, 'welcome_failed'));
-  return endOf(node, living.signal);
+async function runOnce(living: RunContext): Promise<NodeEnd> {
+  const node = await startOrThrow(living.config, living.logger);
+  printWelcome(living, node).catch((err: unknown) => living.logger.warn({ err }, 'welcome_failed'));
+  return waitForEnd(node, living.signal);
 }
 
-async function started(config: Config, logger: Logger): Promise<Node> {
+async function startOrThrow(config: Config, logger: Logger): Promise<Node> {
   try {
-    return await startRepairing(config, logger);
+    return await startWithRepair(config, logger);
   } catch (error) {
-    throw refusedStart(error, config);
+    throw startError(error, config);
   }
 }
 
-const OF_LOG: Readonly<Record<FaultCode, Exit>> = {
+const EXIT_BY_LOG_ERROR: Readonly<Record<LogErrorCode, Exit>> = {
   damaged: EXIT.disk,
   'in-use': EXIT.disk,
   'newer-format': EXIT.configuration,
@@ -107,7 +110,7 @@ const OF_LOG: Readonly<Record<FaultCode, Exit>> = {
  * Waits for the node to end, and stops it on a signal, including one received during startup. If stopping fails,
  * returns that error, because `node.ended` may then never settle.
  */
-async function endOf(node: Node, { heard, wasHeard }: Signalled): Promise<NodeEnd> {
+async function waitForEnd(node: Node, { heard, wasHeard }: SignalListener): Promise<NodeEnd> {
   try {
     // A callback on the signal promise must not retain the node, because a restart may replace the node.
     await Promise.race([node.ended, heard]);
@@ -119,37 +122,39 @@ async function endOf(node: Node, { heard, wasHeard }: Signalled): Promise<NodeEn
 }
 
 /** Wraps a fatal error of a running node in a CommandError. */
-function endedBy(fault: Error): CommandFault {
-  const exit = fault instanceof LogFault ? OF_LOG[fault.code] : EXIT.internal;
-  return new CommandFault(exit, `the node ended: ${fault.message}`);
+function fatalError(fault: Error): CommandError {
+  const exit = fault instanceof LogError ? EXIT_BY_LOG_ERROR[fault.code] : EXIT.internal;
+  return new CommandError(exit, `the node ended: ${fault.message}`);
 }
 
 /**
  * Converts a startup error to a CommandError whose exit code reflects the cause: the configuration, the data directory
  * or a bug.
  */
-function refusedStart(error: unknown, config: Config): CommandFault {
+function startError(error: unknown, config: Config): CommandError {
   const { syscall, message } = error as NodeJS.ErrnoException;
-  if (error instanceof TlsFault) return new CommandFault(EXIT.configuration, message);
-  if (syscall === 'listen') return refusedAddress(error as RefusedAddress, config);
-  return syscall === 'getaddrinfo' ? refusedName(message) : otherFault(error as Error, config);
+  if (error instanceof TlsFileError) return new CommandError(EXIT.configuration, message);
+  if (syscall === 'listen') return listenError(error as ListenFailure, config);
+  return syscall === 'getaddrinfo'
+    ? resolveError(message)
+    : otherStartError(error as Error, config);
 }
 
-function refusedName(message: string): CommandFault {
-  return new CommandFault(
+function resolveError(message: string): CommandError {
+  return new CommandError(
     EXIT.configuration,
     `the host to listen on cannot be resolved (${message}); correct HOST, RAFT_HOST or SWIM_HOST, or write an address`,
   );
 }
 
-function otherFault(error: Error, config: Config): CommandFault {
-  if (isOfDirectory(error)) return refusedByLog(faultOf(error), config);
-  return new CommandFault(EXIT.internal, `the node did not start: ${error.message}`);
+function otherStartError(error: Error, config: Config): CommandError {
+  if (isStorageError(error)) return storeStartError(toLogError(error), config);
+  return new CommandError(EXIT.internal, `the node did not start: ${error.message}`);
 }
 
 /** Reports whether the error comes from the log or from a file system call. */
-function isOfDirectory(error: unknown): boolean {
-  return error instanceof LogFault || (error instanceof Error && 'syscall' in error);
+function isStorageError(error: unknown): boolean {
+  return error instanceof LogError || (error instanceof Error && 'syscall' in error);
 }
 
 /** Messages for the error codes of `listen`. */
@@ -159,16 +164,16 @@ const LISTENING: Readonly<Record<string, string>> = {
   EADDRNOTAVAIL: 'is not an address of this machine',
 };
 
-interface RefusedAddress {
+interface ListenFailure {
   readonly code: string;
   readonly address: string;
   readonly port: number;
 }
 
-function refusedAddress({ code, address, port }: RefusedAddress, config: Config): CommandFault {
+function listenError({ code, address, port }: ListenFailure, config: Config): CommandError {
   const reason = LISTENING[code] ?? `cannot be listened on (${code})`;
   const advice = port === config.port ? ADVICE.http : ADVICE.raft;
-  return new CommandFault(EXIT.configuration, `${address}:${port} ${reason}; ${advice}`);
+  return new CommandError(EXIT.configuration, `${address}:${port} ${reason}; ${advice}`);
 }
 
 const ADVICE = {
@@ -176,18 +181,18 @@ const ADVICE = {
   raft: 'choose another port for other nodes with --raft-port or another --raft-host',
 };
 
-function refusedByLog(fault: LogFault, { dataDir }: Config): CommandFault {
-  return new CommandFault(OF_LOG[fault.code], `${dataDir}: ${fault.message}`);
+function storeStartError(fault: LogError, { dataDir }: Config): CommandError {
+  return new CommandError(EXIT_BY_LOG_ERROR[fault.code], `${dataDir}: ${fault.message}`);
 }
 
 /**
  * Throws if a running node uses the directory. Must run before the store is opened, because LevelDB rotates its info
  * log even if the directory is locked.
  */
-async function assertUnserved(dataDir: string): Promise<void> {
+async function assertNotInUse(dataDir: string): Promise<void> {
   const node = await readNodeFile(dataDir);
-  if (node === undefined || !(await isLiving(node))) return;
-  throw new CommandFault(
+  if (node === undefined || !(await isNodeRunning(node))) return;
+  throw new CommandError(
     EXIT.disk,
     `${dataDir} is in use by the node at ${node.url}; stop it first, or use another directory with --data-dir`,
   );
@@ -201,7 +206,7 @@ function warnOfQueueLimits({ cluster, workQueue }: Config, logger: Logger): void
 
 /** Logs one warning that lists all environment flags that have no effect. */
 function warnOfUnreadFlags({ env }: Invocation, logger: Logger): void {
-  const flags = unreadFlags(env);
+  const flags = findIgnoredVariables(env);
   if (flags !== undefined) logger.warn({ ...flags, see: 'quorate config' }, 'flags_without_effect');
 }
 
@@ -217,7 +222,7 @@ function warnOfQuotedSecret({ cluster }: Config, logger: Logger): void {
   logger.warn({ problem }, 'cluster_secret_has_quotes');
 }
 
-interface Signalled {
+interface SignalListener {
   /** Resolves at the first signal. */
   readonly heard: Promise<void>;
   readonly wasHeard: () => boolean;
@@ -229,7 +234,7 @@ interface Signalled {
  * supervisors may repeat it, and Ctrl-C ends the process immediately. Call this before starting the node, because PID 1
  * of a container receives only signals that it has a handler for.
  */
-function listenForSignal(logger: Logger): Signalled {
+function listenForSignal(logger: Logger): SignalListener {
   let hear = (): void => undefined;
   let isHeard = false;
   const heard = new Promise<void>((resolve) => {

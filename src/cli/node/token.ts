@@ -5,7 +5,13 @@ import { ROLES } from '../../api/access/roles.ts';
 import { ACTOR, digestOf } from '../../api/access/tokens.ts';
 import type { Role } from '../../projections/machine/projection.ts';
 import { EXIT } from '../terminal/exit.ts';
-import { type Ends, examples, outputOption, type Reporting, shown } from '../terminal/declare.ts';
+import {
+  type ExitCallback,
+  formatExamples,
+  outputOption,
+  type OutputFlags,
+  awaitAndPrint,
+} from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import type { Report } from '../terminal/report.ts';
 
@@ -13,12 +19,16 @@ import type { Report } from '../terminal/report.ts';
 const PREFIX = 'quorate_';
 const TOKEN_BYTES = 32;
 
-interface Wanted extends Reporting {
+interface TokenOptions extends OutputFlags {
   readonly actor: string;
   readonly role: Role;
 }
 
-export function addTokenCommands(program: Command, invocation: Invocation, ends: Ends): void {
+export function addTokenCommands(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
   program
     .command('token')
     .description('access tokens for clients of a node')
@@ -37,12 +47,14 @@ export function addTokenCommands(program: Command, invocation: Invocation, ends:
     .addOption(outputOption())
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate token new --actor gpu-7 --role worker',
         'quorate token new --actor ana --role admin -o json',
       ),
     )
-    .action((wanted: Wanted) => ends(shown(invocation, wanted, drawn(wanted))));
+    .action((wanted: TokenOptions) =>
+      ends(awaitAndPrint(invocation, wanted, generateToken(wanted))),
+    );
 }
 
 function readActor(text: string): string {
@@ -51,7 +63,7 @@ function readActor(text: string): string {
   throw new InvalidArgumentError(`An actor ${read.error.issues[0]?.message}.`);
 }
 
-function drawn({ actor, role }: Wanted): Promise<Report> {
+function generateToken({ actor, role }: TokenOptions): Promise<Report> {
   const token = `${PREFIX}${randomBytes(TOKEN_BYTES).toString('base64url')}`;
   const entry = { actor, role, token_sha256: digestOf(token).toString('hex') };
   const lines = [

@@ -55,7 +55,7 @@ export function boundHeapGrowth(): void {
   setFlagsFromString('--no-allocation-site-pretenuring');
   bound();
   new PerformanceObserver((list) => {
-    if (list.getEntries().some(wasOfAll)) bound();
+    if (list.getEntries().some(isMajorGc)) bound();
   }).observe({ entryTypes: ['gc'] });
 }
 
@@ -66,6 +66,6 @@ function bound(): void {
 
 type Collection = PerformanceEntry & { readonly detail: { readonly kind?: number } };
 
-function wasOfAll(entry: PerformanceEntry): boolean {
+function isMajorGc(entry: PerformanceEntry): boolean {
   return (entry as Collection).detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }

@@ -15,19 +15,23 @@ interface Welcome {
 }
 
 /** Prints the welcome text to stderr, because stdout carries the log. Resolves when the node is ready or stops. */
-export async function welcome({ invocation, config, logger }: Welcome, node: Node): Promise<void> {
+export async function printWelcome(
+  { invocation, config, logger }: Welcome,
+  node: Node,
+): Promise<void> {
   const { screen, env } = invocation;
   const { url, nodeId } = node;
   logger.info({ url }, 'listening');
   const title = screen.paint('bold', `Quorate, node ${nodeId}`);
   const place = `${screen.paint('cyan', url)}, where a browser finds the dashboard`;
-  for (const line of ['', `${title}, listening at ${place}`, '']) screen.tell(line);
-  if (!(await waitUntilReady(node, (reason) => screen.tell(`Not ready yet: ${reason}.`)))) return;
+  for (const line of ['', `${title}, listening at ${place}`, '']) screen.printStderr(line);
+  if (!(await waitUntilReady(node, (reason) => screen.printStderr(`Not ready yet: ${reason}.`))))
+    return;
   logger.info('ready');
   const asksForToken = config.http.tokensFile !== undefined;
   const tips = tipsFor({ url, command: ownCommand(env), asksForToken });
   for (const line of ['Ready.', ...tips, '', screen.paint('dim', 'Ctrl-C stops it.'), ''])
-    screen.tell(line);
+    screen.printStderr(line);
 }
 
 /** Polls until the node is ready, and reports each new reason why it is not. Returns false if the node stops first. */
@@ -42,13 +46,13 @@ async function waitUntilReady(node: Node, report: (reason: string) => void): Pro
   return false;
 }
 
-interface Started {
+interface TipOptions {
   readonly url: string;
   readonly command: string;
   readonly asksForToken: boolean;
 }
 
-function tipsFor({ url, command, asksForToken }: Started): readonly string[] {
+function tipsFor({ url, command, asksForToken }: TipOptions): readonly string[] {
   const token = asksForToken ? ' -H "authorization: Bearer $QUORATE_TOKEN"' : '';
   const item = '{"work_id":"w1","work_type":"training"}';
   return [

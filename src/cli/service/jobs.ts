@@ -1,15 +1,26 @@
 /** `quorate jobs …` manages jobs across datacenters, including their leaders and their manager in each datacenter. */
 import { type Command, Option } from 'commander';
 import type { DcManager, Job } from '../../client/client.ts';
-import { jsonObject, type JsonObject, names, wholeNumber } from '../terminal/arguments.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import { type Ends, examples } from '../terminal/declare.ts';
+import {
+  parseJsonObject,
+  type JsonObject,
+  parseNames,
+  parseWholeNumber,
+} from '../terminal/arguments.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import { type ExitCallback, formatExamples } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { fromNow, grouped } from '../terminal/layout.ts';
+import { formatRelativeTime, formatNumber } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
-import { acts, type Service, type Surroundings } from '../terminal/connection.ts';
-import { factLines, listCall, listed, type Listing, lists } from '../terminal/listing.ts';
-import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
+import { setServiceAction, type Service, type CommandContext } from '../terminal/connection.ts';
+import {
+  formatFields,
+  listCall,
+  listReport,
+  type ListFlags,
+  addListOptions,
+} from '../terminal/listing.ts';
+import { writeCall, addWriteOptions, type WriteFlags, writeReport } from '../terminal/writing.ts';
 
 /** The job statuses of the API. */
 const STATUSES = [
@@ -25,115 +36,116 @@ const STATUSES = [
   'cancelled',
 ] as const satisfies readonly Job['status'][];
 
-export function addJobCommands(program: Command, invocation: Invocation, ends: Ends): void {
+export function addJobCommands(program: Command, invocation: Invocation, ends: ExitCallback): void {
   const jobs = program
     .command('jobs')
     .description('submit and show jobs across datacenters, and claim them for gates and managers');
-  for (const declare of [look, submit, claim]) declare(jobs, { invocation, ends });
+  for (const declare of [addReadCommands, addSubmitCommands, addClaimCommands])
+    declare(jobs, { invocation, ends });
   for (const command of jobs.commands)
     command.option('--group <name>', 'the group that has the job, such as job/7; by default main');
 }
 
-interface InGroup {
+interface GroupFlags {
   readonly group?: string;
 }
 
-function look(jobs: Command, surroundings: Surroundings): void {
-  const list = lists(jobs.command('list'))
+function addReadCommands(jobs: Command, surroundings: CommandContext): void {
+  const list = addListOptions(jobs.command('list'))
     .description('list jobs')
     .addOption(new Option('--status <status>', 'only jobs in this status').choices(STATUSES))
-    .addHelpText('after', examples('quorate jobs list --status running'));
-  acts(list, surroundings, listJobs);
+    .addHelpText('after', formatExamples('quorate jobs list --status running'));
+  setServiceAction(list, surroundings, listJobs);
   const show = jobs
     .command('show')
     .description('show a job, with its leader and its manager in each datacenter')
     .argument('<job-id>')
-    .addHelpText('after', examples('quorate jobs show load-test-7'));
-  acts(show, surroundings, showJob);
-  const managers = lists(jobs.command('managers'))
+    .addHelpText('after', formatExamples('quorate jobs show load-test-7'));
+  setServiceAction(show, surroundings, showJob);
+  const managers = addListOptions(jobs.command('managers'))
     .description('list the managers of jobs in each datacenter (the DC-manager map)')
     .option('--job <job-id>', 'only managers of this job')
-    .addHelpText('after', examples('quorate jobs managers --job load-test-7'));
-  acts(managers, surroundings, listManagers);
+    .addHelpText('after', formatExamples('quorate jobs managers --job load-test-7'));
+  setServiceAction(managers, surroundings, listManagers);
 }
 
-function submit(jobs: Command, surroundings: Surroundings): void {
-  const command = writes(jobs.command('submit'))
+function addSubmitCommands(jobs: Command, surroundings: CommandContext): void {
+  const command = addWriteOptions(jobs.command('submit'))
     .description('submit a job')
     .argument('<job-id>')
-    .option('--datacenters <names>', 'datacenters to run in, with commas between them', names)
+    .option('--datacenters <names>', 'datacenters to run in, with commas between them', parseNames)
     .option(
       '--submission <json>',
       'parameters of the job for its managers, a JSON object',
-      jsonObject,
+      parseJsonObject,
     )
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate jobs submit load-test-7 --datacenters east,west --submission \'{"vus": 50}\'',
       ),
     );
-  acts(command, surroundings, submitJob);
-  const remove = writes(fenced(jobs.command('delete')))
+  setServiceAction(command, surroundings, submitJob);
+  const remove = addWriteOptions(addGateTokenOption(jobs.command('delete')))
     .description('delete a job with its claims and results')
     .argument('<job-id>')
-    .addHelpText('after', examples('quorate jobs delete load-test-7'));
-  acts(remove, surroundings, deleteJob);
+    .addHelpText('after', formatExamples('quorate jobs delete load-test-7'));
+  setServiceAction(remove, surroundings, deleteJob);
 }
 
-function fenced(command: Command): Command {
+function addGateTokenOption(command: Command): Command {
   return command.option(
     '--gate-token <fencing-token>',
     'the token that `jobs lead` printed; refused if that gate was replaced',
-    wholeNumber,
+    parseWholeNumber,
   );
 }
 
-interface Fenced {
+interface GateTokenFlags {
   readonly gateToken?: number;
 }
 
-function tokenIn({ gateToken }: Fenced): { readonly token?: number } {
+function tokenIn({ gateToken }: GateTokenFlags): { readonly token?: number } {
   return gateToken === undefined ? {} : { token: gateToken };
 }
 
 /** Adds the options that identify the claimer and the holder to replace. */
-function claims(command: Command, who: string): Command {
-  return writes(command)
+function addClaimOptions(command: Command, who: string): Command {
+  return addWriteOptions(command)
     .requiredOption('--as <name>', `name of the ${who}`)
     .option('--address <address>', `address of the ${who}`)
     .option(
       '--take-over <fencing-token>',
       'replace the holder with this token; refused if the holder has changed',
-      wholeNumber,
+      parseWholeNumber,
     );
 }
 
-function claim(jobs: Command, surroundings: Surroundings): void {
-  const lead = claims(jobs.command('lead').argument('<job-id>'), 'gate')
+function addClaimCommands(jobs: Command, surroundings: CommandContext): void {
+  const lead = addClaimOptions(jobs.command('lead').argument('<job-id>'), 'gate')
     .description('make a gate the leader of a job, and print its fencing token')
-    .addHelpText('after', examples('quorate jobs lead load-test-7 --as gate-1'));
-  acts(lead, surroundings, leadJob);
-  const manage = claims(
-    fenced(jobs.command('manage')).argument('<job-id>').argument('<datacenter>'),
+    .addHelpText('after', formatExamples('quorate jobs lead load-test-7 --as gate-1'));
+  setServiceAction(lead, surroundings, leadJob);
+  const manage = addClaimOptions(
+    addGateTokenOption(jobs.command('manage')).argument('<job-id>').argument('<datacenter>'),
     'manager',
   )
     .description('claim a datacenter of a job for a manager, and print its fencing token')
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate jobs manage load-test-7 east --as manager-1 --address 10.0.0.7:9000',
         'quorate jobs manage load-test-7 east --as manager-2 --take-over 41',
       ),
     );
-  acts(manage, surroundings, manageJob);
+  setServiceAction(manage, surroundings, manageJob);
 }
 
-type JobListing = Listing & InGroup & { readonly status?: Job['status'] };
+type JobListFlags = ListFlags & GroupFlags & { readonly status?: Job['status'] };
 
-function listJobs(service: Service, options: JobListing): Promise<Report> {
+function listJobs(service: Service, options: JobListFlags): Promise<Report> {
   const which = options.status === undefined ? {} : { status: options.status };
-  return listed(
+  return listReport(
     service,
     service.client.jobs.in(options.group).each(which, listCall(service, options)),
     options,
@@ -146,9 +158,9 @@ function listJobs(service: Service, options: JobListing): Promise<Report> {
         job.status,
         job.leader?.leader_id ?? '-',
         datacentersOf(job),
-        grouped(job.total_completed),
-        grouped(job.total_failed),
-        fromNow(job.created_at, service.now),
+        formatNumber(job.total_completed),
+        formatNumber(job.total_failed),
+        formatRelativeTime(job.created_at, service.now),
       ],
     },
   );
@@ -163,16 +175,16 @@ function datacentersOf({ target_dcs, dc_managers }: Job): string {
 
 async function showJob(
   { client, call, screen, now }: Service,
-  { group }: InGroup,
+  { group }: GroupFlags,
   id: string,
 ): Promise<Report> {
   const job = await client.jobs.in(group).get(id, call);
   if (job === undefined)
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.finding,
       `there is no job ${id}; \`quorate jobs list\` shows those that exist`,
     );
-  return { exit: EXIT.fine, data: job, lines: factLines(screen, factsOf(job, now)) };
+  return { exit: EXIT.fine, data: job, lines: formatFields(screen, factsOf(job, now)) };
 }
 
 type Line = readonly [label: string, value: string | undefined];
@@ -184,10 +196,10 @@ function factsOf(job: Job, now: number): readonly Line[] {
     ['leader', job.leader?.leader_id],
     ['datacenters', datacentersOf(job)],
     ['result', resultOf(job)],
-    ['completed', grouped(job.aggregate.total_completed)],
-    ['failed', grouped(job.aggregate.total_failed)],
-    ['created', fromNow(job.created_at, now)],
-    ['ended', job.ended_at === null ? undefined : fromNow(job.ended_at, now)],
+    ['completed', formatNumber(job.aggregate.total_completed)],
+    ['failed', formatNumber(job.aggregate.total_failed)],
+    ['created', formatRelativeTime(job.created_at, now)],
+    ['ended', job.ended_at === null ? undefined : formatRelativeTime(job.ended_at, now)],
     ['errors', job.errors.join('; ')],
     ['submission', job.submission === null ? undefined : JSON.stringify(job.submission)],
   ];
@@ -200,13 +212,13 @@ function resultOf({ aggregate: { status, decided_by } }: Job): string | undefine
 
 function listManagers(
   service: Service,
-  options: Listing & InGroup & { readonly job?: string },
+  options: ListFlags & GroupFlags & { readonly job?: string },
 ): Promise<Report> {
   const which = options.job === undefined ? {} : { job: options.job };
   const managers = service.client.jobs
     .in(options.group)
     .managers(which, listCall(service, options));
-  return listed<DcManager>(service, managers, options, {
+  return listReport<DcManager>(service, managers, options, {
     none: 'no job has a manager',
     titles: ['JOB', 'DATACENTER', 'MANAGER', 'ADDRESS', 'FENCING TOKEN', 'SINCE'],
     alignments: ['left', 'left', 'left', 'left', 'right'],
@@ -216,25 +228,25 @@ function listManagers(
       place.manager_id,
       place.manager_addr ?? '-',
       String(place.token),
-      fromNow(place.claimed_at, service.now),
+      formatRelativeTime(place.claimed_at, service.now),
     ],
   });
 }
 
-type Submitting = Writing &
-  InGroup & {
+type SubmitFlags = WriteFlags &
+  GroupFlags & {
     readonly datacenters?: readonly string[];
     readonly submission?: JsonObject;
   };
 
-async function submitJob(service: Service, submitting: Submitting, id: string): Promise<Report> {
+async function submitJob(service: Service, submitting: SubmitFlags, id: string): Promise<Report> {
   const { datacenters, submission } = submitting;
   const job = {
     ...(datacenters !== undefined && { target_dcs: datacenters }),
     ...(submission !== undefined && { submission }),
   };
   const call = { ...writeCall(service, submitting), ifMatch: 'absent' } as const;
-  return written(
+  return writeReport(
     await service.client.jobs.in(submitting.group).set(id, job, call),
     `${id} is submitted`,
   );
@@ -242,10 +254,10 @@ async function submitJob(service: Service, submitting: Submitting, id: string): 
 
 async function deleteJob(
   service: Service,
-  writing: Writing & InGroup & Fenced,
+  writing: WriteFlags & GroupFlags & GateTokenFlags,
   id: string,
 ): Promise<Report> {
-  return written(
+  return writeReport(
     await service.client.jobs
       .in(writing.group)
       .delete({ job_id: id, ...tokenIn(writing) }, writeCall(service, writing)),
@@ -253,14 +265,14 @@ async function deleteJob(
   );
 }
 
-type Claiming = Writing &
-  InGroup & {
+type JobClaimFlags = WriteFlags &
+  GroupFlags & {
     readonly as: string;
     readonly address?: string;
     readonly takeOver?: number;
   };
 
-async function leadJob(service: Service, claiming: Claiming, id: string): Promise<Report> {
+async function leadJob(service: Service, claiming: JobClaimFlags, id: string): Promise<Report> {
   const { as: leader_id, address, takeOver } = claiming;
   const leader = { leader_id, ...(address !== undefined && { leader_addr: address }) };
   const call = writeCall(service, claiming);
@@ -268,12 +280,12 @@ async function leadJob(service: Service, claiming: Claiming, id: string): Promis
   const data = await (takeOver === undefined
     ? jobs.lead(id, leader, call)
     : jobs.takeOverLead(id, { ...leader, seen_token: takeOver }, call));
-  return written(data, `${leader_id} leads ${id}, fencing token ${data.token}`);
+  return writeReport(data, `${leader_id} leads ${id}, fencing token ${data.token}`);
 }
 
 async function manageJob(
   service: Service,
-  claiming: Claiming & Fenced,
+  claiming: JobClaimFlags & GateTokenFlags,
   job_id: string,
   dc_id: string,
 ): Promise<Report> {
@@ -288,5 +300,8 @@ async function manageJob(
   const data = await service.client.jobs
     .in(claiming.group)
     .manage({ job_id, dc_id }, manager, call);
-  return written(data, `${manager_id} manages ${job_id} in ${dc_id}, fencing token ${data.token}`);
+  return writeReport(
+    data,
+    `${manager_id} manages ${job_id} in ${dc_id}, fencing token ${data.token}`,
+  );
 }

@@ -1,41 +1,57 @@
 /** `quorate nodes …` lists the fleet's machines, shows their history, and drains them. */
 import { type Command, Option } from 'commander';
 import type { FleetNode, ListedNode, NodeEvent } from '../../client/client.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import { type Ends, examples } from '../terminal/declare.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import { type ExitCallback, formatExamples } from '../terminal/declare.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
-import { columns, fromNow, grouped, moment, size } from '../terminal/layout.ts';
+import {
+  formatColumns,
+  formatRelativeTime,
+  formatNumber,
+  formatTime,
+  formatSize,
+} from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
-import { harmless } from '../terminal/text.ts';
-import { acts, type Service, type Surroundings } from '../terminal/connection.ts';
-import { factLines, listCall, listed, type Listing, lists } from '../terminal/listing.ts';
-import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
+import { escapeControls } from '../terminal/text.ts';
+import { setServiceAction, type Service, type CommandContext } from '../terminal/connection.ts';
+import {
+  formatFields,
+  listCall,
+  listReport,
+  type ListFlags,
+  addListOptions,
+} from '../terminal/listing.ts';
+import { writeCall, addWriteOptions, type WriteFlags, writeReport } from '../terminal/writing.ts';
 
 const MIB = 2 ** 20;
 /** The node states of the API. */
 const STATES = ['alive', 'suspect', 'dead', 'left'] as const;
 
-export function addNodeCommands(program: Command, invocation: Invocation, ends: Ends): void {
+export function addNodeCommands(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
   const nodes = program
     .command('nodes')
     .description('list the machines of the fleet, and take them out of service');
   for (const declare of [addList, addShow, addDraining]) declare(nodes, { invocation, ends });
 }
 
-function addList(nodes: Command, surroundings: Surroundings): void {
-  const list = lists(nodes.command('list', { isDefault: true }))
+function addList(nodes: Command, surroundings: CommandContext): void {
+  const list = addListOptions(nodes.command('list', { isDefault: true }))
     .description('list the nodes; `quorate nodes` alone does the same')
     .addOption(new Option('--state <state>', 'only nodes in this state').choices(STATES))
-    .addHelpText('after', examples('quorate nodes', 'quorate nodes list --state dead'));
-  acts(list, surroundings, listNodes);
+    .addHelpText('after', formatExamples('quorate nodes', 'quorate nodes list --state dead'));
+  setServiceAction(list, surroundings, listNodes);
 }
 
-type NodeListing = Listing & { readonly state?: FleetNode['state'] };
+type NodeListFlags = ListFlags & { readonly state?: FleetNode['state'] };
 
-function listNodes(service: Service, options: NodeListing): Promise<Report> {
+function listNodes(service: Service, options: NodeListFlags): Promise<Report> {
   const which = options.state === undefined ? {} : { state: options.state };
   const items = service.client.nodes.each(which, listCall(service, options));
-  return listed(service, items, options, {
+  return listReport(service, items, options, {
     none: 'there are no such nodes',
     titles: [
       'NODE',
@@ -57,8 +73,8 @@ function listNodes(service: Service, options: NodeListing): Promise<Report> {
       return [
         node.node_id,
         node.state,
-        fromNow(node.state_since, service.now),
-        workWords(node),
+        formatRelativeTime(node.state_since, service.now),
+        formatAcceptsWork(node),
         node.roles.join(', ') || '-',
         gpus,
         cpus,
@@ -78,7 +94,7 @@ function loadOf({ load }: ListedNode): readonly [cpu: string, memory: string] {
 }
 
 /** Formats whether the node accepts new work and, if not, the reasons. */
-function workWords({ can_accept_jobs, is_drained, level }: FleetNode): string {
+function formatAcceptsWork({ can_accept_jobs, is_drained, level }: FleetNode): string {
   if (can_accept_jobs) return 'yes';
   const reasons = [is_drained ? 'drained' : '', level === 'normal' ? '' : level];
   return ['no', ...reasons.filter((reason) => reason !== '')].join(', ');
@@ -88,8 +104,8 @@ function resourcesOf(node: FleetNode): readonly [gpus: string, cpus: string, mem
   const { gpu_count, cpu_milli, memory_mib } = node;
   return [
     unlessNone(gpu_count, `${gpu_count}x${node.gpu_model ?? 'GPU'}`),
-    unlessNone(cpu_milli, grouped(cpu_milli / 1000)),
-    unlessNone(memory_mib, size(memory_mib * MIB)),
+    unlessNone(cpu_milli, formatNumber(cpu_milli / 1000)),
+    unlessNone(memory_mib, formatSize(memory_mib * MIB)),
   ];
 }
 
@@ -97,20 +113,23 @@ function unlessNone(amount: number, words: string): string {
   return amount === 0 ? '-' : words;
 }
 
-function addShow(nodes: Command, surroundings: Surroundings): void {
+function addShow(nodes: Command, surroundings: CommandContext): void {
   const show = nodes
     .command('show')
     .description('show a node and its latest changes')
     .argument('<node>')
-    .addHelpText('after', examples('quorate nodes show gpu-7', 'quorate nodes show gpu-7 -o json'));
-  acts(show, surroundings, showNode);
+    .addHelpText(
+      'after',
+      formatExamples('quorate nodes show gpu-7', 'quorate nodes show gpu-7 -o json'),
+    );
+  setServiceAction(show, surroundings, showNode);
 }
 
 async function showNode(service: Service, _options: object, id: string): Promise<Report> {
   const { client, call, screen } = service;
   const node = await client.nodes.get(id, call);
   if (node === undefined)
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.finding,
       `there is no node ${id}; \`quorate nodes list\` shows those that exist`,
     );
@@ -121,13 +140,13 @@ async function showNode(service: Service, _options: object, id: string): Promise
 
 function nodeLines({ screen, now }: Service, node: FleetNode): readonly string[] {
   const [gpus, cpus, memory] = resourcesOf(node);
-  return factLines(screen, [
+  return formatFields(screen, [
     ['node', node.node_id],
     [
       'state',
-      `${node.state} since ${moment(node.state_since)} (${fromNow(node.state_since, now)})`,
+      `${node.state} since ${formatTime(node.state_since)} (${formatRelativeTime(node.state_since, now)})`,
     ],
-    ['gets work', workWords(node)],
+    ['gets work', formatAcceptsWork(node)],
     ['roles', node.roles.join(', ')],
     ['resources', `GPUs ${gpus}, CPUs ${cpus}, memory ${memory}`],
     ['addresses', node.addresses.join(', ')],
@@ -139,36 +158,36 @@ function nodeLines({ screen, now }: Service, node: FleetNode): readonly string[]
 function historyLines(screen: Screen, history: readonly NodeEvent[]): readonly string[] {
   const head = ['ENTRY', 'TIME', 'WHAT', 'BY'].map((title) => screen.paint('dim', title));
   const rows = history.map(({ index, at, what, actor, observers }) => [
-    grouped(index),
-    moment(at),
+    formatNumber(index),
+    formatTime(at),
     what,
-    harmless(observers.length === 0 ? (actor ?? '-') : `seen by ${observers.join(', ')}`),
+    escapeControls(observers.length === 0 ? (actor ?? '-') : `seen by ${observers.join(', ')}`),
   ]);
-  return columns([head, ...rows], ['right']);
+  return formatColumns([head, ...rows], ['right']);
 }
 
-function addDraining(nodes: Command, surroundings: Surroundings): void {
-  const drain = writes(nodes.command('drain'))
+function addDraining(nodes: Command, surroundings: CommandContext): void {
+  const drain = addWriteOptions(nodes.command('drain'))
     .description('give a node no new work; it finishes the work it has')
     .argument('<node>')
-    .addHelpText('after', examples('quorate nodes drain gpu-7'));
-  acts(drain, surroundings, drainNode);
-  const undrain = writes(nodes.command('undrain'))
+    .addHelpText('after', formatExamples('quorate nodes drain gpu-7'));
+  setServiceAction(drain, surroundings, drainNode);
+  const undrain = addWriteOptions(nodes.command('undrain'))
     .description('let a drained node take work again')
     .argument('<node>')
-    .addHelpText('after', examples('quorate nodes undrain gpu-7'));
-  acts(undrain, surroundings, undrainNode);
+    .addHelpText('after', formatExamples('quorate nodes undrain gpu-7'));
+  setServiceAction(undrain, surroundings, undrainNode);
 }
 
-async function drainNode(service: Service, writing: Writing, id: string): Promise<Report> {
+async function drainNode(service: Service, writing: WriteFlags, id: string): Promise<Report> {
   const data = await service.client.nodes.drain(id, writeCall(service, writing));
-  return written(
+  return writeReport(
     data,
     `${id} is drained; \`quorate work list --holder ${id}\` shows what it still has`,
   );
 }
 
-async function undrainNode(service: Service, writing: Writing, id: string): Promise<Report> {
+async function undrainNode(service: Service, writing: WriteFlags, id: string): Promise<Report> {
   const data = await service.client.nodes.undrain(id, writeCall(service, writing));
-  return written(data, `${id} takes work again`);
+  return writeReport(data, `${id} takes work again`);
 }

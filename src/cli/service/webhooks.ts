@@ -5,44 +5,54 @@
 import { readFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Webhook, WebhookSetup } from '../../client/webhook-calls.ts';
-import { misreadLine, textOf } from '../../config/text-file.ts';
+import { findUndecodableLine, textOf } from '../../config/text-file.ts';
 import { path } from '../../config/values.ts';
 import { EVENT_TYPES, FORMATS } from '../../projections/webhooks/events.ts';
-import { names, wholeNumber } from '../terminal/arguments.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import { type Ends, examples } from '../terminal/declare.ts';
+import { parseNames, parseWholeNumber } from '../terminal/arguments.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import { type ExitCallback, formatExamples } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { fromNow, grouped, moment } from '../terminal/layout.ts';
+import { formatRelativeTime, formatNumber, formatTime } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
-import { acts, type Service, type Surroundings } from '../terminal/connection.ts';
-import { factLines, listCall, listed, type Listing, lists } from '../terminal/listing.ts';
-import { writeCall, writes, type Writing, written } from '../terminal/writing.ts';
+import { setServiceAction, type Service, type CommandContext } from '../terminal/connection.ts';
+import {
+  formatFields,
+  listCall,
+  listReport,
+  type ListFlags,
+  addListOptions,
+} from '../terminal/listing.ts';
+import { writeCall, addWriteOptions, type WriteFlags, writeReport } from '../terminal/writing.ts';
 
-export function addWebhookCommands(program: Command, invocation: Invocation, ends: Ends): void {
+export function addWebhookCommands(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
   const webhooks = program.command('webhooks').description('have events posted to other services');
   for (const declare of [addReading, addPut, addOperating]) declare(webhooks, { invocation, ends });
 }
 
-function addReading(webhooks: Command, surroundings: Surroundings): void {
-  const list = lists(webhooks.command('list', { isDefault: true }))
+function addReading(webhooks: Command, surroundings: CommandContext): void {
+  const list = addListOptions(webhooks.command('list', { isDefault: true }))
     .description('list the webhooks; `quorate webhooks` alone does the same')
-    .addHelpText('after', examples('quorate webhooks'));
-  acts(list, surroundings, listAll);
+    .addHelpText('after', formatExamples('quorate webhooks'));
+  setServiceAction(list, surroundings, listAll);
   const show = webhooks
     .command('show')
     .description('show a webhook and the state of its deliveries')
     .argument('<id>')
-    .addHelpText('after', examples('quorate webhooks show alerts'));
-  acts(show, surroundings, showOne);
+    .addHelpText('after', formatExamples('quorate webhooks show alerts'));
+  setServiceAction(show, surroundings, showOne);
 }
 
-function addPut(webhooks: Command, surroundings: Surroundings): void {
-  const command = writes(webhooks.command('put'))
+function addPut(webhooks: Command, surroundings: CommandContext): void {
+  const command = addWriteOptions(webhooks.command('put'))
     .description('create or replace a webhook; events that wait for it are kept')
     .argument('<id>')
     .argument('<receiver>', 'URL that events are posted to, or @FILE to read it from a file')
     .option('--events <types>', `some of ${EVENT_TYPES.join(', ')}; default: all`, (text) =>
-      names(text.toLowerCase()),
+      parseNames(text.toLowerCase()),
     )
     .addOption(
       new Option('--format <format>', 'form of the body').choices(FORMATS).default('generic'),
@@ -54,21 +64,21 @@ function addPut(webhooks: Command, surroundings: Surroundings): void {
     )
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate webhooks put alerts https://alerts.example/quorate --secret-file alerts.secret',
         'quorate webhooks put chat @slack.url --format slack --events node_offline,work_dead',
       ),
     );
-  acts(command, surroundings, put);
+  setServiceAction(command, surroundings, put);
 }
 
-function addOperating(webhooks: Command, surroundings: Surroundings): void {
+function addOperating(webhooks: Command, surroundings: CommandContext): void {
   const declared = (name: string, description: string, more = ''): Command =>
-    writes(webhooks.command(name))
+    addWriteOptions(webhooks.command(name))
       .description(description)
       .argument('<id>')
-      .addHelpText('after', examples(`quorate webhooks ${name} alerts ${more}`.trim()));
-  acts(
+      .addHelpText('after', formatExamples(`quorate webhooks ${name} alerts ${more}`.trim()));
+  setServiceAction(
     declared('test', 'queue a test event; a failed delivery is retried at once'),
     surroundings,
     test,
@@ -76,27 +86,27 @@ function addOperating(webhooks: Command, surroundings: Surroundings): void {
   const skipping = declared('skip', 'give up events that wait', '17').argument(
     '<through>',
     'sequence number of the last event to give up',
-    wholeNumber,
+    parseWholeNumber,
   );
-  acts(skipping, surroundings, skip);
-  acts(
+  setServiceAction(skipping, surroundings, skip);
+  setServiceAction(
     declared('delete', 'delete a webhook and the events that wait for it'),
     surroundings,
     remove,
   );
 }
 
-function listAll(service: Service, options: Listing): Promise<Report> {
-  return listed(service, service.client.webhooks.each(listCall(service, options)), options, {
+function listAll(service: Service, options: ListFlags): Promise<Report> {
+  return listReport(service, service.client.webhooks.each(listCall(service, options)), options, {
     none: 'there are no webhooks; `quorate webhooks put` adds one',
     titles: ['WEBHOOK', 'ORIGIN', 'DELIVERED', 'WAITING', 'DROPPED', 'ERROR'],
     alignments: ['left', 'left', 'right', 'right', 'right'],
     row: ({ id, origin, delivered, backlog, dropped, error }) => [
       id,
       origin,
-      grouped(delivered),
-      grouped(backlog),
-      grouped(dropped),
+      formatNumber(delivered),
+      formatNumber(backlog),
+      formatNumber(dropped),
       error ?? '-',
     ],
   });
@@ -109,22 +119,22 @@ async function showOne(
 ): Promise<Report> {
   const data = await client.webhooks.get(id, call);
   if (data === undefined)
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.finding,
       `there is no webhook ${id}; \`quorate webhooks list\` shows those that exist`,
     );
   const when = (at: number | null): string | undefined =>
-    at === null ? undefined : `${moment(at)} (${fromNow(at, now)})`;
-  const lines = factLines(screen, [
+    at === null ? undefined : `${formatTime(at)} (${formatRelativeTime(at, now)})`;
+  const lines = formatFields(screen, [
     ['webhook', id],
     ['origin', data.origin],
     ['format', data.format],
     ['events', data.events.join(', ')],
     [
       'settled',
-      `${grouped(data.delivered)} delivered, ${grouped(data.skipped)} skipped, ${grouped(data.dropped)} dropped`,
+      `${formatNumber(data.delivered)} delivered, ${formatNumber(data.skipped)} skipped, ${formatNumber(data.dropped)} dropped`,
     ],
-    ['waiting', waitingWords(data)],
+    ['waiting', formatBacklog(data)],
     ['last delivery', when(data.delivered_at)],
     ['failing since', when(data.failing_since)],
     ['error', data.error ?? undefined],
@@ -132,20 +142,20 @@ async function showOne(
   return { exit: EXIT.fine, data, lines };
 }
 
-function waitingWords({ backlog, cursor }: Webhook): string {
+function formatBacklog({ backlog, cursor }: Webhook): string {
   return backlog === 0
     ? 'none'
-    : `${grouped(backlog)}, numbered ${cursor + 1} to ${cursor + backlog}`;
+    : `${formatNumber(backlog)}, numbered ${cursor + 1} to ${cursor + backlog}`;
 }
 
-interface Putting extends Writing, Pick<WebhookSetup, 'events' | 'format'> {
+interface PutFlags extends WriteFlags, Pick<WebhookSetup, 'events' | 'format'> {
   readonly secretFile?: string;
   readonly formerSecretFile?: string;
 }
 
 async function put(
   service: Service,
-  options: Putting,
+  options: PutFlags,
   id: string,
   receiver: string,
 ): Promise<Report> {
@@ -158,7 +168,7 @@ async function put(
     former_secret: formerSecretFile && textIn(formerSecretFile, '--former-secret-file'),
   };
   const data = await service.client.webhooks.put(id, setup, writeCall(service, options));
-  return written(data, `${id} is set; \`quorate webhooks test ${id}\` sends it an event`);
+  return writeReport(data, `${id} is set; \`quorate webhooks test ${id}\` sends it an event`);
 }
 
 /**
@@ -166,24 +176,24 @@ async function put(
  */
 function textIn(file: string, what: string): string {
   const bytes = bytesIn(path.safeParse(file).data ?? file, what);
-  if (misreadLine(bytes) === undefined) return textOf(bytes).trim();
-  throw new CommandFault(EXIT.usage, `the file for ${what} is not UTF-8; save it in that encoding`);
+  if (findUndecodableLine(bytes) === undefined) return textOf(bytes).trim();
+  throw new CommandError(EXIT.usage, `the file for ${what} is not UTF-8; save it in that encoding`);
 }
 
 function bytesIn(file: string, what: string): Buffer {
   try {
     return readFileSync(file);
   } catch (error) {
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       `the file for ${what} cannot be read: ${(error as NodeJS.ErrnoException).code}; check the path and its permissions`,
     );
   }
 }
 
-async function test(service: Service, options: Writing, id: string): Promise<Report> {
+async function test(service: Service, options: WriteFlags, id: string): Promise<Report> {
   const data = await service.client.webhooks.test(id, writeCall(service, options));
-  return written(
+  return writeReport(
     data,
     `a test event is queued; \`quorate webhooks show ${id}\` tells what became of it`,
   );
@@ -191,15 +201,15 @@ async function test(service: Service, options: Writing, id: string): Promise<Rep
 
 async function skip(
   service: Service,
-  options: Writing,
+  options: WriteFlags,
   id: string,
   through: number,
 ): Promise<Report> {
   const data = await service.client.webhooks.skip(id, through, writeCall(service, options));
-  return written(data, `no event of ${id} up to ${through} waits any more`);
+  return writeReport(data, `no event of ${id} up to ${through} waits any more`);
 }
 
-async function remove(service: Service, options: Writing, id: string): Promise<Report> {
+async function remove(service: Service, options: WriteFlags, id: string): Promise<Report> {
   const data = await service.client.webhooks.delete(id, writeCall(service, options));
-  return written(data, `${id} is deleted`);
+  return writeReport(data, `${id} is deleted`);
 }

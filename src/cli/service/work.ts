@@ -1,22 +1,22 @@
 /** Implements the `quorate work …` commands. */
 import type { ClaimedWork, NewWork, WorkItem } from '../../client/client.ts';
 import type { JsonObject } from '../terminal/arguments.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import { columns, duration, fromNow } from '../terminal/layout.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import { formatColumns, formatDuration, formatRelativeTime } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
-import { harmless } from '../terminal/text.ts';
+import { escapeControls } from '../terminal/text.ts';
 import type { Service } from '../terminal/connection.ts';
-import { factLines, listCall, listed, type Listing } from '../terminal/listing.ts';
-import { factText, writeCall, type Writing, written } from '../terminal/writing.ts';
+import { formatFields, listCall, listReport, type ListFlags } from '../terminal/listing.ts';
+import { factText, writeCall, type WriteFlags, writeReport } from '../terminal/writing.ts';
 
-export interface Requiring {
+export interface ResourceFlags {
   readonly gpu?: { readonly model: string; readonly count: number };
   readonly cpus?: number;
   readonly memory?: number;
   readonly capabilities?: readonly string[];
 }
 
-export interface Adding extends Requiring, Writing {
+export interface AddFlags extends ResourceFlags, WriteFlags {
   readonly type?: string;
   readonly queue?: string;
   readonly priority?: number;
@@ -32,13 +32,13 @@ export interface Adding extends Requiring, Writing {
   readonly groupKey?: string;
 }
 
-export async function addWork(service: Service, adding: Adding, id?: string): Promise<Report> {
+export async function addWork(service: Service, adding: AddFlags, id?: string): Promise<Report> {
   const data = await service.client.work.add(itemOf(adding, id), writeCall(service, adding));
-  return written(data, `${data.work_id} is ${factText(data, 'status') ?? 'added'}`);
+  return writeReport(data, `${data.work_id} is ${factText(data, 'status') ?? 'added'}`);
 }
 
 /** Builds the item to add. Omitted options get the service's defaults. */
-function itemOf(adding: Adding, work_id: string | undefined): NewWork {
+function itemOf(adding: AddFlags, work_id: string | undefined): NewWork {
   const { type, queue, priority, config, after, notBefore, attempts, timeout } = adding;
   return {
     ...(work_id !== undefined && { work_id }),
@@ -64,7 +64,7 @@ export function requirementsOf({
   cpus,
   memory,
   capabilities,
-}: Requiring): NewWork['requires'] {
+}: ResourceFlags): NewWork['requires'] {
   return {
     capabilities: capabilities && [...capabilities],
     gpu_models: gpu && [gpu.model],
@@ -74,7 +74,7 @@ export function requirementsOf({
   };
 }
 
-export interface Claiming extends Requiring, Writing {
+export interface ClaimFlags extends ResourceFlags, WriteFlags {
   readonly as: string;
   readonly queue?: readonly string[];
   readonly type?: readonly string[];
@@ -85,7 +85,7 @@ export interface Claiming extends Requiring, Writing {
 
 export async function claimWork(
   service: Service,
-  claiming: Claiming,
+  claiming: ClaimFlags,
   id?: string,
 ): Promise<Report> {
   const { as: node_id, lease, wait } = claiming;
@@ -100,7 +100,7 @@ export async function claimWork(
   return claimReport(service, claimed);
 }
 
-function filterOf({ queue, type, max, gpu, capabilities, ...resources }: Claiming) {
+function filterOf({ queue, type, max, gpu, capabilities, ...resources }: ClaimFlags) {
   return {
     queues: queue,
     work_types: type && [...type],
@@ -115,7 +115,7 @@ function filterOf({ queue, type, max, gpu, capabilities, ...resources }: Claimin
  * Returns the claimer's free CPU and memory, or undefined if neither is given. In that case, the service offers only
  * items that require neither.
  */
-function freeOf({ cpus = 0, memory = 0 }: Requiring) {
+function freeOf({ cpus = 0, memory = 0 }: ResourceFlags) {
   return cpus + memory === 0 ? undefined : { cpu_milli: cpus, memory_mib: memory };
 }
 
@@ -128,7 +128,7 @@ function claimReport({ screen, now }: Service, claimed: readonly ClaimedWork[]):
     String(item.token),
     item.work_type,
     `${item.attempt} of ${item.max_attempts}`,
-    fromNow(item.deadline_at, now),
+    formatRelativeTime(item.deadline_at, now),
   ]);
   const head = titles.map((title) => screen.paint('dim', title));
   const isEmpty = claimed.length === 0;
@@ -136,22 +136,22 @@ function claimReport({ screen, now }: Service, claimed: readonly ClaimedWork[]):
     exit: isEmpty ? EXIT.finding : EXIT.fine,
     data: claimed,
     rows: claimed,
-    lines: isEmpty ? [none] : columns([head, ...rows]),
+    lines: isEmpty ? [none] : formatColumns([head, ...rows]),
   };
 }
 
 export async function completeWork(
   service: Service,
-  { result, ...writing }: Writing & { readonly result?: JsonObject },
+  { result, ...writing }: WriteFlags & { readonly result?: JsonObject },
   work_id: string,
   token: number,
 ): Promise<Report> {
   const held = { work_id, token, ...(result !== undefined && { result }) };
   const data = await service.client.work.complete(held, writeCall(service, writing));
-  return written(data, `${work_id} is completed`);
+  return writeReport(data, `${work_id} is completed`);
 }
 
-export interface Failing extends Writing {
+export interface FailFlags extends WriteFlags {
   readonly error?: string;
   readonly retry: boolean;
   readonly delay?: number;
@@ -159,7 +159,7 @@ export interface Failing extends Writing {
 
 export async function failWork(
   service: Service,
-  { error, retry, delay, ...writing }: Failing,
+  { error, retry, delay, ...writing }: FailFlags,
   work_id: string,
   token: number,
 ): Promise<Report> {
@@ -171,16 +171,19 @@ export async function failWork(
     ...(delay !== undefined && { delay_seconds: delay }),
   };
   const data = await service.client.work.fail(failure, writeCall(service, writing));
-  return written(data, `${work_id} failed; it is ${factText(data, 'status') ?? 'over'} now`);
+  return writeReport(data, `${work_id} failed; it is ${factText(data, 'status') ?? 'over'} now`);
 }
 
 export async function cancelWork(
   service: Service,
-  { reason, ...writing }: Writing & { readonly reason?: string },
+  { reason, ...writing }: WriteFlags & { readonly reason?: string },
   work_id: string,
 ): Promise<Report> {
   const data = await service.client.work.cancel(work_id, reason, writeCall(service, writing));
-  return written(data, `${work_id} ${CANCELLED[factText(data, 'type') ?? ''] ?? CANCELLED_BEFORE}`);
+  return writeReport(
+    data,
+    `${work_id} ${CANCELLED[factText(data, 'type') ?? ''] ?? CANCELLED_BEFORE}`,
+  );
 }
 
 const CANCELLED: Readonly<Record<string, string>> = {
@@ -191,23 +194,23 @@ const CANCELLED_BEFORE = 'was cancelled before';
 
 export async function retryWork(
   service: Service,
-  { notOn, ...writing }: Writing & { readonly notOn?: readonly string[] },
+  { notOn, ...writing }: WriteFlags & { readonly notOn?: readonly string[] },
   work_id: string,
 ): Promise<Report> {
   const changes = notOn === undefined ? {} : { excluded_nodes: notOn };
   const data = await service.client.work.retry(work_id, changes, writeCall(service, writing));
-  return written(data, `${work_id} is ${factText(data, 'status') ?? 'offered'} again`);
+  return writeReport(data, `${work_id} is ${factText(data, 'status') ?? 'offered'} again`);
 }
 
-export interface WorkListing extends Listing {
+export interface WorkListFlags extends ListFlags {
   readonly status?: WorkItem['status'];
   readonly queue?: string;
   readonly holder?: string;
 }
 
-export function listWork(service: Service, options: WorkListing): Promise<Report> {
-  const items = service.client.work.each(whichOf(options), listCall(service, options));
-  return listed(service, items, options, {
+export function listWork(service: Service, options: WorkListFlags): Promise<Report> {
+  const items = service.client.work.each(listFilterOf(options), listCall(service, options));
+  return listReport(service, items, options, {
     none: 'there is no such work',
     titles: ['WORK', 'STATUS', 'QUEUE', 'TYPE', 'PRIORITY', 'ATTEMPTS', 'NODE', 'ADDED'],
     alignments: ['left', 'left', 'left', 'left', 'right', 'right'],
@@ -219,12 +222,12 @@ export function listWork(service: Service, options: WorkListing): Promise<Report
       String(item.priority),
       `${item.attempts} of ${item.max_attempts}`,
       item.claimed_by ?? '-',
-      fromNow(item.added_at, service.now),
+      formatRelativeTime(item.added_at, service.now),
     ],
   });
 }
 
-function whichOf({ status, queue, holder }: WorkListing) {
+function listFilterOf({ status, queue, holder }: WorkListFlags) {
   return {
     ...(status !== undefined && { status }),
     ...(queue !== undefined && { queue }),
@@ -235,14 +238,14 @@ function whichOf({ status, queue, holder }: WorkListing) {
 export async function showWork(service: Service, _: unknown, work_id: string): Promise<Report> {
   const item = await service.client.work.get(work_id, service.call);
   if (item === undefined)
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.finding,
-      `there is no work "${harmless(work_id)}"; \`quorate work list\` shows those that exist`,
+      `there is no work "${escapeControls(work_id)}"; \`quorate work list\` shows those that exist`,
     );
   return {
     exit: EXIT.fine,
     data: item,
-    lines: factLines(service.screen, factsOf(item, service.now)),
+    lines: formatFields(service.screen, factsOf(item, service.now)),
   };
 }
 
@@ -254,11 +257,11 @@ function factsOf(item: WorkItem, now: number): readonly Fact[] {
     ['status', item.status],
     ['queue', `${item.queue}, priority ${item.priority}`],
     ['type', item.work_type],
-    ['attempts', `${item.attempts} of ${item.max_attempts}${limitWords(item)}`],
-    ['added', fromNow(item.added_at, now)],
+    ['attempts', `${item.attempts} of ${item.max_attempts}${formatTimeout(item)}`],
+    ['added', formatRelativeTime(item.added_at, now)],
     ['not before', momentOf(item.not_before, now)],
     ['waits for', item.waiting_on.join(', ')],
-    ['requires', requiredWords(item.requires)],
+    ['requires', formatRequirements(item.requires)],
     ['only on', item.target_node ?? undefined],
     ['not on', item.excluded_nodes.join(', ')],
     ...outcomeFacts(item, now),
@@ -266,8 +269,8 @@ function factsOf(item: WorkItem, now: number): readonly Fact[] {
 }
 
 /** Formats the item's timeout. A value of 0 means no timeout. */
-function limitWords({ timeout_seconds: limit }: WorkItem): string {
-  return limit === 0 ? '' : `, each up to ${duration(limit * 1000)}`;
+function formatTimeout({ timeout_seconds: limit }: WorkItem): string {
+  return limit === 0 ? '' : `, each up to ${formatDuration(limit * 1000)}`;
 }
 
 function outcomeFacts(item: WorkItem, now: number): readonly Fact[] {
@@ -277,20 +280,20 @@ function outcomeFacts(item: WorkItem, now: number): readonly Fact[] {
     ['lease ends', momentOf(item.deadline_at, now)],
     ['ended', momentOf(item.ended_at, now)],
     ['error', item.error ?? undefined],
-    ['config', objectWords(item.config)],
-    ['result', objectWords(item.result)],
+    ['config', formatObject(item.config)],
+    ['result', formatObject(item.result)],
   ];
 }
 
 function momentOf(at: number | null, now: number): string | undefined {
-  return at === null ? undefined : `${new Date(at).toISOString()} (${fromNow(at, now)})`;
+  return at === null ? undefined : `${new Date(at).toISOString()} (${formatRelativeTime(at, now)})`;
 }
 
-function objectWords(value: object | null): string | undefined {
+function formatObject(value: object | null): string | undefined {
   return value === null || Object.keys(value).length === 0 ? undefined : JSON.stringify(value);
 }
 
-export function requiredWords(requires: WorkItem['requires']): string {
+export function formatRequirements(requires: WorkItem['requires']): string {
   return Object.entries(requires)
     .map(([name, amount]) => [name, amount.toString()] as const)
     .filter(([, amount]) => amount !== '0' && amount !== '')

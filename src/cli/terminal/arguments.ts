@@ -4,28 +4,28 @@
  */
 import { InvalidArgumentError } from 'commander';
 import { z } from 'zod';
-import { isParent, readJson } from '../../base/json.ts';
+import { isContainer, readJson } from '../../base/json.ts';
 import { isBare, parseDuration, parseList, parseSize } from '../../base/quantities.ts';
-import { unquoted } from '../../config/env-value.ts';
-import { inexactNumbers, misreadIn } from '../../api/validation/lossy-input.ts';
+import { unquote } from '../../config/env-value.ts';
+import { inexactNumbers, findLossyInput } from '../../api/validation/lossy-input.ts';
 
 /**
  * Creates a parser that throws if `read` returns undefined.
  * @param wanted describes valid input, and follows the word "write" in the error message
  */
-function argument<Value>(
+function createParser<Value>(
   wanted: string,
   read: (text: string) => Value | undefined,
 ): (text: string) => Value {
   return (text) => {
-    const value = read(unquoted(text));
+    const value = read(unquote(text));
     if (value !== undefined) return value;
     throw new InvalidArgumentError(`write ${wanted}.`);
   };
 }
 
 /** Creates a parser from a setting's schema, so that the option accepts the same values as the setting. */
-export function like<Value>(schema: z.ZodType<Value>): (text: string) => Value {
+export function schemaParser<Value>(schema: z.ZodType<Value>): (text: string) => Value {
   return (text) => {
     const read = schema.safeParse(text);
     if (read.success) return read.data;
@@ -35,8 +35,11 @@ export function like<Value>(schema: z.ZodType<Value>): (text: string) => Value {
   };
 }
 
-export function numberFrom(low: number, high = Number.MAX_SAFE_INTEGER): (text: string) => number {
-  return argument(`a whole number from ${low} to ${high}`, (text) =>
+export function integerParser(
+  low: number,
+  high = Number.MAX_SAFE_INTEGER,
+): (text: string) => number {
+  return createParser(`a whole number from ${low} to ${high}`, (text) =>
     /^\d+$/.test(text) ? within(Number(text), low, high) : undefined,
   );
 }
@@ -45,24 +48,27 @@ function within(number: number, low: number, high: number): number | undefined {
   return number >= low && number <= high ? number : undefined;
 }
 
-export const wholeNumber = numberFrom(0);
+export const parseWholeNumber = integerParser(0);
 
-export const seconds = argument('a duration of whole seconds, like 90s, 5m or 1h30m', (text) => {
-  const count = Number(parseDuration(text)) / 1000;
-  return Number.isSafeInteger(count) ? count : undefined;
-});
+export const parseSeconds = createParser(
+  'a duration of whole seconds, like 90s, 5m or 1h30m',
+  (text) => {
+    const count = Number(parseDuration(text)) / 1000;
+    return Number.isSafeInteger(count) ? count : undefined;
+  },
+);
 
 /**
  * Parses a duration into seconds. The limit is 24 days, because a timer set to more than 24.8 days fires immediately.
  */
-export const pause = argument('a duration like 500ms, 15s or 1h30m, up to 24d', (text) =>
+export const parseDelay = createParser('a duration like 500ms, 15s or 1h30m, up to 24d', (text) =>
   within(Number(parseDuration(text)) / 1000, 0, 24 * 86_400),
 );
 
 const MIB = 2 ** 20;
 
 /** Parses a memory size into MiB. */
-export const memory = argument('a size like 512MiB or 64GiB', (text) => {
+export const parseMemory = createParser('a size like 512MiB or 64GiB', (text) => {
   // A small number without a unit is ambiguous. Slurm reads it as MiB, and users often mean GiB.
   if (isBare(text) && within(Number(text), Number.MIN_VALUE, MIB - 1) !== undefined)
     throw new InvalidArgumentError(`It counts bytes; write ${text}MiB or ${text}GiB.`);
@@ -70,7 +76,7 @@ export const memory = argument('a size like 512MiB or 64GiB', (text) => {
 });
 
 /** Parses a CPU count into thousandths of a CPU. Also accepts the Kubernetes notation, such as `500m`. */
-export const cpus = argument('a number of CPUs like 4, 0.5 or 500m', (text) => {
+export const parseCpus = createParser('a number of CPUs like 4, 0.5 or 500m', (text) => {
   const thousandths = /^\d+m$/.test(text) ? Number.parseInt(text, 10) : thousandthsIn(text);
   return Number.isSafeInteger(thousandths) ? thousandths : undefined;
 });
@@ -79,19 +85,19 @@ function thousandthsIn(text: string): number {
   return /^(?:\d+|\d*\.\d{1,3})$/.test(text) ? Math.round(Number(text) * 1000) : Number.NaN;
 }
 
-export const names = argument('names, with commas between them', (text) => {
-  const list = parseList(text).map(unquoted);
+export const parseNames = createParser('names, with commas between them', (text) => {
+  const list = parseList(text).map(unquote);
   return list.length === 0 ? undefined : list;
 });
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-export const jsonObject = argument(`a JSON object like '{"steps": 100}'`, (text) => {
-  const fault = faultOfJson(text);
+export const parseJsonObject = createParser(`a JSON object like '{"steps": 100}'`, (text) => {
+  const fault = findJsonError(text);
   if (fault !== undefined)
     throw new InvalidArgumentError(`${fault}. Write a JSON object like '{"steps": 100}'.`);
   const value: unknown = JSON.parse(text);
-  return isParent(value) && !Array.isArray(value) ? (value as JsonObject) : undefined;
+  return isContainer(value) && !Array.isArray(value) ? (value as JsonObject) : undefined;
 });
 
 interface Gpus {
@@ -99,7 +105,7 @@ interface Gpus {
   readonly count: number;
 }
 
-export const gpus = argument('one GPU model with their number, like 8xH100', readGpus);
+export const parseGpus = createParser('one GPU model with their number, like 8xH100', readGpus);
 
 /**
  * The accepted GPU notations. The first match wins. Model names can also contain digits and X, as in `RTX 4090`,
@@ -126,9 +132,9 @@ function readGpus(text: string): Gpus | undefined {
  * Returns an error message if the text is not JSON or if parsing would alter a value, and undefined otherwise. The CLI
  * must check this itself, because the node cannot reject a number that has already lost digits here.
  */
-export function faultOfJson(text: string): string | undefined {
+export function findJsonError(text: string): string | undefined {
   const read = readJson(text);
   if (read.kind === 'malformed') return read.detail;
-  const [fault] = misreadIn(z.unknown(), read.value, { inexact: inexactNumbers(() => text) });
+  const [fault] = findLossyInput(z.unknown(), read.value, { inexact: inexactNumbers(() => text) });
   return fault && `${fault.pointer}: ${fault.detail}`;
 }

@@ -4,7 +4,7 @@
  */
 import { type Command, InvalidArgumentError, type Option } from 'commander';
 import { path } from '../../config/values.ts';
-import { like } from './arguments.ts';
+import { schemaParser } from './arguments.ts';
 
 /**
  * Options exempt from these rules. Settings are validated together later, and tokens must not appear in error messages.
@@ -22,14 +22,14 @@ const PATH = /<(?:file|directory)>/;
 const LIST = /^(?!--url ).*<(?:names|types|work-ids|addresses|list)>/;
 
 /** Applies the rules to a command and all its subcommands. */
-export function takeAsTyped({ options, registeredArguments, commands }: Command): void {
+export function applyValueRules({ options, registeredArguments, commands }: Command): void {
   for (const option of options.filter(isChecked)) option.argParser(parserOf(option));
   // Skip variadic arguments, which are passed unchanged to the worker's command.
   for (const argument of registeredArguments.filter(({ variadic }) => !variadic)) {
     const read = readerOf(`<${argument.name()}>`, argument);
     argument.argParser((text) => read(text));
   }
-  for (const command of commands) takeAsTyped(command);
+  for (const command of commands) applyValueRules(command);
 }
 
 function isChecked({ required, flags }: Option): boolean {
@@ -56,7 +56,7 @@ interface Declared {
 }
 
 function readerOf(form: string, { argChoices, parseArg }: Declared): (text: string) => unknown {
-  if (PATH.test(form)) return like(path);
+  if (PATH.test(form)) return schemaParser(path);
   const parse = parseArg ?? String;
   return (text) => {
     if (!MAY_BE_EMPTY.test(form)) checkText(text);

@@ -10,17 +10,23 @@ import { type CallOptions, type Client, connect, QuorateError } from '../../clie
 import { isNeverSent, reasonOf } from '../../client/failures.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { type Problem, type ProblemCode, PROBLEMS } from '../../api/wire/problem.ts';
-import { CommandFault, EXIT } from './exit.ts';
-import { type Asking, asksNode, type Ends, type Reporting, shown } from './declare.ts';
+import { CommandError, EXIT } from './exit.ts';
+import {
+  type ConnectionFlags,
+  addConnectionOptions,
+  type ExitCallback,
+  type OutputFlags,
+  awaitAndPrint,
+} from './declare.ts';
 import type { Invocation, Screen } from './screen.ts';
-import { readAddress, readToken, unreachable } from './node-address.ts';
-import { refusedBy } from './refusal.ts';
+import { readAddress, readToken, unreachableError } from './node-address.ts';
+import { refusalError } from './refusal.ts';
 import type { Report } from './report.ts';
 
 /** The timeout of a call, including retries. It is long enough for an election. */
 const TIMEOUT_MS: Milliseconds = 15_000;
 /** The timeout of a single request to one node. Long logs are fetched in several requests. */
-const ANSWER_MS_MAX: Milliseconds = 30_000;
+const REQUEST_TIMEOUT_MS: Milliseconds = 30_000;
 
 export interface Service {
   readonly client: Client;
@@ -31,37 +37,37 @@ export interface Service {
   readonly now: number;
 }
 
-export interface Surroundings {
+export interface CommandContext {
   readonly invocation: Invocation;
-  readonly ends: Ends;
+  readonly ends: ExitCallback;
 }
 
 /**
  * Sets `act` as the command's action. `act` receives the service connection, the options and the arguments. Also adds
  * the connection options and the output format option.
  */
-export function acts<Options, Words extends readonly unknown[] = []>(
+export function setServiceAction<Options, Words extends readonly unknown[] = []>(
   command: Command,
-  { invocation, ends }: Surroundings,
-  act: (service: Service, options: Options & Asking, ...words: Words) => Promise<Report>,
+  { invocation, ends }: CommandContext,
+  act: (service: Service, options: Options & ConnectionFlags, ...words: Words) => Promise<Report>,
 ): Command {
-  return asksNode(command, invocation).action(() => {
-    const options = command.opts<Options & Asking & Reporting>();
+  return addConnectionOptions(command, invocation).action(() => {
+    const options = command.opts<Options & ConnectionFlags & OutputFlags>();
     // The cast is safe because commander has parsed the arguments as declared.
     const words = command.processedArgs as unknown as Words;
-    const report = askService(invocation, options, (service) => act(service, options, ...words));
-    return ends(shown(invocation, options, report));
+    const report = withService(invocation, options, (service) => act(service, options, ...words));
+    return ends(awaitAndPrint(invocation, options, report));
   });
 }
 
 /** Like `withService`, but without retries, which would hide the first response of the node. */
-export function askNode<Result>(
+export function withNode<Result>(
   invocation: Invocation,
-  asking: Asking,
+  asking: ConnectionFlags,
   work: (service: Service) => Promise<Result>,
 ): Promise<Result> {
-  return askService(invocation, asking, ({ call, ...service }) =>
-    work({ ...service, call: { ...call, retry: false, timeoutMs: ANSWER_MS_MAX } }),
+  return withService(invocation, asking, ({ call, ...service }) =>
+    work({ ...service, call: { ...call, retry: false, timeoutMs: REQUEST_TIMEOUT_MS } }),
   );
 }
 
@@ -69,9 +75,9 @@ export function askNode<Result>(
  * Connects to the service and runs `work`.
  * @throws CommandError if a request fails or is rejected.
  */
-export async function askService<Result>(
+export async function withService<Result>(
   { screen }: Invocation,
-  asking: Asking,
+  asking: ConnectionFlags,
   work: (service: Service) => Promise<Result>,
 ): Promise<Result> {
   const connection = new Connection(asking);
@@ -79,7 +85,7 @@ export async function askService<Result>(
     const { client, call } = connection;
     return await work({ client, call, screen, now: Date.now() });
   } catch (error) {
-    throw error instanceof QuorateError ? connection.faultOf(error) : error;
+    throw error instanceof QuorateError ? connection.toCommandError(error) : error;
   }
 }
 
@@ -93,7 +99,7 @@ class Connection implements Pick<Service, 'client' | 'call'> {
   #sent: unknown;
   #wasConnected = false;
 
-  constructor({ url, token }: Asking) {
+  constructor({ url, token }: ConnectionFlags) {
     const environment = { fetch: this.#fetch.bind(this) };
     const urls = url.map(readAddress);
     this.client = connect(urls, { token: readToken(token), timeoutMs: TIMEOUT_MS, environment });
@@ -101,14 +107,14 @@ class Connection implements Pick<Service, 'client' | 'call'> {
     this.#count = new Set(urls.map((address) => new URL(address).origin)).size;
   }
 
-  faultOf(error: QuorateError): CommandFault {
+  toCommandError(error: QuorateError): CommandError {
     const { code, detail, problem } = error;
     if (!isKnown(code))
-      return new CommandFault(hasAnswered(error) ? EXIT.finding : EXIT.unreachable, detail);
+      return new CommandError(hasResponded(error) ? EXIT.finding : EXIT.unreachable, detail);
     // The cast is safe because `problem` has these fields. `PROBLEMS` supplies the status if an older node or the
     // client omits it.
     const refusal = { ...PROBLEMS[code], ...(problem as Partial<Problem>), code, detail };
-    return refusedBy(refusal, this.#sent);
+    return refusalError(refusal, this.#sent);
   }
 
   async #fetch(...[url, request]: Parameters<typeof fetch>): Promise<Response> {
@@ -127,12 +133,12 @@ class Connection implements Pick<Service, 'client' | 'call'> {
     if (isNeverSent(reason)) this.#refused.set(origin, reason);
     else this.#wasConnected = true;
     if (this.#wasConnected || this.#refused.size < this.#count) return;
-    this.#gone.abort(unreachable(this.#refused));
+    this.#gone.abort(unreachableError(this.#refused));
   }
 }
 
 /** Reports whether a server responded with a status below 500, even though it is not a Quorate node. */
-function hasAnswered({ status = 500 }: QuorateError): boolean {
+function hasResponded({ status = 500 }: QuorateError): boolean {
   return status < 500;
 }
 

@@ -1,25 +1,25 @@
 /** Helpers for declaring commands: connection options, output format and examples. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseList } from '../../base/quantities.ts';
-import { envValue, unquoted } from '../../config/env-value.ts';
+import { envValue, unquote } from '../../config/env-value.ts';
 import type { Exit } from './exit.ts';
 import type { Invocation } from './screen.ts';
-import { type Format, FORMATS, type Report, show } from './report.ts';
+import { type Format, FORMATS, type Report, printReport } from './report.ts';
 
 /** A callback that receives a command's exit code. */
-export type Ends = (exit: Promise<Exit>) => Promise<void>;
+export type ExitCallback = (exit: Promise<Exit>) => Promise<void>;
 
 const URL_DEFAULT = 'http://127.0.0.1:8770';
 
 /** The nodes to connect to, and the access token. */
-export interface Asking {
+export interface ConnectionFlags {
   /** Node addresses. If one is unreachable, the next is tried. */
   readonly url: readonly string[];
   readonly token?: string;
 }
 
 /** Adds `--url`, `--token` and `--output` to a command. */
-export function asksNode(command: Command, invocation: Invocation): Command {
+export function addConnectionOptions(command: Command, invocation: Invocation): Command {
   return command
     .addOption(urlOption(invocation))
     .addOption(tokenOption(invocation))
@@ -44,7 +44,7 @@ export function addressesIn({
 }
 
 export function readAddresses(text: string): readonly string[] {
-  const named = parseList(unquoted(text));
+  const named = parseList(unquote(text));
   if (named.length > 0) return named;
   throw new InvalidArgumentError(`write an address like ${URL_DEFAULT}.`);
 }
@@ -54,11 +54,11 @@ export function tokenOption({ env }: Invocation): Option {
   const option = new Option(
     '--token <token>',
     'access token; prefer QUORATE_TOKEN, which other users of this machine cannot see',
-  ).argParser(unquoted);
+  ).argParser(unquote);
   return token === '' ? option : option.default(token, 'QUORATE_TOKEN');
 }
 
-export interface Reporting {
+export interface OutputFlags {
   readonly output: Format;
 }
 
@@ -66,15 +66,15 @@ export function outputOption(): Option {
   return new Option('-o, --output <form>', 'output format').choices(FORMATS).default('table');
 }
 
-export async function shown(
+export async function awaitAndPrint(
   { screen }: Invocation,
-  { output }: Reporting,
+  { output }: OutputFlags,
   report: Promise<Report>,
 ): Promise<Exit> {
-  return show(screen, await report, output);
+  return printReport(screen, await report, output);
 }
 
 /** Formats the examples section at the end of a help text. */
-export function examples(...lines: readonly string[]): string {
+export function formatExamples(...lines: readonly string[]): string {
   return ['', 'Examples:', ...lines.map((line) => `  ${line}`)].join('\n');
 }

@@ -2,7 +2,7 @@
  * Defines the exit codes, and maps errors to them. An error that the user can fix is printed as a short message. Only
  * internal errors are printed with a stack trace.
  */
-import { type FaultCode, LogFault } from '../../log/format/fault.ts';
+import { type LogErrorCode, LogError } from '../../log/format/fault.ts';
 
 export const EXIT = {
   fine: 0,
@@ -21,8 +21,8 @@ export const EXIT = {
 export type Exit = (typeof EXIT)[keyof typeof EXIT];
 
 /** An error that ends a command with an exit code and a message for the user. */
-export class CommandFault extends Error {
-  override readonly name = 'CommandFault';
+export class CommandError extends Error {
+  override readonly name = 'CommandError';
   readonly exit: Exit;
 
   constructor(exit: Exit, message: string) {
@@ -31,7 +31,7 @@ export class CommandFault extends Error {
   }
 }
 
-const OF_LOG: Readonly<Record<FaultCode, Exit>> = {
+const EXIT_BY_LOG_ERROR: Readonly<Record<LogErrorCode, Exit>> = {
   damaged: EXIT.corrupt,
   'in-use': EXIT.usage,
   'newer-format': EXIT.usage,
@@ -42,18 +42,19 @@ const OF_LOG: Readonly<Record<FaultCode, Exit>> = {
   io: EXIT.disk,
 };
 
-export interface Ending {
+export interface CommandFailure {
   readonly exit: Exit;
   readonly line: string;
 }
 
 /** Returns the exit code and the message for an error that a command threw. */
-export function endingOf(error: unknown): Ending {
-  if (error instanceof CommandFault) return { exit: error.exit, line: error.message };
-  if (error instanceof LogFault) return { exit: OF_LOG[error.code], line: error.message };
-  return { exit: EXIT.internal, line: wordsOf(error) };
+export function describeFailure(error: unknown): CommandFailure {
+  if (error instanceof CommandError) return { exit: error.exit, line: error.message };
+  if (error instanceof LogError)
+    return { exit: EXIT_BY_LOG_ERROR[error.code], line: error.message };
+  return { exit: EXIT.internal, line: stackOf(error) };
 }
 
-function wordsOf(error: unknown): string {
+function stackOf(error: unknown): string {
   return error instanceof Error ? String(error.stack) : String(error);
 }

@@ -9,7 +9,7 @@ function pad(text: string, width: number, alignment: Alignment): string {
 }
 
 /** Formats rows as lines, padding each column to its widest cell. Columns are left-aligned by default. */
-export function columns(
+export function formatColumns(
   rows: readonly (readonly string[])[],
   alignments: readonly Alignment[] = [],
 ): readonly string[] {
@@ -26,31 +26,31 @@ export function columns(
 }
 
 /** Formats a number with digit groups, such as `1 234 567`. */
-export function grouped(number: number): string {
+export function formatNumber(number: number): string {
   return String(Math.round(number)).replaceAll(/\B(?=(\d{3})+$)/g, ' ');
 }
 
-export function counted(
+export function formatCount(
   number: number,
   one: string,
   many = `${one === 'entry' ? 'entrie' : one}s`,
 ): string {
-  return `${grouped(number)} ${number === 1 ? one : many}`;
+  return `${formatNumber(number)} ${number === 1 ? one : many}`;
 }
 
 const SIZES = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 
-export function size(bytes: number): string {
+export function formatSize(bytes: number): string {
   const step = Math.min(SIZES.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
   const amount = bytes / 1024 ** step;
   return `${amount.toFixed(step === 0 ? 0 : 1)} ${SIZES[step]}`;
 }
 
-export function seconds(milliseconds: number): string {
+export function formatSeconds(milliseconds: number): string {
   return `${(milliseconds / 1000).toFixed(milliseconds < 10_000 ? 2 : 0)} s`;
 }
 
-export function moment(at: number | null): string {
+export function formatTime(at: number | null): string {
   return at === null ? '-' : new Date(at).toISOString();
 }
 
@@ -62,7 +62,7 @@ const UNITS = [
 ] as const;
 
 /** Formats a duration with at most two units, such as `45 s`, `3 min`, `2 h 5 min` or `12 d`. */
-export function duration(milliseconds: number): string {
+export function formatDuration(milliseconds: number): string {
   const whole = Math.round(milliseconds / 1000);
   const at = UNITS.findIndex(([, unit]) => whole >= unit);
   if (at === -1) return '0 s';
@@ -80,9 +80,9 @@ function restOf(seconds: number, at: number): string {
 }
 
 /** Formats a relative time, such as `3 min ago`, `in 25 s` or `now`. Returns `-` for null. */
-export function fromNow(at: number | null, now: number): string {
+export function formatRelativeTime(at: number | null, now: number): string {
   if (at === null) return '-';
   const distance = at - now;
   if (Math.abs(distance) < 500) return 'now';
-  return distance < 0 ? `${duration(-distance)} ago` : `in ${duration(distance)}`;
+  return distance < 0 ? `${formatDuration(-distance)} ago` : `in ${formatDuration(distance)}`;
 }

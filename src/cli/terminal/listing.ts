@@ -1,15 +1,15 @@
 /** Prints lists from the service as tables, up to `--limit` items, with a notice if there are more. */
 import type { Command } from 'commander';
 import type { ListOptions } from '../../client/client.ts';
-import { numberFrom } from './arguments.ts';
+import { integerParser } from './arguments.ts';
 import { EXIT } from './exit.ts';
-import { type Alignment, columns } from './layout.ts';
+import { type Alignment, formatColumns } from './layout.ts';
 import type { Report } from './report.ts';
 import type { Screen } from './screen.ts';
-import { harmless } from './text.ts';
+import { escapeControls } from './text.ts';
 import type { Service } from './connection.ts';
 
-export interface Listing {
+export interface ListFlags {
   readonly limit: number;
   readonly local?: true;
 }
@@ -18,14 +18,14 @@ const LIMIT_DEFAULT = 50;
 /** Maximum number of items per response. */
 const PAGE_MAX = 1000;
 
-export function lists(command: Command): Command {
+export function addListOptions(command: Command): Command {
   return command
-    .option('--limit <count>', 'at most this many items', numberFrom(1), LIMIT_DEFAULT)
+    .option('--limit <count>', 'at most this many items', integerParser(1), LIMIT_DEFAULT)
     .option('--local', 'answer from what this node knows, even if there is no leader');
 }
 
 /** Returns the call options for a list request. */
-export function listCall({ call }: Service, { limit, local }: Listing): ListOptions {
+export function listCall({ call }: Service, { limit, local }: ListFlags): ListOptions {
   const page = Math.min(limit, PAGE_MAX);
   return { ...call, limit: page, consistency: local === true ? 'local' : 'linearizable' };
 }
@@ -39,10 +39,10 @@ export interface Table<Item> {
   readonly none: string;
 }
 
-export async function listed<Item>(
+export async function listReport<Item>(
   { screen }: Service,
   items: AsyncIterable<Item>,
-  { limit }: Listing,
+  { limit }: ListFlags,
   table: Table<Item>,
 ): Promise<Report> {
   const kept: Item[] = [];
@@ -52,7 +52,7 @@ export async function listed<Item>(
     if (hasMore) break;
     kept.push(item);
   }
-  if (hasMore) screen.tell(`There are more; --limit ${limit * 10} shows them.`);
+  if (hasMore) screen.printStderr(`There are more; --limit ${limit * 10} shows them.`);
   return { exit: EXIT.fine, data: kept, rows: kept, lines: linesOf(screen, kept, table) };
 }
 
@@ -63,16 +63,16 @@ function linesOf<Item>(
 ): readonly string[] {
   if (items.length === 0) return [none];
   const head = titles.map((title) => screen.paint('dim', title));
-  return columns([head, ...items.map((item) => row(item).map(harmless))], alignments);
+  return formatColumns([head, ...items.map((item) => row(item).map(escapeControls))], alignments);
 }
 
 /** Formats `label  value` lines, omitting those without a value. */
-export function factLines(
+export function formatFields(
   screen: Screen,
   facts: readonly (readonly [label: string, value: string | undefined])[],
 ): readonly string[] {
   const known = facts.filter(([, value]) => value !== undefined && value !== '');
-  return columns(
-    known.map(([label, value]) => [screen.paint('dim', label), harmless(String(value))]),
+  return formatColumns(
+    known.map(([label, value]) => [screen.paint('dim', label), escapeControls(String(value))]),
   );
 }

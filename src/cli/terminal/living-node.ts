@@ -4,14 +4,14 @@ import { isUntrusted, reasonOf } from '../../client/failures.ts';
 import type { RunningNode } from '../../log/store/node-file.ts';
 
 /** The timeout of the liveness request. It allows for a busy machine. */
-const LIVING_MS_MAX = 5_000;
+const LIVENESS_TIMEOUT_MS = 5_000;
 
 /**
  * Reports whether the node is running. The node must respond, because a killed node leaves its file behind and its pid
  * may have been reused.
  */
-export async function isLiving({ pid, url }: RunningNode): Promise<boolean> {
-  return isProcess(pid) && (await answers(url));
+export async function isNodeRunning({ pid, url }: RunningNode): Promise<boolean> {
+  return isProcess(pid) && (await respondsToLivez(url));
 }
 
 /** Reports whether a process with this pid exists, other than the current process. */
@@ -26,8 +26,8 @@ function isProcess(pid: number): boolean {
   }
 }
 
-async function answers(url: string): Promise<boolean> {
-  const node = connect(url, { timeoutMs: LIVING_MS_MAX });
+async function respondsToLivez(url: string): Promise<boolean> {
+  const node = connect(url, { timeoutMs: LIVENESS_TIMEOUT_MS });
   try {
     await node.request({ method: 'GET', path: '/livez' }, { retry: false });
     return true;

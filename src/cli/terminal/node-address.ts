@@ -1,24 +1,24 @@
 /** Parses node addresses and tokens, and creates the errors for unreachable nodes and invalid responses. */
 import type { z } from 'zod';
 import { isUntrusted } from '../../client/failures.ts';
-import { unquoted } from '../../config/env-value.ts';
-import { urlIn } from '../../config/values.ts';
-import { CommandFault, EXIT } from './exit.ts';
-import { harmless } from './text.ts';
+import { unquote } from '../../config/env-value.ts';
+import { parseNodeUrl } from '../../config/values.ts';
+import { CommandError, EXIT } from './exit.ts';
+import { escapeControls } from './text.ts';
 
 /**
  * Parses and normalizes a node address. The path is kept, because a proxy may serve a node under a path prefix.
  * @throws CommandError if the text is not an address.
  */
 export function readAddress(text: string): string {
-  const url = urlIn(unquoted(text));
+  const url = parseNodeUrl(unquote(text));
   if (url === undefined)
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
-      `"${harmless(text)}" is not an address; write --url, --join or QUORATE_URL like http://127.0.0.1:8770 or http://[::1]:8770`,
+      `"${escapeControls(text)}" is not an address; write --url, --join or QUORATE_URL like http://127.0.0.1:8770 or http://[::1]:8770`,
     );
   if (url.username + url.password !== '')
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       `the address of ${url.host} has a user or a password; remove them, and pass a token in QUORATE_TOKEN`,
     );
@@ -33,7 +33,7 @@ export function readAddress(text: string): string {
  */
 export function readToken(token: string | undefined): string | undefined {
   if (token === undefined || /^[\x21-\x7e]*$/.test(token)) return token;
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.usage,
     'the token in --token or QUORATE_TOKEN has a space or a character that is not ASCII; copy only the token, without "Bearer"',
   );
@@ -43,25 +43,25 @@ export function readToken(token: string | undefined): string | undefined {
  * Creates the error for the case that no node is reachable.
  * @param reasons the connection error of each address that was tried
  */
-export function unreachable(reasons: ReadonlyMap<string, string>): CommandFault {
+export function unreachableError(reasons: ReadonlyMap<string, string>): CommandError {
   const causes = [...reasons].map(([at, reason]) => `${at} (${reason})`).join(', ');
   const detail = [...reasons.values()].some(isUntrusted)
     ? `the certificate of ${causes} is not trusted here; name the file of its authority in NODE_EXTRA_CA_CERTS`
     : `nothing answers at ${causes}; is the node running? ` +
       'Start one with `quorate start`, or name another with --url or QUORATE_URL';
-  return new CommandFault(EXIT.unreachable, detail);
+  return new CommandError(EXIT.unreachable, detail);
 }
 
 /**
  * Parses a node's response with a schema.
  * @throws CommandError if the response does not match.
  */
-export function understood<Value>(schema: z.ZodType<Value>, answer: unknown): Value {
+export function parseResponse<Value>(schema: z.ZodType<Value>, answer: unknown): Value {
   const read = schema.safeParse(answer);
   if (read.success) return read.data;
   const [issue] = read.error.issues;
   const where = issue === undefined ? 'its answer' : issue.path.join('.');
-  throw new CommandFault(
+  throw new CommandError(
     EXIT.unreachable,
     `the answer of the node is not valid (${where}); the node may have another version`,
   );

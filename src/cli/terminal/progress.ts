@@ -4,14 +4,14 @@
  */
 import { performance } from 'node:perf_hooks';
 import { Presets, SingleBar } from 'cli-progress';
-import { grouped, seconds } from './layout.ts';
+import { formatNumber, formatSeconds } from './layout.ts';
 import type { Screen } from './screen.ts';
 
 /** Delay before the progress bar appears. */
 const SILENT_MS = 500;
 const LINE_EVERY_MS = 5_000;
 
-export interface Work {
+export interface ProgressOptions {
   /** The label of the operation, such as `replaying`. */
   readonly what: string;
   /** The index range of the operation. */
@@ -20,24 +20,24 @@ export interface Work {
 }
 
 /** A progress indicator. `at` reports the current index, and `end` finishes the display. */
-export interface Course {
+export interface Progress {
   at(index: number): void;
   end(): void;
 }
 
-export function progressOf(screen: Screen, work: Work): Course {
+export function createProgress(screen: Screen, work: ProgressOptions): Progress {
   const { stderr } = screen;
   return stderr.isTTY === true ? new Bar(screen, work) : new Lines(screen, work);
 }
 
 /** Reports the progress of several passes over the same range, each with its own label. */
-export class Courses {
+export class MultiPassProgress {
   readonly #screen: Screen;
-  readonly #span: Omit<Work, 'what'>;
+  readonly #span: Omit<ProgressOptions, 'what'>;
   #what = '';
-  #current: Course | undefined;
+  #current: Progress | undefined;
 
-  constructor(screen: Screen, span: Omit<Work, 'what'>) {
+  constructor(screen: Screen, span: Omit<ProgressOptions, 'what'>) {
     this.#screen = screen;
     this.#span = span;
   }
@@ -54,17 +54,17 @@ export class Courses {
   #begin(what: string): void {
     this.end();
     this.#what = what;
-    this.#current = progressOf(this.#screen, { what, ...this.#span });
+    this.#current = createProgress(this.#screen, { what, ...this.#span });
   }
 }
 
-class Bar implements Course {
+class Bar implements Progress {
   readonly #bar: SingleBar;
-  readonly #work: Work;
+  readonly #work: ProgressOptions;
   readonly #started = performance.now();
   #shown = false;
 
-  constructor({ stderr }: Screen, work: Work) {
+  constructor({ stderr }: Screen, work: ProgressOptions) {
     this.#work = work;
     this.#bar = new SingleBar(
       {
@@ -73,7 +73,7 @@ class Bar implements Course {
         hideCursor: true,
         clearOnComplete: true,
         formatValue: (value, _options, type) =>
-          type === 'value' || type === 'total' ? grouped(value) : String(value),
+          type === 'value' || type === 'total' ? formatNumber(value) : String(value),
       },
       Presets.shades_classic,
     );
@@ -83,7 +83,7 @@ class Bar implements Course {
     const done = index - this.#work.from;
     const elapsed = performance.now() - this.#started;
     if (elapsed < SILENT_MS) return;
-    const rate = grouped((done / elapsed) * 1000);
+    const rate = formatNumber((done / elapsed) * 1000);
     if (this.#shown) this.#bar.update(done, { rate });
     else this.#bar.start(this.#work.to - this.#work.from, done, { rate });
     this.#shown = true;
@@ -94,13 +94,13 @@ class Bar implements Course {
   }
 }
 
-class Lines implements Course {
+class Lines implements Progress {
   readonly #screen: Screen;
-  readonly #work: Work;
+  readonly #work: ProgressOptions;
   readonly #started = performance.now();
   #toldAt = this.#started;
 
-  constructor(screen: Screen, work: Work) {
+  constructor(screen: Screen, work: ProgressOptions) {
     this.#screen = screen;
     this.#work = work;
   }
@@ -112,9 +112,9 @@ class Lines implements Course {
     const { what, from, to } = this.#work;
     const [done, total] = [index - from, to - from];
     const rate = done / (now - this.#started);
-    this.#screen.tell(
-      `${what}: ${grouped(done)} of ${grouped(total)} entries, ${grouped(rate * 1000)}/s, ` +
-        `about ${seconds((total - done) / rate)} left`,
+    this.#screen.printStderr(
+      `${what}: ${formatNumber(done)} of ${formatNumber(total)} entries, ${formatNumber(rate * 1000)}/s, ` +
+        `about ${formatSeconds((total - done) / rate)} left`,
     );
   }
 

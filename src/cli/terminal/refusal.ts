@@ -1,7 +1,7 @@
 /** Formats an error response of the service for the user, with one line for each invalid field of the request. */
-import type { Problem, ProblemCode, RequestFault } from '../../api/wire/problem.ts';
-import { CommandFault, EXIT, type Exit } from './exit.ts';
-import { harmless } from './text.ts';
+import type { Problem, ProblemCode, FieldError } from '../../api/wire/problem.ts';
+import { CommandError, EXIT, type Exit } from './exit.ts';
+import { escapeControls } from './text.ts';
 
 /** The available fields of an error response (RFC 9457). */
 export type Refusal = Pick<Problem, 'code' | 'detail'> & Partial<Problem>;
@@ -10,7 +10,7 @@ export type Refusal = Pick<Problem, 'code' | 'detail'> & Partial<Problem>;
  * Codes that have a retryable 5xx status but do not mean that the node is unreachable. With `unknown-group`, the node
  * responded that it has no such group.
  */
-const ANSWERED: ReadonlySet<ProblemCode> = new Set(['unknown-group']);
+const DEFINITE_CODES: ReadonlySet<ProblemCode> = new Set(['unknown-group']);
 
 /** Advice for command-line users, by problem code. */
 const ADVICE: Readonly<Partial<Record<ProblemCode, readonly string[]>>> = {
@@ -24,19 +24,19 @@ const ADVICE: Readonly<Partial<Record<ProblemCode, readonly string[]>>> = {
  * Converts an error response to a CommandError.
  * @param sent the request body, used to show the values of invalid fields
  */
-export function refusedBy(refusal: Refusal, sent?: unknown): CommandFault {
+export function refusalError(refusal: Refusal, sent?: unknown): CommandError {
   const { title = refusal.code, detail, errors = [] } = refusal;
   const advice = ADVICE[refusal.code] ?? [];
   const lines = [
     `${title}: ${detail}`,
-    ...errors.map((fault) => faultLine(fault, sent)),
+    ...errors.map((fault) => formatFieldError(fault, sent)),
     ...advice,
   ];
-  return new CommandFault(exitOf(refusal), lines.map(harmless).join('\n  '));
+  return new CommandError(exitOf(refusal), lines.map(escapeControls).join('\n  '));
 }
 
 function exitOf({ code, status = 0 }: Refusal): Exit {
-  return status >= 500 && !ANSWERED.has(code) ? EXIT.unreachable : EXIT.finding;
+  return status >= 500 && !DEFINITE_CODES.has(code) ? EXIT.unreachable : EXIT.finding;
 }
 
 /** Webhook fields whose values are never printed, because command output often ends up in a script's log. */
@@ -46,11 +46,11 @@ const CONFIDENTIAL = /\/(?:url|secret|former_secret)$/;
  * Returns the value of an invalid field from the request body. Falls back to the value that the node echoed, which
  * covers simple values in the path and query.
  */
-function valueOf({ pointer, value }: RequestFault, sent: unknown): unknown {
+function valueOf({ pointer, value }: FieldError, sent: unknown): unknown {
   return CONFIDENTIAL.test(pointer) ? undefined : (valueAt(sent, pointer) ?? value);
 }
 
-function faultLine(fault: RequestFault, sent: unknown): string {
+function formatFieldError(fault: FieldError, sent: unknown): string {
   const { pointer, detail } = fault;
   const value = valueOf(fault, sent);
   const shown = value === undefined ? '' : ` is ${shortened(JSON.stringify(value))}`;

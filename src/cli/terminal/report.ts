@@ -24,7 +24,7 @@ const FORMS: Readonly<Record<Format, Form>> = {
 };
 
 /** Prints a report, and returns its exit code. */
-export function show(screen: Screen, report: Report, format: Format): Exit {
-  for (const line of FORMS[format](report)) screen.say(line);
+export function printReport(screen: Screen, report: Report, format: Format): Exit {
+  for (const line of FORMS[format](report)) screen.print(line);
   return report.exit;
 }

@@ -9,14 +9,14 @@ import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { EXIT, type Exit } from './exit.ts';
 
-export interface Outlet extends Writable {
+export interface OutputStream extends Writable {
   readonly isTTY?: boolean;
   readonly columns?: number;
 }
 
 export interface Streams {
-  readonly stdout: Outlet;
-  readonly stderr: Outlet;
+  readonly stdout: OutputStream;
+  readonly stderr: OutputStream;
   readonly env: NodeJS.ProcessEnv;
   /** Exits the process immediately. Without an argument, uses the exit code that is already set. */
   readonly exit?: (exit?: Exit) => void;
@@ -30,8 +30,8 @@ const WIDTH_DEFAULT = 120;
 const LINGER_MS = 5_000;
 
 export class Screen {
-  readonly stderr: Outlet;
-  readonly #stdout: Outlet;
+  readonly stderr: OutputStream;
+  readonly #stdout: OutputStream;
   readonly #colours: boolean;
   readonly #exit: Streams['exit'];
   #needsReader = true;
@@ -53,7 +53,7 @@ export class Screen {
    * @returns a function to call when the command has ended. A stalled reader then delays the exit by at most
    * `LINGER_MS`.
    */
-  outliveReader(): () => void {
+  ignoreClosedStdout(): () => void {
     this.#needsReader = false;
     return () => void setTimeout(() => this.#exit?.(), LINGER_MS).unref();
   }
@@ -63,7 +63,7 @@ export class Screen {
   }
 
   /** The raw stream, for log lines, which can be written at any time. */
-  get stdout(): Outlet {
+  get stdout(): OutputStream {
     return this.#stdout;
   }
 
@@ -82,7 +82,7 @@ export class Screen {
   }
 
   /** Writes one line of the result to stdout. */
-  say(line: string): void {
+  print(line: string): void {
     this.#stdout.write(`${line}\n`);
   }
 
@@ -92,7 +92,7 @@ export class Screen {
   }
 
   /** Writes one line to stderr, such as progress, an error or advice. */
-  tell(line: string): void {
+  printStderr(line: string): void {
     this.stderr.write(`${line}\n`);
   }
 }

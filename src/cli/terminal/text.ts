@@ -10,7 +10,7 @@ const HARMFUL = /[\p{Cc}\p{Zl}\p{Zp}\u061C\u200E\u200F\u202A-\u202E\u2066-\u2069
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 /** Escapes every character that could control a terminal, for example as `\n` or `\u001b`. */
-export function harmless(text: string): string {
+export function escapeControls(text: string): string {
   return text.replaceAll(HARMFUL, (letter) => SHORT[letter] ?? codeOf(letter));
 }
 
@@ -37,7 +37,7 @@ export function printedWidth(text: string): number {
 }
 
 /** Truncates uncoloured text to at most `width` cells. Truncated text ends with `…`. */
-export function clipped(text: string, width: number): string {
+export function truncateToWidth(text: string, width: number): string {
   if (printedWidth(text) <= width) return text;
   let [kept, cells] = ['', 0];
   for (const { segment } of LETTERS.segment(text)) {
@@ -50,7 +50,7 @@ export function clipped(text: string, width: number): string {
 }
 
 /** Parses JSON. Returns undefined if the text is not valid JSON. */
-export function jsonOf(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

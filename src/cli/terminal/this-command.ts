@@ -14,7 +14,7 @@ import { delimiter, extname, join, relative } from 'node:path';
 const PROGRAM = join(import.meta.dirname, '..', `main${extname(import.meta.filename)}`);
 const NAME = 'quorate';
 
-export interface Surroundings {
+export interface CommandLocation {
   readonly path: string;
   readonly folder: string;
   /** The entry file of the running program. */
@@ -23,14 +23,14 @@ export interface Surroundings {
 
 /** Returns the command that runs this program, for use in printed instructions. */
 export function ownCommand({ PATH = '' }: NodeJS.ProcessEnv): string {
-  return thisCommand({ path: PATH, folder: process.cwd() });
+  return resolveCommand({ path: PATH, folder: process.cwd() });
 }
 
-export function thisCommand({ path, folder, program = PROGRAM }: Surroundings): string {
+export function resolveCommand({ path, folder, program = PROGRAM }: CommandLocation): string {
   const leadsHere = (directory: string): boolean => isSameFile(join(directory, NAME), program);
-  if (lastingPath(path).some(leadsHere)) return NAME;
+  if (persistentPath(path).some(leadsHere)) return NAME;
   if (leadsHere(join(folder, 'node_modules', '.bin'))) return `npx ${NAME}`;
-  return `node ${loaderOf(program)}${quoted(shorter(relative(folder, program), program))}`;
+  return `node ${loaderOf(program)}${shellQuote(shorter(relative(folder, program), program))}`;
 }
 
 function loaderOf(program: string): string {
@@ -41,7 +41,7 @@ function loaderOf(program: string): string {
  * Returns the PATH directories, except the project directories that npm and npx add. Another terminal would not have
  * those.
  */
-function lastingPath(path: string): readonly string[] {
+function persistentPath(path: string): readonly string[] {
   return path
     .split(delimiter)
     .filter((directory) => directory !== '' && !directory.includes('node_modules'));
@@ -60,6 +60,6 @@ function shorter(one: string, other: string): string {
 }
 
 /** Quotes a word for a POSIX shell, if necessary. */
-export function quoted(word: string): string {
+export function shellQuote(word: string): string {
   return /^[\w./:@%+=,-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -10,7 +10,7 @@ const ZONE = String.raw`\s*(?<zone>Z|UTC|GMT|(?<=:.*)[+-]\d{2}(?::?\d{2})?)?`;
 const TIME = new RegExp(`^${DATE}${CLOCK}${ZONE}$`);
 
 /** Parses a time into ms since the epoch. A time without a zone is local time. */
-export function time(text: string): number {
+export function parseTime(text: string): number {
   const parts = TIME.exec(text.trim().toUpperCase())?.groups;
   if (parts === undefined)
     throw new InvalidArgumentError(

@@ -5,23 +5,23 @@ import { EXIT } from './exit.ts';
 import type { Report } from './report.ts';
 import type { Service } from './connection.ts';
 
-export interface Writing {
+export interface WriteFlags {
   readonly key?: string;
 }
 
-export function writes(command: Command): Command {
+export function addWriteOptions(command: Command): Command {
   return command.option(
     '--key <key>',
     'idempotency key; repeat a command with the same key and it is applied only once',
   );
 }
 
-export function writeCall({ call }: Service, { key }: Writing): WriteOptions {
+export function writeCall({ call }: Service, { key }: WriteFlags): WriteOptions {
   return { ...call, key };
 }
 
 /** Builds the report of a successful write. `line` describes the resulting state. */
-export function written(data: Written, line: string): Report {
+export function writeReport(data: Written, line: string): Report {
   return { exit: EXIT.fine, data, lines: [line] };
 }
 

@@ -2,17 +2,17 @@
  * `quorate agent` registers a machine that stores no log as a fleet node, and sends its heartbeats until it is stopped.
  */
 import { connect, type QuorateError } from '../../client/client.ts';
-import { isPassing } from '../../client/retrying.ts';
-import { Machine } from '../../node/services/host-load.ts';
+import { isTransient } from '../../client/retrying.ts';
+import { HostMonitor } from '../../node/services/host-load.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 import type { Registration } from '../../protocols/fleet/registration.ts';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
-import { faultOf } from './fault.ts';
-import { type GossipFlags, Gossiping } from './gossiping.ts';
-import { Reporting } from './reporting.ts';
+import { wrapClientError } from './fault.ts';
+import { type GossipFlags, GossipRunner } from './gossiping.ts';
+import { HeartbeatLoop } from './reporting.ts';
 import { onTerminate } from './signals.ts';
 
 export interface MachineOptions {
@@ -35,14 +35,14 @@ export interface AgentOptions extends MachineOptions, GossipFlags {
 export async function startAgent({ screen }: Invocation, options: AgentOptions): Promise<Exit> {
   const urls = options.join.map(readAddress);
   const client = connect(urls, { token: readToken(options.token) });
-  const machine = new Machine(process.cwd());
+  const machine = new HostMonitor(process.cwd());
   const stop = new AbortController();
   const forget = onTerminate(() => stop.abort());
-  const ended = screen.outliveReader();
+  const ended = screen.ignoreClosedStdout();
   const node = registrationOf(machine, { role: ['agent'], ...options });
-  const tell = (line: string): void => screen.tell(line);
-  const gossiping = new Gossiping({ ...options, node_id: node.node_id, urls, tell });
-  const reporting = new Reporting({
+  const tell = (line: string): void => screen.printStderr(line);
+  const gossiping = new GossipRunner({ ...options, node_id: node.node_id, urls, tell });
+  const reporting = new HeartbeatLoop({
     client,
     gossiping,
     clock: realClock,
@@ -56,7 +56,7 @@ export async function startAgent({ screen }: Invocation, options: AgentOptions):
     await reporting.run(stop.signal);
     return EXIT.fine;
   } catch (error) {
-    throw faultOf(error);
+    throw wrapClientError(error);
   } finally {
     forget();
     ended();
@@ -68,10 +68,10 @@ export async function startAgent({ screen }: Invocation, options: AgentOptions):
  * `upgrade-required` is temporary.
  */
 function isFatal(refusal: QuorateError): boolean {
-  return !isPassing(refusal) && refusal.code !== 'upgrade-required';
+  return !isTransient(refusal) && refusal.code !== 'upgrade-required';
 }
 
-const NOTHING_SAID = {
+const DEFAULT_REGISTRATION = {
   roles: [],
   gpu_model: null,
   gpu_count: 0,
@@ -86,7 +86,7 @@ const NOTHING_SAID = {
  * Builds the machine's registration. Options that are not given default to the host name and all of the machine's
  * resources.
  */
-export function registrationOf(machine: Machine, options: MachineOptions): Registration {
+export function registrationOf(machine: HostMonitor, options: MachineOptions): Registration {
   const said = {
     node_id: options.as,
     roles: options.role,
@@ -97,12 +97,17 @@ export function registrationOf(machine: Machine, options: MachineOptions): Regis
     datacenter: options.datacenter,
     addresses: options.address,
   };
-  return { ...NOTHING_SAID, node_id: machine.hostName, ...machine.resources, ...defined(said) };
+  return {
+    ...DEFAULT_REGISTRATION,
+    node_id: machine.hostName,
+    ...machine.resources,
+    ...omitUndefined(said),
+  };
 }
 
 type Defined<Values> = { readonly [Name in keyof Values]?: Exclude<Values[Name], undefined> };
 
-function defined<Values extends object>(values: Values): Defined<Values> {
+function omitUndefined<Values extends object>(values: Values): Defined<Values> {
   const entries = Object.entries(values).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as Defined<Values>;
 }

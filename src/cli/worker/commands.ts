@@ -1,23 +1,23 @@
 /** Declares `quorate worker`, `quorate agent` and `quorate check`. */
 import { type Command, Option } from 'commander';
 import {
-  cpus,
-  gpus,
-  like,
-  memory,
-  names,
-  numberFrom,
-  pause,
-  seconds,
-  wholeNumber,
+  parseCpus,
+  parseGpus,
+  schemaParser,
+  parseMemory,
+  parseNames,
+  integerParser,
+  parseDelay,
+  parseSeconds,
+  parseWholeNumber,
 } from '../terminal/arguments.ts';
 import {
-  asksNode,
-  type Ends,
-  examples,
+  addConnectionOptions,
+  type ExitCallback,
+  formatExamples,
   readAddresses,
-  type Reporting,
-  shown,
+  type OutputFlags,
+  awaitAndPrint,
   tokenOption,
   urlOption,
 } from '../terminal/declare.ts';
@@ -33,32 +33,40 @@ QUORATE_WORK_TYPE, QUORATE_WORK_QUEUE, QUORATE_WORK_ATTEMPT and QUORATE_WORK_TOK
 completed with the last line of stdout as its result. Otherwise the item fails, and is tried again while attempts are
 left. SIGTERM tells the command to stop: the item was cancelled, its time-out passed, its lease was lost, or the worker is stopping.`;
 
-export function addWorkerCommand(program: Command, invocation: Invocation, ends: Ends): void {
+export function addWorkerCommand(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
   const worker = program
     .command('worker')
     .description('claim work and run a command for each item')
     .argument('<command...>', 'command to run, after --')
     .option('--as <node>', 'name of this node (default: the host name)')
-    .option('--queue <names>', 'queues (default: default)', names)
-    .option('--type <names>', 'only these types of work', names)
-    .option('--capabilities <names>', 'capabilities of this node, with commas between them', names)
-    .option('--gpu <model>', 'GPUs of this node, like H100 or 8xH100', gpus)
-    .option('--cpus <number>', 'CPUs for work (default: all)', cpus)
-    .option('--memory <size>', 'memory for work, like 64GiB (default: all)', memory)
-    .option('--slots <count>', 'items at a time, as far as resources allow', numberFrom(1), 1)
+    .option('--queue <names>', 'queues (default: default)', parseNames)
+    .option('--type <names>', 'only these types of work', parseNames)
+    .option(
+      '--capabilities <names>',
+      'capabilities of this node, with commas between them',
+      parseNames,
+    )
+    .option('--gpu <model>', 'GPUs of this node, like H100 or 8xH100', parseGpus)
+    .option('--cpus <number>', 'CPUs for work (default: all)', parseCpus)
+    .option('--memory <size>', 'memory for work, like 64GiB (default: all)', parseMemory)
+    .option('--slots <count>', 'items at a time, as far as resources allow', integerParser(1), 1)
     .addOption(
       duration(
         '--lease <duration>',
         'time after which another worker gets the item if this one is silent',
         60,
-      ).argParser(seconds),
+      ).argParser(parseSeconds),
     )
     .addOption(duration('--drain <duration>', 'time for commands to finish after SIGTERM', 15))
     .addOption(duration('--grace <duration>', 'time between SIGTERM and SIGKILL for a command', 10))
     .addHelpText('after', WORKER_HELP)
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate worker -- python3 train.py',
         'quorate worker --gpu 8xH100 --slots 8 --capabilities cuda12 -- ./run.sh --fast',
       ),
@@ -72,7 +80,7 @@ export function addWorkerCommand(program: Command, invocation: Invocation, ends:
 }
 
 function duration(flags: string, description: string, byDefault: number): Option {
-  return new Option(flags, description).argParser(pause).default(byDefault, `${byDefault}s`);
+  return new Option(flags, description).argParser(parseDelay).default(byDefault, `${byDefault}s`);
 }
 
 const AGENT_HELP = `
@@ -80,7 +88,11 @@ The agent reports to one of the nodes, at the interval that the cluster sets. If
 If the machine is found dead, its work is given to others. After SIGTERM it reports that the machine left.
 A machine that runs \`quorate worker\` needs no agent.`;
 
-export function addAgentCommand(program: Command, invocation: Invocation, ends: Ends): void {
+export function addAgentCommand(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
   const agent = program
     .command('agent')
     .description('report this machine and its load to the fleet')
@@ -90,16 +102,16 @@ export function addAgentCommand(program: Command, invocation: Invocation, ends: 
       readAddresses,
     )
     .option('--as <node>', 'name of this node (default: the host name)')
-    .option('--role <names>', 'roles of the machine (default: agent)', names)
-    .option('--gpu <model>', 'GPUs of this node, like H100 or 8xH100', gpus)
-    .option('--cpus <number>', 'CPUs (default: all)', cpus)
-    .option('--memory <size>', 'memory, like 64GiB (default: all)', memory)
+    .option('--role <names>', 'roles of the machine (default: agent)', parseNames)
+    .option('--gpu <model>', 'GPUs of this node, like H100 or 8xH100', parseGpus)
+    .option('--cpus <number>', 'CPUs (default: all)', parseCpus)
+    .option('--memory <size>', 'memory, like 64GiB (default: all)', parseMemory)
     .option('--datacenter <name>', 'datacenter of the machine')
     .addOption(tokenOption(invocation))
     .addHelpText('after', AGENT_HELP)
     .addHelpText(
       'after',
-      examples(
+      formatExamples(
         'quorate agent --join http://10.0.0.1:8770,http://10.0.0.2:8770',
         'quorate agent --join http://10.0.0.1:8770 --as gpu-7 --gpu 8xH100',
       ),
@@ -114,17 +126,17 @@ function addGossipOptions(command: Command): void {
     .option(
       '--address <addresses>',
       'addresses of the machine, best first (default: those that lead to the nodes)',
-      names,
+      parseNames,
     )
     .option(
       '--swim-port <port>',
       `UDP and TCP port for gossip (default: ${SWIM_PORT}, or a free one)`,
-      like(MEMBERSHIP_SETTINGS.SWIM_PORT.schema),
+      schemaParser(MEMBERSHIP_SETTINGS.SWIM_PORT.schema),
     )
     .option(
       '--relay-peers <addresses>',
       'nodes that relay gossip to a machine that can only dial out',
-      like(MEMBERSHIP_SETTINGS.RELAY_PEERS.schema),
+      schemaParser(MEMBERSHIP_SETTINGS.RELAY_PEERS.schema),
     )
     .option('--show-members', 'print each change of a member that gossip reports');
 }
@@ -132,20 +144,24 @@ function addGossipOptions(command: Command): void {
 /** The default of `--min-peers`. It is the minimum fleet size of the Python systems that Quorate replaces. */
 const PEERS_MIN = 20;
 
-export function addCheckCommand(program: Command, invocation: Invocation, ends: Ends): void {
-  asksNode(program.command('check'), invocation)
+export function addCheckCommand(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
+  addConnectionOptions(program.command('check'), invocation)
     .description('check the health of the fleet; exits with 1 if a check fails')
-    .option('--min-peers <count>', 'least number of alive nodes', wholeNumber, PEERS_MIN)
+    .option('--min-peers <count>', 'least number of alive nodes', parseWholeNumber, PEERS_MIN)
     .option(
       '--expect <names>',
       'nodes that must be alive (default: all except those that left)',
-      names,
+      parseNames,
     )
     .addHelpText(
       'after',
-      examples('quorate check', 'quorate check --min-peers 3 --expect node-1,gpu-7'),
+      formatExamples('quorate check', 'quorate check --min-peers 3 --expect node-1,gpu-7'),
     )
-    .action((options: CheckOptions & Reporting) =>
-      ends(shown(invocation, options, checkFleet(invocation, options))),
+    .action((options: CheckOptions & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, checkFleet(invocation, options))),
     );
 }

@@ -1,14 +1,14 @@
 /** Converts client errors for commands that run until they are stopped. */
 import { type ProblemCode, PROBLEMS } from '../../api/wire/problem.ts';
 import { QuorateError } from '../../client/client.ts';
-import { CommandFault, EXIT } from '../terminal/exit.ts';
-import { refusedBy } from '../terminal/refusal.ts';
+import { CommandError, EXIT } from '../terminal/exit.ts';
+import { refusalError } from '../terminal/refusal.ts';
 
 /** Wraps a QuorateError in a CommandError. Returns any other error unchanged. */
-export function faultOf(error: unknown): unknown {
+export function wrapClientError(error: unknown): unknown {
   if (!(error instanceof QuorateError)) return error;
   const { code, detail, problem } = error;
   return Object.hasOwn(PROBLEMS, code)
-    ? refusedBy({ ...problem, code: code as ProblemCode, detail })
-    : new CommandFault(EXIT.unreachable, detail);
+    ? refusalError({ ...problem, code: code as ProblemCode, detail })
+    : new CommandError(EXIT.unreachable, detail);
 }

@@ -3,7 +3,7 @@
  * settings for it.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { hostsTowards, startGossip } from '../../node/services/real-gossip.ts';
+import { findSourceAddresses, startGossip } from '../../node/services/real-gossip.ts';
 import { MEMBERS_MAX } from '../../protocols/swim/core/members.ts';
 import type { Gossip, GossipListener } from '../../protocols/swim/gossip.ts';
 import type { Invitation } from '../../protocols/swim/invitation.ts';
@@ -21,21 +21,21 @@ export interface GossipFlags {
   readonly showMembers?: boolean;
 }
 
-export interface GossipingOptions extends GossipFlags {
+export interface GossipRunnerOptions extends GossipFlags {
   readonly node_id: string;
   /** The nodes that this machine reports to. They relay its gossip if it cannot be reached directly. */
   readonly urls: readonly string[];
   readonly tell: (line: string) => void;
 }
 
-export class Gossiping {
-  readonly #options: GossipingOptions;
+export class GossipRunner {
+  readonly #options: GossipRunnerOptions;
   #gossip: Gossip | undefined;
   #timing: Invitation['timing'] | undefined;
   #uninvited = 0;
   #told = '';
 
-  constructor(options: GossipingOptions) {
+  constructor(options: GossipRunnerOptions) {
     this.#options = options;
   }
 
@@ -46,7 +46,7 @@ export class Gossiping {
   async follow(invitation: Invitation | undefined): Promise<void> {
     if (invitation !== undefined)
       await this.#join(invitation).catch(({ message }: Error) =>
-        this.#tellOnce(`cannot gossip: ${message}`),
+        this.#logOnce(`cannot gossip: ${message}`),
       );
     else if (++this.#uninvited >= UNINVITED_MAX) await this.stop();
   }
@@ -81,13 +81,13 @@ export class Gossiping {
       relays,
       listener: this.#listener(),
     });
-    if (advertised.length > 0) this.#tellOnce(`gossips at ${gossip.self.addresses.join(', ')}`);
+    if (advertised.length > 0) this.#logOnce(`gossips at ${gossip.self.addresses.join(', ')}`);
     return gossip;
   }
 
   async #advertised(towards: readonly string[]): Promise<readonly string[]> {
     const { address, relayPeers } = this.#options;
-    return address ?? (relayPeers === undefined ? hostsTowards(towards) : []);
+    return address ?? (relayPeers === undefined ? findSourceAddresses(towards) : []);
   }
 
   #listener(): GossipListener {
@@ -97,12 +97,12 @@ export class Gossiping {
         if (showMembers === true) tell(`member ${node_id} ${state}`);
       },
       onRejected: ({ node_id }) =>
-        this.#tellOnce(`refuses ${node_id}: gossip has ${MEMBERS_MAX} members already`),
-      onRelay: (url) => this.#tellOnce(`gossips through ${url}`),
+        this.#logOnce(`refuses ${node_id}: gossip has ${MEMBERS_MAX} members already`),
+      onRelay: (url) => this.#logOnce(`gossips through ${url}`),
     };
   }
 
-  #tellOnce(news: string): void {
+  #logOnce(news: string): void {
     if (news !== this.#told) this.#options.tell(`${this.#options.node_id} ${news}`);
     this.#told = news;
   }

@@ -13,7 +13,7 @@ import type { Readable, Writable } from 'node:stream';
 import { parseList } from '../../base/quantities.ts';
 import { type ClaimedWork, type WorkContext, WorkFailure } from '../../client/client.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { faultOfJson } from '../terminal/arguments.ts';
+import { findJsonError } from '../terminal/arguments.ts';
 import { lastLineOf, LineTail } from './line-tail.ts';
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>;
@@ -52,9 +52,9 @@ export async function runItem(
   child.stdin.end(`${JSON.stringify(item)}\n`);
   const stdout = tail(child.stdout, command.stdout, RESULT_BYTES_MAX);
   const stderr = tail(child.stderr, command.stderr, ERROR_BYTES_MAX);
-  const forget = stopWhenTold(child, signal, command.graceMs);
+  const forget = stopOnAbort(child, signal, command.graceMs);
   try {
-    const ending = await ended(child);
+    const ending = await waitForExit(child);
     if (ending !== undefined) throw new WorkFailure([ending, stderr.text.trim()].join('\n').trim());
     return resultIn(stdout);
   } finally {
@@ -69,7 +69,7 @@ function tail(from: Readable, to: Writable, bytes: number): LineTail {
     kept.add(chunk);
     if (to.write(chunk)) return;
     from.pause();
-    void hasRoom(to).then(() => from.resume());
+    void waitForDrain(to).then(() => from.resume());
   });
   return kept;
 }
@@ -78,7 +78,7 @@ function tail(from: Readable, to: Writable, bytes: number): LineTail {
  * Resolves when the stream drains. Also resolves if the stream closes or fails, so that the command continues without a
  * reader.
  */
-async function hasRoom(to: Writable): Promise<void> {
+async function waitForDrain(to: Writable): Promise<void> {
   const settled = new AbortController();
   const { signal } = settled;
   try {
@@ -91,18 +91,18 @@ async function hasRoom(to: Writable): Promise<void> {
 }
 
 /** Waits for the command to exit. Returns the failure reason, or undefined on success. */
-function ended(child: Child): Promise<string | undefined> {
+function waitForExit(child: Child): Promise<string | undefined> {
   return new Promise((resolve) => {
     child.once('error', (error) => resolve(`the command does not start: ${error.message}`));
     child.once('exit', (code, signal) => {
-      const ending = endingOf(code, signal);
+      const ending = describeExit(code, signal);
       child.once('close', () => resolve(ending));
       setTimeout(() => resolve(ending), LINGER_MS).unref();
     });
   });
 }
 
-function endingOf(code: number | null, signal: NodeJS.Signals | null): string | undefined {
+function describeExit(code: number | null, signal: NodeJS.Signals | null): string | undefined {
   if (code === 0) return undefined;
   return code === null ? `ended by ${String(signal)}` : `exit code ${code}`;
 }
@@ -111,7 +111,7 @@ function endingOf(code: number | null, signal: NodeJS.Signals | null): string | 
  * Stops the process group when `signal` aborts. Returns a cleanup function, which removes the listener and kills any
  * remaining processes of an aborted command.
  */
-function stopWhenTold(child: Child, signal: AbortSignal, graceMs: Milliseconds): () => void {
+function stopOnAbort(child: Child, signal: AbortSignal, graceMs: Milliseconds): () => void {
   let timer: NodeJS.Timeout | undefined;
   const stop = (): void => {
     killGroup(child, 'SIGTERM');
@@ -154,7 +154,7 @@ function resultIn(stdout: LineTail): Readonly<Record<string, unknown>> {
  * would discard its work.
  */
 function objectIn(line: string): Readonly<Record<string, unknown>> | undefined {
-  return line.trimStart().startsWith('{') && faultOfJson(line) === undefined
+  return line.trimStart().startsWith('{') && findJsonError(line) === undefined
     ? (JSON.parse(line.trim()) as Readonly<Record<string, unknown>>)
     : undefined;
 }

@@ -9,16 +9,16 @@
  */
 import type { Client, NewNode } from '../../client/client.ts';
 import { QuorateError } from '../../client/client.ts';
-import { isPassing } from '../../client/retrying.ts';
-import { passed } from '../../client/waiting.ts';
+import { isTransient } from '../../client/retrying.ts';
+import { pauseUnlessAborted } from '../../client/waiting.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Machine } from '../../node/services/host-load.ts';
-import type { Heard } from '../../protocols/fleet/fleet.ts';
-import { type Registration, together } from '../../protocols/fleet/registration.ts';
+import type { HostMonitor } from '../../node/services/host-load.ts';
+import type { HeartbeatResult } from '../../protocols/fleet/fleet.ts';
+import { type Registration, mergeRegistration } from '../../protocols/fleet/registration.ts';
 import { Reporter } from '../../protocols/fleet/reporter.ts';
 import type { Report } from '../../protocols/fleet/report.ts';
 import type { Invitation } from '../../protocols/swim/invitation.ts';
-import type { Gossiping } from './gossiping.ts';
+import type { GossipRunner } from './gossiping.ts';
 
 /** The heartbeat interval until the service has returned one. */
 const INTERVAL_MS: Milliseconds = 5_000;
@@ -29,20 +29,20 @@ const FIRST_MS: Milliseconds = 2_000;
 /** The timeout of the final report, so that an unreachable service does not hold up the exit. */
 const LEAVE_MS: Milliseconds = 2_000;
 
-export interface ReportingOptions {
+export interface HeartbeatLoopOptions {
   readonly client: Client;
   readonly clock: Clock;
-  readonly machine: Pick<Machine, 'origin' | 'load'>;
+  readonly machine: Pick<HostMonitor, 'origin' | 'load'>;
   readonly node: Registration;
-  readonly gossiping: Pick<Gossiping, 'follow' | 'stop'>;
+  readonly gossiping: Pick<GossipRunner, 'follow' | 'stop'>;
   /** Prints a status line. A repeated error is printed only once. */
   readonly tell: (line: string) => void;
   /** Reports whether this error should end the loop. */
   readonly isFatal: (refusal: QuorateError) => boolean;
 }
 
-export class Reporting {
-  readonly #options: ReportingOptions;
+export class HeartbeatLoop {
+  readonly #options: HeartbeatLoopOptions;
   readonly #reporter: Reporter;
   #interval = INTERVAL_MS;
   #timeout: Milliseconds | undefined;
@@ -51,7 +51,7 @@ export class Reporting {
   #isHeard = false;
   readonly #tried = new AbortController();
 
-  constructor(options: ReportingOptions) {
+  constructor(options: HeartbeatLoopOptions) {
     this.#options = options;
     const { machine } = options;
     this.#reporter = new Reporter({
@@ -69,7 +69,8 @@ export class Reporting {
   async run(signal: AbortSignal): Promise<void> {
     let delay: Milliseconds = 0;
     try {
-      while (await passed(this.#options.clock, delay, signal)) delay = await this.#beat();
+      while (await pauseUnlessAborted(this.#options.clock, delay, signal))
+        delay = await this.#beat();
     } finally {
       await this.#options.gossiping.stop();
     }
@@ -84,7 +85,7 @@ export class Reporting {
    */
   async process(): Promise<number | undefined> {
     const { clock, machine } = this.#options;
-    await passed(clock, FIRST_MS, this.#tried.signal);
+    await pauseUnlessAborted(clock, FIRST_MS, this.#tried.signal);
     this.#tried.abort();
     return this.#isHeard ? machine.origin.process : undefined;
   }
@@ -99,19 +100,19 @@ export class Reporting {
       this.#trouble = '';
       return this.#interval;
     } catch (error) {
-      return this.#failed(error);
+      return this.#handleError(error);
     } finally {
       this.#tried.abort();
     }
   }
 
-  #failed(error: unknown): Milliseconds {
+  #handleError(error: unknown): Milliseconds {
     if (!(error instanceof QuorateError) || this.#options.isFatal(error)) throw error;
-    this.#tellOnce(error);
-    return isPassing(error) ? this.#interval : REFUSED_MS;
+    this.#logOnce(error);
+    return isTransient(error) ? this.#interval : REFUSED_MS;
   }
 
-  #tellOnce({ code, detail }: QuorateError): void {
+  #logOnce({ code, detail }: QuorateError): void {
     if (this.#trouble !== code)
       this.#options.tell(`reports of ${this.#name} do not arrive: ${detail}`);
     this.#trouble = code;
@@ -124,10 +125,10 @@ export class Reporting {
   async #register(): Promise<void> {
     const { client, node } = this.#options;
     const known = await client.nodes.get(node.node_id);
-    await client.nodes.register(together(node, known) satisfies NewNode);
+    await client.nodes.register(mergeRegistration(node, known) satisfies NewNode);
   }
 
-  async #report(report: Report): Promise<Heard> {
+  async #report(report: Report): Promise<HeartbeatResult> {
     const { client } = this.#options;
     try {
       const heard = await client.nodes.report(this.#name, report, { timeoutMs: this.#timeout });

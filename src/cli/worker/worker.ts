@@ -11,21 +11,21 @@ import {
   type WorkHandler,
   type WorkOptions,
 } from '../../client/client.ts';
-import { Machine } from '../../node/services/host-load.ts';
+import { HostMonitor } from '../../node/services/host-load.ts';
 import { realClock } from '../../base/real-clock.ts';
-import { CommandFault, EXIT, type Exit } from '../terminal/exit.ts';
-import type { Asking } from '../terminal/declare.ts';
+import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
+import type { ConnectionFlags } from '../terminal/declare.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
-import { harmless } from '../terminal/text.ts';
+import { escapeControls } from '../terminal/text.ts';
 import { registrationOf } from './agent.ts';
-import { faultOf } from './fault.ts';
-import { type GossipFlags, Gossiping } from './gossiping.ts';
+import { wrapClientError } from './fault.ts';
+import { type GossipFlags, GossipRunner } from './gossiping.ts';
 import { runItem } from './item-process.ts';
-import { Reporting } from './reporting.ts';
+import { HeartbeatLoop } from './reporting.ts';
 import { onTerminate } from './signals.ts';
 
-export interface WorkerOptions extends Asking, GossipFlags {
+export interface WorkerOptions extends ConnectionFlags, GossipFlags {
   readonly as?: string;
   readonly queue?: string[];
   readonly type?: string[];
@@ -55,42 +55,42 @@ export async function startWorker(
   });
   const { stdout, stderr } = screen;
   const command = { words, env, graceMs: grace * 1000, stdout, stderr };
-  const ended = screen.outliveReader();
-  const reporting = startReporting(client, screen, options);
+  const ended = screen.ignoreClosedStdout();
+  const reporting = startHeartbeats(client, screen, options);
   try {
     const run: WorkHandler = (item, context) => runItem(command, item, context);
     const { process } = reporting;
     await client.work(filterOf(options), run, { ...workOptions(options, screen), process });
     return EXIT.fine;
   } catch (error) {
-    throw faultOf(error);
+    throw wrapClientError(error);
   } finally {
     await reporting.stop();
     ended();
   }
 }
 
-interface Reported extends Pick<WorkOptions, 'process'> {
+interface HeartbeatHandle extends Pick<WorkOptions, 'process'> {
   /** Stops the heartbeats, and reports that the worker is leaving. */
   readonly stop: () => Promise<void>;
 }
 
 /** Starts the heartbeats. Their errors are never fatal, so the worker keeps processing items if heartbeats fail. */
-function startReporting(client: Client, screen: Screen, options: WorkerOptions): Reported {
-  const machine = new Machine(process.cwd());
+function startHeartbeats(client: Client, screen: Screen, options: WorkerOptions): HeartbeatHandle {
+  const machine = new HostMonitor(process.cwd());
   const stop = new AbortController();
   const { queue: queues = ['default'], type: work_types = null, capabilities = [] } = options;
   const node = {
     ...registrationOf(machine, { role: ['worker'], ...options }),
     worker: { queues, work_types, capabilities },
   };
-  const tell = (line: string): void => screen.tell(line);
-  const reporting = new Reporting({
+  const tell = (line: string): void => screen.printStderr(line);
+  const reporting = new HeartbeatLoop({
     client,
     clock: realClock,
     machine,
     node,
-    gossiping: new Gossiping({
+    gossiping: new GossipRunner({
       ...options,
       node_id: node.node_id,
       urls: options.url.map(readAddress),
@@ -115,14 +115,14 @@ function workOptions({ as, slots, lease, drain }: WorkerOptions, screen: Screen)
     slots,
     lease_seconds: lease,
     drainMs: drain * 1000,
-    onEvent: (event) => screen.tell(lineOf(event)),
+    onEvent: (event) => screen.printStderr(lineOf(event)),
   };
 }
 
 /** Formats a worker event, such as `w1 failed: exit code 1`. */
 function lineOf({ kind, work_id = 'quorate', detail = '' }: WorkEvent): string {
   const line = `${work_id} ${kind}`;
-  return detail === '' ? line : `${line}: ${harmless(detail)}`;
+  return detail === '' ? line : `${line}: ${escapeControls(detail)}`;
 }
 
 /** Builds the claim filter. CPUs and memory default to the machine's totals. */
@@ -146,16 +146,16 @@ function filterOf({ queue, type, capabilities, gpu, cpus, memory }: WorkerOption
 async function checkCommand(words: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
   const program = String(words[0]);
   try {
-    await Promise.any(placesOf(program, env).map((place) => access(place, constants.X_OK)));
+    await Promise.any(candidatePaths(program, env).map((place) => access(place, constants.X_OK)));
   } catch {
-    throw new CommandFault(
+    throw new CommandError(
       EXIT.usage,
       `there is no program "${program}" that can be run; check PATH, or give the path of an executable file`,
     );
   }
 }
 
-function placesOf(program: string, { PATH = '' }: NodeJS.ProcessEnv): readonly string[] {
+function candidatePaths(program: string, { PATH = '' }: NodeJS.ProcessEnv): readonly string[] {
   if (program.includes('/')) return [program];
   return PATH.split(delimiter).map((folder) => join(folder, program));
 }

@@ -4,7 +4,7 @@
  * what they find. The audit evaluates the records.
  */
 
-export interface SeenEntry {
+export interface AuditEntry {
   readonly kind: 'entry';
   /** The index in the frame header. The audit checks whether it is the expected index. */
   readonly index: number;
@@ -18,7 +18,7 @@ export interface SeenEntry {
   readonly offset: number;
 }
 
-export interface SeenDamage {
+export interface AuditDamage {
   readonly kind: 'damage';
   /**
    * `entry` if the entry is unreadable. `record` if only related data is damaged, such as its outcome page or block
@@ -32,7 +32,7 @@ export interface SeenDamage {
   readonly reason: string;
 }
 
-export type Sighting = SeenEntry | SeenDamage;
+export type AuditRecord = AuditEntry | AuditDamage;
 
 /** An audit record before the outcome is attached to the entry. */
-export type BareSighting = Omit<SeenEntry, 'outcome'> | SeenDamage;
+export type BareAuditRecord = Omit<AuditEntry, 'outcome'> | AuditDamage;

@@ -15,21 +15,21 @@
  * - `if_index` makes the command conditional on the index of the last change to its target. 0 means that the target
  *   must not exist.
  */
-import type { SlotMark } from '../../base/session-key.ts';
+import type { SessionKeyParts } from '../../base/session-key.ts';
 import { Packr, RESERVE_START_SPACE } from 'msgpackr';
 import {
-  blankHead,
+  clearHeader,
   ENVELOPE_BYTES,
   ENVELOPE_VERSION,
   FRAME_HEADER_BYTES,
   indexOf,
-  stampOf,
+  timestampOf,
   termOf,
 } from './frame.ts';
 import { unpack } from './message-pack.ts';
 
-export type RetryMark =
-  | SlotMark
+export type DedupKey =
+  | SessionKeyParts
   | { readonly key: string; readonly print: string }
   | { readonly session: number; readonly seq: number };
 
@@ -37,7 +37,7 @@ export interface Command {
   readonly type: string;
   /** The fields of the command as parsed by its schema. They are plain JSON data. */
   readonly data: Readonly<Record<string, unknown>>;
-  readonly once?: RetryMark | undefined;
+  readonly once?: DedupKey | undefined;
   readonly actor?: string | undefined;
   readonly trace?: string | undefined;
   readonly if_index?: number | undefined;
@@ -54,7 +54,7 @@ const BODY_AT = FRAME_HEADER_BYTES + ENVELOPE_BYTES;
 /**
  * The msgpackr option that reserves space for the headers before the body, so that the result can be used as the frame.
  */
-const BEHIND_HEAD = RESERVE_START_SPACE | BODY_AT;
+const RESERVE_HEADER = RESERVE_START_SPACE | BODY_AT;
 const OPTIONAL = ['once', 'actor', 'trace', 'if_index'] as const;
 
 /** The MessagePack encoder for all data that this service writes. Its output is readable by any standard decoder. */
@@ -69,7 +69,7 @@ const PACKING_BYTES_MAX = 4 * PACKING_BYTES;
  * buffer lives so long that only a full garbage collection frees it. So if a short value starts a large buffer, this
  * function switches to a small buffer for later values.
  */
-export function packOften(value: unknown, options?: number): Buffer {
+export function packOnHotPath(value: unknown, options?: number): Buffer {
   const bytes = packr.pack(value, options);
   const isShortAndFirst = bytes.byteOffset === 0 && bytes.length < PACKING_BYTES / 4;
   if (isShortAndFirst && bytes.buffer.byteLength > PACKING_BYTES_MAX)
@@ -81,8 +81,8 @@ export function packOften(value: unknown, options?: number): Buffer {
 export function encodeCommand(command: Command): Buffer {
   const envelope: Record<string, unknown> = { type: command.type, data: command.data };
   for (const name of OPTIONAL) if (command[name] !== undefined) envelope[name] = command[name];
-  const frame = packOften(envelope, BEHIND_HEAD);
-  blankHead(frame);
+  const frame = packOnHotPath(envelope, RESERVE_HEADER);
+  clearHeader(frame);
   return frame;
 }
 
@@ -99,7 +99,7 @@ export function decodeEntry(frame: Buffer): Entry {
   const entry = unpack(frame, BODY_AT) as Writable<Entry>;
   entry.term = termOf(frame);
   entry.index = indexOf(frame);
-  entry.at = stampOf(frame);
+  entry.at = timestampOf(frame);
   return entry;
 }
 

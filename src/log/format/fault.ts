@@ -3,7 +3,7 @@
  * the error texts of LevelDB and the operating system, and no other module parses them.
  */
 
-export type FaultCode =
+export type LogErrorCode =
   | 'foreign-store'
   | 'in-use'
   | 'read-only'
@@ -14,11 +14,11 @@ export type FaultCode =
   | 'io';
 
 /** A fatal storage error. The node cannot continue with this log, and exits with `message` as its last log line. */
-export class LogFault extends Error {
-  override readonly name = 'LogFault';
-  readonly code: FaultCode;
+export class LogError extends Error {
+  override readonly name = 'LogError';
+  readonly code: LogErrorCode;
 
-  constructor(code: FaultCode, message: string, options?: ErrorOptions) {
+  constructor(code: LogErrorCode, message: string, options?: ErrorOptions) {
     super(message, options);
     this.code = code;
   }
@@ -28,18 +28,18 @@ export class LogFault extends Error {
 const REMEDY = '`quorate log repair` writes what can be proved to a new directory';
 
 /** Returns a `damaged` error. `finding` describes the damage, and the remedy is appended to it. */
-export function damaged(finding: string, options?: ErrorOptions): LogFault {
-  return new LogFault('damaged', `${finding}; ${REMEDY}`, options);
+export function damageError(finding: string, options?: ErrorOptions): LogError {
+  return new LogError('damaged', `${finding}; ${REMEDY}`, options);
 }
 
 /** Returns the message of an error without the advice to run a repair. Used by the repair itself. */
 export function findingOf(error: unknown): string {
-  return faultOf(error).message.replace(`; ${REMEDY}`, '');
+  return toLogError(error).message.replace(`; ${REMEDY}`, '');
 }
 
 /** Reports whether `error` means that stored data is corrupt. */
-export function isDamage(error: unknown): error is LogFault {
-  return error instanceof LogFault && error.code === 'damaged';
+export function isDamage(error: unknown): error is LogError {
+  return error instanceof LogError && error.code === 'damaged';
 }
 
 /** The requested entries were trimmed. This error is not fatal: the reader can restart at `oldest` or at `snapshot`. */
@@ -59,7 +59,7 @@ export class Compacted extends Error {
 
 interface Symptom {
   readonly codes: readonly string[];
-  readonly fault: FaultCode;
+  readonly fault: LogErrorCode;
   readonly says: string;
 }
 
@@ -137,10 +137,10 @@ const SYSTEM_ERRORS: Readonly<Record<string, string>> = {
 };
 
 /** Wraps a store or file system error in a LogError. Returns a LogError unchanged. */
-export function faultOf(error: unknown): LogFault {
-  if (error instanceof LogFault) return error;
+export function toLogError(error: unknown): LogError {
+  if (error instanceof LogError) return error;
   const { fault, says } = symptomOf(error) ?? DISK_FAILED;
-  return new LogFault(fault, `${says} (${wordsOf(error)})`, { cause: error });
+  return new LogError(fault, `${says} (${joinMessages(error)})`, { cause: error });
 }
 
 /**
@@ -169,9 +169,9 @@ export function codeOf(error: Error): string {
 }
 
 /** Joins the messages of an error and its causes. LevelDB's own message is in the cause. */
-function wordsOf(error: unknown): string {
+function joinMessages(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const code = 'code' in error ? `${String(error.code)}: ` : '';
-  const cause = error.cause === undefined ? '' : `: ${wordsOf(error.cause)}`;
+  const cause = error.cause === undefined ? '' : `: ${joinMessages(error.cause)}`;
   return `${code}${error.message}${cause}`;
 }

@@ -32,13 +32,13 @@ export const COMMAND_BYTES_MAX = 1024 * 1024;
 const LENGTH_AT = 4;
 const TERM_AT = 8;
 const INDEX_AT = 16;
-const STAMP_AT = FRAME_HEADER_BYTES + 1;
+const TIMESTAMP_AT = FRAME_HEADER_BYTES + 1;
 /** The header bytes that `length` includes: the term and the index. */
 const COUNTED_HEADER_BYTES = 16;
 const UNCOUNTED_HEADER_BYTES = FRAME_HEADER_BYTES - COUNTED_HEADER_BYTES;
 
 /** The term, index and timestamp that were assigned to an entry. */
-export interface Place {
+export interface FrameStamp {
   readonly term: number;
   readonly index: number;
   readonly at: number;
@@ -48,14 +48,14 @@ export interface Place {
  * Turns a buffer that ends in a MessagePack body into an unstamped frame: zeroes the headers and sets the envelope
  * version.
  */
-export function blankHead(frame: Buffer): void {
+export function clearHeader(frame: Buffer): void {
   frame.fill(0, 0, FRAME_HEADER_BYTES + ENVELOPE_BYTES);
   frame[FRAME_HEADER_BYTES] = ENVELOPE_VERSION;
 }
 
 /** Writes the stamp, the length and the checksum into an unstamped frame, in place. */
-export function sealFrame(frame: Buffer, place: Place): void {
-  writeUint64(frame, place.at, STAMP_AT);
+export function stampFrame(frame: Buffer, place: FrameStamp): void {
+  writeUint64(frame, place.at, TIMESTAMP_AT);
   writeUint64(frame, place.term, TERM_AT);
   writeUint64(frame, place.index, INDEX_AT);
   frame.writeUInt32BE(frame.length - UNCOUNTED_HEADER_BYTES, LENGTH_AT);
@@ -63,8 +63,8 @@ export function sealFrame(frame: Buffer, place: Place): void {
 }
 
 /** Reads the stamp of a frame. The caller must have verified the frame. */
-export function placeOf(frame: Buffer): Place {
-  return { term: termOf(frame), index: indexOf(frame), at: stampOf(frame) };
+export function readStamp(frame: Buffer): FrameStamp {
+  return { term: termOf(frame), index: indexOf(frame), at: timestampOf(frame) };
 }
 
 /** Returns the term of a frame, or 0 if the frame is unstamped. */
@@ -76,8 +76,8 @@ export function indexOf(frame: Buffer): number {
   return readUint64(frame, INDEX_AT);
 }
 
-export function stampOf(frame: Buffer): number {
-  return readUint64(frame, STAMP_AT);
+export function timestampOf(frame: Buffer): number {
+  return readUint64(frame, TIMESTAMP_AT);
 }
 
 export type FrameRead =

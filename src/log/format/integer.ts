@@ -19,14 +19,14 @@ export function writeUint64(buffer: Buffer, value: number, offset: number): void
 export function readUint64(bytes: Uint8Array, offset: number): number {
   if (!(offset >= 0 && offset + 8 <= bytes.length))
     throw new RangeError(`no 8 bytes from ${offset} on in ${bytes.length}`);
-  return joined(half(bytes, offset), half(bytes, offset + 4));
+  return joinHalves(readUint32(bytes, offset), readUint32(bytes, offset + 4));
 }
 
 /**
  * Reads a 32-bit integer. Buffer's own method takes three times as long, and the fields of a frame are read about ten
  * times.
  */
-function half(bytes: Uint8Array, at: number): number {
+function readUint32(bytes: Uint8Array, at: number): number {
   const upper = ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
   const lower = ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
   return ((upper << 16) | lower) >>> 0;
@@ -36,7 +36,7 @@ function half(bytes: Uint8Array, at: number): number {
  * Combines two 32-bit halves. Avoids the multiplication if `high` is 0, because V8 represents the product as a double
  * even if it is 0. A table column that has ever held a double boxes its numbers.
  */
-function joined(high: number, low: number): number {
+function joinHalves(high: number, low: number): number {
   if (high === 0) return low;
   const value = high * HALF + low;
   return Number.isSafeInteger(value) ? value : Number.NaN;

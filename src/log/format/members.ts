@@ -30,12 +30,12 @@ export function membersById({ voters, learners }: Members): ReadonlyMap<string, 
 }
 
 /** Looks up `ids` in `known`, in order. Unknown ids are skipped. */
-export function named(known: ReadonlyMap<string, Member>, ids: readonly string[]): Member[] {
+export function pickMembers(known: ReadonlyMap<string, Member>, ids: readonly string[]): Member[] {
   return ids.flatMap((id) => known.get(id) ?? []);
 }
 
 /** Reports whether `members` contains this node with this store. */
-export function isIn(
+export function includesMember(
   members: readonly Member[],
   { id, store }: Pick<Member, 'id' | 'store'>,
 ): boolean {

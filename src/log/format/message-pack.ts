@@ -8,26 +8,26 @@
  * always the same as msgpackr's.
  */
 import { Unpackr } from 'msgpackr';
-import { KeptTexts, type Source } from './string-cache.ts';
+import { StringCache, type Source } from './string-cache.ts';
 
 const msgpackr = new Unpackr({ useRecords: false, int64AsType: 'number' });
 
 /** Thrown internally to fall back to msgpackr. */
-const UNUSUAL = new Error('not read here');
+const UNSUPPORTED = new Error('not read here');
 
-function unusual(): never {
-  throw UNUSUAL;
+function fallBack(): never {
+  throw UNSUPPORTED;
 }
 
 type Read = (reader: Reader, first: number) => unknown;
 
 class Reader {
   /** The entire buffer that contains the current message. Consecutive messages usually share a buffer. */
-  #source = wholeOf(new ArrayBuffer(0));
+  #source = sourceOf(new ArrayBuffer(0));
   /** The previous buffer. It is kept because entries and outcomes are in two buffers that are read alternately. */
   #other = this.#source;
   #view = this.#source.view;
-  readonly #texts = new KeptTexts();
+  readonly #texts = new StringCache();
   #at = 0;
   #end = 0;
 
@@ -36,15 +36,15 @@ class Reader {
    * @throws if the input is unsupported or invalid. The caller must then fall back to msgpackr.
    */
   message(buffer: ArrayBufferLike, start: number, end: number): unknown {
-    if (this.#source.buffer !== buffer) this.#turnTo(buffer);
+    if (this.#source.buffer !== buffer) this.#switchTo(buffer);
     this.#at = start;
     this.#end = end;
     const value = this.value();
-    return this.#at === end ? value : unusual();
+    return this.#at === end ? value : fallBack();
   }
 
   value(): unknown {
-    const first = this.#view.getUint8(this.#past(1));
+    const first = this.#view.getUint8(this.#advance(1));
     // Most values are short strings, so handle them without the dispatch table.
     if ((first & 0xe0) === 0xa0) return this.text(first & 0x1f);
     return (READERS[first] as Read)(this, first);
@@ -58,70 +58,70 @@ class Reader {
 
   array(length: number): unknown[] {
     // Each item takes at least one byte, so the length cannot exceed the remaining bytes.
-    if (length > this.#end - this.#at) unusual();
+    if (length > this.#end - this.#at) fallBack();
     const items = new Array<unknown>(length);
     for (let place = 0; place < length; place++) items[place] = this.value();
     return items;
   }
 
   text(length: number): string {
-    const start = this.#past(length);
-    if (this.#at > this.#end) unusual();
-    return this.#texts.at(this.#source, start, length) ?? unusual();
+    const start = this.#advance(length);
+    if (this.#at > this.#end) fallBack();
+    return this.#texts.at(this.#source, start, length) ?? fallBack();
   }
 
   uint8(): number {
-    return this.#view.getUint8(this.#past(1));
+    return this.#view.getUint8(this.#advance(1));
   }
 
   uint16(): number {
-    return this.#view.getUint16(this.#past(2));
+    return this.#view.getUint16(this.#advance(2));
   }
 
   uint32(): number {
-    return this.#view.getUint32(this.#past(4));
+    return this.#view.getUint32(this.#advance(4));
   }
 
   int8(): number {
-    return this.#view.getInt8(this.#past(1));
+    return this.#view.getInt8(this.#advance(1));
   }
 
   int16(): number {
-    return this.#view.getInt16(this.#past(2));
+    return this.#view.getInt16(this.#advance(2));
   }
 
   int32(): number {
-    return this.#view.getInt32(this.#past(4));
+    return this.#view.getInt32(this.#advance(4));
   }
 
   float64(): number {
-    return this.#view.getFloat64(this.#past(8));
+    return this.#view.getFloat64(this.#advance(8));
   }
 
-  #turnTo(buffer: ArrayBufferLike): void {
+  #switchTo(buffer: ArrayBufferLike): void {
     const other = this.#other;
     this.#other = this.#source;
-    this.#source = other.buffer === buffer ? other : wholeOf(buffer);
+    this.#source = other.buffer === buffer ? other : sourceOf(buffer);
     this.#view = this.#source.view;
   }
 
   /** Reads a map key. Only short strings other than `__proto__` are supported. */
   #key(): string {
-    const first = this.#view.getUint8(this.#past(1));
-    if ((first & 0xe0) !== 0xa0) unusual();
+    const first = this.#view.getUint8(this.#advance(1));
+    if ((first & 0xe0) !== 0xa0) fallBack();
     const name = this.text(first & 0x1f);
-    return name === '__proto__' ? unusual() : name;
+    return name === '__proto__' ? fallBack() : name;
   }
 
   /** Advances by `bytes` and returns the previous offset. */
-  #past(bytes: number): number {
+  #advance(bytes: number): number {
     const at = this.#at;
     this.#at = at + bytes;
     return at;
   }
 }
 
-function wholeOf(buffer: ArrayBufferLike): Source {
+function sourceOf(buffer: ArrayBufferLike): Source {
   return { buffer, bytes: Buffer.from(buffer), view: new DataView(buffer) };
 }
 
@@ -152,7 +152,7 @@ function ranges(): Read[] {
     .fill((reader, first) => reader.map(first & 0x0f), 0x80, 0x90)
     .fill((reader, first) => reader.array(first & 0x0f), 0x90, 0xa0)
     .fill((reader, first) => reader.text(first & 0x1f), 0xa0, 0xc0)
-    .fill(unusual, 0xc0, 0xe0)
+    .fill(fallBack, 0xc0, 0xe0)
     .fill((_, first) => first - 0x100, 0xe0, 0x100);
 }
 

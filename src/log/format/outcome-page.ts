@@ -51,7 +51,7 @@ export function firstOfPage(page: number): number {
 }
 
 /** Encodes the records into a new buffer. The first `before` bytes are left for the caller to fill. */
-function records(outcomes: readonly Uint8Array[], before = 0): Buffer {
+function encodeRecords(outcomes: readonly Uint8Array[], before = 0): Buffer {
   const bytes = outcomes.reduce((sum, outcome) => sum + RECORD_HEAD_BYTES + outcome.length, before);
   const buffer = Buffer.allocUnsafe(bytes);
   let offset = before;
@@ -75,7 +75,7 @@ export function pageDigest(previousDigest: Buffer, outcomes: readonly Uint8Array
   if (outcomes.length === 0) return previousDigest;
   return outcomes.some(({ length }) => length > COPIED_BYTES_MAX)
     ? digestInPlace(previousDigest, outcomes)
-    : digestOf(previousDigest, records(outcomes));
+    : digestOf(previousDigest, encodeRecords(outcomes));
 }
 
 function digestInPlace(previousDigest: Buffer, outcomes: readonly Uint8Array[]): Buffer {
@@ -89,9 +89,9 @@ function digestInPlace(previousDigest: Buffer, outcomes: readonly Uint8Array[]):
 }
 
 export function encodeOutcomePage({ page, outcomes, previousDigest }: OutcomePage): Buffer {
-  const bytes = records(outcomes, RECORDS_AT);
+  const bytes = encodeRecords(outcomes, RECORDS_AT);
   const digest = digestOf(previousDigest, bytes.subarray(RECORDS_AT));
-  return withHead(bytes, { page, count: outcomes.length, previousDigest, digest });
+  return writePageHeader(bytes, { page, count: outcomes.length, previousDigest, digest });
 }
 
 interface Head extends Omit<OutcomePage, 'outcomes'> {
@@ -100,7 +100,10 @@ interface Head extends Omit<OutcomePage, 'outcomes'> {
 }
 
 /** Writes the header and checksum of a page whose records are already in `bytes`. */
-export function withHead(bytes: Buffer, { page, count, previousDigest, digest }: Head): Buffer {
+export function writePageHeader(
+  bytes: Buffer,
+  { page, count, previousDigest, digest }: Head,
+): Buffer {
   bytes.writeUInt32BE(count, COUNT_AT);
   writeUint64(bytes, page, PAGE_AT);
   bytes.set(previousDigest, BEFORE_AT);
@@ -154,14 +157,14 @@ function splitRecords(bytes: Buffer, count: number): Buffer[] {
 // and a leader that encoded such a page at once could miss enough heartbeats to lose its leadership.
 
 /** The total size of outcomes, in bytes, from which a page is built incrementally. */
-export const LONG_PAGE_BYTES = 2 * 1024 * 1024;
+export const LARGE_PAGE_BYTES = 2 * 1024 * 1024;
 /**
  * The maximum speculative allocation in bytes, enough for 256 full batches of work items. The operating system commits
  * memory only when it is written.
  */
 const GUESSED_BYTES_MAX = 48 * 1024 * 1024;
 
-export class LongPage {
+export class LargePageBuilder {
   readonly #previousDigest: Buffer;
   readonly #hash: Hash;
   #bytes: Buffer = Buffer.alloc(0);
@@ -191,7 +194,7 @@ export class LongPage {
   /** Returns the same bytes as `encodeOutcomePage` would. `add` must not be called afterwards. */
   finish(page: number): Buffer {
     const head = { page, count: this.#count, previousDigest: this.#previousDigest };
-    return withHead(this.#bytes.subarray(0, this.#end), { ...head, digest: this.digest() });
+    return writePageHeader(this.#bytes.subarray(0, this.#end), { ...head, digest: this.digest() });
   }
 
   #makeRoom(needed: number): void {

@@ -20,22 +20,22 @@ export interface Source {
   readonly view: DataView;
 }
 
-const PLACES_LOG = 14;
-const PLACES = 2 ** PLACES_LOG;
+const SLOT_BITS = 14;
+const SLOTS = 2 ** SLOT_BITS;
 const TEXT_BYTES_MAX = 40;
 const WORD_BYTES = 4;
 const WORDS_EACH = TEXT_BYTES_MAX / WORD_BYTES;
 
-export class KeptTexts {
-  readonly #texts = Array.from<string>({ length: PLACES }).fill('');
-  readonly #lengths = new Uint8Array(PLACES);
-  readonly #tails = new Int32Array(PLACES);
-  readonly #words = new Int32Array(PLACES * WORDS_EACH);
+export class StringCache {
+  readonly #texts = Array.from<string>({ length: SLOTS }).fill('');
+  readonly #lengths = new Uint8Array(SLOTS);
+  readonly #tails = new Int32Array(SLOTS);
+  readonly #words = new Int32Array(SLOTS * WORDS_EACH);
 
   /** Returns the string of `length` bytes at `start`, or undefined if it is not ASCII. */
   at(source: Source, start: number, length: number): string | undefined {
-    if (length > TEXT_BYTES_MAX) return made(source, start, length);
-    const place = placeOf(source.view, start, length);
+    if (length > TEXT_BYTES_MAX) return decodeAscii(source, start, length);
+    const place = slotOf(source.view, start, length);
     if (this.#lengths[place] === length && this.#isAt(place, source.view, start))
       return this.#texts[place];
     return this.#keep(place, source, { start, length });
@@ -52,7 +52,7 @@ export class KeptTexts {
   }
 
   #keep(place: number, source: Source, { start, length }: Span): string | undefined {
-    const text = made(source, start, length);
+    const text = decodeAscii(source, start, length);
     if (text === undefined) return undefined;
     this.#texts[place] = text;
     this.#lengths[place] = length;
@@ -79,13 +79,13 @@ function tailOf(view: DataView, start: number, length: number): number {
 /**
  * Hashes a string by its length and its first and last four bytes, because ids tend to differ at the start or the end.
  */
-function placeOf(view: DataView, start: number, length: number): number {
+function slotOf(view: DataView, start: number, length: number): number {
   const tail = tailOf(view, start, length);
   const head = length >= WORD_BYTES ? view.getInt32(start) : length;
-  return Math.imul(tail ^ Math.imul(head + length, 0x85ebca6b), 0x9e3779b1) >>> (32 - PLACES_LOG);
+  return Math.imul(tail ^ Math.imul(head + length, 0x85ebca6b), 0x9e3779b1) >>> (32 - SLOT_BITS);
 }
 
-function made({ bytes, view }: Source, start: number, length: number): string | undefined {
+function decodeAscii({ bytes, view }: Source, start: number, length: number): string | undefined {
   for (let at = start; at < start + length; at++) if (view.getUint8(at) > 0x7f) return undefined;
   return bytes.toString('latin1', start, start + length);
 }

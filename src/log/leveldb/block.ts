@@ -10,9 +10,9 @@
  *           shared: length of the prefix shared with the previous key, 0 at a restart point
  * ```
  */
-import { castagnoli, masked } from './checksum.ts';
+import { crc32c, maskChecksum } from './checksum.ts';
 import { Cursor } from './cursor.ts';
-import { uncompressed } from './snappy.ts';
+import { decompress } from './snappy.ts';
 
 export const TRAILER_BYTES = 5;
 export const PLAIN = 0;
@@ -25,28 +25,28 @@ export interface BlockEntry {
 }
 
 /** Reports whether a block matches the checksum in its trailer. */
-export function holds(sealed: Buffer): boolean {
+export function hasValidChecksum(sealed: Buffer): boolean {
   const typed = sealed.length - TRAILER_BYTES + 1;
-  return masked(castagnoli(sealed.subarray(0, typed))) === sealed.readUInt32LE(typed);
+  return maskChecksum(crc32c(sealed.subarray(0, typed))) === sealed.readUInt32LE(typed);
 }
 
 /** Decodes the entries of a block. Returns undefined if the block is malformed. */
-export function entriesIn(sealed: Buffer): readonly BlockEntry[] | undefined {
+export function decodeEntries(sealed: Buffer): readonly BlockEntry[] | undefined {
   const contents = sealed.subarray(0, sealed.length - TRAILER_BYTES);
-  const plain = sealed[contents.length] === SNAPPY ? uncompressed(contents) : contents;
+  const plain = sealed[contents.length] === SNAPPY ? decompress(contents) : contents;
   return plain && plainEntries(plain);
 }
 
 /** Encodes an uncompressed block with a restart point at each entry. `entries` must be sorted by key. */
-export function blockOf(entries: readonly BlockEntry[]): Buffer {
+export function encodeTableBlock(entries: readonly BlockEntry[]): Buffer {
   const parts = entries.map(({ key, value }) =>
-    Buffer.concat([Buffer.of(0), varint(key.length), varint(value.length), key, value]),
+    Buffer.concat([Buffer.of(0), encodeVarint(key.length), encodeVarint(value.length), key, value]),
   );
-  return sealedPlain(Buffer.concat([...parts, restartsOf(parts)]));
+  return appendTrailer(Buffer.concat([...parts, restartsOf(parts)]));
 }
 
 /** Encodes a number as a LevelDB varint (see `cursor.ts`). */
-export function varint(value: number): Buffer {
+export function encodeVarint(value: number): Buffer {
   const bytes: number[] = [];
   let rest = value;
   for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push((rest % 128) + 128);
@@ -81,7 +81,7 @@ function nextEntry(cursor: Cursor, before: Buffer): BlockEntry | undefined {
   if (shared > before.length) return undefined;
   const key = Buffer.concat([before.subarray(0, shared), cursor.take(rest)]);
   const value = cursor.take(length);
-  return cursor.isBeyond ? undefined : { key, value };
+  return cursor.isOverrun ? undefined : { key, value };
 }
 
 /** Encodes the restart array. An empty block also has one restart point. */
@@ -98,9 +98,9 @@ function restartsOf(parts: readonly Buffer[]): Buffer {
   return restarts;
 }
 
-function sealedPlain(contents: Buffer): Buffer {
+function appendTrailer(contents: Buffer): Buffer {
   const trailer = Buffer.alloc(TRAILER_BYTES);
   trailer.writeUInt8(PLAIN);
-  trailer.writeUInt32LE(masked(castagnoli(trailer.subarray(0, 1), castagnoli(contents))), 1);
+  trailer.writeUInt32LE(maskChecksum(crc32c(trailer.subarray(0, 1), crc32c(contents))), 1);
   return Buffer.concat([contents, trailer]);
 }

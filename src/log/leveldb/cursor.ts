@@ -22,7 +22,7 @@ export class Cursor {
   }
 
   /** Whether a read went past the end of the buffer. */
-  get isBeyond(): boolean {
+  get isOverrun(): boolean {
     return this.#offset > this.#bytes.length;
   }
 

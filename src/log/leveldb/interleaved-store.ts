@@ -10,15 +10,15 @@
  */
 import {
   endOfRun,
-  type Interleaved,
-  keyAt,
+  type InterleavedKind,
+  toLogicalKey,
   kindAt,
   kindOf,
-  placeOf,
-  runBefore,
-  runBehind,
+  toPhysicalKey,
+  previousRunEnd,
+  nextRunStart,
 } from './interleaving.ts';
-import type { Reading, Viewable } from './level-store.ts';
+import type { StoreReader, ViewableStore } from './level-store.ts';
 import type { Pair, Range, Store, StoreBatch } from '../store/store.ts';
 
 class InterleavedBatch implements StoreBatch {
@@ -29,11 +29,11 @@ class InterleavedBatch implements StoreBatch {
   }
 
   put(key: Buffer, value: Buffer): void {
-    this.#batch.put(placeOf(key), value);
+    this.#batch.put(toPhysicalKey(key), value);
   }
 
   delete(key: Buffer): void {
-    this.#batch.delete(placeOf(key));
+    this.#batch.delete(toPhysicalKey(key));
   }
 
   write(options: { readonly sync: boolean }): Promise<void> {
@@ -42,27 +42,27 @@ class InterleavedBatch implements StoreBatch {
 }
 
 export class InterleavedStore implements Store {
-  readonly #places: Viewable;
+  readonly #physical: ViewableStore;
 
   /** @param places the underlying store, which uses physical keys */
-  constructor(places: Viewable) {
-    this.#places = places;
+  constructor(places: ViewableStore) {
+    this.#physical = places;
   }
 
   batch(): StoreBatch {
-    return new InterleavedBatch(this.#places.batch());
+    return new InterleavedBatch(this.#physical.batch());
   }
 
   get(key: Buffer): Promise<Buffer | undefined> {
-    return this.#places.get(placeOf(key));
+    return this.#physical.get(toPhysicalKey(key));
   }
 
   getMany(keys: readonly Buffer[]): Promise<readonly (Buffer | undefined)[]> {
-    return this.#places.getMany(keys.map(placeOf));
+    return this.#physical.getMany(keys.map(toPhysicalKey));
   }
 
   async *scan(range: Range): AsyncGenerator<readonly Pair[]> {
-    const view = this.#places.view();
+    const view = this.#physical.view();
     try {
       for await (const run of runsIn(view, range)) yield* pagesOf(view.scan(run));
     } finally {
@@ -79,64 +79,64 @@ export class InterleavedStore implements Store {
   }
 
   async clear(range: Range): Promise<void> {
-    for await (const run of runsIn(this.#places, range)) await this.#places.clear(run);
+    for await (const run of runsIn(this.#physical, range)) await this.#physical.clear(run);
   }
 
   reclaim(range: Range): Promise<void> {
-    return this.#places.reclaim(placesOf(range));
+    return this.#physical.reclaim(toPhysicalRange(range));
   }
 
   /** Returns the approximate size in bytes. For a range of blocks, it includes the pages between them. */
   approximateSize(range: Range): Promise<number> {
-    return this.#places.approximateSize(placesOf(range));
+    return this.#physical.approximateSize(toPhysicalRange(range));
   }
 
   close(): Promise<void> {
-    return this.#places.close();
+    return this.#physical.close();
   }
 
   /** Returns the first or last pair of a range. All seeks use the same snapshot of the store. */
   async #edge(range: Range, find: typeof firstOf): Promise<Pair | undefined> {
-    const view = this.#places.view();
+    const view = this.#physical.view();
     try {
-      const pair = await find(view, kindOf(range.from), placesOf(range));
-      return pair && named(pair);
+      const pair = await find(view, kindOf(range.from), toPhysicalRange(range));
+      return pair && toLogicalPair(pair);
     } finally {
       await view.close();
     }
   }
 }
 
-function placesOf({ from, to }: Range): Range {
-  return { from: placeOf(from), to: placeOf(to) };
+function toPhysicalRange({ from, to }: Range): Range {
+  return { from: toPhysicalKey(from), to: toPhysicalKey(to) };
 }
 
 async function* pagesOf(scan: AsyncIterable<readonly Pair[]>): AsyncGenerator<readonly Pair[]> {
-  for await (const page of scan) yield page.map(named);
+  for await (const page of scan) yield page.map(toLogicalPair);
 }
 
-function named([place, value]: Pair): Pair {
-  return [keyAt(place), value];
+function toLogicalPair([place, value]: Pair): Pair {
+  return [toLogicalKey(place), value];
 }
 
 /** Splits a range into runs of physical keys, each of which contains only one kind of key. */
-async function* runsIn(places: Reading, range: Range): AsyncGenerator<Range> {
+async function* runsIn(places: StoreReader, range: Range): AsyncGenerator<Range> {
   const kind = kindOf(range.from);
-  const { from, to } = placesOf(range);
+  const { from, to } = toPhysicalRange(range);
   if (kind === undefined) yield { from, to };
   else yield* runsOf(places, kind, { from, to });
 }
 
 async function* runsOf(
-  places: Reading,
-  kind: Interleaved,
+  places: StoreReader,
+  kind: InterleavedKind,
   { from, to }: Range,
 ): AsyncGenerator<Range> {
   let pair = await firstOf(places, kind, { from, to });
   while (pair !== undefined) {
     const [place] = pair;
     yield { from: place, to: lesser(endOfRun(place), to) };
-    pair = await firstOf(places, kind, { from: runBehind(place, kind), to });
+    pair = await firstOf(places, kind, { from: nextRunStart(place, kind), to });
   }
 }
 
@@ -144,26 +144,30 @@ function lesser(one: Buffer, other: Buffer): Buffer {
   return one.compare(other) < 0 ? one : other;
 }
 
-type Kind = Interleaved | undefined;
+type Kind = InterleavedKind | undefined;
 
 function isOther(pair: Pair | undefined, kind: Kind): pair is Pair {
   return kind !== undefined && pair !== undefined && kindAt(pair[0]) !== kind;
 }
 
 async function firstOf(
-  places: Reading,
+  places: StoreReader,
   kind: Kind,
   { from, to }: Range,
 ): Promise<Pair | undefined> {
   let pair = await places.first({ from, to });
   while (isOther(pair, kind))
-    pair = await places.first({ from: runBehind(pair[0], kind as Interleaved), to });
+    pair = await places.first({ from: nextRunStart(pair[0], kind as InterleavedKind), to });
   return pair;
 }
 
-async function lastOf(places: Reading, kind: Kind, { from, to }: Range): Promise<Pair | undefined> {
+async function lastOf(
+  places: StoreReader,
+  kind: Kind,
+  { from, to }: Range,
+): Promise<Pair | undefined> {
   let pair = await places.last({ from, to });
   while (isOther(pair, kind))
-    pair = await places.last({ from, to: runBefore(pair[0], kind as Interleaved) });
+    pair = await places.last({ from, to: previousRunEnd(pair[0], kind as InterleavedKind) });
   return pair;
 }

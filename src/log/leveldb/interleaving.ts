@@ -23,7 +23,7 @@
  * 6, and compactions take a ninth of the CPU time of three busy nodes. Only `interleaved-store.ts` uses physical keys.
  * A store of format 1 is not interleaved.
  */
-import { damaged } from '../format/fault.ts';
+import { damageError } from '../format/fault.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import { PAGE_ENTRIES } from '../format/outcome-page.ts';
 
@@ -33,15 +33,15 @@ const STRETCH_PAGES = STRETCH_ENTRIES / PAGE_ENTRIES;
 
 const PREFIX_BYTES = 2;
 const DATA = Buffer.from('d/');
-const BEHIND_DATA = Buffer.from('d0');
+const DATA_END = Buffer.from('d0');
 
 /** The interleaved kinds of keys, in their order within a stretch. */
 const BLOCK = 0x65;
 const PAGE = 0x6f;
-export type Interleaved = typeof BLOCK | typeof PAGE;
+export type InterleavedKind = typeof BLOCK | typeof PAGE;
 
 /** Computes the stretch from the first index of a block or from the number of a page. */
-const STRETCH_OF: Readonly<Record<Interleaved, (number: number) => number>> = {
+const STRETCH_OF: Readonly<Record<InterleavedKind, (number: number) => number>> = {
   [BLOCK]: (first) => Math.floor(Math.max(first - 1, 0) / STRETCH_ENTRIES),
   [PAGE]: (page) => Math.floor(page / STRETCH_PAGES),
 };
@@ -54,33 +54,38 @@ const STRETCH_FROM_END = STRETCH_BYTES + KIND_FROM_END;
 
 /** The first byte of the logical and of the physical key of a link. */
 const LINK = 0x62;
-const LINK_PLACE = 0x6c;
+const PHYSICAL_LINK = 0x6c;
 
 /** Returns the kind of a logical key or range bound, or undefined if that kind is not interleaved. */
-export function kindOf(key: Buffer): Interleaved | undefined {
+export function kindOf(key: Buffer): InterleavedKind | undefined {
   const [letter] = key;
   return letter === BLOCK || letter === PAGE ? letter : undefined;
 }
 
 /** Converts a logical key or range bound to its physical key. */
-export function placeOf(key: Buffer): Buffer {
+export function toPhysicalKey(key: Buffer): Buffer {
   const kind = kindOf(key);
-  if (kind === undefined) return renamed(key, LINK, LINK_PLACE);
-  return key.length === PREFIX_BYTES ? endOfKind(key) : interleaved(key, kind);
+  if (kind === undefined) return replacePrefix(key, LINK, PHYSICAL_LINK);
+  return key.length === PREFIX_BYTES ? endOfKind(key) : interleaveKey(key, kind);
 }
 
 /** Converts the lower or upper bound of a range that covers one kind of key in all groups. */
 function endOfKind(bound: Buffer): Buffer {
-  return bound[1] === DATA[1] ? DATA : BEHIND_DATA;
+  return bound[1] === DATA[1] ? DATA : DATA_END;
 }
 
-function interleaved(key: Buffer, kind: Interleaved): Buffer {
+function interleaveKey(key: Buffer, kind: InterleavedKind): Buffer {
   const number = readUint64(key, key.length - NUMBER_BYTES);
   const group = key.subarray(PREFIX_BYTES, key.length - NUMBER_BYTES);
-  return placeIn(group, STRETCH_OF[kind](number), kind, number);
+  return buildPhysicalKey(group, STRETCH_OF[kind](number), kind, number);
 }
 
-function placeIn(group: Buffer, stretch: number, kind: Interleaved, number: number): Buffer {
+function buildPhysicalKey(
+  group: Buffer,
+  stretch: number,
+  kind: InterleavedKind,
+  number: number,
+): Buffer {
   const place = Buffer.allocUnsafe(PREFIX_BYTES + group.length + STRETCH_FROM_END);
   place.set(DATA);
   place.set(group, PREFIX_BYTES);
@@ -91,8 +96,8 @@ function placeIn(group: Buffer, stretch: number, kind: Interleaved, number: numb
 }
 
 /** Converts a physical key to its logical key. */
-export function keyAt(place: Buffer): Buffer {
-  if (!isData(place)) return renamed(place, LINK_PLACE, LINK);
+export function toLogicalKey(place: Buffer): Buffer {
+  if (!isData(place)) return replacePrefix(place, PHYSICAL_LINK, LINK);
   const group = groupAt(place);
   const key = Buffer.allocUnsafe(PREFIX_BYTES + group.length + NUMBER_BYTES);
   key[0] = kindAt(place);
@@ -103,29 +108,29 @@ export function keyAt(place: Buffer): Buffer {
 }
 
 /** Returns the kind of an interleaved physical key. */
-export function kindAt(place: Buffer): Interleaved {
-  return place[place.length - KIND_FROM_END] as Interleaved;
+export function kindAt(place: Buffer): InterleavedKind {
+  return place[place.length - KIND_FROM_END] as InterleavedKind;
 }
 
 /** Returns the highest physical key with the same group, stretch and kind. */
 export function endOfRun(place: Buffer): Buffer {
-  return placeIn(groupAt(place), stretchAt(place), kindAt(place), Number.MAX_SAFE_INTEGER);
+  return buildPhysicalKey(groupAt(place), stretchAt(place), kindAt(place), Number.MAX_SAFE_INTEGER);
 }
 
 /** Returns the lowest physical key at which the next run of `kind` can begin. */
-export function runBehind(place: Buffer, kind: Interleaved): Buffer {
+export function nextRunStart(place: Buffer, kind: InterleavedKind): Buffer {
   const stretch = stretchAt(place) + Number(kindAt(place) >= kind);
-  return placeIn(groupAt(place), stretch, kind, 0);
+  return buildPhysicalKey(groupAt(place), stretch, kind, 0);
 }
 
 /**
  * Returns the highest physical key at which the previous run of `kind` can end. Before the first stretch, this is the
  * group's prefix, because all lower keys belong to other groups.
  */
-export function runBefore(place: Buffer, kind: Interleaved): Buffer {
+export function previousRunEnd(place: Buffer, kind: InterleavedKind): Buffer {
   const stretch = stretchAt(place) - Number(kindAt(place) <= kind);
   if (stretch < 0) return place.subarray(0, place.length - STRETCH_FROM_END);
-  return placeIn(groupAt(place), stretch, kind, Number.MAX_SAFE_INTEGER);
+  return buildPhysicalKey(groupAt(place), stretch, kind, Number.MAX_SAFE_INTEGER);
 }
 
 function isData(place: Buffer): boolean {
@@ -144,10 +149,10 @@ function stretchAt(place: Buffer): number {
   const at = place.length - STRETCH_FROM_END;
   const stretch = at < PREFIX_BYTES ? Number.NaN : readUint64(place, at);
   if (Number.isSafeInteger(stretch + 1)) return stretch;
-  throw damaged(`the place ${place.toString('hex')} in the store was never written`);
+  throw damageError(`the place ${place.toString('hex')} in the store was never written`);
 }
 
-function renamed(key: Buffer, from: number, to: number): Buffer {
+function replacePrefix(key: Buffer, from: number, to: number): Buffer {
   if (key[0] !== from || key[1] !== DATA[1]) return key;
   const other = Buffer.from(key);
   other[0] = to;

@@ -4,9 +4,9 @@
  */
 import { type Iterator, type IteratorOptions, Level } from 'level';
 import { makeDirectory } from '../store/directory.ts';
-import { faultOf } from '../format/fault.ts';
+import { toLogError } from '../format/fault.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { NameSync } from './name-sync.ts';
+import { DirectorySync } from './name-sync.ts';
 import {
   type Pair,
   type Range,
@@ -31,23 +31,23 @@ interface Native {
   compactRange(start: Buffer, end: Buffer): Promise<void>;
 }
 
-interface Repairing {
+interface Repairable {
   repair(directory: string): Promise<void>;
 }
 
-async function named<Value>(result: Promise<Value>): Promise<Value> {
+async function wrapErrors<Value>(result: Promise<Value>): Promise<Value> {
   try {
     return await result;
   } catch (error) {
-    throw faultOf(error);
+    throw toLogError(error);
   }
 }
 
 class LevelBatch implements StoreBatch {
   readonly #batch: ReturnType<Database['batch']>;
-  readonly #names: NameSync;
+  readonly #names: DirectorySync;
 
-  constructor(batch: ReturnType<Database['batch']>, names: NameSync) {
+  constructor(batch: ReturnType<Database['batch']>, names: DirectorySync) {
     this.#batch = batch;
     this.#names = names;
   }
@@ -61,25 +61,25 @@ class LevelBatch implements StoreBatch {
   }
 
   async write(options: { readonly sync: boolean }): Promise<void> {
-    await named(this.#batch.write(options));
-    if (options.sync) await named(this.#names.synced());
+    await wrapErrors(this.#batch.write(options));
+    if (options.sync) await wrapErrors(this.#names.sync());
   }
 }
 
 /** The range reads that both a store and a view of it support. */
-export type Reading = Pick<Store, 'scan' | 'first' | 'last'>;
+export type StoreReader = Pick<Store, 'scan' | 'first' | 'last'>;
 
 /** A read-only snapshot of a store. */
-export interface View extends Reading {
+export interface StoreView extends StoreReader {
   close(): Promise<void>;
 }
 
 /** A store that supports read-only snapshots. */
-export interface Viewable extends Store {
-  view(): View;
+export interface ViewableStore extends Store {
+  view(): StoreView;
 }
 
-class LevelReading implements Reading {
+class LevelReader implements StoreReader {
   readonly #database: Database;
   readonly #snapshot: Snapshot | undefined;
 
@@ -92,10 +92,10 @@ class LevelReading implements Reading {
     const bounds = { gte: range.from, lte: range.to, highWaterMarkBytes: SCAN_BYTES_MAX };
     const iterator = this.#iterator(bounds);
     try {
-      let page = await named(iterator.nextv(SCAN_PAGE_PAIRS));
+      let page = await wrapErrors(iterator.nextv(SCAN_PAGE_PAIRS));
       while (page.length > 0) {
         yield page;
-        page = await named(iterator.nextv(SCAN_PAGE_PAIRS));
+        page = await wrapErrors(iterator.nextv(SCAN_PAGE_PAIRS));
       }
     } finally {
       await iterator.close();
@@ -122,7 +122,7 @@ class LevelReading implements Reading {
     try {
       return this.#database.iterator<Buffer, Buffer>({ ...bounds, snapshot: this.#snapshot });
     } catch (error) {
-      throw faultOf(error);
+      throw toLogError(error);
     }
   }
 
@@ -130,23 +130,23 @@ class LevelReading implements Reading {
     const bounds = { gte: range.from, lte: range.to, reverse, limit: 1 };
     const iterator = this.#iterator(bounds);
     try {
-      return await named(iterator.next());
+      return await wrapErrors(iterator.next());
     } finally {
       await iterator.close();
     }
   }
 }
 
-export class LevelStore implements Viewable {
+export class LevelStore implements ViewableStore {
   readonly #database: Database;
-  readonly #now: LevelReading;
-  readonly #names: NameSync;
+  readonly #now: LevelReader;
+  readonly #names: DirectorySync;
   #closed: Promise<void> | undefined;
 
-  private constructor(database: Database, names: NameSync) {
+  private constructor(database: Database, names: DirectorySync) {
     this.#database = database;
     this.#names = names;
-    this.#now = new LevelReading(database);
+    this.#now = new LevelReader(database);
   }
 
   /**
@@ -156,15 +156,15 @@ export class LevelStore implements Viewable {
    */
   static async open(directory: string, now = (): Milliseconds => 0): Promise<LevelStore> {
     // `level` would also create the directory, but without syncing its parent.
-    await named(makeDirectory(directory));
+    await wrapErrors(makeDirectory(directory));
     const database = new Level<Buffer, Buffer>(directory, BUFFERS);
-    await named(database.open());
-    return new LevelStore(database, new NameSync(directory, now));
+    await wrapErrors(database.open());
+    return new LevelStore(database, new DirectorySync(directory, now));
   }
 
   /** Runs LevelDB's repair, which rebuilds the store from the readable table and log files. Unreadable data is lost. */
   static rebuild(directory: string): Promise<void> {
-    return named((Level as unknown as Repairing).repair(directory));
+    return wrapErrors((Level as unknown as Repairable).repair(directory));
   }
 
   batch(): StoreBatch {
@@ -199,16 +199,16 @@ export class LevelStore implements Viewable {
   }
 
   /** @throws LogError `closed` if the store is closed. */
-  view(): View {
+  view(): StoreView {
     try {
-      return new LevelReading(this.#database, this.#database.snapshot());
+      return new LevelReader(this.#database, this.#database.snapshot());
     } catch (error) {
-      throw faultOf(error);
+      throw toLogError(error);
     }
   }
 
   clear(range: Range): Promise<void> {
-    return named(this.#clear(range));
+    return wrapErrors(this.#clear(range));
   }
 
   /**
@@ -234,11 +234,11 @@ export class LevelStore implements Viewable {
 
   /** Compacts the range. LevelDB only marks deleted keys, and frees their space when it compacts their tables. */
   reclaim(range: Range): Promise<void> {
-    return named(this.#native.compactRange(range.from, range.to));
+    return wrapErrors(this.#native.compactRange(range.from, range.to));
   }
 
   approximateSize(range: Range): Promise<number> {
-    return named(this.#native.approximateSize(range.from, range.to));
+    return wrapErrors(this.#native.approximateSize(range.from, range.to));
   }
 
   get #native(): Native {
@@ -246,7 +246,7 @@ export class LevelStore implements Viewable {
   }
 
   async close(): Promise<void> {
-    this.#closed ??= named(this.#database.close()).finally(() => this.#names.close());
+    this.#closed ??= wrapErrors(this.#database.close()).finally(() => this.#names.close());
     await this.#closed;
   }
 }

@@ -41,22 +41,22 @@ export interface LiveTable {
 }
 
 /** The files that a manifest refers to. */
-export interface Contents {
+export interface ManifestContents {
   /** The number of the oldest live `.log` file, or 0 if the store was never opened completely. */
   log: number;
   readonly tables: Map<number, LiveTable>;
 }
 
 /** Parses an intact manifest. An unknown field causes the rest of its edit to be skipped. */
-export function contentsOf(manifest: Buffer): Contents {
-  const contents: Contents = { log: 0, tables: new Map() };
+export function parseManifest(manifest: Buffer): ManifestContents {
+  const contents: ManifestContents = { log: 0, tables: new Map() };
   for (const edit of payloadsIn(manifest)) applyEdit(edit, contents);
   return contents;
 }
 
 /** Returns the name of the oldest `.log` file that an intact manifest refers to, if any. */
-export function logNamedIn(manifest: Buffer): string | undefined {
-  const { log } = contentsOf(manifest);
+export function oldestLogFileOf(manifest: Buffer): string | undefined {
+  const { log } = parseManifest(manifest);
   return log === 0 ? undefined : `${fileNumber(log)}.log`;
 }
 
@@ -65,7 +65,7 @@ export function fileNumber(number: number): string {
   return String(number).padStart(NAME_DIGITS, '0');
 }
 
-function applyEdit(edit: Buffer, contents: Contents): void {
+function applyEdit(edit: Buffer, contents: ManifestContents): void {
   const fields = new Cursor(edit);
   while (fields.hasMore) {
     const tag = fields.number();
@@ -74,7 +74,7 @@ function applyEdit(edit: Buffer, contents: Contents): void {
   }
 }
 
-type Effect = (contents: Contents, values: readonly number[]) => void;
+type Effect = (contents: ManifestContents, values: readonly number[]) => void;
 
 const EFFECTS: Readonly<Record<number, Effect>> = {
   [LOG_NUMBER]: (contents, [log = 0]) => {

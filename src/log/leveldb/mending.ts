@@ -11,22 +11,29 @@
  *
  * Use this only on a clone of a store. The original must be preserved as evidence.
  */
-import { type BlockEntry, blockOf, entriesIn, PLAIN, SNAPPY, TRAILER_BYTES } from './block.ts';
-import { castagnoli, masked } from './checksum.ts';
+import {
+  type BlockEntry,
+  encodeTableBlock,
+  decodeEntries,
+  PLAIN,
+  SNAPPY,
+  TRAILER_BYTES,
+} from './block.ts';
+import { crc32c, maskChecksum } from './checksum.ts';
 import {
   dataFlaws,
   FOOTER_BYTES,
   footerBytes,
   handleBytes,
   type IndexedBlock,
-  readFrame,
+  readTableMetadata,
 } from './table.ts';
 
 /** Returns the rebuilt table. `size` is the size of the file according to the manifest. */
-export async function mended(bytes: Buffer, size: number): Promise<Buffer> {
+export async function rebuildTable(bytes: Buffer, size: number): Promise<Buffer> {
   const table = { size, read: readerOf(bytes) };
-  const { blocks } = await readFrame(table);
-  const listed = blocks ?? [...foundBlocks(bytes)];
+  const { blocks } = await readTableMetadata(table);
+  const listed = blocks ?? [...findBlocks(bytes)];
   const whole = listed.filter((block) => dataFlaws(bytes, block).length === 0);
   return withIndex(bytes, size, whole);
 }
@@ -38,8 +45,8 @@ export function readerOf(bytes: Buffer): (offset: number, length: number) => Pro
 
 function withIndex(bytes: Buffer, size: number, blocks: readonly IndexedBlock[]): Buffer {
   const before = Math.max(0, size - FOOTER_BYTES);
-  const index = blockOf(blocks.map(indexEntry));
-  const meta = blockOf([]);
+  const index = encodeTableBlock(blocks.map(indexEntry));
+  const meta = encodeTableBlock([]);
   const at = before + FOOTER_BYTES;
   const footer = footerBytes({
     index: { offset: at, size: index.length - TRAILER_BYTES },
@@ -58,7 +65,7 @@ function indexEntry({ lastKey, handle }: IndexedBlock): BlockEntry {
  * Finds the data blocks at the start of a table whose index is lost. The end of each block is found by its checksum.
  * Data blocks are sorted, so the search stops at the first block that is out of order.
  */
-function* foundBlocks(bytes: Buffer): Generator<IndexedBlock> {
+function* findBlocks(bytes: Buffer): Generator<IndexedBlock> {
   let before: Buffer = Buffer.alloc(0);
   let block = blockAt(bytes, 0);
   while (block !== undefined && isAfter(before, block.lastKey)) {
@@ -89,7 +96,7 @@ function nameOf(key: Buffer): Buffer {
 function blockAt(bytes: Buffer, offset: number): IndexedBlock | undefined {
   const size = sizeAt(bytes, offset);
   if (size === undefined) return undefined;
-  const last = entriesIn(bytes.subarray(offset, offset + size + TRAILER_BYTES))?.at(-1);
+  const last = decodeEntries(bytes.subarray(offset, offset + size + TRAILER_BYTES))?.at(-1);
   return last && { lastKey: last.key, handle: { offset, size } };
 }
 
@@ -99,7 +106,7 @@ const TYPES: ReadonlySet<number | undefined> = new Set([PLAIN, SNAPPY]);
 function sizeAt(bytes: Buffer, offset: number): number | undefined {
   let sum = 0;
   for (let end = offset; end + TRAILER_BYTES <= bytes.length; end += 1) {
-    const next = castagnoli(bytes.subarray(end, end + 1), sum);
+    const next = crc32c(bytes.subarray(end, end + 1), sum);
     if (isEnd(bytes, end, next)) return end - offset;
     sum = next;
   }
@@ -108,5 +115,5 @@ function sizeAt(bytes: Buffer, offset: number): number | undefined {
 
 /** Reports whether a valid trailer starts at `end`. `sum` is the checksum of the contents and the byte at `end`. */
 function isEnd(bytes: Buffer, end: number, sum: number): boolean {
-  return TYPES.has(bytes[end]) && masked(sum) === bytes.readUInt32LE(end + 1);
+  return TYPES.has(bytes[end]) && maskChecksum(sum) === bytes.readUInt32LE(end + 1);
 }

@@ -14,7 +14,7 @@ import type { Milliseconds } from '../../base/time.ts';
  */
 const TICK_MS = 20;
 
-export class NameSync {
+export class DirectorySync {
   readonly #handle: number | undefined;
   readonly #now: () => Milliseconds;
   /** The mtime of the directory at the last sync. Undefined if a later change could have the same mtime. */
@@ -28,7 +28,7 @@ export class NameSync {
   }
 
   /** Syncs the directory if it may have changed. Resolves when all current directory entries are durable. */
-  async synced(): Promise<void> {
+  async sync(): Promise<void> {
     if (this.#handle === undefined) return;
     const changed = fstatSync(this.#handle).mtimeMs;
     if (changed === this.#synced) return;

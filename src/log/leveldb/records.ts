@@ -22,7 +22,7 @@
  * record is *torn* and was never acknowledged. A complete record with a bad checksum is *damaged*. LevelDB itself does
  * not distinguish the two cases, and opens with the remaining data.
  */
-import { castagnoli, masked } from './checksum.ts';
+import { crc32c, maskChecksum } from './checksum.ts';
 
 export const BLOCK_BYTES = 32_768;
 const HEADER_BYTES = 7;
@@ -116,16 +116,16 @@ class Scan {
 
   /** Consumes one physical record. Returns the result if the record ends the scan. */
   take(physical: Physical): RecordScan | undefined {
-    if (physical.kind === 'torn') return { kind: 'torn', offset: this.#begun() };
-    if (physical.kind === 'damaged') return this.#judge(physical.reason);
+    if (physical.kind === 'torn') return { kind: 'torn', offset: this.#recordStart() };
+    if (physical.kind === 'damaged') return this.#classifyBadRecord(physical.reason);
     if (physical.kind === 'record') return this.#follow(physical.type, physical.next);
     this.offset = physical.next;
     return undefined;
   }
 
-  #judge(reason: string): RecordScan {
+  #classifyBadRecord(reason: string): RecordScan {
     if (lacksPage(this.#bytes, this.offset) && !isFollowedByAnother(this.#bytes, this.offset + 1))
-      return { kind: 'torn', offset: this.#begun() };
+      return { kind: 'torn', offset: this.#recordStart() };
     return { kind: 'damaged', offset: this.offset, reason };
   }
 
@@ -138,14 +138,14 @@ class Scan {
     const fragment = FOLLOWS[this.#fragment][type];
     if (fragment === undefined)
       return { kind: 'damaged', offset: this.offset, reason: 'a part of a record is missing' };
-    this.#start = this.#begun();
+    this.#start = this.#recordStart();
     this.#fragment = fragment;
     this.#records += fragment === 'between' ? 1 : 0;
     this.offset = next;
     return undefined;
   }
 
-  #begun(): number {
+  #recordStart(): number {
     return this.#fragment === 'within' ? this.#start : this.offset;
   }
 }
@@ -155,16 +155,16 @@ function physicalAt(bytes: Buffer, offset: number): Physical {
   if (blockEnd - offset < HEADER_BYTES) return { kind: 'padding', next: blockEnd };
   if (bytes.length - offset < HEADER_BYTES) return { kind: 'torn' };
   const end = offset + HEADER_BYTES + bytes.readUInt16LE(offset + LENGTH_AT);
-  if (end > Math.min(blockEnd, bytes.length)) return beyond(bytes, offset, blockEnd);
-  return checked(bytes, offset, end);
+  if (end > Math.min(blockEnd, bytes.length)) return classifyOverlong(bytes, offset, blockEnd);
+  return verifyRecord(bytes, offset, end);
 }
 
 /**
  * Classifies a record whose length exceeds its block or the file. Either the record is torn or its length is corrupt.
  */
-function beyond(bytes: Buffer, offset: number, blockEnd: number): Physical {
+function classifyOverlong(bytes: Buffer, offset: number, blockEnd: number): Physical {
   const isInTheMiddle = bytes.length > blockEnd || isFollowed(bytes, offset);
-  if (isInTheMiddle || isWholeAtSomeLength(bytes, offset))
+  if (isInTheMiddle || matchesAtSomeLength(bytes, offset))
     return { kind: 'damaged', reason: 'impossible length' };
   return { kind: 'torn' };
 }
@@ -225,28 +225,28 @@ function isRecord(bytes: Buffer, offset: number): boolean {
   if (!TYPES.has(bytes.readUInt8(offset + TYPE_AT))) return false;
   const end = offset + HEADER_BYTES + bytes.readUInt16LE(offset + LENGTH_AT);
   if (end > Math.min(endOfBlock(offset), bytes.length)) return false;
-  return masked(castagnoli(bytes.subarray(offset + TYPE_AT, end))) === storedSum(bytes, offset);
+  return maskChecksum(crc32c(bytes.subarray(offset + TYPE_AT, end))) === storedSum(bytes, offset);
 }
 
 /**
  * Reports whether the checksum matches for any payload length. The checksum does not cover the length field, so a match
  * means that the payload is complete and the length is corrupt.
  */
-function isWholeAtSomeLength(bytes: Buffer, offset: number): boolean {
+function matchesAtSomeLength(bytes: Buffer, offset: number): boolean {
   const wanted = storedSum(bytes, offset);
   let sum = 0;
   for (let end = offset + TYPE_AT; end < bytes.length; end++) {
-    sum = castagnoli(bytes.subarray(end, end + 1), sum);
-    if (masked(sum) === wanted) return true;
+    sum = crc32c(bytes.subarray(end, end + 1), sum);
+    if (maskChecksum(sum) === wanted) return true;
   }
   return false;
 }
 
-function checked(bytes: Buffer, offset: number, end: number): Physical {
-  const sum = castagnoli(bytes.subarray(offset + TYPE_AT, end));
-  if (masked(sum) === storedSum(bytes, offset))
+function verifyRecord(bytes: Buffer, offset: number, end: number): Physical {
+  const sum = crc32c(bytes.subarray(offset + TYPE_AT, end));
+  if (maskChecksum(sum) === storedSum(bytes, offset))
     return { kind: 'record', type: bytes.readUInt8(offset + TYPE_AT), next: end };
-  if (neverWritten(bytes, offset, end)) return { kind: 'torn' };
+  if (isZeroTail(bytes, offset, end)) return { kind: 'torn' };
   return { kind: 'damaged', reason: 'a complete record has a bad checksum' };
 }
 
@@ -255,7 +255,7 @@ function storedSum(bytes: Buffer, offset: number): number {
 }
 
 /** Reports whether the file is all zeros from the start of the record, or from a page boundary within the record. */
-function neverWritten(bytes: Buffer, offset: number, end: number): boolean {
+function isZeroTail(bytes: Buffer, offset: number, end: number): boolean {
   let zeros = bytes.length;
   while (zeros > offset && bytes[zeros - 1] === 0) zeros -= 1;
   return zeros === offset || Math.ceil(zeros / PAGE_BYTES) * PAGE_BYTES < end;

@@ -10,12 +10,12 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { namesIn } from '../store/directory.ts';
-import { damaged } from '../format/fault.ts';
+import { damageError } from '../format/fault.ts';
 import { CLEAN_EXIT_KEY } from '../store/keys.ts';
-import { contentsOf, logNamedIn } from './manifest.ts';
+import { parseManifest, oldestLogFileOf } from './manifest.ts';
 import { eraseDamage, payloadsIn, type RecordScan, scanRecords } from './records.ts';
-import { allTables, flawsIn, mendTable, type TableFile, tablesNamed } from './tables.ts';
-import { lostDirectory, whyUnreadable } from './unreadable.ts';
+import { allTables, verifyTable, repairTable, type TableFile, liveTableFiles } from './tables.ts';
+import { onUnreadableDirectory, describeReadError } from './unreadable.ts';
 import { firstKeyPut } from './write-batch.ts';
 
 /** An incomplete record at the end of a file that was being written when the process or the machine stopped. */
@@ -59,35 +59,35 @@ const EVERYTHING: ScanBounds = { dataBytesMax: Infinity, onLong: () => undefined
  * Scans the files of a store and returns the torn tails and flaws. Both are empty if the directory contains no store.
  */
 export async function scanStore(directory: string, bounds = EVERYTHING): Promise<StoreScan> {
-  const names = await namesIn(directory).catch(lostDirectory(directory));
+  const names = await namesIn(directory).catch(onUnreadableDirectory(directory));
   const current = await currentManifest(directory, names);
   const manifest = await readRecords(directory, current.manifest);
-  const logs = await readRecords(directory, logsThatCount(names, wholeIn(manifest)));
+  const logs = await readRecords(directory, liveLogFiles(names, intactManifestOf(manifest)));
   const files = [...manifest, ...logs];
   const flaws = [...current.flaws, ...files.flatMap(recordFlaws), ...missingLogs(manifest, names)];
-  const tables = await tablesIn({ directory, names, manifest: wholeIn(manifest) });
-  const bound = logs.slice(-1).some(endsInOrder) ? bounds.dataBytesMax : Infinity;
+  const tables = await tablesIn({ directory, names, manifest: intactManifestOf(manifest) });
+  const bound = logs.slice(-1).some(endsWithCleanExit) ? bounds.dataBytesMax : Infinity;
   announce(tables, bound, bounds);
   const seen = await scanTables(directory, tables, bound);
-  return { torn: files.flatMap(tear), flaws: [...flaws, ...seen.flaws], unread: seen.unread };
+  return { torn: files.flatMap(tornTailOf), flaws: [...flaws, ...seen.flaws], unread: seen.unread };
 }
 
 /** Rebuilds the tables in which the scan found flaws, dropping their corrupt blocks. Use this only on a clone. */
-export async function mendTables(directory: string, { flaws }: StoreScan): Promise<void> {
+export async function repairTables(directory: string, { flaws }: StoreScan): Promise<void> {
   const names = await namesIn(directory);
   const { manifest } = await currentManifest(directory, names);
-  const read = wholeIn(await readRecords(directory, manifest));
+  const read = intactManifestOf(await readRecords(directory, manifest));
   const rotten = new Set(flaws.map(({ file }) => file));
   for (const table of await tablesIn({ directory, names, manifest: read }))
-    if (rotten.has(table.file)) await mendTable(directory, table);
+    if (rotten.has(table.file)) await repairTable(directory, table);
 }
 
 /**
  * Erases the damaged records of all log files, because LevelDB's `repair` ignores their checksums. Use this only on a
  * clone.
  */
-export async function mendLogs(directory: string): Promise<void> {
-  for (const name of logsThatCount(await namesIn(directory), undefined)) {
+export async function repairLogFiles(directory: string): Promise<void> {
+  for (const name of liveLogFiles(await namesIn(directory), undefined)) {
     const bytes = await readFile(join(directory, name));
     eraseDamage(bytes);
     // Remove the file first, because the copy of a read-only file is also read-only.
@@ -97,10 +97,10 @@ export async function mendLogs(directory: string): Promise<void> {
 }
 
 /** @throws LogError `damaged` with the file and offset of the first flaw, if the scan found any. */
-export function assertUnflawed({ flaws }: StoreScan): void {
+export function assertNoFlaws({ flaws }: StoreScan): void {
   const [first] = flaws;
   if (first === undefined) return;
-  throw damaged(`${first.file}, byte ${first.offset}: ${first.reason}; nothing was changed`);
+  throw damageError(`${first.file}, byte ${first.offset}: ${first.reason}; nothing was changed`);
 }
 
 interface Current {
@@ -115,7 +115,10 @@ async function currentManifest(directory: string, names: readonly string[]): Pro
   try {
     return manifestNamed(await readFile(join(directory, 'CURRENT'), 'latin1'), names);
   } catch (error) {
-    return { manifest: [], flaws: [{ file: 'CURRENT', offset: 0, reason: whyUnreadable(error) }] };
+    return {
+      manifest: [],
+      flaws: [{ file: 'CURRENT', offset: 0, reason: describeReadError(error) }],
+    };
   }
 }
 
@@ -158,7 +161,7 @@ async function recordFile(directory: string, file: string): Promise<RecordFile> 
     const bytes = await readFile(join(directory, file));
     return { file, bytes, scan: scanRecords(bytes) };
   } catch (error) {
-    const reason = whyUnreadable(error);
+    const reason = describeReadError(error);
     return { file, bytes: Buffer.alloc(0), scan: { kind: 'damaged', offset: 0, reason } };
   }
 }
@@ -167,12 +170,12 @@ async function recordFile(directory: string, file: string): Promise<RecordFile> 
  * Returns the live `.log` files. Files older than the manifest's log number are left from a crash, and LevelDB deletes
  * them unread.
  */
-function logsThatCount(names: readonly string[], manifest: Buffer | undefined): readonly string[] {
-  const oldest = manifest === undefined ? 0 : contentsOf(manifest).log;
+function liveLogFiles(names: readonly string[], manifest: Buffer | undefined): readonly string[] {
+  const oldest = manifest === undefined ? 0 : parseManifest(manifest).log;
   return names.filter((name) => name.endsWith('.log') && parseInt(name, 10) >= oldest).sort();
 }
 
-function tear({ file, bytes, scan }: RecordFile): readonly TornTail[] {
+function tornTailOf({ file, bytes, scan }: RecordFile): readonly TornTail[] {
   if (scan.kind !== 'torn') return [];
   return [{ file, offset: scan.offset, bytes: bytes.length - scan.offset }];
 }
@@ -184,14 +187,14 @@ function recordFlaws({ file, scan }: RecordFile): readonly Flaw[] {
 /** Reports a flaw if the `.log` file that a manifest names is missing. LevelDB would silently open without it. */
 function missingLogs(manifests: readonly RecordFile[], names: readonly string[]): readonly Flaw[] {
   return manifests.flatMap(({ file, bytes }) => {
-    const named = logNamedIn(bytes);
+    const named = oldestLogFileOf(bytes);
     if (named === undefined || names.includes(named)) return [];
     return [{ file: named, offset: 0, reason: `it is missing, but ${file} counts on it` }];
   });
 }
 
 /** Reports whether a log file is intact and its last record is the clean-exit marker. */
-function endsInOrder({ scan, bytes }: RecordFile): boolean {
+function endsWithCleanExit({ scan, bytes }: RecordFile): boolean {
   return scan.kind === 'whole' && firstKeyPut(lastOf(payloadsIn(bytes))).equals(CLEAN_EXIT_KEY);
 }
 
@@ -200,7 +203,7 @@ function lastOf(payloads: readonly Buffer[]): Buffer {
 }
 
 /** Returns the contents of the manifest, or undefined if it is missing or damaged. */
-function wholeIn(manifests: readonly RecordFile[]): Buffer | undefined {
+function intactManifestOf(manifests: readonly RecordFile[]): Buffer | undefined {
   return manifests.find(({ scan }) => scan.kind !== 'damaged')?.bytes;
 }
 
@@ -216,7 +219,7 @@ interface Listing {
  */
 function tablesIn({ directory, names, manifest }: Listing): Promise<readonly TableFile[]> {
   if (manifest === undefined) return allTables(directory, names);
-  return Promise.resolve(tablesNamed(contentsOf(manifest).tables.values(), names));
+  return Promise.resolve(liveTableFiles(parseManifest(manifest).tables.values(), names));
 }
 
 function announce(tables: readonly TableFile[], bound: number, bounds: ScanBounds): void {
@@ -224,7 +227,7 @@ function announce(tables: readonly TableFile[], bound: number, bounds: ScanBound
   if (Math.min(bytes, bound) > bounds.dataBytesMax) bounds.onLong(bytes);
 }
 
-interface TablesSeen {
+interface TableScan {
   readonly flaws: readonly Flaw[];
   readonly unread: number;
 }
@@ -233,14 +236,14 @@ async function scanTables(
   directory: string,
   tables: readonly TableFile[],
   dataBytesMax: number,
-): Promise<TablesSeen> {
+): Promise<TableScan> {
   const flaws: Flaw[] = [];
   let read = 0;
   let unread = 0;
   for (const table of tables) {
     const { file, bytes } = table;
     const isWithin = read + bytes <= dataBytesMax;
-    const found = await flawsIn(directory, table, isWithin ? 'all' : 'frame');
+    const found = await verifyTable(directory, table, isWithin ? 'all' : 'frame');
     flaws.push(...found.map((flaw) => ({ file, ...flaw })));
     read += bytes;
     unread += isWithin ? 0 : bytes;

@@ -19,7 +19,7 @@ const GROWTH_MAX = 32;
 const LONG_TEXT = 60;
 
 /** The output buffer and the number of bytes written to it. */
-class Text {
+class Output {
   readonly bytes: Buffer;
   #length = 0;
 
@@ -56,7 +56,7 @@ class Text {
   }
 }
 
-type Element = (tag: number, from: Cursor, to: Text) => boolean;
+type Element = (tag: number, from: Cursor, to: Output) => boolean;
 
 const ELEMENTS: readonly Element[] = [
   (tag, from, to) => literal(from, to, textLength(tag >> 2, from)),
@@ -66,27 +66,27 @@ const ELEMENTS: readonly Element[] = [
 ];
 
 /** Decompresses `bytes`. Returns undefined if they are not valid Snappy. */
-export function uncompressed(bytes: Buffer): Buffer | undefined {
+export function decompress(bytes: Buffer): Buffer | undefined {
   const from = new Cursor(bytes);
   const length = from.number();
   if (length > bytes.length * GROWTH_MAX) return undefined;
-  const to = new Text(length);
-  return filled(from, to) ? to.bytes : undefined;
+  const to = new Output(length);
+  return decodeElements(from, to) ? to.bytes : undefined;
 }
 
 /** Decodes all elements. Returns true if they are valid and fill the output exactly. */
-function filled(from: Cursor, to: Text): boolean {
+function decodeElements(from: Cursor, to: Output): boolean {
   while (from.hasMore) if (!element(from, to)) return false;
   return to.isWhole;
 }
 
-function element(from: Cursor, to: Text): boolean {
+function element(from: Cursor, to: Output): boolean {
   const tag = from.byte();
   const rule = ELEMENTS[tag & 3];
   return rule !== undefined && rule(tag, from, to);
 }
 
-function literal(from: Cursor, to: Text, length: number): boolean {
+function literal(from: Cursor, to: Output, length: number): boolean {
   const text = from.take(length);
   return text.length === length && to.append(text);
 }

@@ -16,7 +16,13 @@
  * process with an assertion, either immediately or in a compaction days later. The checksums are therefore verified
  * before LevelDB opens the store.
  */
-import { type BlockEntry, entriesIn, holds, TRAILER_BYTES, varint } from './block.ts';
+import {
+  type BlockEntry,
+  decodeEntries,
+  hasValidChecksum,
+  TRAILER_BYTES,
+  encodeVarint,
+} from './block.ts';
 import { Cursor } from './cursor.ts';
 
 export const FOOTER_BYTES = 48;
@@ -42,7 +48,7 @@ export interface TableFlaw {
 }
 
 /** The result of verifying the metadata of a table: the footer, index, meta index and filters. */
-export interface TableFrame {
+export interface TableMetadata {
   readonly flaws: readonly TableFlaw[];
   /** The entries of the index, or undefined if the index cannot be read. */
   readonly blocks: readonly IndexedBlock[] | undefined;
@@ -55,7 +61,7 @@ export interface TableBytes {
 }
 
 /** Reads and verifies everything except the data blocks. Never throws on bad bytes. */
-export async function readFrame(table: TableBytes): Promise<TableFrame> {
+export async function readTableMetadata(table: TableBytes): Promise<TableMetadata> {
   const offset = Math.max(0, table.size - FOOTER_BYTES);
   const footer = footerIn(await table.read(offset, FOOTER_BYTES));
   if (footer === undefined)
@@ -64,7 +70,7 @@ export async function readFrame(table: TableBytes): Promise<TableFrame> {
   const meta = await readIndex(table, footer.meta, 'the meta index');
   const flaws = [...index.flaws, ...meta.flaws];
   for (const { handle } of meta.blocks ?? [])
-    flaws.push(...flawsOf(await readSealed(table, handle), handle, 'a filter'));
+    flaws.push(...flawsOf(await readRawBlock(table, handle), handle, 'a filter'));
   return { flaws, blocks: index.blocks };
 }
 
@@ -75,7 +81,7 @@ export function dataFlaws(bytes: Buffer, { handle }: IndexedBlock): readonly Tab
 }
 
 export function handleBytes({ offset, size }: BlockHandle): Buffer {
-  return Buffer.concat([varint(offset), varint(size)]);
+  return Buffer.concat([encodeVarint(offset), encodeVarint(size)]);
 }
 
 export function footerBytes({ meta, index }: Footer): Buffer {
@@ -104,16 +110,16 @@ async function readIndex(
   table: TableBytes,
   handle: BlockHandle,
   what: string,
-): Promise<TableFrame> {
-  const sealed = await readSealed(table, handle);
+): Promise<TableMetadata> {
+  const sealed = await readRawBlock(table, handle);
   const flaws = flawsOf(sealed, handle, what);
   if (flaws.length > 0) return { flaws, blocks: undefined };
-  const blocks = entriesIn(sealed)?.map(indexed);
+  const blocks = decodeEntries(sealed)?.map(toIndexedBlock);
   if (blocks !== undefined) return { flaws, blocks };
   return { flaws: [{ offset: handle.offset, reason: `${what} cannot be read` }], blocks };
 }
 
-function indexed({ key, value }: BlockEntry): IndexedBlock {
+function toIndexedBlock({ key, value }: BlockEntry): IndexedBlock {
   return { lastKey: key, handle: nextHandle(new Cursor(value)) };
 }
 
@@ -121,7 +127,7 @@ function indexed({ key, value }: BlockEntry): IndexedBlock {
  * Reads a block with its trailer. Returns an empty buffer if the handle points outside the file, because a corrupt size
  * could exceed the available memory.
  */
-async function readSealed(table: TableBytes, { offset, size }: BlockHandle): Promise<Buffer> {
+async function readRawBlock(table: TableBytes, { offset, size }: BlockHandle): Promise<Buffer> {
   const length = size + TRAILER_BYTES;
   return offset + length > table.size ? Buffer.alloc(0) : table.read(offset, length);
 }
@@ -133,5 +139,5 @@ function flawsOf(
 ): readonly TableFlaw[] {
   if (sealed.length !== size + TRAILER_BYTES)
     return [{ offset, reason: `${what} does not lie in the file` }];
-  return holds(sealed) ? [] : [{ offset, reason: `${what} has a bad checksum` }];
+  return hasValidChecksum(sealed) ? [] : [{ offset, reason: `${what} has a bad checksum` }];
 }

@@ -15,12 +15,12 @@
  */
 import { open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isAbsence } from '../store/directory.ts';
-import { faultOf } from '../format/fault.ts';
+import { isNotFound } from '../store/directory.ts';
+import { toLogError } from '../format/fault.ts';
 import { fileNumber, type LiveTable } from './manifest.ts';
-import { mended, readerOf } from './mending.ts';
-import { readAround, whyUnreadable } from './unreadable.ts';
-import { dataFlaws, readFrame, type TableFlaw, type TableFrame } from './table.ts';
+import { rebuildTable, readerOf } from './mending.ts';
+import { readWithZeroFill, describeReadError } from './unreadable.ts';
+import { dataFlaws, readTableMetadata, type TableFlaw, type TableMetadata } from './table.ts';
 
 /** The name and size of a table file. */
 export interface TableFile {
@@ -35,7 +35,7 @@ const TABLE = /\.(ldb|sst)$/;
  * Returns the files of the tables that a manifest lists, newest first. A missing file is included under its expected
  * name.
  */
-export function tablesNamed(
+export function liveTableFiles(
   tables: Iterable<LiveTable>,
   names: readonly string[],
 ): readonly TableFile[] {
@@ -69,7 +69,7 @@ export type Depth = 'frame' | 'all';
  * Verifies a table and returns its flaws. The depth `frame` covers only the metadata, and `all` includes the data
  * blocks.
  */
-export async function flawsIn(
+export async function verifyTable(
   directory: string,
   table: TableFile,
   depth: Depth,
@@ -82,25 +82,25 @@ export async function flawsIn(
 }
 
 function whyUnread(error: unknown): string {
-  if (isAbsence(error)) return 'it is missing, but the manifest counts on it';
-  return whyUnreadable(error);
+  if (isNotFound(error)) return 'it is missing, but the manifest counts on it';
+  return describeReadError(error);
 }
 
 const DEPTHS: Readonly<
   Record<Depth, (path: string, size: number) => Promise<readonly TableFlaw[]>>
 > = {
-  frame: async (path, size) => (await frameIn(path, size)).flaws,
+  frame: async (path, size) => (await readMetadataFile(path, size)).flaws,
   all: async (path, size) => {
     const bytes = (await readFile(path)).subarray(0, size);
-    const { flaws, blocks } = await readFrame({ size, read: readerOf(bytes) });
+    const { flaws, blocks } = await readTableMetadata({ size, read: readerOf(bytes) });
     return [...flaws, ...(blocks ?? []).flatMap((block) => dataFlaws(bytes, block))];
   },
 };
 
-async function frameIn(path: string, size: number): Promise<TableFrame> {
+async function readMetadataFile(path: string, size: number): Promise<TableMetadata> {
   const handle = await open(path, 'r');
   try {
-    return await readFrame({
+    return await readTableMetadata({
       size,
       async read(offset, length) {
         const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, offset);
@@ -116,16 +116,16 @@ async function frameIn(path: string, size: number): Promise<TableFrame> {
  * Replaces a corrupt or missing table with a table whose index lists only the intact blocks. The old file is not
  * modified.
  */
-export async function mendTable(
+export async function repairTable(
   directory: string,
   { file, bytes: size }: TableFile,
 ): Promise<void> {
   const path = join(directory, file);
-  const bytes = await readAround(path).catch((error: unknown) => {
-    if (isAbsence(error)) return Buffer.alloc(0);
-    throw faultOf(error);
+  const bytes = await readWithZeroFill(path).catch((error: unknown) => {
+    if (isNotFound(error)) return Buffer.alloc(0);
+    throw toLogError(error);
   });
   const beside = `${path}.mended`;
-  await writeFile(beside, await mended(bytes.subarray(0, size), size));
+  await writeFile(beside, await rebuildTable(bytes.subarray(0, size), size));
   await rename(beside, path);
 }

@@ -1,6 +1,6 @@
 /** Handles files that the disk can no longer read completely. */
 import { type FileHandle, open, readFile } from 'node:fs/promises';
-import { codeOf, damaged, faultOf } from '../format/fault.ts';
+import { codeOf, damageError, toLogError } from '../format/fault.ts';
 
 /** The error codes for a bad sector and for a checksum mismatch in ext4, XFS or btrfs. */
 const CODES: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN']);
@@ -15,8 +15,8 @@ export function isUnreadable(error: unknown): error is NodeJS.ErrnoException {
  * Describes the read error of a file that the disk has lost.
  * @throws LogError for any other error.
  */
-export function whyUnreadable(error: unknown): string {
-  if (!isUnreadable(error)) throw faultOf(error);
+export function describeReadError(error: unknown): string {
+  if (!isUnreadable(error)) throw toLogError(error);
   return `the disk cannot read it (${codeOf(error)})`;
 }
 
@@ -24,23 +24,23 @@ export function whyUnreadable(error: unknown): string {
  * Returns an error handler for listing `directory`. The handler throws LogError `damaged` if the disk cannot read the
  * directory, and rethrows other errors.
  */
-export function lostDirectory(directory: string): (error: unknown) => never {
+export function onUnreadableDirectory(directory: string): (error: unknown) => never {
   return (error) => {
-    const { cause } = faultOf(error);
+    const { cause } = toLogError(error);
     if (!isUnreadable(cause)) throw error;
-    throw damaged(`${directory}: ${whyUnreadable(cause)}`, { cause });
+    throw damageError(`${directory}: ${describeReadError(cause)}`, { cause });
   };
 }
 
 /** Reads a file, substituting zeros for unreadable pages. */
-export async function readAround(path: string): Promise<Buffer> {
+export async function readWithZeroFill(path: string): Promise<Buffer> {
   try {
     return await readFile(path);
   } catch (error) {
     if (!isUnreadable(error)) throw error;
     const file = await open(path, 'r');
     try {
-      return await pagesOf(file);
+      return await readPages(file);
     } finally {
       await file.close();
     }
@@ -50,7 +50,7 @@ export async function readAround(path: string): Promise<Buffer> {
 /** The subset of FileHandle that is used here, so that tests can simulate unreadable pages. */
 export type Pages = Pick<FileHandle, 'read' | 'stat'>;
 
-export async function pagesOf(file: Pages): Promise<Buffer> {
+export async function readPages(file: Pages): Promise<Buffer> {
   const { size } = await file.stat();
   const bytes = Buffer.alloc(size);
   for (let at = 0; at < size; at += PAGE_BYTES) {

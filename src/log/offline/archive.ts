@@ -4,9 +4,9 @@
  * (`clone.ts`), because it repairs the files that LevelDB could not read safely.
  */
 import { decodeBlock } from '../store/block.ts';
-import { type Chain, type ChainBreak, readChain, touchKey } from '../recovery/chain-check.ts';
+import { type Chain, type ChainBreak, readChain, groupMapKey } from '../recovery/chain-check.ts';
 import { wasCleanExit } from '../store/clean-exit.ts';
-import { faultOf, LogFault } from '../format/fault.ts';
+import { toLogError, LogError } from '../format/fault.ts';
 import { fileSystem } from '../store/files.ts';
 import { decodeFloor } from '../store/floor.ts';
 import { type GroupId, groupName } from '../format/group.ts';
@@ -14,19 +14,19 @@ import { decodeHardState } from '../store/hard-state.ts';
 import { type Identity, readIdentity } from '../store/identity.ts';
 import { groupKeys, numberedRange, numberOf } from '../store/keys.ts';
 import { openStore } from '../leveldb/open-store.ts';
-import { type Flaw, mendTables, scanStore } from '../leveldb/scanner.ts';
+import { type Flaw, repairTables, scanStore } from '../leveldb/scanner.ts';
 import { snapshotDirectory, storeDirectory } from '../recovery/open.ts';
 import { RecordedOutcomes } from './recorded-outcomes.ts';
-import { RecordedPages } from '../read/recorded-pages.ts';
+import { OutcomePageReader } from '../read/recorded-pages.ts';
 import { groupsIn, isRemoved } from '../recovery/recovery.ts';
-import { sightBlock } from './sight-block.ts';
-import type { Sighting } from '../format/audit-record.ts';
+import { inspectBlock } from './sight-block.ts';
+import type { AuditRecord } from '../format/audit-record.ts';
 import { SnapshotStore } from '../snapshots/snapshot-file.ts';
 import { pairs, type Store } from '../store/store.ts';
-import { assertNothingGone } from '../store/last-batch-marker.ts';
+import { assertNoLostBatches } from '../store/last-batch-marker.ts';
 
 /** A defect in the store or in the metadata of a group. `where` names a file or a key. */
-export interface StoreFault {
+export interface StoreDefect {
   readonly where: string;
   readonly offset: number;
   readonly reason: string;
@@ -39,20 +39,20 @@ export interface ArchiveBounds {
   readonly last: number;
 }
 
-export type ArchiveOpened =
+export type ArchiveOpenResult =
   | { readonly kind: 'archive'; readonly archive: Archive }
   /** LevelDB cannot open the store. */
-  | { readonly kind: 'unreadable'; readonly faults: readonly StoreFault[] };
+  | { readonly kind: 'unreadable'; readonly faults: readonly StoreDefect[] };
 
 export class Archive {
   readonly identity: Identity | undefined;
   /** The defects of the store, excluding damaged entries. */
-  readonly faults: readonly StoreFault[];
+  readonly faults: readonly StoreDefect[];
   readonly #directory: string;
   readonly #store: Store;
   readonly #groups: ReadonlyMap<string, ArchivedGroup>;
 
-  private constructor(directory: string, store: Store, found: Found) {
+  private constructor(directory: string, store: Store, found: StoreMetadata) {
     this.#directory = directory;
     this.#store = store;
     this.identity = found.identity;
@@ -61,14 +61,14 @@ export class Archive {
   }
 
   /** @throws LogError if the disk fails, or if the store is in use or has a newer format. */
-  static async open(directory: string): Promise<ArchiveOpened> {
+  static async open(directory: string): Promise<ArchiveOpenResult> {
     const scan = await scanStore(storeDirectory(directory));
-    await mendTables(storeDirectory(directory), scan);
+    await repairTables(storeDirectory(directory), scan);
     const flaws = scan.flaws.map(ofFile);
-    const store = await openedStore(directory);
-    if (store instanceof LogFault)
+    const store = await tryOpenStore(directory);
+    if (store instanceof LogError)
       return { kind: 'unreadable', faults: [...flaws, ofStore(store.message)] };
-    const found = await lookAround(directory, store, flaws).catch(async (error: unknown) => {
+    const found = await readMetadata(directory, store, flaws).catch(async (error: unknown) => {
       await store.close();
       throw error;
     });
@@ -81,20 +81,22 @@ export class Archive {
   }
 
   bounds(id: GroupId): ArchiveBounds {
-    return this.#groups.get(touchKey(id)) ?? NOTHING;
+    return this.#groups.get(groupMapKey(id)) ?? NOTHING;
   }
 
   /** Yields the audit records of a group from index `from` on, one array per block. */
-  async *read(id: GroupId, from: number): AsyncGenerator<readonly Sighting[]> {
+  async *read(id: GroupId, from: number): AsyncGenerator<readonly AuditRecord[]> {
     const keys = groupKeys(id);
-    const pages = new RecordedPages(this.#store, keys.page);
+    const pages = new OutcomePageReader(this.#store, keys.page);
     const outcomes = new RecordedOutcomes(pages);
     const holding = await this.#store.last(numberedRange(keys.block, 0, from));
     const start = holding === undefined ? from : numberOf(holding[0]);
     const range = numberedRange(keys.block, start, Number.MAX_SAFE_INTEGER);
     try {
       for await (const [key, value] of pairs(this.#store.scan(range)))
-        yield await outcomes.beside(sightBlock(key, value).filter(({ index }) => index >= from));
+        yield await outcomes.attachOutcomes(
+          inspectBlock(key, value).filter(({ index }) => index >= from),
+        );
     } finally {
       await pages.close();
     }
@@ -114,48 +116,48 @@ interface ArchivedGroup extends ArchiveBounds {
 }
 
 /** The store id that is used if the identity is missing. It matches no last-batch marker. */
-const NOBODY = '';
+const NO_STORE_ID = '';
 const NOTHING: ArchiveBounds = { first: 1, last: 0 };
 
-interface Found {
+interface StoreMetadata {
   readonly identity: Identity | undefined;
-  readonly faults: readonly StoreFault[];
+  readonly faults: readonly StoreDefect[];
   readonly groups: ReadonlyMap<string, ArchivedGroup>;
 }
 
-function ofFile({ file, offset, reason }: Flaw): StoreFault {
+function ofFile({ file, offset, reason }: Flaw): StoreDefect {
   return { where: file, offset, reason };
 }
 
-function ofStore(reason: string): StoreFault {
+function ofStore(reason: string): StoreDefect {
   return { where: 'store', offset: 0, reason };
 }
 
 /** Opens the store. Returns the error instead of throwing it if the store is damaged. */
-async function openedStore(directory: string): Promise<Store | LogFault> {
+async function tryOpenStore(directory: string): Promise<Store | LogError> {
   try {
     return await openStore(storeDirectory(directory));
   } catch (error) {
-    const fault = faultOf(error);
+    const fault = toLogError(error);
     if (fault.code === 'damaged') return fault;
     throw fault;
   }
 }
 
 /** Reads and verifies everything except entries and outcomes. */
-async function lookAround(
+async function readMetadata(
   directory: string,
   store: Store,
-  flaws: readonly StoreFault[],
-): Promise<Found> {
+  flaws: readonly StoreDefect[],
+): Promise<StoreMetadata> {
   const faults = [...flaws];
   const identity = await identityIn(store, faults);
   const chain = await readChain(store);
   if (chain.broken !== undefined) faults.push(brokenChain(chain.broken));
-  faults.push(...(await endFaults(store, { directory, identity, batch: chain.end.number })));
+  faults.push(...(await findLostBatches(store, { directory, identity, batch: chain.end.number })));
   const groups = new Map<string, ArchivedGroup>();
-  for (const [name, group] of await groupsNamed(store, chain)) {
-    faults.push(...(await hardStateFaults(store, group)));
+  for (const [name, group] of await listGroups(store, chain)) {
+    faults.push(...(await verifyHardState(store, group)));
     const floor = await floorIn(store, group, faults);
     const { last } = chain.lastTouches.get(name) ?? (await newestIn(store, group, floor));
     groups.set(name, { group, first: floor + 1, last });
@@ -167,9 +169,9 @@ async function lookAround(
  * Returns the groups that have keys in the store or appear in the batch chain. Removed groups are excluded, even if a
  * crash left some of their keys.
  */
-async function groupsNamed(store: Store, { lastTouches }: Chain): Promise<Map<string, GroupId>> {
+async function listGroups(store: Store, { lastTouches }: Chain): Promise<Map<string, GroupId>> {
   const named = new Map<string, GroupId>();
-  for await (const group of groupsIn(store)) named.set(touchKey(group), group);
+  for await (const group of groupsIn(store)) named.set(groupMapKey(group), group);
   for (const [name, standing] of lastTouches) {
     if (isRemoved(standing)) named.delete(name);
     else named.set(name, standing.group);
@@ -185,50 +187,50 @@ interface End {
 }
 
 /** Reports a defect if the clean-exit marker or the last-batch marker names a batch that the store lacks. */
-async function endFaults(
+async function findLostBatches(
   store: Store,
   { directory, identity, batch }: End,
-): Promise<readonly StoreFault[]> {
-  const storeId = identity?.storeId ?? NOBODY;
+): Promise<readonly StoreDefect[]> {
+  const storeId = identity?.storeId ?? NO_STORE_ID;
   try {
     await wasCleanExit(store, batch);
-    await assertNothingGone({ directory, files: fileSystem, storeId }, batch);
+    await assertNoLostBatches({ directory, files: fileSystem, storeId }, batch);
     return [];
   } catch (error) {
-    return [ofStore(faultOf(error).message)];
+    return [ofStore(toLogError(error).message)];
   }
 }
 
-function brokenChain({ batch, reason }: ChainBreak): StoreFault {
+function brokenChain({ batch, reason }: ChainBreak): StoreDefect {
   return { where: `batch ${batch}`, offset: 0, reason: `the batch chain breaks: ${reason}` };
 }
 
-async function identityIn(store: Store, faults: StoreFault[]): Promise<Identity | undefined> {
+async function identityIn(store: Store, faults: StoreDefect[]): Promise<Identity | undefined> {
   try {
     return await readIdentity(store);
   } catch (error) {
-    const fault = faultOf(error);
+    const fault = toLogError(error);
     if (fault.code === 'newer-format') throw fault;
     faults.push(ofStore(fault.message));
     return undefined;
   }
 }
 
-async function hardStateFaults(store: Store, group: GroupId): Promise<readonly StoreFault[]> {
+async function verifyHardState(store: Store, group: GroupId): Promise<readonly StoreDefect[]> {
   const { hardState: key } = groupKeys(group);
   const value = await store.get(key);
   if (value === undefined || decodeHardState(key, value) !== undefined) return [];
-  return [notAsWritten(`hard state of ${groupName(group)}`)];
+  return [corruptValue(`hard state of ${groupName(group)}`)];
 }
 
 /** Returns the last trimmed index of a group. Adds a defect and returns 0 if the floor is damaged. */
-async function floorIn(store: Store, group: GroupId, faults: StoreFault[]): Promise<number> {
+async function floorIn(store: Store, group: GroupId, faults: StoreDefect[]): Promise<number> {
   const { floor: key } = groupKeys(group);
   const value = await store.get(key);
   if (value === undefined) return 0;
   const floor = decodeFloor(key, value);
   if (floor !== undefined) return floor.index;
-  faults.push(notAsWritten(`floor of ${groupName(group)}`));
+  faults.push(corruptValue(`floor of ${groupName(group)}`));
   return 0;
 }
 
@@ -248,6 +250,6 @@ async function newestIn(
   return decodeBlock(...pair) ?? { last: numberOf(pair[0]) };
 }
 
-function notAsWritten(where: string): StoreFault {
+function corruptValue(where: string): StoreDefect {
   return { where, offset: 0, reason: 'it is not what was written' };
 }

@@ -8,9 +8,9 @@ import { copyFile, link, mkdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { Level } from 'level';
-import { namesIn, unlessAbsent } from '../store/directory.ts';
-import { faultOf, LogFault } from '../format/fault.ts';
-import { isUnreadable, readAround } from '../leveldb/unreadable.ts';
+import { namesIn, ignoreNotFound } from '../store/directory.ts';
+import { toLogError, LogError } from '../format/fault.ts';
+import { isUnreadable, readWithZeroFill } from '../leveldb/unreadable.ts';
 import { readNodeFile, type RunningNode } from '../store/node-file.ts';
 import { snapshotDirectory, storeDirectory } from '../recovery/open.ts';
 import { lastBatchFile } from '../store/last-batch-marker.ts';
@@ -31,7 +31,7 @@ export type IsRunning = (node: RunningNode) => boolean | Promise<boolean>;
  * Creates a directory with `make` and arranges for its removal if the process exits early, because a leftover clone
  * would keep every table of the original on disk. Calling `stay` cancels the removal.
  */
-export type Leaving = (make: () => string) => { directory: string; stay: () => void };
+export type TempDirectoryFactory = (make: () => string) => { directory: string; stay: () => void };
 
 /**
  * Clones the data directory of a stopped node.
@@ -40,10 +40,10 @@ export type Leaving = (make: () => string) => { directory: string; stay: () => v
 export async function cloneStopped(
   directory: string,
   isRunning: IsRunning,
-  leaving: Leaving = (make) => ({ directory: make(), stay: () => undefined }),
+  leaving: TempDirectoryFactory = (make) => ({ directory: make(), stay: () => undefined }),
 ): Promise<Clone> {
-  await assertUnserved(directory, isRunning);
-  const { directory: clone, stay } = leaving(() => emptyBeside(directory));
+  await assertNotRunning(directory, isRunning);
+  const { directory: clone, stay } = leaving(() => makeSiblingDirectory(directory));
   const dispose = async (): Promise<void> => {
     await rm(clone, { recursive: true, force: true });
     stay();
@@ -52,15 +52,15 @@ export async function cloneStopped(
     await assertUnlocked(directory, clone);
     await cloneInto(storeDirectory(directory), storeDirectory(clone));
     await cloneSnapshots(snapshotDirectory(directory), snapshotDirectory(clone));
-    await copyFile(lastBatchFile(directory), lastBatchFile(clone)).catch(unlessAbsent);
+    await copyFile(lastBatchFile(directory), lastBatchFile(clone)).catch(ignoreNotFound);
   } catch (error) {
     await dispose();
-    throw faultOf(error);
+    throw toLogError(error);
   }
   return { directory: clone, dispose };
 }
 
-async function assertUnserved(directory: string, isRunning: IsRunning): Promise<void> {
+async function assertNotRunning(directory: string, isRunning: IsRunning): Promise<void> {
   const node = await readNodeFile(directory);
   if (node !== undefined && (await isRunning(node))) throw inUse(directory, node);
 }
@@ -77,17 +77,17 @@ async function assertUnlocked(directory: string, clone: string): Promise<void> {
   await link(join(storeDirectory(directory), LOCK), join(probe, LOCK)).catch(() => undefined);
   // The probe contains no store, so LevelDB fails and releases the lock right after acquiring it.
   const opening = new Level(probe, { createIfMissing: false }).open();
-  const fault = await opening.then(() => undefined, faultOf);
+  const fault = await opening.then(() => undefined, toLogError);
   if (fault?.code === 'in-use') throw inUse(directory, await readNodeFile(directory));
   await rm(probe, { recursive: true });
 }
 
-function inUse(directory: string, node: RunningNode | undefined): LogFault {
+function inUse(directory: string, node: RunningNode | undefined): LogError {
   const user =
     node === undefined
       ? 'another process'
       : `process ${node.pid} at ${node.url}, as its node.json says`;
-  return new LogFault(
+  return new LogError(
     'in-use',
     `${directory} is in use by ${user}; ask it with --url, or stop it first`,
   );
@@ -97,7 +97,7 @@ function inUse(directory: string, node: RunningNode | undefined): LogFault {
  * Creates an empty directory next to the original, so that hard links work. Falls back to the system's temporary
  * directory.
  */
-function emptyBeside(directory: string): string {
+function makeSiblingDirectory(directory: string): string {
   const prefix = `${basename(directory)}.clone-`;
   try {
     return mkdtempSync(join(dirname(directory), prefix));
@@ -130,6 +130,6 @@ async function cloneFile(name: string, from: string, to: string): Promise<void> 
 function copy(from: string, to: string): Promise<void> {
   return copyFile(from, to).catch(async (error: unknown) => {
     if (!isUnreadable(error)) throw error;
-    await writeFile(to, await readAround(from));
+    await writeFile(to, await readWithZeroFill(from));
   });
 }

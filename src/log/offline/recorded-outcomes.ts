@@ -10,56 +10,66 @@ import {
   pageDigest,
   pageOf,
 } from '../format/outcome-page.ts';
-import type { RecordedPages } from '../read/recorded-pages.ts';
-import type { BareSighting, SeenDamage, SeenEntry, Sighting } from '../format/audit-record.ts';
+import type { OutcomePageReader } from '../read/recorded-pages.ts';
+import type {
+  BareAuditRecord,
+  AuditDamage,
+  AuditEntry,
+  AuditRecord,
+} from '../format/audit-record.ts';
 
 type Page = Extract<OutcomePageRead, { readonly kind: 'page' }>;
 
 /** The result of verifying one page. `outcomes` is empty if the page is missing or cannot be decoded. */
-interface LookedAt {
+interface VerifiedPage {
   readonly page: number;
   readonly outcomes: readonly Uint8Array[];
   readonly digest: Buffer | undefined;
-  readonly damage: readonly SeenDamage[];
+  readonly damage: readonly AuditDamage[];
 }
 
-const NOWHERE: LookedAt = { page: -1, outcomes: [], digest: undefined, damage: [] };
+const NO_PAGE: VerifiedPage = { page: -1, outcomes: [], digest: undefined, damage: [] };
 
 export class RecordedOutcomes {
-  readonly #pages: RecordedPages;
-  #current = NOWHERE;
+  readonly #pages: OutcomePageReader;
+  #current = NO_PAGE;
 
-  constructor(pages: RecordedPages) {
+  constructor(pages: OutcomePageReader) {
     this.#pages = pages;
   }
 
   /** Attaches the recorded outcome to each entry. Damage to a page is reported before the page's first entry. */
-  async beside(seen: readonly BareSighting[]): Promise<readonly Sighting[]> {
-    const sightings: Sighting[] = [];
+  async attachOutcomes(seen: readonly BareAuditRecord[]): Promise<readonly AuditRecord[]> {
+    const sightings: AuditRecord[] = [];
     for (const sighting of seen) {
       const page = pageOf(sighting.index);
-      if (page !== this.#current.page) sightings.push(...(await this.#turnTo(page)));
-      sightings.push(sighting.kind === 'damage' ? sighting : this.#joined(sighting));
+      if (page !== this.#current.page) sightings.push(...(await this.#loadPage(page)));
+      sightings.push(sighting.kind === 'damage' ? sighting : this.#withOutcome(sighting));
     }
     return sightings;
   }
 
-  #joined({ index, frame, where, offset }: Extract<BareSighting, { kind: 'entry' }>): SeenEntry {
+  #withOutcome({
+    index,
+    frame,
+    where,
+    offset,
+  }: Extract<BareAuditRecord, { kind: 'entry' }>): AuditEntry {
     const outcome = this.#current.outcomes[(index - 1) % PAGE_ENTRIES];
     return { kind: 'entry', index, frame, outcome, where, offset };
   }
 
   /** Loads and verifies a page. Returns the damage found. */
-  async #turnTo(page: number): Promise<readonly SeenDamage[]> {
+  async #loadPage(page: number): Promise<readonly AuditDamage[]> {
     const bytes = await this.#pages.at(page);
-    this.#current = bytes === undefined ? { ...NOWHERE, page } : this.#lookAt(page, bytes);
+    this.#current = bytes === undefined ? { ...NO_PAGE, page } : this.#verifyPage(page, bytes);
     return this.#current.damage;
   }
 
-  #lookAt(page: number, bytes: Buffer): LookedAt {
+  #verifyPage(page: number, bytes: Buffer): VerifiedPage {
     const read = decodeOutcomePage(bytes);
-    if (read.kind === 'damaged') return { ...NOWHERE, page, damage: [damage(page, read.reason)] };
-    const wrong = this.#wrongWith(page, read);
+    if (read.kind === 'damaged') return { ...NO_PAGE, page, damage: [damage(page, read.reason)] };
+    const wrong = this.#findDefects(page, read);
     // A page with a valid checksum is still evidence of the recorded outcomes, even if it fails the other checks.
     return {
       page,
@@ -69,7 +79,7 @@ export class RecordedOutcomes {
     };
   }
 
-  #wrongWith(page: number, read: Page): readonly string[] {
+  #findDefects(page: number, read: Page): readonly string[] {
     const { page: before, digest } = this.#current;
     const follows = before === page - 1 && digest !== undefined;
     const findings: readonly (readonly [wrong: boolean, reason: string])[] = [
@@ -84,7 +94,7 @@ export class RecordedOutcomes {
   }
 }
 
-function damage(page: number, reason: string): SeenDamage {
+function damage(page: number, reason: string): AuditDamage {
   const where = `outcome page ${page}`;
   return { kind: 'damage', what: 'record', index: firstOfPage(page), where, offset: 0, reason };
 }

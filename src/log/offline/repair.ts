@@ -12,26 +12,26 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Chain, readChain, touchKey } from '../recovery/chain-check.ts';
-import { cloneStopped, type IsRunning, type Leaving } from './clone.ts';
+import { type Chain, readChain, groupMapKey } from '../recovery/chain-check.ts';
+import { cloneStopped, type IsRunning, type TempDirectoryFactory } from './clone.ts';
 import { contentsOf, syncDirectory, syncFiles } from '../store/directory.ts';
-import { findingOf, LogFault } from '../format/fault.ts';
+import { findingOf, LogError } from '../format/fault.ts';
 import { fileSystem } from '../store/files.ts';
 import { type GroupLog, GroupLogs } from '../read/group-log.ts';
-import { foundIdentity, type Identity, readIdentity } from '../store/identity.ts';
+import { createIdentity, type Identity, readIdentity } from '../store/identity.ts';
 import type { Kind } from '../store/keys.ts';
 import { LevelStore } from '../leveldb/level-store.ts';
 import { openStore } from '../leveldb/open-store.ts';
-import { mendLogs, mendTables, scanStore, type StoreScan } from '../leveldb/scanner.ts';
+import { repairLogFiles, repairTables, scanStore, type StoreScan } from '../leveldb/scanner.ts';
 import { snapshotDirectory, storeDirectory } from '../recovery/open.ts';
-import { groupsWith, isRemoved, TELLING_KINDS } from '../recovery/recovery.ts';
+import { groupsWith, isRemoved, GROUP_KEY_KINDS } from '../recovery/recovery.ts';
 import { Rewriter } from './rewriter.ts';
 import { type Salvage, salvage } from './salvage.ts';
-import { copySnapshots, type LeftSnapshot } from './salvage-snapshots.ts';
+import { copySnapshots, type SkippedSnapshot } from './salvage-snapshots.ts';
 import type { Store } from '../store/store.ts';
-import { TakenBack } from './taken-back.ts';
+import { TruncatedBlocks } from './taken-back.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { assertNothingGone } from '../store/last-batch-marker.ts';
+import { assertNoLostBatches } from '../store/last-batch-marker.ts';
 
 /** The contents of `repair.json` in the new directory. */
 export interface RepairRecord {
@@ -50,7 +50,7 @@ export interface RepairRecord {
    * group that appears only in later keys of that kind is not found.
    */
   readonly keys_left_out: readonly string[];
-  readonly snapshots_left_out: readonly LeftSnapshot[];
+  readonly snapshots_left_out: readonly SkippedSnapshot[];
 }
 
 export interface RepairOptions {
@@ -60,11 +60,11 @@ export interface RepairOptions {
   readonly drawId: () => string;
   readonly now: Milliseconds;
   readonly isRunning: IsRunning;
-  readonly leaving?: Leaving;
+  readonly leaving?: TempDirectoryFactory;
 }
 
 /** Matches the files that LevelDB needs to identify the live files of the store. */
-const BLINDING = /^(CURRENT|MANIFEST-)/;
+const MANIFEST_FILES = /^(CURRENT|MANIFEST-)/;
 
 export const REPAIR_FILE = 'repair.json';
 
@@ -80,7 +80,7 @@ export async function repairLog(options: RepairOptions): Promise<RepairRecord> {
   try {
     const files = await scanStore(storeDirectory(directory));
     const source = await openDamaged(storeDirectory(clone.directory), files);
-    return await closing(source, () => rebuilt(source, files, clone.directory, options));
+    return await runAndClose(source, () => rebuildStore(source, files, clone.directory, options));
   } finally {
     await clone.dispose();
   }
@@ -88,7 +88,7 @@ export async function repairLog(options: RepairOptions): Promise<RepairRecord> {
 
 async function assertEmpty(target: string): Promise<void> {
   if ((await contentsOf(target)).length === 0) return;
-  throw new LogFault('in-use', `${target} is not empty; name a directory that does not exist`);
+  throw new LogError('in-use', `${target} is not empty; name a directory that does not exist`);
 }
 
 /**
@@ -97,9 +97,9 @@ async function assertEmpty(target: string): Promise<void> {
  * tables.
  */
 async function openDamaged(directory: string, files: StoreScan): Promise<Store> {
-  await mendTables(directory, files);
-  await mendLogs(directory);
-  const blind = files.flaws.some(({ file }) => BLINDING.test(file));
+  await repairTables(directory, files);
+  await repairLogFiles(directory);
+  const blind = files.flaws.some(({ file }) => MANIFEST_FILES.test(file));
   if (blind) await LevelStore.rebuild(directory);
   return openStore(directory).catch(async () => {
     await LevelStore.rebuild(directory);
@@ -107,7 +107,7 @@ async function openDamaged(directory: string, files: StoreScan): Promise<Store> 
   });
 }
 
-async function closing<Value>(store: Store, work: () => Promise<Value>): Promise<Value> {
+async function runAndClose<Value>(store: Store, work: () => Promise<Value>): Promise<Value> {
   try {
     return await work();
   } finally {
@@ -115,7 +115,7 @@ async function closing<Value>(store: Store, work: () => Promise<Value>): Promise
   }
 }
 
-async function rebuilt(
+async function rebuildStore(
   source: Store,
   files: StoreScan,
   clone: string,
@@ -123,16 +123,16 @@ async function rebuilt(
 ): Promise<RepairRecord> {
   const old = await knownIdentity(source);
   const store = await openStore(storeDirectory(target));
-  const found = await closing(store, async () => {
-    const { batches, ...salvaged } = await salvagedGroups(source, store, files);
+  const found = await runAndClose(store, async () => {
+    const { batches, ...salvaged } = await salvageGroups(source, store, files);
     const { groups } = salvaged;
     const marked = { directory: clone, files: fileSystem, storeId: old.storeId };
-    const gone = await assertNothingGone(marked, batches).then(() => null, findingOf);
+    const gone = await assertNoLostBatches(marked, batches).then(() => null, findingOf);
     const left = await copySnapshots(snapshotDirectory(clone), snapshotDirectory(target), groups);
     // The cluster does not know the new store id, so the node must join again. The identity is written last, so that an
     // interrupted repair leaves a store with entries but no identity, which a node refuses to open.
     const claim = { ...old, isNewCluster: false, drawId, now };
-    const identity = await foundIdentity(store, claim);
+    const identity = await createIdentity(store, claim);
     return { identity, files, newest_left_out: gone, ...salvaged, snapshots_left_out: left };
   });
   // LevelDB does not finish the table that it is writing when it closes, and the source of that table may not be
@@ -148,7 +148,7 @@ async function rebuilt(
 async function knownIdentity(source: Store): Promise<Identity> {
   const identity = await readIdentity(source);
   if (identity !== undefined) return identity;
-  throw new LogFault(
+  throw new LogError(
     'damaged',
     'the store has no identity left, so its node and cluster are unknown',
   );
@@ -158,15 +158,15 @@ type Salvaged = Pick<RepairRecord, 'chain' | 'groups' | 'keys_left_out'> & {
   readonly batches: number;
 };
 
-async function salvagedGroups(source: Store, store: Store, files: StoreScan): Promise<Salvaged> {
+async function salvageGroups(source: Store, store: Store, files: StoreScan): Promise<Salvaged> {
   const chain = await readChain(source);
-  const takenBack = await TakenBack.read(source, chain);
+  const takenBack = await TruncatedBlocks.read(source, chain);
   const rewriter = new Rewriter(store);
   const complete = chain.broken === undefined && files.flaws.length === 0;
   const groups: Salvage[] = [];
   const { logs, unread } = await groupsLeft(source, chain);
   for (const log of logs) {
-    const standing = chain.lastTouches.get(touchKey(log.id));
+    const standing = chain.lastTouches.get(groupMapKey(log.id));
     groups.push(await salvage({ store: source, log, standing, takenBack, complete }, rewriter));
   }
   await rewriter.finish();
@@ -182,7 +182,7 @@ interface GroupsLeft {
 async function groupsLeft(source: Store, { lastTouches }: Chain): Promise<GroupsLeft> {
   const logs = new GroupLogs();
   const unread: string[] = [];
-  for (const kind of TELLING_KINDS)
+  for (const kind of GROUP_KEY_KINDS)
     await findGroups(source, kind, logs).catch((error: unknown) => unread.push(findingOf(error)));
   for (const standing of lastTouches.values()) {
     if (isRemoved(standing)) logs.remove(standing.group);

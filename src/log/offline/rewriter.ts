@@ -1,5 +1,5 @@
 /** Writes a new store for a repair, starting at the first batch. It uses the same keys and batch chain as `Writer`. */
-import { CHAIN_START, type ChainEnd, nextLink, type Touched } from '../store/batch-chain.ts';
+import { CHAIN_START, type ChainEnd, nextLink, type EncodedTouch } from '../store/batch-chain.ts';
 import { markCleanExit } from '../store/clean-exit.ts';
 import type { Pair, Store } from '../store/store.ts';
 
@@ -12,7 +12,7 @@ export class Rewriter {
   }
 
   /** Writes one batch without syncing. */
-  async write(puts: readonly Pair[], touched: readonly Touched[]): Promise<void> {
+  async write(puts: readonly Pair[], touched: readonly EncodedTouch[]): Promise<void> {
     const writes = this.#store.batch();
     for (const [key, value] of puts) writes.put(key, value);
     const link = nextLink(this.#chain, touched);

@@ -1,10 +1,10 @@
 /** Copies the snapshots that the salvaged logs cover, and verifies the SHA-256 of each while copying. */
-import { faultOf } from '../format/fault.ts';
+import { toLogError } from '../format/fault.ts';
 import type { GroupId } from '../format/group.ts';
 import type { Salvage } from './salvage.ts';
 import { SnapshotStore } from '../snapshots/snapshot-file.ts';
 
-export interface LeftSnapshot {
+export interface SkippedSnapshot {
   readonly group: GroupId;
   readonly index: number;
   readonly reason: string;
@@ -15,8 +15,8 @@ export async function copySnapshots(
   from: string,
   to: string,
   groups: readonly Salvage[],
-): Promise<readonly LeftSnapshot[]> {
-  const left: LeftSnapshot[] = [];
+): Promise<readonly SkippedSnapshot[]> {
+  const left: SkippedSnapshot[] = [];
   for (const salvaged of groups) left.push(...(await copySnapshotsOf(from, to, salvaged)));
   return left;
 }
@@ -25,12 +25,12 @@ async function copySnapshotsOf(
   from: string,
   to: string,
   { group, last }: Salvage,
-): Promise<readonly LeftSnapshot[]> {
+): Promise<readonly SkippedSnapshot[]> {
   const source = new SnapshotStore(from, group);
   const target = new SnapshotStore(to, group);
-  const left: LeftSnapshot[] = [];
+  const left: SkippedSnapshot[] = [];
   for (const { index } of await source.list()) {
-    const reason = index > last ? BEYOND : await copied(source, target, index);
+    const reason = index > last ? BEYOND : await copySnapshot(source, target, index);
     if (reason !== undefined) left.push({ group, index, reason });
   }
   return left;
@@ -39,7 +39,7 @@ async function copySnapshotsOf(
 const BEYOND = 'it depends on entries that were left out';
 
 /** Copies one snapshot. Returns the error message on failure, or undefined on success. */
-async function copied(
+async function copySnapshot(
   source: SnapshotStore,
   target: SnapshotStore,
   index: number,
@@ -51,6 +51,6 @@ async function copied(
     return undefined;
   } catch (error) {
     await writer.abandon();
-    return faultOf(error).message;
+    return toLogError(error).message;
   }
 }

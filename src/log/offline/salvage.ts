@@ -8,8 +8,8 @@ import {
   checkBlock,
   type Chunk,
   encodeChunk,
-  firstPlace,
-  lastPlace,
+  firstStampOf,
+  lastStampOf,
   slice,
 } from '../store/block.ts';
 import type { LastTouch } from '../recovery/chain-check.ts';
@@ -20,12 +20,12 @@ import type { GroupId } from '../format/group.ts';
 import { decodeHardState } from '../store/hard-state.ts';
 import { numberedRange, numberOf } from '../store/keys.ts';
 import { decodeOutcomePage, PAGE_ENTRIES } from '../format/outcome-page.ts';
-import { chunks } from '../read/reader.ts';
+import { toChunks } from '../read/reader.ts';
 import type { Rewriter } from './rewriter.ts';
-import { sealOf } from '../format/checked-value.ts';
+import { storedChecksumOf } from '../format/checked-value.ts';
 import { type Pair, pairs, type Store } from '../store/store.ts';
 import { blockKey } from '../read/stored-blocks.ts';
-import type { TakenBack } from './taken-back.ts';
+import type { TruncatedBlocks } from './taken-back.ts';
 
 /** The result of salvaging one group. */
 export interface Salvage {
@@ -52,7 +52,7 @@ export interface SalvageSource {
   readonly log: GroupLog;
   /** The group's last state in the verified part of the batch chain, if the chain mentions the group. */
   readonly standing: LastTouch | undefined;
-  readonly takenBack: TakenBack;
+  readonly takenBack: TruncatedBlocks;
   /** True if no written data is known to be missing. */
   readonly complete: boolean;
 }
@@ -64,9 +64,9 @@ const BLOCK_BYTES = 1024 * 1024;
 export async function salvage(source: SalvageSource, target: Rewriter): Promise<Salvage> {
   const { log, store } = source;
   const floor = await readFloor(source);
-  const proved = new Proved(source, floor);
+  const proved = new VerifiedPrefix(source, floor);
   const span = { from: floor.index + 1, to: Number.MAX_SAFE_INTEGER, bytes: BLOCK_BYTES };
-  for await (const chunk of chunks(proved.blocks(), span)) {
+  for await (const chunk of toChunks(proved.blocks(), span)) {
     const key = blockKey(log, chunk.first);
     await target.write([[key, encodeChunk(key, chunk)]], []);
   }
@@ -98,7 +98,7 @@ function floorPut(log: GroupLog, floor: Position): Pair[] {
 }
 
 /** Iterates over the blocks of a group until one fails verification. */
-class Proved {
+class VerifiedPrefix {
   readonly #source: SalvageSource;
   readonly #limit: number;
   #end: Position;
@@ -158,12 +158,12 @@ class Proved {
   }
 
   *#followed(block: Chunk): Generator<Chunk> {
-    const { term } = firstPlace(block);
+    const { term } = firstStampOf(block);
     if (term < this.#end.term) return this.#stop('the term falls');
     const { takenBack, log } = this.#source;
-    if (takenBack.has(log.id, lastPlace(block)))
+    if (takenBack.has(log.id, lastStampOf(block)))
       return this.#stop('a later leader replaced it, and the replacement is lost');
-    this.#end = lastPlace(block);
+    this.#end = lastStampOf(block);
     yield block;
   }
 
@@ -201,7 +201,7 @@ async function hardStateOf(source: SalvageSource): Promise<SalvagedState> {
   const value = await newestOf(source.store, key);
   if (value === undefined || decodeHardState(key, value) === undefined)
     return { kind: 'none', sum: 0, puts: [] };
-  const sum = sealOf(value);
+  const sum = storedChecksumOf(value);
   return { kind: isProved(source, sum) ? 'proved' : 'unproved', sum, puts: [[key, value]] };
 }
 

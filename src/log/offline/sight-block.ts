@@ -11,11 +11,11 @@ import {
   readFrame,
 } from '../format/frame.ts';
 import { numberOf } from '../store/keys.ts';
-import { SEAL_BYTES } from '../format/checked-value.ts';
-import type { BareSighting, SeenDamage } from '../format/audit-record.ts';
+import { CHECKSUM_BYTES } from '../format/checked-value.ts';
+import type { BareAuditRecord, AuditDamage } from '../format/audit-record.ts';
 
 /** The size of the checksum and the count that precede the frames. */
-const HEADER_BYTES = SEAL_BYTES + 4;
+const HEADER_BYTES = CHECKSUM_BYTES + 4;
 /** The offset of the length field in a frame header, and the number of header bytes that the length excludes. */
 const LENGTH_AT = 4;
 const UNCOUNTED_BYTES = 8;
@@ -24,24 +24,24 @@ const UNCOUNTED_BYTES = 8;
  * Yields an audit record for each frame in `bytes`, the first of which should have `place.index`. Returns the next
  * index.
  */
-export function* sightFrames(
+export function* inspectFrames(
   bytes: Buffer,
   place: { readonly index: number; readonly where: string; readonly offset: number },
-): Generator<BareSighting, number> {
+): Generator<BareAuditRecord, number> {
   let { index } = place;
   let at = 0;
   while (at < bytes.length) {
     const read = readFrame(bytes, at);
-    yield sighted(read, { index, where: place.where, offset: place.offset + at });
+    yield toAuditRecord(read, { index, where: place.where, offset: place.offset + at });
     at = read.kind === 'frame' ? read.next : afterDamage(bytes, at);
     index += 1;
   }
   return index;
 }
 
-type Spot = Pick<SeenDamage, 'index' | 'where' | 'offset'>;
+type RecordLocation = Pick<AuditDamage, 'index' | 'where' | 'offset'>;
 
-function sighted(read: FrameRead, { index, where, offset }: Spot): BareSighting {
+function toAuditRecord(read: FrameRead, { index, where, offset }: RecordLocation): BareAuditRecord {
   // Avoid object spread here, because this runs for every entry of a log.
   if (read.kind === 'frame')
     return { kind: 'entry', index: indexOf(read.frame), frame: read.frame, where, offset };
@@ -58,19 +58,19 @@ function afterDamage(bytes: Buffer, at: number): number {
 }
 
 /** Returns the audit records of one stored block, in order. */
-export function sightBlock(key: Buffer, value: Buffer): readonly BareSighting[] {
+export function inspectBlock(key: Buffer, value: Buffer): readonly BareAuditRecord[] {
   const first = numberOf(key);
-  const spot: Spot = { index: first, where: `block ${first}`, offset: 0 };
+  const spot: RecordLocation = { index: first, where: `block ${first}`, offset: 0 };
   if (value.length < HEADER_BYTES)
     return [{ ...spot, kind: 'damage', what: 'entry', reason: 'the block is cut off' }];
   const frames = value.subarray(HEADER_BYTES);
-  const seen = [...sightFrames(frames, { ...spot, offset: HEADER_BYTES })];
+  const seen = [...inspectFrames(frames, { ...spot, offset: HEADER_BYTES })];
   const explained = seen.some(({ kind }) => kind === 'damage');
-  return explained || decodeBlock(key, value) !== undefined ? seen : [notAsWritten(spot), ...seen];
+  return explained || decodeBlock(key, value) !== undefined ? seen : [blockDamage(spot), ...seen];
 }
 
 /** Returns the damage record for a block whose frames are intact but whose count, checksum or key is wrong. */
-function notAsWritten(spot: Spot): SeenDamage {
+function blockDamage(spot: RecordLocation): AuditDamage {
   const reason = 'the block is not what was written under its key, though its frames are whole';
   return { ...spot, kind: 'damage', what: 'record', reason };
 }

@@ -4,19 +4,19 @@
  * block reappears with valid checksums.
  */
 import type { Link, TouchedGroup } from '../store/batch-chain.ts';
-import { type Chain, linksIn, touchKey } from '../recovery/chain-check.ts';
+import { type Chain, linksIn, groupMapKey } from '../recovery/chain-check.ts';
 import type { Position } from '../store/floor.ts';
 import type { GroupId } from '../format/group.ts';
 import { CHAIN_LINKS } from '../store/keys.ts';
 import type { Store } from '../store/store.ts';
 
-export class TakenBack {
+export class TruncatedBlocks {
   /** The end positions of each group's live blocks, in ascending order. */
   readonly #standing = new Map<string, Position[]>();
   readonly #gone = new Set<string>();
 
-  static async read(store: Store, chain: Chain): Promise<TakenBack> {
-    const takenBack = new TakenBack();
+  static async read(store: Store, chain: Chain): Promise<TruncatedBlocks> {
+    const takenBack = new TruncatedBlocks();
     const lap = Math.floor(chain.end.number / CHAIN_LINKS);
     // The ring holds parts of two laps. Within one lap, the links are stored in batch order.
     for (const wanted of [lap - 1, lap, lap + 1])
@@ -35,15 +35,15 @@ export class TakenBack {
   }
 
   #follow({ group, last: index, term }: TouchedGroup): void {
-    const ends = this.#standing.get(touchKey(group)) ?? [];
+    const ends = this.#standing.get(groupMapKey(group)) ?? [];
     const kept = ends.findLastIndex((end) => end.index < index) + 1;
     for (const end of ends.splice(kept)) this.#gone.add(nameOf(group, end));
     ends.push({ index, term });
     this.#gone.delete(nameOf(group, { index, term }));
-    this.#standing.set(touchKey(group), ends);
+    this.#standing.set(groupMapKey(group), ends);
   }
 }
 
 function nameOf(group: GroupId, { index, term }: Position): string {
-  return `${index}/${term}/${touchKey(group)}`;
+  return `${index}/${term}/${groupMapKey(group)}`;
 }

@@ -8,12 +8,12 @@
 import type { Chunk } from '../store/block.ts';
 import { Deque } from '../../base/deque.ts';
 
-export interface WindowBound {
+export interface BlockCacheLimits {
   readonly entries: number;
   readonly bytes: number;
 }
 
-export const WINDOW: WindowBound = { entries: 50_000, bytes: 8 * 1024 * 1024 };
+export const BLOCK_CACHE_LIMITS: BlockCacheLimits = { entries: 50_000, bytes: 8 * 1024 * 1024 };
 
 /** The cached blocks of one group, in ascending order. */
 export class RecentBlocks {
@@ -61,18 +61,18 @@ function ends(block: Chunk | undefined): number {
   return block === undefined ? Number.NEGATIVE_INFINITY : block.last;
 }
 
-interface Held {
+interface CachedBlock {
   readonly recent: RecentBlocks;
   readonly block: Chunk;
 }
 
-export class Window {
-  readonly #bound: WindowBound;
-  readonly #held = new Deque<Held>();
+export class BlockCache {
+  readonly #bound: BlockCacheLimits;
+  readonly #held = new Deque<CachedBlock>();
   #entries = 0;
   #bytes = 0;
 
-  constructor(bound: WindowBound) {
+  constructor(bound: BlockCacheLimits) {
     this.#bound = bound;
   }
 

@@ -2,7 +2,7 @@
  * Reads a group's entries in their stored encoding, in chunks of limited size. Reading never blocks appends and returns
  * only durable entries.
  */
-import { type Chunk, pieces, slice } from '../store/block.ts';
+import { type Chunk, splitChunk, slice } from '../store/block.ts';
 
 /** The default size limit of a chunk, in bytes of frames. A larger frame forms a chunk of its own. */
 export const CHUNK_BYTES = 256 * 1024;
@@ -15,8 +15,8 @@ export interface Span {
 }
 
 /** Regroups blocks into chunks by merging small blocks and splitting large blocks. */
-export async function* chunks(blocks: AsyncIterable<Chunk>, span: Span): AsyncGenerator<Chunk> {
-  const gathered = new Gathered();
+export async function* toChunks(blocks: AsyncIterable<Chunk>, span: Span): AsyncGenerator<Chunk> {
+  const gathered = new ChunkBuilder();
   for await (const piece of cut(blocks, span)) {
     if (gathered.bytes > 0 && gathered.bytes + piece.frames.length > span.bytes)
       yield* gathered.take();
@@ -26,11 +26,11 @@ export async function* chunks(blocks: AsyncIterable<Chunk>, span: Span): AsyncGe
 }
 
 async function* cut(blocks: AsyncIterable<Chunk>, span: Span): AsyncGenerator<Chunk> {
-  for await (const block of blocks) yield* pieces(slice(block, span.from, span.to), span.bytes);
+  for await (const block of blocks) yield* splitChunk(slice(block, span.from, span.to), span.bytes);
 }
 
 /** Accumulates consecutive pieces into one chunk. */
-class Gathered {
+class ChunkBuilder {
   #pieces: Chunk[] = [];
   #bytes = 0;
 

@@ -3,10 +3,10 @@
  * from a scan, which is cheaper. A page that is requested out of order, or that the scan lacks because it was written
  * later, is also fetched by key.
  */
-import { numbered, numberedRange, numberOf } from '../store/keys.ts';
+import { keyWithNumber, numberedRange, numberOf } from '../store/keys.ts';
 import { type Pair, pairs, type Store } from '../store/store.ts';
 
-export class RecordedPages {
+export class OutcomePageReader {
   readonly #store: Store;
   readonly #prefix: Buffer;
   #following = -1;
@@ -29,7 +29,7 @@ export class RecordedPages {
     this.#following = page + 1;
     if (!follows) await this.close();
     const scanned = follows ? await this.#scanned(page) : undefined;
-    return scanned ?? this.#store.get(numbered(this.#prefix, page));
+    return scanned ?? this.#store.get(keyWithNumber(this.#prefix, page));
   }
 
   /** Closes the current scan. A later read starts a new scan if necessary. */

@@ -3,14 +3,14 @@
  * against their key and their neighbours. A gap is reported as damage and never shortens the result silently.
  */
 import { type Chunk, decodeBlock } from '../store/block.ts';
-import { Compacted, damaged, type LogFault } from '../format/fault.ts';
+import { Compacted, damageError, type LogError } from '../format/fault.ts';
 import { groupName } from '../format/group.ts';
 import type { GroupLog } from './group-log.ts';
-import { numbered, numberedRange, numberOf } from '../store/keys.ts';
+import { keyWithNumber, numberedRange, numberOf } from '../store/keys.ts';
 import { keysIn, type Pair, pairs, type Store } from '../store/store.ts';
 
-export function damage(log: GroupLog, index: number, reason: string): LogFault {
-  return damaged(`group ${groupName(log.id)}, entry ${index}: ${reason}`);
+export function entryDamageError(log: GroupLog, index: number, reason: string): LogError {
+  return damageError(`group ${groupName(log.id)}, entry ${index}: ${reason}`);
 }
 
 /**
@@ -25,13 +25,13 @@ export async function blockAt(
   const recent = log.recent.find(index);
   if (recent !== undefined) return recent;
   const pair = await store.last(numberedRange(log.keys.block, 0, index));
-  return log.holds(index) ? holding(log, index, pair) : undefined;
+  return log.holds(index) ? requireBlock(log, index, pair) : undefined;
 }
 
-function holding(log: GroupLog, index: number, pair: Pair | undefined): Chunk {
-  if (pair === undefined) throw damage(log, index, 'its block is missing');
-  const block = checked(log, pair);
-  if (block.last < index) throw damage(log, index, 'its block is missing');
+function requireBlock(log: GroupLog, index: number, pair: Pair | undefined): Chunk {
+  if (pair === undefined) throw entryDamageError(log, index, 'its block is missing');
+  const block = verifyBlock(log, pair);
+  if (block.last < index) throw entryDamageError(log, index, 'its block is missing');
   return block;
 }
 
@@ -49,7 +49,7 @@ export async function* blocksBetween(
   assertReachable(log, next);
   while (next <= Math.min(to, log.durable.index)) {
     assertReachable(log, next);
-    for await (const block of run(store, log, next, to)) {
+    for await (const block of readRun(store, log, next, to)) {
       yield block;
       next = block.last + 1;
     }
@@ -64,28 +64,34 @@ function assertReachable(log: GroupLog, index: number): void {
  * Yields one block from the cache, or consecutive blocks from a disk scan. Yields nothing if the entry `from` was
  * removed.
  */
-async function* run(store: Store, log: GroupLog, from: number, to: number): AsyncGenerator<Chunk> {
+async function* readRun(
+  store: Store,
+  log: GroupLog,
+  from: number,
+  to: number,
+): AsyncGenerator<Chunk> {
   let block = await blockAt(store, log, from);
   if (block === undefined) return;
   yield block;
   if (log.recent.find(from) !== undefined) return;
   for await (const pair of pairs(store.scan(numberedRange(log.keys.block, block.last + 1, to)))) {
-    block = following(log, block.last + 1, pair);
+    block = verifyNextBlock(log, block.last + 1, pair);
     yield block;
   }
 }
 
-function following(log: GroupLog, expected: number, pair: Pair): Chunk {
+function verifyNextBlock(log: GroupLog, expected: number, pair: Pair): Chunk {
   const first = numberOf(pair[0]);
-  if (first === expected) return checked(log, pair);
+  if (first === expected) return verifyBlock(log, pair);
   // The expected block may have been trimmed since the previous block was read.
   assertReachable(log, expected);
-  throw damage(log, expected, `the next block starts at ${first}`);
+  throw entryDamageError(log, expected, `the next block starts at ${first}`);
 }
 
-function checked(log: GroupLog, [key, value]: Pair): Chunk {
+function verifyBlock(log: GroupLog, [key, value]: Pair): Chunk {
   const block = decodeBlock(key, value);
-  if (block === undefined) throw damage(log, numberOf(key), 'the block is not what was written');
+  if (block === undefined)
+    throw entryDamageError(log, numberOf(key), 'the block is not what was written');
   return block;
 }
 
@@ -96,5 +102,5 @@ export async function blockKeysFrom(store: Store, log: GroupLog, from: number): 
 
 /** Returns the key of the block that starts at `first`. */
 export function blockKey(log: GroupLog, first: number): Buffer {
-  return numbered(log.keys.block, first);
+  return keyWithNumber(log.keys.block, first);
 }

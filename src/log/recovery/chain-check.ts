@@ -18,7 +18,7 @@ export interface LastTouch extends TouchedGroup {
 }
 
 /** The fields of a link that are needed to verify the chain. */
-type Knot = Pick<Link, 'number' | 'previous' | 'sum'>;
+type LinkSummary = Pick<Link, 'number' | 'previous' | 'sum'>;
 
 export interface ChainBreak {
   /** The number of the first batch that cannot be verified. */
@@ -37,35 +37,35 @@ export interface Chain {
 }
 
 /** Returns a string that identifies a group in a Map. */
-export function touchKey(group: { readonly id: string; readonly incarnation: number }): string {
+export function groupMapKey(group: { readonly id: string; readonly incarnation: number }): string {
   return `${group.incarnation}/${group.id}`;
 }
 
 export async function readChain(store: Store): Promise<Chain> {
-  const { knots, unreadable, lastTouches: newest } = await gathered(store);
-  const proved = followed(knots);
+  const { knots, unreadable, lastTouches: newest } = await scanLinks(store);
+  const proved = countChained(knots);
   const broken = breakAfter(knots, proved, unreadable);
   const end: ChainEnd = knots[proved - 1] ?? CHAIN_START;
   const lastTouches = proved === knots.length ? newest : await lastTouchesUpTo(store, end.number);
   return { end, links: knots.length, lastTouches, broken };
 }
 
-interface Gathered {
+interface LinkScan {
   /** The link summaries, sorted by batch number. */
-  readonly knots: readonly Knot[];
+  readonly knots: readonly LinkSummary[];
   readonly unreadable: number;
   /** The last state of each group according to all readable links. */
   readonly lastTouches: ReadonlyMap<string, LastTouch>;
 }
 
 /** Reads all links. Keeps only a summary of each, because one batch may touch hundreds of groups. */
-async function gathered(store: Store): Promise<Gathered> {
-  const knots: Knot[] = [];
+async function scanLinks(store: Store): Promise<LinkScan> {
+  const knots: LinkSummary[] = [];
   const lastTouches = new Map<string, LastTouch>();
   let unreadable = 0;
   for await (const link of linksIn(store)) {
     if (link === undefined) unreadable += 1;
-    else knots.push(tell(lastTouches, link));
+    else knots.push(recordTouches(lastTouches, link));
   }
   knots.sort((one, other) => one.number - other.number);
   return { knots, unreadable, lastTouches };
@@ -80,10 +80,10 @@ export async function* linksIn(store: Store): AsyncGenerator<Link | undefined> {
  * Records the group states of `link` and returns its summary. Links arrive in ring order and not in batch order, so a
  * state is replaced only by that of a later batch.
  */
-function tell(lastTouches: Map<string, LastTouch>, link: Link): Knot {
+function recordTouches(lastTouches: Map<string, LastTouch>, link: Link): LinkSummary {
   const { number, previous, sum, touched } = link;
   for (const group of touched) {
-    const name = touchKey(group.group);
+    const name = groupMapKey(group.group);
     const known = lastTouches.get(name);
     if (known === undefined || known.batch < number)
       lastTouches.set(name, { batch: number, ...group });
@@ -95,26 +95,26 @@ function tell(lastTouches: Map<string, LastTouch>, link: Link): Knot {
 async function lastTouchesUpTo(store: Store, end: number): Promise<ReadonlyMap<string, LastTouch>> {
   const lastTouches = new Map<string, LastTouch>();
   for await (const link of linksIn(store))
-    if (link !== undefined && link.number <= end) tell(lastTouches, link);
+    if (link !== undefined && link.number <= end) recordTouches(lastTouches, link);
   return lastTouches;
 }
 
 /** Returns the length of the longest prefix of `links` that forms an unbroken chain. */
-function followed(links: readonly Knot[]): number {
-  let before: Knot | undefined;
+function countChained(links: readonly LinkSummary[]): number {
+  let before: LinkSummary | undefined;
   for (const [position, link] of links.entries()) {
-    if (before !== undefined && !ties(before, link)) return position;
+    if (before !== undefined && !isSuccessor(before, link)) return position;
     before = link;
   }
   return links.length;
 }
 
-function ties(before: Knot, link: Knot): boolean {
+function isSuccessor(before: LinkSummary, link: LinkSummary): boolean {
   return link.number === before.number + 1 && link.previous === before.sum;
 }
 
 function breakAfter(
-  links: readonly Knot[],
+  links: readonly LinkSummary[],
   proved: number,
   unreadable: number,
 ): ChainBreak | undefined {
@@ -125,7 +125,7 @@ function breakAfter(
   return shortRing(links);
 }
 
-function newestOf(links: readonly Knot[]): number {
+function newestOf(links: readonly LinkSummary[]): number {
   return links.at(-1)?.number ?? 0;
 }
 
@@ -133,7 +133,7 @@ function newestOf(links: readonly Knot[]): number {
  * Returns a break if the oldest links are missing. The ring must hold the last 65 536 batches, or all if there are
  * fewer.
  */
-function shortRing(links: readonly Knot[]): ChainBreak | undefined {
+function shortRing(links: readonly LinkSummary[]): ChainBreak | undefined {
   const newest = newestOf(links);
   if (links.length === Math.min(newest, CHAIN_LINKS)) return undefined;
   return { batch: newest - links.length, reason: 'the oldest links are gone' };

@@ -20,13 +20,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { syncDirectory } from '../store/directory.ts';
 import { storeDirectory } from './open.ts';
 
-interface Place {
+interface LocationRecord {
   readonly store: string;
   readonly file: string;
   readonly log: string;
 }
 
-export interface PlacedStore {
+export interface StoreLocation {
   readonly directory: string;
   readonly storeId: string;
 }
@@ -42,23 +42,26 @@ function pathIn(directory: string): string {
 export type Origin = 'here' | 'copied' | 'unmarked';
 
 /** Reports whether the store was last used in this directory or was copied here. */
-export async function originOf(store: PlacedStore): Promise<Origin> {
-  const marked = await placeIn(store.directory);
+export async function originOf(store: StoreLocation): Promise<Origin> {
+  const marked = await readLocation(store.directory);
   if (marked?.store !== store.storeId) return 'unmarked';
-  return isDeepStrictEqual(marked, await placeAt(pathIn(store.directory), store))
+  return isDeepStrictEqual(marked, await currentLocation(pathIn(store.directory), store))
     ? 'here'
     : 'copied';
 }
 
-async function placeAt(path: string, { directory, storeId }: PlacedStore): Promise<Place> {
+async function currentLocation(
+  path: string,
+  { directory, storeId }: StoreLocation,
+): Promise<LocationRecord> {
   const log = await identityOf(storeDirectory(directory));
   return { store: storeId, file: await identityOf(path), log };
 }
 
 /** Reads the `place` file. Returns undefined if it is missing or unreadable. */
-async function placeIn(directory: string): Promise<Place | undefined> {
+async function readLocation(directory: string): Promise<LocationRecord | undefined> {
   try {
-    return JSON.parse(await readFile(pathIn(directory), 'utf8')) as Place;
+    return JSON.parse(await readFile(pathIn(directory), 'utf8')) as LocationRecord;
   } catch {
     return undefined;
   }
@@ -70,12 +73,12 @@ async function identityOf(path: string): Promise<string> {
 }
 
 /** Records this directory as the store's location. Resolves when the record is durable. */
-export async function markPlace(store: PlacedStore): Promise<void> {
+export async function recordLocation(store: StoreLocation): Promise<void> {
   const { directory } = store;
   const path = pathIn(directory);
   const file = await open(`${path}.new`, 'w');
   try {
-    const place = await placeAt(`${path}.new`, store);
+    const place = await currentLocation(`${path}.new`, store);
     await file.writeFile(`${JSON.stringify(place)}\n`);
     await file.sync();
   } finally {

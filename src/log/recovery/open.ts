@@ -10,26 +10,26 @@
 import { join } from 'node:path';
 import type { ChainEnd } from '../store/batch-chain.ts';
 import { wasCleanExit } from '../store/clean-exit.ts';
-import { damaged, LogFault } from '../format/fault.ts';
+import { damageError, LogError } from '../format/fault.ts';
 import type { Files } from '../store/files.ts';
 import { GroupLogs } from '../read/group-log.ts';
 import {
   assertClaim,
-  type Claim,
-  foundIdentity,
+  type IdentityClaim,
+  createIdentity,
   type Identity,
   readIdentity,
 } from '../store/identity.ts';
 import { recoverGroups } from './recovery.ts';
 import {
-  assertUnflawed,
+  assertNoFlaws,
   type ScanBounds,
   type StoreScan,
   type TornTail,
 } from '../leveldb/scanner.ts';
 import { removeUnfinished } from '../snapshots/snapshot-file.ts';
 import type { Store, StoreFactory } from '../store/store.ts';
-import { assertNothingGone } from '../store/last-batch-marker.ts';
+import { assertNoLostBatches } from '../store/last-batch-marker.ts';
 
 /** The findings of recovery, for the startup log message, `/status` and the audit. */
 export interface RecoveryReport {
@@ -48,7 +48,7 @@ export interface RecoveryReport {
   readonly unreadBytes: number;
 }
 
-export interface Opened {
+export interface OpenedLog {
   readonly directory: string;
   readonly files: Files;
   readonly store: Store;
@@ -70,7 +70,7 @@ export function snapshotDirectory(directory: string): string {
 export type Scan = (directory: string, bounds: ScanBounds) => Promise<StoreScan>;
 
 /** The expected identity, the storage implementations and the progress callback for opening a log. */
-export interface Opening extends Claim {
+export interface OpenLogOptions extends IdentityClaim {
   readonly store: StoreFactory;
   readonly scan: Scan;
   readonly files: Files;
@@ -88,38 +88,47 @@ const DATA_BYTES_MAX = 256 * 1024 ** 2;
  * Scans, opens and recovers the store in `directory`.
  * @throws LogError on failure, after closing the store.
  */
-export async function openLog(directory: string, opening: Opening): Promise<Opened> {
+export async function openLog(directory: string, opening: OpenLogOptions): Promise<OpenedLog> {
   const bounds = { dataBytesMax: DATA_BYTES_MAX, onLong: opening.onLongScan };
   const scan = await opening.scan(storeDirectory(directory), bounds);
-  assertUnflawed(scan);
+  assertNoFlaws(scan);
   const store = await opening.store(storeDirectory(directory));
   try {
-    return await believed({ directory, store, scan, files: opening.files }, opening);
+    return await recoverStore({ directory, store, scan, files: opening.files }, opening);
   } catch (error) {
     await store.close();
     throw error;
   }
 }
 
-interface Found {
+interface ScannedStore {
   readonly directory: string;
   readonly store: Store;
   readonly scan: StoreScan;
   readonly files: Files;
 }
 
-async function believed({ directory, store, scan, files }: Found, claim: Claim): Promise<Opened> {
+async function recoverStore(
+  { directory, store, scan, files }: ScannedStore,
+  claim: IdentityClaim,
+): Promise<OpenedLog> {
   const known = await readIdentity(store);
   if (known !== undefined) assertClaim(known, claim);
   const logs = new GroupLogs();
-  const { end: chain } = await recoverGroups(store, logs).catch(asDamage);
+  const { end: chain } = await recoverGroups(store, logs).catch(rethrowAsDamage);
   if (known !== undefined)
-    await assertNothingGone({ directory, files, storeId: known.storeId }, chain.number);
+    await assertNoLostBatches({ directory, files, storeId: known.storeId }, chain.number);
   const groups = [...logs.all()].length;
   const uncleanExit = !(await wasCleanExit(store, chain.number));
   const startedEmpty = known === undefined;
-  const report = { startedEmpty, uncleanExit, groups, batches: chain.number, ...seen(scan) };
-  const identity = known ?? (await founded(store, claim, chain.number + groups));
+  const report = {
+    startedEmpty,
+    uncleanExit,
+    groups,
+    batches: chain.number,
+    ...summarizeScan(scan),
+  };
+  const identity = known ?? (await initializeEmptyStore(store, claim, chain.number + groups));
   await removeUnfinished(snapshotDirectory(directory), files);
   return { directory, files, store, identity, logs, chain, report };
 }
@@ -128,12 +137,12 @@ async function believed({ directory, store, scan, files }: Found, claim: Claim):
  * Rethrows a LogError unchanged. Any other error means that a key or value could not be parsed, and is rethrown as
  * damage.
  */
-export function asDamage(error: unknown): never {
-  if (error instanceof LogFault) throw error;
-  throw damaged(`the store holds invalid data (${String(error)})`, { cause: error });
+export function rethrowAsDamage(error: unknown): never {
+  if (error instanceof LogError) throw error;
+  throw damageError(`the store holds invalid data (${String(error)})`, { cause: error });
 }
 
-function seen({
+function summarizeScan({
   torn,
   unread: unreadBytes,
 }: StoreScan): Pick<RecoveryReport, 'tornTail' | 'droppedBytes' | 'unreadBytes'> {
@@ -144,7 +153,11 @@ function seen({
 }
 
 /** Creates the identity of an empty store. A store that has batches or groups but no identity is damaged. */
-function founded(store: Store, claim: Claim, holdings: number): Promise<Identity> {
-  if (holdings === 0) return foundIdentity(store, claim);
-  throw damaged('the store has batches but no identity');
+function initializeEmptyStore(
+  store: Store,
+  claim: IdentityClaim,
+  holdings: number,
+): Promise<Identity> {
+  if (holdings === 0) return createIdentity(store, claim);
+  throw damageError('the store has batches but no identity');
 }

@@ -17,8 +17,8 @@
  */
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isAbsence, namesIn, syncDirectory } from '../store/directory.ts';
-import { faultOf, LogFault } from '../format/fault.ts';
+import { isNotFound, namesIn, syncDirectory } from '../store/directory.ts';
+import { toLogError, LogError } from '../format/fault.ts';
 import { snapshotDirectory, storeDirectory } from './open.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { lastBatchFile } from '../store/last-batch-marker.ts';
@@ -27,7 +27,7 @@ import { lastBatchFile } from '../store/last-batch-marker.ts';
 export const DAMAGE_FILE = 'damage.json';
 
 /** The maximum number of quarantined stores. Beyond it, an operator must check the disk and remove them. */
-export const SET_ASIDE_MAX = 3;
+export const QUARANTINED_MAX = 3;
 
 export interface Damage {
   readonly found_at: Milliseconds;
@@ -36,31 +36,31 @@ export interface Damage {
   readonly certain?: boolean;
 }
 
-export interface SetAside extends Damage {
+export interface QuarantinedStore extends Damage {
   readonly directory: string;
 }
 
 /** Marks the store as damaged for the next start. An existing mark is kept. Resolves when the mark is durable. */
 export async function markDamaged(directory: string, damage: Damage): Promise<void> {
-  if ((await damageIn(directory)) !== undefined) return;
+  if ((await readDamageMark(directory)) !== undefined) return;
   await writeFile(join(directory, DAMAGE_FILE), `${JSON.stringify(damage)}\n`, { flush: true });
   await syncDirectory(directory);
 }
 
 /** Returns the damage mark of a data directory, or undefined if there is none. */
-export async function damageIn(directory: string): Promise<Damage | undefined> {
+export async function readDamageMark(directory: string): Promise<Damage | undefined> {
   try {
     return JSON.parse(await readFile(join(directory, DAMAGE_FILE), 'utf8')) as Damage;
   } catch (error) {
-    if (isAbsence(error)) return undefined;
+    if (isNotFound(error)) return undefined;
     // A file that was truncated by a crash still marks the store as damaged.
     if (error instanceof SyntaxError) return { found_at: 0, reason: 'the store is damaged' };
-    throw faultOf(error);
+    throw toLogError(error);
   }
 }
 
 /** Removes the damage mark after a full verification has found no damage. */
-export async function unmark(directory: string): Promise<void> {
+export async function clearDamageMark(directory: string): Promise<void> {
   await rm(join(directory, DAMAGE_FILE), { force: true });
   await syncDirectory(directory);
 }
@@ -69,10 +69,10 @@ export async function unmark(directory: string): Promise<void> {
  * Moves a marked store to a quarantine directory and returns the path of that directory.
  * @throws LogError `damaged` if too many stores are already quarantined.
  */
-export async function setAside(directory: string): Promise<string> {
-  const damage = await damageIn(directory);
+export async function quarantineStore(directory: string): Promise<string> {
+  const damage = await readDamageMark(directory);
   if (damage === undefined) throw new Error(`${directory} is not marked as damaged`);
-  const aside = await placeAside(directory, damage);
+  const aside = await makeQuarantineDirectory(directory, damage);
   for (const part of [snapshotDirectory, storeDirectory, lastBatchFile])
     await move(part(directory), part(aside));
   await syncDirectory(aside);
@@ -82,26 +82,29 @@ export async function setAside(directory: string): Promise<string> {
 }
 
 /** Returns the quarantined stores, oldest first. */
-export async function allSetAside(directory: string): Promise<readonly SetAside[]> {
-  const found: SetAside[] = [];
-  for (const name of await namesAside(directory)) {
+export async function listQuarantined(directory: string): Promise<readonly QuarantinedStore[]> {
+  const found: QuarantinedStore[] = [];
+  for (const name of await quarantineNames(directory)) {
     const aside = join(directory, name);
-    const damage = (await damageIn(aside)) ?? { found_at: 0, reason: 'it was being put aside' };
+    const damage = (await readDamageMark(aside)) ?? {
+      found_at: 0,
+      reason: 'it was being put aside',
+    };
     found.push({ directory: aside, ...damage });
   }
   return found;
 }
 
-const ASIDE = /^damaged-/;
+const QUARANTINE_NAME = /^damaged-/;
 
-async function namesAside(directory: string): Promise<readonly string[]> {
-  return (await namesIn(directory)).filter((name) => ASIDE.test(name)).sort();
+async function quarantineNames(directory: string): Promise<readonly string[]> {
+  return (await namesIn(directory)).filter((name) => QUARANTINE_NAME.test(name)).sort();
 }
 
-async function placeAside(directory: string, { found_at }: Damage): Promise<string> {
-  const names = await namesAside(directory);
-  if (names.length >= SET_ASIDE_MAX)
-    throw new LogFault(
+async function makeQuarantineDirectory(directory: string, { found_at }: Damage): Promise<string> {
+  const names = await quarantineNames(directory);
+  if (names.length >= QUARANTINED_MAX)
+    throw new LogError(
       'damaged',
       `${names.length} damaged stores were already set aside, the newest as ${names.at(-1)}; ` +
         'check the disk, remove them, then start the node again',
@@ -118,6 +121,6 @@ async function move(from: string, to: string): Promise<void> {
   try {
     await rename(from, to);
   } catch (error) {
-    if (!isAbsence(error)) throw faultOf(error);
+    if (!isNotFound(error)) throw toLogError(error);
   }
 }

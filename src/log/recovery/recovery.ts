@@ -6,9 +6,9 @@
  * The log is then not opened, and nothing is truncated.
  */
 import { type BlockCheck, checkBlock, type Chunk, decodeBlock } from '../store/block.ts';
-import { type Chain, readChain, type LastTouch, touchKey } from './chain-check.ts';
-import { everythingOf } from '../write/edit.ts';
-import { damaged } from '../format/fault.ts';
+import { type Chain, readChain, type LastTouch, groupMapKey } from './chain-check.ts';
+import { groupRangesOf } from '../write/edit.ts';
+import { damageError } from '../format/fault.ts';
 import { decodeFloor, type Position } from '../store/floor.ts';
 import { GroupLog, type GroupLogs } from '../read/group-log.ts';
 import type { GroupId } from '../format/group.ts';
@@ -19,12 +19,12 @@ import {
   groupOfKey,
   KIND,
   type Kind,
-  neverWritten,
+  invalidKeyError,
   numberedRange,
 } from '../store/keys.ts';
-import { sealOf } from '../format/checked-value.ts';
+import { storedChecksumOf } from '../format/checked-value.ts';
 import { type Pair, pairs, type Store } from '../store/store.ts';
-import { blockKey, damage } from '../read/stored-blocks.ts';
+import { blockKey, entryDamageError } from '../read/stored-blocks.ts';
 
 /**
  * Loads all groups into `logs` and returns the batch chain.
@@ -32,26 +32,26 @@ import { blockKey, damage } from '../read/stored-blocks.ts';
  */
 export async function recoverGroups(store: Store, logs: GroupLogs): Promise<Chain> {
   const chain = await readChain(store);
-  assertWhole(chain);
+  assertIntact(chain);
   for await (const id of groupsIn(store)) logs.of(id);
   for (const { group } of chain.lastTouches.values()) logs.of(group);
   for (const log of logs.all()) await recoverGroup(store, logs, log, chain);
   return chain;
 }
 
-function assertWhole({ broken }: Chain): void {
+function assertIntact({ broken }: Chain): void {
   if (broken === undefined) return;
-  throw damaged(
+  throw damageError(
     `the batch chain breaks at batch ${broken.batch}: ${broken.reason}; acknowledged data is missing`,
   );
 }
 
 /** The kinds of keys that are scanned to discover groups. */
-export const TELLING_KINDS: readonly Kind[] = [KIND.hardState, KIND.floor, KIND.block];
+export const GROUP_KEY_KINDS: readonly Kind[] = [KIND.hardState, KIND.floor, KIND.block];
 
 /** Yields every group that has a hard state, a floor or a block. A group may be yielded more than once. */
 export async function* groupsIn(store: Store): AsyncGenerator<GroupId> {
-  for (const kind of TELLING_KINDS) yield* groupsWith(store, kind);
+  for (const kind of GROUP_KEY_KINDS) yield* groupsWith(store, kind);
 }
 
 /**
@@ -72,16 +72,16 @@ async function* groupsWithBlocks(store: Store, kind: Kind): AsyncGenerator<Group
     const { group } = groupOfKey(key);
     yield group;
     pair = await store.first({ from: everyNumber(new GroupLog(group).keys.block).to, to });
-    assertBehind(key, pair?.[0]);
+    assertProgress(key, pair?.[0]);
   }
 }
 
 /**
  * Throws unless the seek made progress. A key with an invalid number or stretch would otherwise cause an endless loop.
  */
-function assertBehind(before: Buffer, key: Buffer | undefined): void {
+function assertProgress(before: Buffer, key: Buffer | undefined): void {
   if (key === undefined || before.compare(key) < 0) return;
-  throw neverWritten(key);
+  throw invalidKeyError(key);
 }
 
 async function recoverGroup(
@@ -90,7 +90,7 @@ async function recoverGroup(
   log: GroupLog,
   chain: Chain,
 ): Promise<void> {
-  const standing = chain.lastTouches.get(touchKey(log.id));
+  const standing = chain.lastTouches.get(groupMapKey(log.id));
   if (standing !== undefined && isRemoved(standing)) {
     logs.remove(log.id);
     await clearLeftovers(store, log);
@@ -106,7 +106,7 @@ export function isRemoved({ last, hardState }: LastTouch): boolean {
 }
 
 async function clearLeftovers(store: Store, { keys }: GroupLog): Promise<void> {
-  for (const range of everythingOf(keys)) await store.clear(range);
+  for (const range of groupRangesOf(keys)) await store.clear(range);
 }
 
 async function loadGroup(store: Store, log: GroupLog): Promise<void> {
@@ -119,15 +119,15 @@ async function loadGroup(store: Store, log: GroupLog): Promise<void> {
 
 function floorIn(log: GroupLog, value: Buffer): Position {
   const floor = decodeFloor(log.keys.floor, value);
-  if (floor === undefined) throw damage(log, 0, 'its floor is damaged');
+  if (floor === undefined) throw entryDamageError(log, 0, 'its floor is damaged');
   return floor;
 }
 
 function loadHardState(log: GroupLog, value: Buffer): void {
   const state = decodeHardState(log.keys.hardState, value);
-  if (state === undefined) throw damage(log, 0, 'its hard state is damaged');
+  if (state === undefined) throw entryDamageError(log, 0, 'its hard state is damaged');
   log.hardState = state;
-  log.hardStateSum = sealOf(value);
+  log.hardStateSum = storedChecksumOf(value);
   log.committed = state.commit;
 }
 
@@ -140,30 +140,30 @@ async function newestEntry(store: Store, log: GroupLog): Promise<Position> {
   const pair = await store.last(numberedRange(log.keys.block, oldest, Number.MAX_SAFE_INTEGER));
   if (pair === undefined) return log.floor;
   if ((await store.get(blockKey(log, oldest))) === undefined)
-    throw damage(log, oldest, 'the oldest block is missing');
-  return wholeBlock(log, checkBlock(newestBlock(log, pair)));
+    throw entryDamageError(log, oldest, 'the oldest block is missing');
+  return requireIntactBlock(log, checkBlock(newestBlock(log, pair)));
 }
 
 function newestBlock(log: GroupLog, [key, value]: Pair): Chunk {
   const block = decodeBlock(key, value);
   if (block === undefined)
-    throw damage(log, log.floor.index, 'its newest block is not what was written');
+    throw entryDamageError(log, log.floor.index, 'its newest block is not what was written');
   return block;
 }
 
-function wholeBlock(log: GroupLog, check: BlockCheck): Position {
+function requireIntactBlock(log: GroupLog, check: BlockCheck): Position {
   if (check.kind === 'whole') return { index: check.last.index, term: check.last.term };
-  throw damage(log, check.index, `${check.reason}, at byte ${check.offset} of its block`);
+  throw entryDamageError(log, check.index, `${check.reason}, at byte ${check.offset} of its block`);
 }
 
 function assertLastTouch(log: GroupLog, standing: LastTouch): void {
   const { index, term } = log.durable;
   if (index !== standing.last || term !== standing.term)
-    throw damage(
+    throw entryDamageError(
       log,
       standing.last,
       `batch ${standing.batch} wrote it, but the log ends at ${index}`,
     );
   if (log.hardStateSum === standing.hardState) return;
-  throw damage(log, index, `its hard state is not the one batch ${standing.batch} wrote`);
+  throw entryDamageError(log, index, `its hard state is not the one batch ${standing.batch} wrote`);
 }

@@ -4,7 +4,7 @@
  *
  * Every policy keeps the entries after the newest snapshot, and the entries that may be needed to respond to retries.
  */
-import { stampOf } from '../format/frame.ts';
+import { timestampOf } from '../format/frame.ts';
 import type { GroupId } from '../format/group.ts';
 import type { Milliseconds } from '../../base/time.ts';
 
@@ -54,7 +54,7 @@ const RULES: { readonly [Kind in Retention['kind']]: Rule<Kind> } = {
     }),
   duration: (request, policy) =>
     oldest(request, async (index) => {
-      return (await stampAt(request, index)) >= request.now - policy.milliseconds;
+      return (await timestampAt(request, index)) >= request.now - policy.milliseconds;
     }),
 };
 
@@ -87,7 +87,7 @@ async function oldest(
 }
 
 /** Returns the timestamp of an entry, or 0 if the entry is no longer in the log. */
-async function stampAt({ log, group }: RetentionRequest, index: number): Promise<Milliseconds> {
+async function timestampAt({ log, group }: RetentionRequest, index: number): Promise<Milliseconds> {
   const frame = await log.frame(group, index);
-  return frame === undefined ? 0 : stampOf(frame);
+  return frame === undefined ? 0 : timestampOf(frame);
 }

@@ -25,13 +25,13 @@
 import assert from 'node:assert/strict';
 import { createHash, type Hash } from 'node:crypto';
 import { join } from 'node:path';
-import { isAbsence, unlessAbsent } from '../store/directory.ts';
-import { codeOf, faultOf, LogFault } from '../format/fault.ts';
+import { isNotFound, ignoreNotFound } from '../store/directory.ts';
+import { codeOf, toLogError, LogError } from '../format/fault.ts';
 import { type Files, fileSystem, type OpenFile } from '../store/files.ts';
 import { type GroupId, groupBytes } from '../format/group.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
-import { numbered } from '../store/keys.ts';
-import { lostDirectory } from '../leveldb/unreadable.ts';
+import { keyWithNumber } from '../store/keys.ts';
+import { onUnreadableDirectory } from '../leveldb/unreadable.ts';
 
 export interface SnapshotInfo {
   readonly index: number;
@@ -59,7 +59,7 @@ export function groupDirectory(snapshots: string, { id, incarnation }: GroupId):
 /** Removes the partially written snapshots of all groups, which a crash may have left. */
 export async function removeUnfinished(snapshots: string, files: Files): Promise<void> {
   const namesIn = (path: string): Promise<readonly string[]> =>
-    files.names(path).catch(lostDirectory(path));
+    files.names(path).catch(onUnreadableDirectory(path));
   for (const group of await namesIn(snapshots)) {
     const names = await namesIn(join(snapshots, group));
     const unfinished = names.filter((name) => name.endsWith(UNFINISHED));
@@ -68,7 +68,7 @@ export async function removeUnfinished(snapshots: string, files: Files): Promise
 }
 
 function boundHash(group: GroupId, index: number): Hash {
-  return createHash('sha256').update(numbered(groupBytes(group), index));
+  return createHash('sha256').update(keyWithNumber(groupBytes(group), index));
 }
 
 export class SnapshotStore {
@@ -117,10 +117,10 @@ export class SnapshotStore {
   }
 
   /** Deletes the snapshots that exceed the limits in `kept`. Returns the finished snapshots that were deleted. */
-  async keep(kept: KeptSnapshots): Promise<readonly SnapshotInfo[]> {
+  async keep(kept: SnapshotLimits): Promise<readonly SnapshotInfo[]> {
     const listed = await this.list();
     await this.#dropHeldBefore(listed[0]?.index ?? 0);
-    const removed = surplus(listed, kept);
+    const removed = selectSurplus(listed, kept);
     for (const { path } of removed) await this.#files.remove(path);
     return removed;
   }
@@ -139,7 +139,7 @@ export class SnapshotStore {
   async discard(index: number, why: keyof typeof DISCARDED): Promise<string> {
     const ending = DISCARDED[why];
     const path = this.#path(index, ending);
-    const isHere = await renamed(this.#files, this.#path(index, FINISHED), path);
+    const isHere = await tryRename(this.#files, this.#path(index, FINISHED), path);
     if (isHere) await this.#keepOnly(`${index}${ending}`, ending);
     return path;
   }
@@ -202,25 +202,25 @@ export class SnapshotStore {
 
   async #info(name: string): Promise<SnapshotInfo | undefined> {
     const path = join(this.#directory, name);
-    const bytes = await this.#files.size(path).catch(unlessAbsent);
+    const bytes = await this.#files.size(path).catch(ignoreNotFound);
     const index = Number(name.slice(0, -FINISHED.length));
     return bytes === undefined ? undefined : { index, path, bytes };
   }
 }
 
 /** Renames a file. Returns false if `from` does not exist. */
-async function renamed(files: Files, from: string, to: string): Promise<boolean> {
+async function tryRename(files: Files, from: string, to: string): Promise<boolean> {
   try {
     await files.rename(from, to);
     return true;
   } catch (error) {
-    if (isAbsence(error)) return false;
+    if (isNotFound(error)) return false;
     throw error;
   }
 }
 
 /** The parameters of a snapshot that is being written. */
-interface Begun {
+interface SnapshotTarget {
   readonly files: Files;
   readonly directory: string;
   readonly index: number;
@@ -235,7 +235,7 @@ export class SnapshotWriter {
   readonly #file: OpenFile;
   #bytes = 0;
 
-  private constructor({ files, directory, index, hash }: Begun, file: OpenFile) {
+  private constructor({ files, directory, index, hash }: SnapshotTarget, file: OpenFile) {
     this.#files = files;
     this.#directory = directory;
     this.#index = index;
@@ -243,7 +243,7 @@ export class SnapshotWriter {
     this.#file = file;
   }
 
-  static async create(begun: Begun): Promise<SnapshotWriter> {
+  static async create(begun: SnapshotTarget): Promise<SnapshotWriter> {
     const { files, directory, index } = begun;
     const file = await files.create(join(directory, `${index}${UNFINISHED}`));
     return new SnapshotWriter(begun, file);
@@ -253,7 +253,7 @@ export class SnapshotWriter {
   async write(slice: Uint8Array): Promise<void> {
     this.#hash.update(slice);
     this.#bytes += slice.length;
-    await written(this.#file, slice);
+    await appendTo(this.#file, slice);
   }
 
   /** The number of content bytes written so far. */
@@ -263,7 +263,7 @@ export class SnapshotWriter {
 
   /** Writes the trailer and gives the file its final name. Resolves when the snapshot is durable. */
   finish(): Promise<SnapshotInfo> {
-    return this.#seal(FINISHED, this.#hash.digest());
+    return this.#complete(FINISHED, this.#hash.digest());
   }
 
   /**
@@ -272,14 +272,14 @@ export class SnapshotWriter {
    */
   async hold(digest: Buffer): Promise<boolean> {
     const own = this.#hash.digest();
-    if (own.equals(digest)) await this.#seal(HELD, own);
+    if (own.equals(digest)) await this.#complete(HELD, own);
     else await this.abandon();
     return own.equals(digest);
   }
 
-  async #seal(ending: string, digest: Buffer): Promise<SnapshotInfo> {
+  async #complete(ending: string, digest: Buffer): Promise<SnapshotInfo> {
     const path = join(this.#directory, `${this.#index}${ending}`);
-    await written(this.#file, this.#trailer(digest));
+    await appendTo(this.#file, this.#trailer(digest));
     await this.#file.sync();
     await this.#file.close();
     await this.#files.rename(this.#unfinished, path);
@@ -306,11 +306,11 @@ export class SnapshotWriter {
   }
 }
 
-async function written(file: OpenFile, bytes: Uint8Array): Promise<void> {
+async function appendTo(file: OpenFile, bytes: Uint8Array): Promise<void> {
   try {
     await file.append(bytes);
   } catch (error) {
-    throw faultOf(error);
+    throw toLogError(error);
   }
 }
 
@@ -412,8 +412,8 @@ function unreadable(path: string): (error: unknown) => never {
   };
 }
 
-function damagedFile(path: string, options?: ErrorOptions): LogFault {
-  return new LogFault('damaged', `the snapshot ${path} is damaged`, options);
+function damagedFile(path: string, options?: ErrorOptions): LogError {
+  return new LogError('damaged', `the snapshot ${path} is damaged`, options);
 }
 
 // Selection of the snapshots to keep within a group's size budget.
@@ -423,7 +423,7 @@ interface Sized {
   readonly bytes: number;
 }
 
-export interface KeptSnapshots {
+export interface SnapshotLimits {
   /** The number of newest snapshots that are kept regardless of their size. */
   readonly newest: number;
   /** The total size limit for older snapshots, in bytes. The snapshots that are kept are spread evenly over the log. */
@@ -431,14 +431,14 @@ export interface KeptSnapshots {
 }
 
 /** Returns the older snapshots that must be deleted to stay within `historyBytes`. */
-export function surplus<Snapshot extends Sized>(
+export function selectSurplus<Snapshot extends Sized>(
   newestFirst: readonly Snapshot[],
-  { newest, historyBytes }: KeptSnapshots,
+  { newest, historyBytes }: SnapshotLimits,
 ): readonly Snapshot[] {
   const history = newestFirst.slice(newest);
   const removed: Snapshot[] = [];
   while (totalBytes(history) > historyBytes)
-    removed.push(...history.splice(leastMissed(history), 1));
+    removed.push(...history.splice(pickEviction(history), 1));
   return removed;
 }
 
@@ -449,7 +449,7 @@ function totalBytes(snapshots: readonly Sized[]): number {
 /**
  * Returns the position of the snapshot whose neighbours are closest together. Deleting it leaves the most even spacing.
  */
-function leastMissed(newestFirst: readonly Sized[]): number {
+function pickEviction(newestFirst: readonly Sized[]): number {
   const gaps = newestFirst.map((_, position) => gapWithout(newestFirst, position));
   return gaps.indexOf(Math.min(...gaps));
 }

@@ -19,10 +19,15 @@
 import { type GroupId, readGroup } from '../format/group.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import { linkKey } from './keys.ts';
-import { seal, SEAL_BYTES, sealOf, unseal } from '../format/checked-value.ts';
+import {
+  writeChecksum,
+  CHECKSUM_BYTES,
+  storedChecksumOf,
+  readCheckedValue,
+} from '../format/checked-value.ts';
 
 /** The state of a group after a batch. */
-export interface Touched {
+export interface EncodedTouch {
   /** The group, encoded as in keys. */
   readonly group: Buffer;
   readonly last: number;
@@ -46,7 +51,7 @@ export interface TouchedGroup {
   readonly hardState: number;
 }
 
-const NUMBER_AT = SEAL_BYTES;
+const NUMBER_AT = CHECKSUM_BYTES;
 const PREVIOUS_AT = NUMBER_AT + 8;
 const TOUCHED_AT = PREVIOUS_AT + 4;
 const STANDING_BYTES = 8 + 8 + 4;
@@ -66,24 +71,24 @@ export interface NextLink {
 }
 
 /** Encodes the link that follows `end`. */
-export function nextLink(end: ChainEnd, touched: readonly Touched[]): NextLink {
+export function nextLink(end: ChainEnd, touched: readonly EncodedTouch[]): NextLink {
   const number = end.number + 1;
   const key = linkKey(number);
   const value = Buffer.allocUnsafe(TOUCHED_AT + touchedBytes(touched));
   writeUint64(value, number, NUMBER_AT);
   value.writeUInt32BE(end.sum, PREVIOUS_AT);
   writeTouched(value, touched);
-  seal(key, value);
-  return { key, value, end: { number, sum: sealOf(value) } };
+  writeChecksum(key, value);
+  return { key, value, end: { number, sum: storedChecksumOf(value) } };
 }
 
-function touchedBytes(touched: readonly Touched[]): number {
+function touchedBytes(touched: readonly EncodedTouch[]): number {
   let bytes = 0;
   for (const { group } of touched) bytes += group.length + STANDING_BYTES;
   return bytes;
 }
 
-function writeTouched(value: Buffer, touched: readonly Touched[]): void {
+function writeTouched(value: Buffer, touched: readonly EncodedTouch[]): void {
   let offset = TOUCHED_AT;
   for (const { group, last, term, hardState } of touched) {
     value.set(group, offset);
@@ -97,10 +102,10 @@ function writeTouched(value: Buffer, touched: readonly Touched[]): void {
 
 /** Decodes a link. Returns undefined if the value is too short or fails its checksum. */
 export function decodeLink(key: Buffer, value: Buffer): Link | undefined {
-  if (value.length < TOUCHED_AT || unseal(key, value) === undefined) return undefined;
+  if (value.length < TOUCHED_AT || readCheckedValue(key, value) === undefined) return undefined;
   const touched = [...readTouched(value)];
   const previous = value.readUInt32BE(PREVIOUS_AT);
-  return { number: readUint64(value, NUMBER_AT), previous, touched, sum: sealOf(value) };
+  return { number: readUint64(value, NUMBER_AT), previous, touched, sum: storedChecksumOf(value) };
 }
 
 function* readTouched(value: Buffer): Generator<TouchedGroup> {

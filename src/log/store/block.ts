@@ -10,9 +10,9 @@
  * Frames are served in their stored encoding, without being decoded.
  */
 import assert from 'node:assert/strict';
-import { frameBytes, readFrame, placeOf, type Place } from '../format/frame.ts';
+import { frameBytes, readFrame, readStamp, type FrameStamp } from '../format/frame.ts';
 import { numberOf } from './keys.ts';
-import { seal, SEAL_BYTES, unseal } from '../format/checked-value.ts';
+import { writeChecksum, CHECKSUM_BYTES, readCheckedValue } from '../format/checked-value.ts';
 
 /**
  * The size in bytes of the dedicated slabs from which long-lived buffers are allocated.
@@ -52,7 +52,7 @@ export interface Chunk {
   readonly frames: Buffer;
 }
 
-const FRAMES_AT = SEAL_BYTES + 4;
+const FRAMES_AT = CHECKSUM_BYTES + 4;
 
 /** The allocator for newly written blocks, which stay in memory in the block cache (`block-cache.ts`). */
 const slab = new Slab();
@@ -60,33 +60,33 @@ const slab = new Slab();
 /** Encodes `frames` as the value of a block. `bytes` is their total length. */
 export function encodeBlock(key: Buffer, frames: readonly Buffer[], bytes: number): Buffer {
   const value = slab.take(FRAMES_AT + bytes);
-  value.writeUInt32BE(frames.length, SEAL_BYTES);
+  value.writeUInt32BE(frames.length, CHECKSUM_BYTES);
   let offset = FRAMES_AT;
   for (const frame of frames) {
     value.set(frame, offset);
     offset += frame.length;
   }
-  return seal(key, value);
+  return writeChecksum(key, value);
 }
 
 /** Encodes a chunk as the value of a block. */
 export function encodeChunk(key: Buffer, { first, last, frames }: Chunk): Buffer {
   const value = Buffer.allocUnsafe(FRAMES_AT + frames.length);
-  value.writeUInt32BE(last - first + 1, SEAL_BYTES);
+  value.writeUInt32BE(last - first + 1, CHECKSUM_BYTES);
   value.set(frames, FRAMES_AT);
-  return seal(key, value);
+  return writeChecksum(key, value);
 }
 
 /** Returns the frames of a block value without verifying its checksum. */
 export function blockOf(key: Buffer, value: Buffer): Chunk {
   const first = numberOf(key);
-  const last = first + value.readUInt32BE(SEAL_BYTES) - 1;
+  const last = first + value.readUInt32BE(CHECKSUM_BYTES) - 1;
   return { first, last, frames: value.subarray(FRAMES_AT) };
 }
 
 /** Verifies and decodes a block that was read from the disk. Returns undefined if it is damaged. */
 export function decodeBlock(key: Buffer, value: Buffer): Chunk | undefined {
-  if (value.length <= FRAMES_AT || unseal(key, value) === undefined) return undefined;
+  if (value.length <= FRAMES_AT || readCheckedValue(key, value) === undefined) return undefined;
   return blockOf(key, value);
 }
 
@@ -109,7 +109,7 @@ export function slice(block: Chunk, first: number, last: number): Chunk {
 }
 
 /** Splits a chunk into pieces of at most `budget` bytes. A larger frame forms a piece of its own. */
-export function* pieces(chunk: Chunk, budget: number): Generator<Chunk> {
+export function* splitChunk(chunk: Chunk, budget: number): Generator<Chunk> {
   let rest = chunk;
   while (rest.frames.length > budget) {
     const last = lastWithin(rest, budget);
@@ -139,17 +139,17 @@ export function frameIn(block: Chunk, index: number): Buffer {
 }
 
 /** Returns the stamp of the first entry of a verified block. */
-export function firstPlace(block: Chunk): Place {
-  return placeOf(block.frames);
+export function firstStampOf(block: Chunk): FrameStamp {
+  return readStamp(block.frames);
 }
 
 /** Returns the stamp of the last entry of a verified block. */
-export function lastPlace(block: Chunk): Place {
-  return placeOf(frameIn(block, block.last));
+export function lastStampOf(block: Chunk): FrameStamp {
+  return readStamp(frameIn(block, block.last));
 }
 
 export type BlockCheck =
-  | { readonly kind: 'whole'; readonly first: Place; readonly last: Place }
+  | { readonly kind: 'whole'; readonly first: FrameStamp; readonly last: FrameStamp }
   | {
       readonly kind: 'damaged';
       readonly index: number;
@@ -162,27 +162,31 @@ export type BlockCheck =
  * terms.
  */
 export function checkBlock(block: Chunk): BlockCheck {
-  const places: Place[] = [];
+  const places: FrameStamp[] = [];
   let offset = 0;
   for (let index = block.first; index <= block.last; index++) {
     const read = readFrame(block.frames, offset);
     if (read.kind !== 'frame') return { kind: 'damaged', index, offset, reason: read.kind };
-    const place = placeOf(read.frame);
-    const reason = misplaced(place, index, places.at(-1));
+    const place = readStamp(read.frame);
+    const reason = checkOrder(place, index, places.at(-1));
     if (reason !== undefined) return { kind: 'damaged', index, offset, reason };
     places.push(place);
     offset = read.next;
   }
-  return counted(block, places, offset);
+  return checkCount(block, places, offset);
 }
 
-function misplaced(place: Place, index: number, before: Place | undefined): string | undefined {
+function checkOrder(
+  place: FrameStamp,
+  index: number,
+  before: FrameStamp | undefined,
+): string | undefined {
   if (place.index !== index) return `entry ${place.index} lies where ${index} should be`;
   if (before !== undefined && place.term < before.term) return 'the term falls';
   return undefined;
 }
 
-function counted(block: Chunk, places: readonly Place[], end: number): BlockCheck {
+function checkCount(block: Chunk, places: readonly FrameStamp[], end: number): BlockCheck {
   const first = places[0];
   const last = places.at(-1);
   const damaged = { kind: 'damaged', index: block.last, offset: end } as const;

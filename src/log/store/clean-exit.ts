@@ -7,17 +7,17 @@
  * value  [4: crc32 of key ‖ rest][8: number of the last batch]
  * ```
  */
-import { damaged } from '../format/fault.ts';
+import { damageError } from '../format/fault.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import { CLEAN_EXIT_KEY } from './keys.ts';
-import { seal, SEAL_BYTES, unseal } from '../format/checked-value.ts';
+import { writeChecksum, CHECKSUM_BYTES, readCheckedValue } from '../format/checked-value.ts';
 import type { Store } from './store.ts';
 
 export async function markCleanExit(store: Store, batch: number): Promise<void> {
-  const value = Buffer.allocUnsafe(SEAL_BYTES + 8);
-  writeUint64(value, batch, SEAL_BYTES);
+  const value = Buffer.allocUnsafe(CHECKSUM_BYTES + 8);
+  writeUint64(value, batch, CHECKSUM_BYTES);
   const writes = store.batch();
-  writes.put(CLEAN_EXIT_KEY, seal(CLEAN_EXIT_KEY, value));
+  writes.put(CLEAN_EXIT_KEY, writeChecksum(CLEAN_EXIT_KEY, value));
   await writes.write({ sync: true });
 }
 
@@ -28,7 +28,7 @@ export async function markCleanExit(store: Store, batch: number): Promise<void> 
 export async function wasCleanExit(store: Store, batch: number): Promise<boolean> {
   const marked = await readMark(store);
   if (marked > batch)
-    throw damaged(
+    throw damageError(
       `the log was closed after batch ${marked}, but batch ${batch} is the last one there`,
     );
   return marked === batch;
@@ -38,7 +38,7 @@ export async function wasCleanExit(store: Store, batch: number): Promise<boolean
 async function readMark(store: Store): Promise<number> {
   const value = await store.get(CLEAN_EXIT_KEY);
   if (value === undefined) return 0;
-  const payload = unseal(CLEAN_EXIT_KEY, value);
-  if (payload?.length !== 8) throw damaged('the marker of the last clean exit is damaged');
+  const payload = readCheckedValue(CLEAN_EXIT_KEY, value);
+  if (payload?.length !== 8) throw damageError('the marker of the last clean exit is damaged');
   return readUint64(payload, 0);
 }

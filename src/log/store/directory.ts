@@ -2,15 +2,15 @@
 import { mkdir, open, readdir } from 'node:fs/promises';
 import { platform } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { faultOf } from '../format/fault.ts';
+import { toLogError } from '../format/fault.ts';
 
 /** Returns the names in a directory, or an empty list if the directory does not exist. */
 export async function namesIn(directory: string): Promise<readonly string[]> {
   try {
     return await readdir(directory);
   } catch (error) {
-    if (isAbsence(error)) return [];
-    throw faultOf(error);
+    if (isNotFound(error)) return [];
+    throw toLogError(error);
   }
 }
 
@@ -31,28 +31,28 @@ export async function makeDirectory(directory: string): Promise<void> {
 const ABSENT: ReadonlySet<unknown> = new Set(['ENOENT', 'ENOTDIR']);
 
 /** Reports whether a file operation failed because the file does not exist. */
-export function isAbsence(error: unknown): boolean {
+export function isNotFound(error: unknown): boolean {
   return error instanceof Error && 'code' in error && ABSENT.has(error.code);
 }
 
 /** Ignores the error for a missing file and rethrows any other error. */
-export function unlessAbsent(error: unknown): undefined {
-  if (!isAbsence(error)) throw error;
+export function ignoreNotFound(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
 }
 
 /** Syncs a directory. Creating or renaming a file is durable only after its directory is synced. */
 export async function syncDirectory(directory: string): Promise<void> {
   // Windows cannot sync a directory.
-  if (platform() !== 'win32') await synced(directory);
+  if (platform() !== 'win32') await syncPath(directory);
 }
 
 /** Syncs all files in a directory, and then the directory itself. */
 export async function syncFiles(directory: string): Promise<void> {
-  for (const name of await namesIn(directory)) await synced(join(directory, name));
+  for (const name of await namesIn(directory)) await syncPath(join(directory, name));
   await syncDirectory(directory);
 }
 
-async function synced(path: string): Promise<void> {
+async function syncPath(path: string): Promise<void> {
   const handle = await open(path, 'r');
   try {
     await handle.sync();

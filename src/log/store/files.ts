@@ -22,7 +22,7 @@ export interface OpenFile {
 }
 
 /** A small file that is repeatedly overwritten in place. */
-export interface Note {
+export interface InPlaceFile {
   /** Overwrites the start of the file without syncing. Calls must not overlap. */
   write(bytes: Uint8Array): Promise<void>;
   close(): Promise<void>;
@@ -38,14 +38,14 @@ export interface Files {
   create(path: string): Promise<OpenFile>;
   open(path: string): Promise<OpenFile>;
   /** Opens an existing file for overwriting in place. */
-  note(path: string): Promise<Note>;
+  openInPlace(path: string): Promise<InPlaceFile>;
   size(path: string): Promise<number>;
   rename(from: string, to: string): Promise<void>;
   /** Removes a file or a directory tree. Does nothing if the path does not exist. */
   remove(path: string): Promise<void>;
 }
 
-function opened(file: FileHandle): OpenFile {
+function wrapHandle(file: FileHandle): OpenFile {
   return {
     size: async () => (await file.stat()).size,
     read: async (offset, length) => {
@@ -59,7 +59,7 @@ function opened(file: FileHandle): OpenFile {
   };
 }
 
-async function noteAt(path: string): Promise<Note> {
+async function openInPlaceFile(path: string): Promise<InPlaceFile> {
   const file = await open(path, 'r+');
   return {
     write: async (bytes) => {
@@ -74,9 +74,9 @@ export const fileSystem: Files = {
   names: namesIn,
   makeDirectory,
   syncDirectory,
-  create: async (path) => opened(await open(path, 'w')),
-  open: async (path) => opened(await open(path, 'r')),
-  note: noteAt,
+  create: async (path) => wrapHandle(await open(path, 'w')),
+  open: async (path) => wrapHandle(await open(path, 'r')),
+  openInPlace: openInPlaceFile,
   size: async (path) => (await stat(path)).size,
   rename,
   remove: (path) => rm(path, { recursive: true, force: true }),

@@ -11,7 +11,7 @@
  * garbage.
  */
 import { readUint64, writeUint64 } from '../format/integer.ts';
-import { seal, SEAL_BYTES, unseal } from '../format/checked-value.ts';
+import { writeChecksum, CHECKSUM_BYTES, readCheckedValue } from '../format/checked-value.ts';
 
 /** The index and term of an entry. */
 export interface Position {
@@ -23,15 +23,15 @@ export interface Position {
 export const ORIGIN: Position = { index: 0, term: 0 };
 
 export function encodeFloor(key: Buffer, { index, term }: Position): Buffer {
-  const value = Buffer.allocUnsafe(SEAL_BYTES + 16);
-  writeUint64(value, index, SEAL_BYTES);
-  writeUint64(value, term, SEAL_BYTES + 8);
-  return seal(key, value);
+  const value = Buffer.allocUnsafe(CHECKSUM_BYTES + 16);
+  writeUint64(value, index, CHECKSUM_BYTES);
+  writeUint64(value, term, CHECKSUM_BYTES + 8);
+  return writeChecksum(key, value);
 }
 
 /** Decodes a floor. Returns undefined if the value is damaged. */
 export function decodeFloor(key: Buffer, value: Buffer): Position | undefined {
-  const payload = unseal(key, value);
+  const payload = readCheckedValue(key, value);
   if (payload?.length !== 16) return undefined;
   return { index: readUint64(payload, 0), term: readUint64(payload, 8) };
 }

@@ -10,7 +10,7 @@
  */
 import { packr } from '../format/command.ts';
 import type { MembersAt } from '../format/members.ts';
-import { sealed, unseal } from '../format/checked-value.ts';
+import { withChecksum, readCheckedValue } from '../format/checked-value.ts';
 
 export interface HardState {
   readonly term: number;
@@ -23,11 +23,11 @@ export interface HardState {
 
 export function encodeHardState(key: Buffer, state: HardState): Buffer {
   const { term, vote, commit, members } = state;
-  return sealed(key, packr.pack({ term, vote, commit, members }));
+  return withChecksum(key, packr.pack({ term, vote, commit, members }));
 }
 
 /** Decodes a hard state. Returns undefined if the value fails its checksum. */
 export function decodeHardState(key: Buffer, value: Buffer): HardState | undefined {
-  const payload = unseal(key, value);
+  const payload = readCheckedValue(key, value);
   return payload === undefined ? undefined : (packr.unpack(payload) as HardState);
 }

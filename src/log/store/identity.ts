@@ -11,9 +11,9 @@
  * the votes and acknowledgements of the old store do not count for it. The node needs no special recovery mode: it
  * joins as a learner and becomes a voter again once it has caught up.
  */
-import { damaged, LogFault } from '../format/fault.ts';
+import { damageError, LogError } from '../format/fault.ts';
 import { IDENTITY_KEY } from './keys.ts';
-import { sealed, unseal } from '../format/checked-value.ts';
+import { withChecksum, readCheckedValue } from '../format/checked-value.ts';
 import type { Store } from './store.ts';
 import type { Milliseconds } from '../../base/time.ts';
 
@@ -39,7 +39,7 @@ export interface Identity {
 }
 
 /** The identity that a node expects of its store, and the inputs for creating a new identity. */
-export interface Claim {
+export interface IdentityClaim {
   readonly nodeId: string;
   /** The expected cluster id. If undefined, any cluster is accepted, and an empty store may get a new cluster id. */
   readonly clusterId: string | undefined;
@@ -56,15 +56,15 @@ export interface Claim {
 export async function readIdentity(store: Store): Promise<Identity | undefined> {
   const value = await store.get(IDENTITY_KEY);
   if (value === undefined) return undefined;
-  const payload = unseal(IDENTITY_KEY, value);
-  if (payload === undefined) throw damaged('the identity of the store is damaged');
+  const payload = readCheckedValue(IDENTITY_KEY, value);
+  if (payload === undefined) throw damageError('the identity of the store is damaged');
   const identity = JSON.parse(payload.toString()) as Identity;
   assertReadable(identity.formatVersion);
   return identity;
 }
 
 /** Creates and writes the identity of a new store. Resolves when it is durable. */
-export async function foundIdentity(store: Store, claim: Claim): Promise<Identity> {
+export async function createIdentity(store: Store, claim: IdentityClaim): Promise<Identity> {
   const identity: Identity = {
     clusterId: claim.clusterId ?? newCluster(claim),
     nodeId: claim.nodeId,
@@ -77,12 +77,12 @@ export async function foundIdentity(store: Store, claim: Claim): Promise<Identit
   return identity;
 }
 
-function newCluster({ isNewCluster, drawId }: Claim): string {
+function newCluster({ isNewCluster, drawId }: IdentityClaim): string {
   return isNewCluster === false ? NO_CLUSTER : drawId();
 }
 
 /** Returns the identity with `isTaken` set. */
-export function taken(identity: Identity): Identity {
+export function withAccepted(identity: Identity): Identity {
   return identity.isTaken === true ? identity : { ...identity, isTaken: true };
 }
 
@@ -90,14 +90,15 @@ export function taken(identity: Identity): Identity {
  * Returns the identity with its cluster id set. The cluster id can be set only once.
  * @throws LogError `foreign-store` if the store belongs to another cluster.
  */
-export function belonging(identity: Identity, clusterId: string): Identity {
+export function withCluster(identity: Identity, clusterId: string): Identity {
   if (identity.clusterId === clusterId) return identity;
-  if (identity.clusterId !== NO_CLUSTER) throw foreign('cluster', identity.clusterId, clusterId);
+  if (identity.clusterId !== NO_CLUSTER)
+    throw foreignStoreError('cluster', identity.clusterId, clusterId);
   return { ...identity, clusterId };
 }
 
 /** Returns the identity with `isJoining` cleared. */
-export function arrived(identity: Identity): Identity {
+export function withJoined(identity: Identity): Identity {
   return identity.isJoining === true ? { ...identity, isJoining: false } : identity;
 }
 
@@ -108,39 +109,50 @@ async function writeIdentity(store: Store, identity: Identity): Promise<void> {
 }
 
 export function identityValue(identity: Identity): Buffer {
-  return sealed(IDENTITY_KEY, Buffer.from(JSON.stringify(identity)));
+  return withChecksum(IDENTITY_KEY, Buffer.from(JSON.stringify(identity)));
 }
 
 /** @throws LogError `foreign-store` if the store belongs to another node or cluster. */
-export function assertClaim(identity: Identity, claim: Claim): void {
+export function assertClaim(identity: Identity, claim: IdentityClaim): void {
   const { nodeId, clusterId = identity.clusterId } = claim;
-  if (identity.nodeId !== nodeId) throw renamed(identity.nodeId, nodeId);
-  if (!isOf(identity, clusterId)) throw foreign('cluster', identity.clusterId, clusterId);
+  if (identity.nodeId !== nodeId) throw nodeIdMismatchError(identity.nodeId, nodeId);
+  if (!acceptsCluster(identity, clusterId))
+    throw foreignStoreError('cluster', identity.clusterId, clusterId);
 }
 
 /** Reports whether the store belongs to this cluster or to no cluster yet. */
-function isOf(identity: Identity, clusterId: string): boolean {
+function acceptsCluster(identity: Identity, clusterId: string): boolean {
   return [clusterId, NO_CLUSTER].includes(identity.clusterId);
 }
 
 function assertReadable(format: number): void {
   if (format <= FORMAT_VERSION) return;
-  throw new LogFault(
+  throw new LogError(
     'newer-format',
     `the store has format ${format}, this build reads up to ${FORMAT_VERSION}; start a newer build`,
   );
 }
 
-function foreign(what: string, owner: string, claimant: string, remedy = RIGHT_PLACE): LogFault {
-  return new LogFault(
+function foreignStoreError(
+  what: string,
+  owner: string,
+  claimant: string,
+  remedy = DATA_DIR_HINT,
+): LogError {
+  return new LogError(
     'foreign-store',
     `the store belongs to ${what} ${owner}, not to ${claimant}; ${remedy}`,
   );
 }
 
-const RIGHT_PLACE = 'name the right directory with --data-dir';
+const DATA_DIR_HINT = 'name the right directory with --data-dir';
 
 /** Returns the error for a node id mismatch. The node id defaults to the host name, which may have changed. */
-function renamed(owner: string, claimant: string): LogFault {
-  return foreign('node', owner, claimant, `start it with --node-id ${owner}, or ${RIGHT_PLACE}`);
+function nodeIdMismatchError(owner: string, claimant: string): LogError {
+  return foreignStoreError(
+    'node',
+    owner,
+    claimant,
+    `start it with --node-id ${owner}, or ${DATA_DIR_HINT}`,
+  );
 }

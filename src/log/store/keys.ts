@@ -14,7 +14,7 @@
  *
  * See `group.ts` for the encoding of `[group]`, and `interleaving.ts` for the mapping to physical keys in LevelDB.
  */
-import { damaged, type LogFault } from '../format/fault.ts';
+import { damageError, type LogError } from '../format/fault.ts';
 import { type GroupId, groupBytes, readGroup } from '../format/group.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import type { Range } from './store.ts';
@@ -54,7 +54,7 @@ export function groupKeys(id: GroupId): GroupKeys {
 }
 
 /** Returns `prefix` followed by a number, such as the first index of a block or the number of a page. */
-export function numbered(prefix: Buffer, number: number): Buffer {
+export function keyWithNumber(prefix: Buffer, number: number): Buffer {
   const key = Buffer.allocUnsafe(prefix.length + 8);
   key.set(prefix);
   writeUint64(key, number, prefix.length);
@@ -68,7 +68,7 @@ export function numberOf(key: Buffer): number {
 
 /** Returns the range of keys with `prefix` and a number from `low` to `high`, inclusive. */
 export function numberedRange(prefix: Buffer, low: number, high: number): Range {
-  return { from: numbered(prefix, low), to: numbered(prefix, high) };
+  return { from: keyWithNumber(prefix, low), to: keyWithNumber(prefix, high) };
 }
 
 /** Returns the range of all numbered keys with `prefix`. */
@@ -99,10 +99,10 @@ export function everyGroup(kind: Kind): Range {
  */
 export function groupOfKey(key: Buffer): { readonly group: GroupId; readonly next: number } {
   const read = readGroup(key, PREFIX_BYTES);
-  if (read === undefined) throw neverWritten(key);
+  if (read === undefined) throw invalidKeyError(key);
   return read;
 }
 
-export function neverWritten(key: Buffer): LogFault {
-  return damaged(`the key ${key.toString('hex')} of the store was never written`);
+export function invalidKeyError(key: Buffer): LogError {
+  return damageError(`the key ${key.toString('hex')} of the store was never written`);
 }

@@ -20,18 +20,18 @@
  * store.
  */
 import { join } from 'node:path';
-import { damaged } from '../format/fault.ts';
-import type { Files, Note } from './files.ts';
+import { damageError } from '../format/fault.ts';
+import type { Files, InPlaceFile } from './files.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
-import { SEAL_BYTES, seal, unseal } from '../format/checked-value.ts';
+import { CHECKSUM_BYTES, writeChecksum, readCheckedValue } from '../format/checked-value.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
 export function lastBatchFile(directory: string): string {
   return join(directory, 'newest-batch');
 }
 
-const REST_MS: Milliseconds = 20;
-const BYTES = SEAL_BYTES + 8;
+const PAUSE_MS: Milliseconds = 20;
+const BYTES = CHECKSUM_BYTES + 8;
 const NOTHING = (): void => undefined;
 
 /** The data directory and the store to which a marker belongs. */
@@ -42,20 +42,20 @@ export interface MarkedDirectory {
 }
 
 /** @throws LogError `damaged` if the marker names a later batch than `batch`, the last batch in the store. */
-export async function assertNothingGone(marked: MarkedDirectory, batch: number): Promise<void> {
-  const newest = await newestMarked(marked);
+export async function assertNoLostBatches(marked: MarkedDirectory, batch: number): Promise<void> {
+  const newest = await readMarker(marked);
   if (newest <= batch) return;
-  throw damaged(
+  throw damageError(
     `batch ${newest} was on the disk, but batch ${batch} is the last one there; acknowledged data is missing`,
   );
 }
 
 /** Returns the batch number in the marker, or 0 if there is no valid marker. */
-async function newestMarked({ directory, files, storeId }: MarkedDirectory): Promise<number> {
+async function readMarker({ directory, files, storeId }: MarkedDirectory): Promise<number> {
   try {
     const file = await files.open(lastBatchFile(directory));
     try {
-      return numberIn(unseal(Buffer.from(storeId), await file.read(0, BYTES)));
+      return numberIn(readCheckedValue(Buffer.from(storeId), await file.read(0, BYTES)));
     } finally {
       await file.close();
     }
@@ -69,35 +69,35 @@ function numberIn(payload: Buffer | undefined): number {
 }
 
 /** Creates the marker as a new file and opens it, so that hard-linked copies of the directory keep their own marker. */
-async function noteOf(marked: MarkedDirectory, batch: number): Promise<Note> {
+async function createMarkerFile(marked: MarkedDirectory, batch: number): Promise<InPlaceFile> {
   const { directory, files } = marked;
   const path = lastBatchFile(directory);
   const file = await files.create(`${path}.new`);
   try {
-    await file.append(sealedNumber(marked, batch));
+    await file.append(encodeMarker(marked, batch));
     await file.sync();
   } finally {
     await file.close();
   }
   await files.rename(`${path}.new`, path);
-  return files.note(path);
+  return files.openInPlace(path);
 }
 
-function sealedNumber({ storeId }: MarkedDirectory, batch: number): Buffer {
+function encodeMarker({ storeId }: MarkedDirectory, batch: number): Buffer {
   const value = Buffer.allocUnsafe(BYTES);
-  writeUint64(value, batch, SEAL_BYTES);
-  return seal(Buffer.from(storeId), value);
+  writeUint64(value, batch, CHECKSUM_BYTES);
+  return writeChecksum(Buffer.from(storeId), value);
 }
 
 export class LastBatchMarker {
   readonly #marked: MarkedDirectory;
   readonly #clock: Clock;
   /** The open marker file. Undefined before the first batch, and while the disk is too full to create the file. */
-  #note: Note | undefined;
+  #note: InPlaceFile | undefined;
   #newest = 0;
   #written = 0;
   #writing: Promise<void> | undefined;
-  #endRest = NOTHING;
+  #endPause = NOTHING;
   #stopped = false;
 
   constructor(marked: MarkedDirectory, clock: Clock) {
@@ -106,7 +106,7 @@ export class LastBatchMarker {
   }
 
   /** Records that `batch` is durable, and schedules an update of the marker. */
-  saw(batch: number): void {
+  record(batch: number): void {
     this.#newest = batch;
     if (this.#written < batch) this.#writing ??= this.#keepUp();
   }
@@ -114,7 +114,7 @@ export class LastBatchMarker {
   /** Writes the last recorded batch number and closes the file. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#endRest();
+    this.#endPause();
     await this.#writing;
     await this.#note?.close().catch(NOTHING);
   }
@@ -123,21 +123,21 @@ export class LastBatchMarker {
     while (this.#written < this.#newest) {
       this.#written = this.#newest;
       await this.#write(this.#written).catch(NOTHING);
-      await this.#rest();
+      await this.#pause();
     }
     this.#writing = undefined;
   }
 
   async #write(batch: number): Promise<void> {
-    if (this.#note === undefined) this.#note = await noteOf(this.#marked, batch);
-    else await this.#note.write(sealedNumber(this.#marked, batch));
+    if (this.#note === undefined) this.#note = await createMarkerFile(this.#marked, batch);
+    else await this.#note.write(encodeMarker(this.#marked, batch));
   }
 
-  #rest(): Promise<void> {
+  #pause(): Promise<void> {
     if (this.#stopped) return Promise.resolve();
     return new Promise((resolve) => {
-      const cancel = this.#clock.after(REST_MS, resolve);
-      this.#endRest = () => {
+      const cancel = this.#clock.after(PAUSE_MS, resolve);
+      this.#endPause = () => {
         cancel();
         resolve();
       };

@@ -8,8 +8,8 @@
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isAbsence } from './directory.ts';
-import { faultOf } from '../format/fault.ts';
+import { isNotFound } from './directory.ts';
+import { toLogError } from '../format/fault.ts';
 
 export interface RunningNode {
   readonly pid: number;
@@ -23,7 +23,7 @@ function pathIn(directory: string): string {
 /** @throws LogError if the file cannot be written. */
 export async function writeNodeFile(directory: string, node: RunningNode): Promise<void> {
   await writeFile(pathIn(directory), `${JSON.stringify(node)}\n`).catch((error: unknown) => {
-    throw faultOf(error);
+    throw toLogError(error);
   });
 }
 
@@ -32,8 +32,8 @@ export async function readNodeFile(directory: string): Promise<RunningNode | und
     return JSON.parse(await readFile(pathIn(directory), 'utf8')) as RunningNode;
   } catch (error) {
     // Treat a file that was truncated by a crash as missing.
-    if (isAbsence(error) || error instanceof SyntaxError) return undefined;
-    throw faultOf(error);
+    if (isNotFound(error) || error instanceof SyntaxError) return undefined;
+    throw toLogError(error);
   }
 }
 

@@ -32,7 +32,7 @@ export function levelAt(share: number): Level {
   return reached === undefined ? 'none' : reached[1];
 }
 
-export function worse(one: Level, other: Level): Level {
+export function higherLevel(one: Level, other: Level): Level {
   return LEVELS.indexOf(one) >= LEVELS.indexOf(other) ? one : other;
 }
 
@@ -69,13 +69,13 @@ export class Backpressure {
     return levelAt(this.#share(0, 0));
   }
 
-  joined(entries: number, bytes: number): void {
+  add(entries: number, bytes: number): void {
     this.#entries += entries;
     this.#bytes += bytes;
     if (this.#entries > this.#peak) this.#peak = this.#entries;
   }
 
-  left(entries: number, bytes: number): void {
+  remove(entries: number, bytes: number): void {
     this.#entries -= entries;
     this.#bytes -= bytes;
   }

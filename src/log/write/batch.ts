@@ -5,19 +5,19 @@
  * A batch holds the frames, hard states and outcome pages for one fsync. It fills while the previous batch is being
  * written. Its contents become durable together and share one promise.
  */
-import type { Touched } from '../store/batch-chain.ts';
+import type { EncodedTouch } from '../store/batch-chain.ts';
 import { blockOf, type Chunk, encodeBlock } from '../store/block.ts';
 import { ORIGIN, type Position } from '../store/floor.ts';
-import { indexOf, placeOf } from '../format/frame.ts';
+import { indexOf, readStamp } from '../format/frame.ts';
 import type { GroupLog } from '../read/group-log.ts';
 import { encodeHardState, type HardState } from '../store/hard-state.ts';
-import { numbered } from '../store/keys.ts';
-import { sealOf } from '../format/checked-value.ts';
+import { keyWithNumber } from '../store/keys.ts';
+import { storedChecksumOf } from '../format/checked-value.ts';
 import type { Pair, Range, StoreBatch } from '../store/store.ts';
-import type { Window } from '../read/block-cache.ts';
+import type { BlockCache } from '../read/block-cache.ts';
 
 /** A promise with its resolve and reject functions. Rejecting it never causes an unhandled rejection. */
-export class Settlement {
+export class Deferred {
   readonly promise: Promise<void>;
   resolve: () => void = () => undefined;
   reject: (cause: Error) => void = () => undefined;
@@ -32,18 +32,18 @@ export class Settlement {
 }
 
 export interface Work {
-  readonly durable: Settlement;
+  readonly durable: Deferred;
   readonly entries: number;
   readonly bytes: number;
   /** Adds the changes to `writes`. Returns the resulting state of each group that they touch. */
-  lay(writes: StoreBatch): Promise<readonly Touched[]>;
+  stage(writes: StoreBatch): Promise<readonly EncodedTouch[]>;
   /**
    * Adds potentially large values after the link of the batch, because LevelDB copies the whole write batch when it
    * grows.
    */
-  layLast?(writes: StoreBatch): void;
+  stageLast?(writes: StoreBatch): void;
   /** Updates the in-memory state after the work is durable. */
-  settle(window: Window): void;
+  settle(window: BlockCache): void;
   /** Key ranges that the work makes unreachable. They are deleted in the background after the work is durable. */
   readonly leftovers: readonly Range[];
 }
@@ -65,7 +65,7 @@ interface Part {
 }
 
 export class Batch implements Work {
-  readonly durable = new Settlement();
+  readonly durable = new Deferred();
   readonly leftovers = [];
   readonly #parts = new Map<GroupLog, Part>();
   readonly #pages: Pair[] = [];
@@ -92,7 +92,7 @@ export class Batch implements Work {
     let at = from;
     do this.#add(part, frames[at++] as Buffer);
     while (at < frames.length && this.hasRoomFor((frames[at] as Buffer).length));
-    part.last = placeOf(frames[at - 1] as Buffer);
+    part.last = readStamp(frames[at - 1] as Buffer);
   }
 
   /** Sets the hard state of a group. Only the last hard state of each group in a batch is written. */
@@ -105,11 +105,11 @@ export class Batch implements Work {
     this.#bytes += value.length;
   }
 
-  lay(writes: StoreBatch): Promise<readonly Touched[]> {
-    const touched: Touched[] = [];
+  stage(writes: StoreBatch): Promise<readonly EncodedTouch[]> {
+    const touched: EncodedTouch[] = [];
     for (const [log, part] of this.#parts) {
-      layFrames(writes, log, part);
-      layHardState(writes, log, part);
+      stageFrames(writes, log, part);
+      stageHardState(writes, log, part);
       const { last, hardStateSum } = part;
       touched.push({
         group: log.keys.group,
@@ -121,11 +121,11 @@ export class Batch implements Work {
     return Promise.resolve(touched);
   }
 
-  layLast(writes: StoreBatch): void {
+  stageLast(writes: StoreBatch): void {
     for (const [key, value] of this.#pages) writes.put(key, value);
   }
 
-  settle(window: Window): void {
+  settle(window: BlockCache): void {
     for (const [log, part] of this.#parts) {
       if (part.block !== undefined) window.keep(log.recent, part.block);
       if (part.hardState !== undefined) log.hardState = part.hardState;
@@ -158,13 +158,13 @@ export class Batch implements Work {
   }
 }
 
-function layFrames(writes: StoreBatch, log: GroupLog, part: Part): void {
+function stageFrames(writes: StoreBatch, log: GroupLog, part: Part): void {
   // Without frames, the group keeps its position from the previous batch, which is known only at this point.
   if (part.frames.length === 0) {
     part.last = log.durable;
     return;
   }
-  const key = numbered(log.keys.block, part.first);
+  const key = keyWithNumber(log.keys.block, part.first);
   const value = encodeBlock(key, part.frames, part.bytes);
   writes.put(key, value);
   part.block = blockOf(key, value);
@@ -174,7 +174,7 @@ function layFrames(writes: StoreBatch, log: GroupLog, part: Part): void {
  * Adds the new hard state, if any, to `writes`. Sets `part.hardStateSum` to the checksum of the hard state that will
  * apply.
  */
-export function layHardState(
+export function stageHardState(
   writes: StoreBatch,
   log: GroupLog,
   part: Pick<Part, 'hardState' | 'hardStateSum'>,
@@ -183,5 +183,5 @@ export function layHardState(
   if (part.hardState === undefined) return;
   const value = encodeHardState(log.keys.hardState, part.hardState);
   writes.put(log.keys.hardState, value);
-  part.hardStateSum = sealOf(value);
+  part.hardStateSum = storedChecksumOf(value);
 }

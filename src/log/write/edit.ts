@@ -15,13 +15,13 @@
  * deletion to finish.
  */
 import assert from 'node:assert/strict';
-import { layHardState, Settlement, type Work } from './batch.ts';
-import type { Touched } from '../store/batch-chain.ts';
-import { type Chunk, encodeChunk, lastPlace, slice } from '../store/block.ts';
+import { stageHardState, Deferred, type Work } from './batch.ts';
+import type { EncodedTouch } from '../store/batch-chain.ts';
+import { type Chunk, encodeChunk, lastStampOf, slice } from '../store/block.ts';
 import { encodeFloor, ORIGIN, type Position } from '../store/floor.ts';
 import type { GroupLog } from '../read/group-log.ts';
 import type { HardState } from '../store/hard-state.ts';
-import { everyNumber, type GroupKeys, numbered, numberedRange } from '../store/keys.ts';
+import { everyNumber, type GroupKeys, keyWithNumber, numberedRange } from '../store/keys.ts';
 import { PAGE_ENTRIES } from '../format/outcome-page.ts';
 import { keysIn, type Pair, type Range, type Store, type StoreBatch } from '../store/store.ts';
 import { blockAt, blockKey, blockKeysFrom } from '../read/stored-blocks.ts';
@@ -37,11 +37,11 @@ export interface Plan {
 }
 
 export class Edit implements Work {
-  readonly durable = new Settlement();
+  readonly durable = new Deferred();
   readonly entries = 0;
   readonly bytes = 0;
   readonly #log: GroupLog;
-  readonly #draw: () => Promise<Plan>;
+  readonly #makePlan: () => Promise<Plan>;
   /**
    * A hard state to save atomically with the edit. A stored configuration must not outlive its entry if the edit
    * removes the entry.
@@ -52,21 +52,21 @@ export class Edit implements Work {
 
   constructor(log: GroupLog, draw: () => Promise<Plan>, hardState?: HardState) {
     this.#log = log;
-    this.#draw = draw;
+    this.#makePlan = draw;
     this.hardState = hardState;
-    this.#plan = unchanged(log);
+    this.#plan = emptyPlan(log);
   }
 
   get leftovers(): readonly Range[] {
     return this.#plan.leftovers;
   }
 
-  async lay(writes: StoreBatch): Promise<readonly Touched[]> {
-    this.#plan = await this.#draw();
+  async stage(writes: StoreBatch): Promise<readonly EncodedTouch[]> {
+    this.#plan = await this.#makePlan();
     const { puts, deletes, last, hardState } = this.#plan;
     for (const key of deletes) writes.delete(key);
     for (const [key, value] of puts) writes.put(key, value);
-    if (hardState === 'kept') layHardState(writes, this.#log, this);
+    if (hardState === 'kept') stageHardState(writes, this.#log, this);
     const { group } = this.#log.keys;
     return [{ group, last: last.index, term: last.term, hardState: this.hardStateSum }];
   }
@@ -82,7 +82,7 @@ export class Edit implements Work {
   }
 }
 
-function unchanged(log: GroupLog): Plan {
+function emptyPlan(log: GroupLog): Plan {
   const { floor, durable } = log;
   return { puts: [], deletes: [], leftovers: [], floor, last: durable, hardState: 'kept' };
 }
@@ -95,27 +95,27 @@ async function heldBlock(store: Store, log: GroupLog, index: number): Promise<Ch
 }
 
 /** Plans the removal of the entries from index `from` on. */
-export async function truncated(store: Store, log: GroupLog, from: number): Promise<Plan> {
-  if (from > log.durable.index) return unchanged(log);
+export async function planTruncate(store: Store, log: GroupLog, from: number): Promise<Plan> {
+  if (from > log.durable.index) return emptyPlan(log);
   const deletes = await blockKeysFrom(store, log, from);
-  const whole = { ...unchanged(log), deletes };
+  const whole = { ...emptyPlan(log), deletes };
   if (from === log.floor.index + 1) return { ...whole, last: log.floor };
   const before = await heldBlock(store, log, from - 1);
   const kept = slice(before, before.first, from - 1);
-  const last = lastPlace(kept);
+  const last = lastStampOf(kept);
   if (kept === before) return { ...whole, last };
   const key = blockKey(log, kept.first);
   return { ...whole, puts: [[key, encodeChunk(key, kept)]], last };
 }
 
 /** Plans the removal of the blocks that end at or below `upTo`, and of their outcome pages. */
-export async function trimmed(store: Store, log: GroupLog, upTo: number): Promise<Plan> {
+export async function planTrim(store: Store, log: GroupLog, upTo: number): Promise<Plan> {
   const index = await lastWholeBlock(store, log, upTo);
-  if (index <= log.floor.index) return unchanged(log);
-  const floor = lastPlace(await heldBlock(store, log, index));
+  if (index <= log.floor.index) return emptyPlan(log);
+  const floor = lastStampOf(await heldBlock(store, log, index));
   const leftovers = [numberedRange(log.keys.block, 0, index), ...wholePages(log, index)];
   const puts: Pair[] = [[log.keys.floor, encodeFloor(log.keys.floor, floor)]];
-  return { ...unchanged(log), puts, leftovers, floor };
+  return { ...emptyPlan(log), puts, leftovers, floor };
 }
 
 /** Returns the key range of the outcome pages that end at or below `index`. */
@@ -130,7 +130,7 @@ async function lastWholeBlock(store: Store, log: GroupLog, upTo: number): Promis
   return (await heldBlock(store, log, upTo + 1)).first - 1;
 }
 
-export interface Prepended {
+export interface PrependedHistory {
   /** One or more contiguous chunks. The last chunk must end at the current floor. */
   readonly chunks: readonly Chunk[];
   /** The new floor, which is the position just before the first chunk. */
@@ -143,13 +143,13 @@ export interface Prepended {
  * Plans the insertion of older entries before the log, and lowers the floor. The plan is empty if the entries do not
  * end at the current floor, which happens if the log was replaced or trimmed after they were requested.
  */
-export async function prepended(
+export async function planPrepend(
   store: Store,
   log: GroupLog,
-  { chunks, floor, pages }: Prepended,
+  { chunks, floor, pages }: PrependedHistory,
 ): Promise<Plan> {
   const [oldest] = chunks;
-  if (oldest === undefined || !isAtFloor(chunks.at(-1), log.floor)) return unchanged(log);
+  if (oldest === undefined || !isAtFloor(chunks.at(-1), log.floor)) return emptyPlan(log);
   // Delete any old blocks that a crash left in this range, or they would reappear among the new blocks.
   const below = numberedRange(log.keys.block, oldest.first, log.floor.index);
   const deletes = await keysIn(store, below);
@@ -157,18 +157,18 @@ export async function prepended(
     const key = blockKey(log, chunk.first);
     return [key, encodeChunk(key, chunk)];
   });
-  for (const { page, encoded } of pages) puts.push([numbered(log.keys.page, page), encoded]);
+  for (const { page, encoded } of pages) puts.push([keyWithNumber(log.keys.page, page), encoded]);
   puts.push([log.keys.floor, encodeFloor(log.keys.floor, floor)]);
-  return { ...unchanged(log), deletes, puts, floor };
+  return { ...emptyPlan(log), deletes, puts, floor };
 }
 
 function isAtFloor(newest: Chunk | undefined, floor: Position): boolean {
-  const last = newest && lastPlace(newest);
+  const last = newest && lastStampOf(newest);
   return last?.index === floor.index && last.term === floor.term;
 }
 
 /** Plans emptying the log and continuing after `floor`, because a snapshot replaces the entries. */
-export async function startedAfter(store: Store, log: GroupLog, floor: Position): Promise<Plan> {
+export async function planStartAfter(store: Store, log: GroupLog, floor: Position): Promise<Plan> {
   const deletes = await blockKeysAbove(store, log, floor.index);
   deletes.push(...(await pageKeysAbove(store, log, floor.index)));
   const puts: Pair[] = [[log.keys.floor, encodeFloor(log.keys.floor, floor)]];
@@ -176,7 +176,7 @@ export async function startedAfter(store: Store, log: GroupLog, floor: Position)
     numberedRange(log.keys.block, 0, floor.index),
     ...wholePages(log, floor.index),
   ];
-  return { ...unchanged(log), puts, deletes, leftovers, floor, last: floor };
+  return { ...emptyPlan(log), puts, deletes, leftovers, floor, last: floor };
 }
 
 /** Returns the keys of the blocks that contain entries above `index`, including a block that straddles it. */
@@ -197,11 +197,11 @@ function pageKeysAbove(store: Store, log: GroupLog, index: number): Promise<Buff
  * removal has left the batch chain before the deletion completes, recovery then finds an empty log instead of a log
  * with missing blocks.
  */
-export function removed({ keys, durable }: GroupLog): Plan {
+export function planRemove({ keys, durable }: GroupLog): Plan {
   return {
     puts: [[keys.floor, encodeFloor(keys.floor, durable)]],
     deletes: [keys.hardState],
-    leftovers: everythingOf(keys),
+    leftovers: groupRangesOf(keys),
     floor: ORIGIN,
     last: ORIGIN,
     hardState: 'removed',
@@ -209,6 +209,6 @@ export function removed({ keys, durable }: GroupLog): Plan {
 }
 
 /** Returns the key ranges to delete for a removed group. The floor comes last. */
-export function everythingOf({ block, page, floor }: GroupKeys): Range[] {
+export function groupRangesOf({ block, page, floor }: GroupKeys): Range[] {
   return [...[block, page].map(everyNumber), { from: floor, to: floor }];
 }

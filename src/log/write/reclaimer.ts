@@ -11,9 +11,9 @@ import type { Range, Store } from '../store/store.ts';
 const TABLE_BYTES = 2 * 1024 * 1024;
 /** The minimum number of bytes to reclaim at once. Freeing less does not justify rewriting the adjacent tables. */
 const RECLAIMED_BYTES_MIN = 4 * TABLE_BYTES;
-const GATHERED_MAX = 4_096;
+const PENDING_MAX = 4_096;
 
-interface Cleared extends Range {
+interface ClearedRange extends Range {
   /** The disk space that the deleted range still occupies, in bytes. */
   readonly bytes: number;
 }
@@ -24,7 +24,7 @@ export class Reclaimer {
    * The pending ranges, by their first key. All trims of a log start at the same key, so each replaces the previous
    * trim.
    */
-  readonly #gathered = new Map<string, Cleared>();
+  readonly #pending = new Map<string, ClearedRange>();
 
   constructor(store: Store) {
     this.#store = store;
@@ -35,22 +35,22 @@ export class Reclaimer {
     await this.#store.clear(range);
     const bytes = await this.#store.approximateSize(range);
     if (bytes === 0) return;
-    this.#gathered.set(range.from.toString('latin1'), { ...range, bytes });
+    this.#pending.set(range.from.toString('latin1'), { ...range, bytes });
     if (this.#isDue) await this.#reclaim();
   }
 
   get #isDue(): boolean {
-    const bytes = [...this.#gathered.values()].reduce((sum, cleared) => sum + cleared.bytes, 0);
-    return bytes >= RECLAIMED_BYTES_MIN || this.#gathered.size >= GATHERED_MAX;
+    const bytes = [...this.#pending.values()].reduce((sum, cleared) => sum + cleared.bytes, 0);
+    return bytes >= RECLAIMED_BYTES_MIN || this.#pending.size >= PENDING_MAX;
   }
 
   async #reclaim(): Promise<void> {
-    const ranges = [...this.#gathered.values()].sort((one, other) => one.from.compare(other.from));
-    this.#gathered.clear();
-    for (const span of await this.#joined(ranges)) await this.#store.reclaim(span);
+    const ranges = [...this.#pending.values()].sort((one, other) => one.from.compare(other.from));
+    this.#pending.clear();
+    for (const span of await this.#mergeAdjacent(ranges)) await this.#store.reclaim(span);
   }
 
-  async #joined(ascending: readonly Range[]): Promise<readonly Range[]> {
+  async #mergeAdjacent(ascending: readonly Range[]): Promise<readonly Range[]> {
     const spans: Range[] = [];
     for (const range of ascending) {
       const before = spans.at(-1);

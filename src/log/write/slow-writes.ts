@@ -15,11 +15,11 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 
 /** The duration from which a write is slow. A healthy disk writes the largest batch in less time. */
 const SLOW_MS: Milliseconds = 5_000;
-const LOOK_MS: Milliseconds = 1_000;
+const CHECK_MS: Milliseconds = 1_000;
 
-export class SlowWrites {
+export class SlowWriteDetector {
   readonly #clock: Clock;
-  readonly #tell: (isSilent: boolean) => void;
+  readonly #onChange: (isSilent: boolean) => void;
   /** The start time of the write in progress, if any. */
   #since: Milliseconds | undefined;
   /** The end time of the last slow write. */
@@ -30,7 +30,7 @@ export class SlowWrites {
   /** @param tell called whenever the state changes */
   constructor(clock: Clock, tell: (isSilent: boolean) => void) {
     this.#clock = clock;
-    this.#tell = tell;
+    this.#onChange = tell;
   }
 
   get isSilent(): boolean {
@@ -42,12 +42,12 @@ export class SlowWrites {
     return this.#since === undefined ? 0 : this.#clock.monotonic() - this.#since;
   }
 
-  begins(): void {
+  beginWrite(): void {
     this.#since = this.#clock.monotonic();
-    this.#lookLater();
+    this.#scheduleCheck();
   }
 
-  ends(): void {
+  endWrite(): void {
     if (this.waited >= SLOW_MS) this.#endedAt = this.#clock.monotonic();
     this.#since = undefined;
   }
@@ -57,8 +57,8 @@ export class SlowWrites {
     this.#cancel = undefined;
   }
 
-  #lookLater(): void {
-    this.#cancel ??= this.#clock.after(LOOK_MS, () => this.#look());
+  #scheduleCheck(): void {
+    this.#cancel ??= this.#clock.after(CHECK_MS, () => this.#check());
   }
 
   #isSlow(): boolean {
@@ -66,11 +66,11 @@ export class SlowWrites {
     return wasSlow || this.waited >= SLOW_MS;
   }
 
-  #look(): void {
+  #check(): void {
     this.#cancel = undefined;
     const isSilent = this.#isSlow();
-    if (isSilent !== this.#isSilent) this.#tell(isSilent);
+    if (isSilent !== this.#isSilent) this.#onChange(isSilent);
     this.#isSilent = isSilent;
-    if (isSilent || this.#since !== undefined) this.#lookLater();
+    if (isSilent || this.#since !== undefined) this.#scheduleCheck();
   }
 }

@@ -41,7 +41,7 @@ export interface BatchReport {
 }
 
 /** Write counters since the start of the process. */
-export class Tally {
+export class WriteCounters {
   readonly #submitted: Record<Traffic, number> = { control: 0, dispatch: 0, data: 0, telemetry: 0 };
   #written = 0;
   #batches = 0;
@@ -50,15 +50,15 @@ export class Tally {
   #peakBatch = 0;
   #lastSync = 0;
 
-  submitted(traffic: Traffic, entries: number): void {
+  countSubmitted(traffic: Traffic, entries: number): void {
     this.#submitted[traffic] += entries;
   }
 
-  rejected(): void {
+  countRejected(): void {
     this.#rejected += 1;
   }
 
-  wrote({ entries, bytes, milliseconds }: BatchReport): void {
+  countBatch({ entries, bytes, milliseconds }: BatchReport): void {
     this.#batches += 1;
     this.#written += entries;
     this.#bytes += bytes;

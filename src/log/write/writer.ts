@@ -22,22 +22,22 @@
  */
 import { Backpressure } from './backpressure.ts';
 import { type ChainEnd, nextLink } from '../store/batch-chain.ts';
-import { Batch, Settlement, type Work } from './batch.ts';
+import { Batch, Deferred, type Work } from './batch.ts';
 import { Deque } from '../../base/deque.ts';
-import { faultOf, type LogFault } from '../format/fault.ts';
+import { toLogError, type LogError } from '../format/fault.ts';
 import type { GroupLog } from '../read/group-log.ts';
 import type { HardState } from '../store/hard-state.ts';
 import { Reclaimer } from './reclaimer.ts';
-import { SlowWrites } from './slow-writes.ts';
+import { SlowWriteDetector } from './slow-writes.ts';
 import type { Range, Store } from '../store/store.ts';
 import type { Clock } from '../../base/time.ts';
 import type { Traffic } from '../format/traffic.ts';
-import { type BatchReport, Tally } from './usage.ts';
-import type { Window } from '../read/block-cache.ts';
+import { type BatchReport, WriteCounters } from './usage.ts';
+import type { BlockCache } from '../read/block-cache.ts';
 
 export interface WriterOptions {
   readonly store: Store;
-  readonly window: Window;
+  readonly window: BlockCache;
   readonly clock: Clock;
   readonly chain: ChainEnd;
   /** Resolves at the end of the current event-loop turn. The appends of one turn share a batch. */
@@ -48,7 +48,7 @@ export interface WriterOptions {
 }
 
 /** Work that is being written to the disk. */
-interface Begun {
+interface InFlight {
   readonly work: Work;
   /** Resolves with the duration of the write, in milliseconds. */
   readonly written: Promise<number>;
@@ -65,8 +65,8 @@ const RISE_MS = 0.1;
 
 export class Writer {
   readonly backpressure = new Backpressure();
-  readonly tally = new Tally();
-  readonly slowWrites: SlowWrites;
+  readonly tally = new WriteCounters();
+  readonly slowWrites: SlowWriteDetector;
   readonly #options: WriterOptions;
   readonly #reclaimer: Reclaimer;
   readonly #queue = new Deque<Work>();
@@ -75,14 +75,14 @@ export class Writer {
   #cleared: Promise<void> = Promise.resolve();
   #writing = false;
   /** The error with which new work is rejected after the log was closed or a write failed. */
-  #refusal: LogFault | undefined;
+  #refusal: LogError | undefined;
   #poisoned = false;
   /** Ends the wait for the current event-loop turn early. */
   #endTurn = NOTHING;
   /** A batch that `split` closed to further writes although it is not full. */
   #closed: Work | undefined;
   /** Whether the queue holds only values from `put`, which no caller waits for. */
-  #onlyRiders = false;
+  #onlyPuts = false;
   /**
    * The estimated write time. It tracks the minimum of recent writes, because slower samples include event-loop delay.
    */
@@ -92,7 +92,7 @@ export class Writer {
     this.#options = options;
     this.#chain = options.chain;
     this.#reclaimer = new Reclaimer(options.store);
-    this.slowWrites = new SlowWrites(options.clock, options.onDiskSilent);
+    this.slowWrites = new SlowWriteDetector(options.clock, options.onDiskSilent);
   }
 
   /** The number and checksum of the last durable batch. */
@@ -111,16 +111,16 @@ export class Writer {
 
   /** Queues one or more consecutive frames of a group. Resolves when the last frame is durable. */
   append(log: GroupLog, frames: readonly Buffer[], traffic: Traffic): Promise<void> {
-    if (this.#refusal !== undefined) return refused(this.#refusal);
+    if (this.#refusal !== undefined) return rejectQuietly(this.#refusal);
     for (let taken = 0; taken < frames.length;) taken = this.#take(log, frames, taken);
-    this.tally.submitted(traffic, frames.length);
+    this.tally.countSubmitted(traffic, frames.length);
     this.#wake();
     return this.#newest;
   }
 
   save(log: GroupLog, state: HardState): Promise<void> {
-    if (this.#refusal !== undefined) return refused(this.#refusal);
-    const batch = this.#forming(0);
+    if (this.#refusal !== undefined) return rejectQuietly(this.#refusal);
+    const batch = this.#openBatch(0);
     batch.save(log, state);
     this.#wake();
     return batch.durable.promise;
@@ -129,16 +129,16 @@ export class Writer {
   /** Adds a value to the next batch. This triggers a write only if the batch becomes full. */
   put(key: Buffer, value: Buffer): void {
     if (this.#refusal !== undefined) return;
-    if (this.#queue.length === 0) this.#onlyRiders = true;
-    const batch = this.#forming(value.length);
+    if (this.#queue.length === 0) this.#onlyPuts = true;
+    const batch = this.#openBatch(value.length);
     batch.put(key, value);
-    this.backpressure.joined(0, value.length);
+    this.backpressure.add(0, value.length);
     if (!batch.hasRoomFor(value.length)) this.#wake();
   }
 
   /** Queues `work` as a separate write, after all previously submitted work. */
   submit(work: Work): Promise<void> {
-    if (this.#refusal !== undefined) return refused(this.#refusal);
+    if (this.#refusal !== undefined) return rejectQuietly(this.#refusal);
     this.#enqueue(work);
     this.#wake();
     return work.durable.promise;
@@ -157,13 +157,13 @@ export class Writer {
 
   /** Resolves when all work submitted so far is durable. */
   flush(): Promise<void> {
-    if (this.#refusal !== undefined) return refused(this.#refusal);
+    if (this.#refusal !== undefined) return rejectQuietly(this.#refusal);
     this.#wake();
     return this.#newest;
   }
 
   /** Writes the queued work, and rejects all later work with `refusal`. */
-  async close(refusal: LogFault): Promise<void> {
+  async close(refusal: LogError): Promise<void> {
     this.#wake();
     this.#refusal ??= refusal;
     // A failed batch is reported to its own callers.
@@ -177,14 +177,14 @@ export class Writer {
    * frame.
    */
   #take(log: GroupLog, frames: readonly Buffer[], from: number): number {
-    const batch = this.#forming((frames[from] as Buffer).length);
+    const batch = this.#openBatch((frames[from] as Buffer).length);
     const { entries, bytes } = batch;
     batch.append(log, frames, from);
-    this.backpressure.joined(batch.entries - entries, batch.bytes - bytes);
+    this.backpressure.add(batch.entries - entries, batch.bytes - bytes);
     return from + batch.entries - entries;
   }
 
-  #forming(bytes: number): Batch {
+  #openBatch(bytes: number): Batch {
     const newest = this.#queue.at(-1);
     const isOpen = newest instanceof Batch && newest !== this.#closed;
     if (isOpen && newest.hasRoomFor(bytes)) return newest;
@@ -200,7 +200,7 @@ export class Writer {
   }
 
   #wake(): void {
-    this.#onlyRiders = false;
+    this.#onlyPuts = false;
     if (this.#writing || this.#queue.length === 0) return;
     this.#writing = true;
     void this.#drain();
@@ -211,7 +211,7 @@ export class Writer {
     let begun = this.#begin();
     while (begun !== undefined) {
       const { work } = begun;
-      const isDurable = await this.#ended(begun);
+      const isDurable = await this.#finish(begun);
       // Start the next write before resolving this one, so that the disk and the callers work in parallel.
       begun = this.#begin();
       if (isDurable) work.durable.resolve();
@@ -220,8 +220,8 @@ export class Writer {
     this.#writing = false;
   }
 
-  #begin(): Begun | undefined {
-    if (this.#queue.length === 1 && this.#onlyRiders) return undefined;
+  #begin(): InFlight | undefined {
+    if (this.#queue.length === 1 && this.#onlyPuts) return undefined;
     const work = this.#queue.shift();
     return work === undefined ? undefined : { work, written: this.#write(work) };
   }
@@ -230,7 +230,7 @@ export class Writer {
    * Starts the next write at the end of this event-loop turn, so that callers that were just resolved can join its
    * batch.
    */
-  async #beginLater(): Promise<Begun | undefined> {
+  async #beginLater(): Promise<InFlight | undefined> {
     await this.#turn();
     return this.#begin();
   }
@@ -251,17 +251,17 @@ export class Writer {
   /**
    * Waits for a write and reports whether it succeeded. On success, the caller must still resolve the work's promise.
    */
-  async #ended({ work, written }: Begun): Promise<boolean> {
+  async #finish({ work, written }: InFlight): Promise<boolean> {
     try {
       const milliseconds = await written;
-      this.#assertWell();
+      this.#assertNotPoisoned();
       work.settle(this.#options.window);
-      this.backpressure.left(work.entries, work.bytes);
+      this.backpressure.remove(work.entries, work.bytes);
       this.#report(work, milliseconds);
       this.#clearLater(work.leftovers);
       return true;
     } catch (error) {
-      const cause = faultOf(error);
+      const cause = toLogError(error);
       work.durable.reject(cause);
       this.#poison(cause);
       return false;
@@ -271,7 +271,7 @@ export class Writer {
   /**
    * Throws if the writer is poisoned. After a failed write, later writes may not be recoverable even if they succeed.
    */
-  #assertWell(): void {
+  #assertNotPoisoned(): void {
     if (this.#poisoned && this.#refusal !== undefined) throw this.#refusal;
   }
 
@@ -279,7 +279,7 @@ export class Writer {
     if (leftovers.length === 0) return;
     this.#cleared = this.#cleared
       .then(() => this.#clear(leftovers))
-      .catch((error: unknown) => this.#poison(faultOf(error)));
+      .catch((error: unknown) => this.#poison(toLogError(error)));
   }
 
   async #clear(leftovers: readonly Range[]): Promise<void> {
@@ -290,15 +290,15 @@ export class Writer {
   async #write(work: Work): Promise<number> {
     const { store, clock } = this.#options;
     const writes = store.batch();
-    const link = nextLink(this.#chain, await work.lay(writes));
+    const link = nextLink(this.#chain, await work.stage(writes));
     writes.put(link.key, link.value);
-    work.layLast?.(writes);
+    work.stageLast?.(writes);
     const started = clock.monotonic();
-    this.slowWrites.begins();
+    this.slowWrites.beginWrite();
     try {
       await writes.write({ sync: true });
     } finally {
-      this.slowWrites.ends();
+      this.slowWrites.endWrite();
     }
     this.#chain = link.end;
     return clock.monotonic() - started;
@@ -307,11 +307,11 @@ export class Writer {
   #report({ entries, bytes }: Work, milliseconds: number): void {
     const report = { number: this.#chain.number, entries, bytes, milliseconds };
     this.#writeMs = Math.min(milliseconds, this.#writeMs + RISE_MS);
-    this.tally.wrote(report);
+    this.tally.countBatch(report);
     this.#options.onBatch(report);
   }
 
-  #poison(cause: LogFault): void {
+  #poison(cause: LogError): void {
     this.#refusal = cause;
     this.#poisoned = true;
     for (let work = this.#queue.shift(); work !== undefined; work = this.#queue.shift())
@@ -324,8 +324,8 @@ export class Writer {
  * Returns a rejected promise that never causes an unhandled rejection, because a caller may await only one of many
  * writes.
  */
-function refused(cause: LogFault): Promise<void> {
-  const { promise, reject } = new Settlement();
+function rejectQuietly(cause: LogError): Promise<void> {
+  const { promise, reject } = new Deferred();
   reject(cause);
   return promise;
 }

@@ -6,8 +6,8 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { isAbsence, syncDirectory } from '../../log/store/directory.ts';
-import { faultOf, LogFault } from '../../log/format/fault.ts';
+import { isNotFound, syncDirectory } from '../../log/store/directory.ts';
+import { toLogError, LogError } from '../../log/format/fault.ts';
 
 const FILE_NAME = 'second-cluster.json';
 
@@ -37,9 +37,9 @@ export async function assertNoConflict(directory: string, storeId: string): Prom
   if (conflict.store_id === storeId) throw conflictError(conflict);
 }
 
-export function conflictError({ cluster_id, reported_by, addresses }: Conflict): LogFault {
+export function conflictError({ cluster_id, reported_by, addresses }: Conflict): LogError {
   const [address = 'ADDRESS'] = addresses;
-  return new LogFault(
+  return new LogError(
     'foreign-store',
     `this node began a second cluster: ${reported_by} lists it as a member of the older cluster ${cluster_id}; ` +
       `to rejoin, move the data directory away and start with --join ${address}; ` +
@@ -51,8 +51,8 @@ async function readMarker(directory: string): Promise<string | undefined> {
   try {
     return await readFile(join(directory, FILE_NAME), 'utf8');
   } catch (error) {
-    if (isAbsence(error)) return undefined;
-    throw faultOf(error);
+    if (isNotFound(error)) return undefined;
+    throw toLogError(error);
   }
 }
 
@@ -60,7 +60,7 @@ function parseMarker(text: string): Conflict {
   try {
     return CONFLICT.parse(JSON.parse(text));
   } catch {
-    throw new LogFault(
+    throw new LogError(
       'foreign-store',
       `${FILE_NAME} is damaged; it marks a node that began a second cluster; move the data directory away and start with --join`,
     );

@@ -4,9 +4,9 @@ import type { ClusterConfig } from '../../config/cluster.ts';
 import type { Config } from '../../config/config.ts';
 import type { Log } from '../../log/log.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { Joining, type JoiningOptions } from '../../protocols/membership/joining.ts';
+import { ClusterJoiner, type ClusterJoinerOptions } from '../../protocols/membership/joining.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
-import { addressesOf, mustJoin } from './known-peers.ts';
+import { addressesOf, markMustJoin } from './known-peers.ts';
 import { realClock } from '../../base/real-clock.ts';
 
 /**
@@ -15,7 +15,7 @@ import { realClock } from '../../base/real-clock.ts';
  */
 const LISTEN_MS: Milliseconds = 3_000;
 
-interface JoiningParts extends Pick<JoiningOptions, 'self' | 'engine' | 'exchange'> {
+interface JoiningParts extends Pick<ClusterJoinerOptions, 'self' | 'engine' | 'exchange'> {
   readonly config: Config;
   readonly cluster: ClusterConfig;
   readonly log: Log;
@@ -23,24 +23,24 @@ interface JoiningParts extends Pick<JoiningOptions, 'self' | 'engine' | 'exchang
   readonly links: () => readonly LinkStatus[];
 }
 
-export function createJoining(parts: JoiningParts): Joining {
+export function createJoining(parts: JoiningParts): ClusterJoiner {
   const { config, cluster, log, logger, self, engine, exchange, links } = parts;
-  return new Joining({
+  return new ClusterJoiner({
     self,
     voters: [self, ...cluster.peers].filter(({ id }) => cluster.voters.includes(id)),
     join: cluster.join,
     listenFor: isFindable(cluster) ? LISTEN_MS : 0,
     connected: () => links().flatMap(({ node_id, state }) => (state === 'up' ? [node_id] : [])),
-    mustJoin: (members) => mustJoin(config.dataDir, addressesOf(members, self.id)),
+    mustJoin: (members) => markMustJoin(config.dataDir, addressesOf(members, self.id)),
     engine,
     exchange,
     clock: realClock,
     clusterId: () => log.identity.clusterId,
-    belong: (clusterId) => log.belongTo(config.clusterId ?? clusterId),
+    belong: (clusterId) => log.joinCluster(config.clusterId ?? clusterId),
     isJoining: () => log.identity.isJoining === true,
     isTaken: () => log.identity.isTaken === true,
-    taken: () => log.taken(),
-    arrived: () => log.arrived(),
+    taken: () => log.markAccepted(),
+    arrived: () => log.markJoined(),
     onProgress: (what) => logger.info({ what }, 'joining'),
   });
 }

@@ -16,42 +16,45 @@ import type { ClusterConfig } from '../../config/cluster.ts';
 import { type Members, NO_MEMBERS } from '../../log/format/members.ts';
 
 const FILE = z.object({ addresses: z.array(z.string()), must_join: z.boolean().default(false) });
-type Remembered = z.output<typeof FILE>;
+type PeersFile = z.output<typeof FILE>;
 
-const NOBODY: Remembered = { addresses: [], must_join: false };
+const NO_PEERS: PeersFile = { addresses: [], must_join: false };
 
 function pathIn(directory: string): string {
   return join(directory, 'others.json');
 }
 
 /** Reads the file. Returns no addresses if the file is missing or invalid. */
-async function remembered(directory: string): Promise<Remembered> {
+async function readPeersFile(directory: string): Promise<PeersFile> {
   try {
     return FILE.parse(JSON.parse(await readFile(pathIn(directory), 'utf8')));
   } catch {
-    return NOBODY;
+    return NO_PEERS;
   }
 }
 
 /** Replaces the file atomically, so a crash leaves either the old or the new content. */
-async function remember(directory: string, text: string): Promise<void> {
+async function writePeersFile(directory: string, text: string): Promise<void> {
   const path = pathIn(directory);
   await writeFile(`${path}.new`, text, { flush: true });
   await rename(`${path}.new`, path);
 }
 
 /** The data directory of a node and the peers in its settings. */
-export interface Place {
+export interface PeerSettings {
   readonly dataDir: string;
   /** The cluster settings, or undefined for a standalone node. */
   readonly cluster: Pick<ClusterConfig, 'repairsFromPeers' | 'peers' | 'join'> | undefined;
 }
 
 /** Returns the peer addresses from the settings and from `others.json`. */
-export async function addressesOfOthers({ dataDir, cluster }: Place): Promise<readonly string[]> {
+export async function readPeerAddresses({
+  dataDir,
+  cluster,
+}: PeerSettings): Promise<readonly string[]> {
   if (cluster === undefined) return [];
   const { peers, join: joinAddresses } = cluster;
-  const { addresses } = await remembered(dataDir);
+  const { addresses } = await readPeersFile(dataDir);
   return [...new Set([...peers.flatMap((peer) => peer.addresses), ...joinAddresses, ...addresses])];
 }
 
@@ -59,22 +62,22 @@ export async function addressesOfOthers({ dataDir, cluster }: Place): Promise<re
  * Reports whether a damaged store may be repaired from peers. The settings must allow it, and at least one peer address
  * must be known.
  */
-export async function repairsFromOthers(place: Place): Promise<boolean> {
-  return place.cluster?.repairsFromPeers === true && (await addressesOfOthers(place)).length > 0;
+export async function canRepairFromPeers(place: PeerSettings): Promise<boolean> {
+  return place.cluster?.repairsFromPeers === true && (await readPeerAddresses(place)).length > 0;
 }
 
 /**
  * Sets `must_join`, so that an empty store joins the cached addresses and those in `more` instead of founding a
  * cluster.
  */
-export async function mustJoin(directory: string, more: readonly string[] = []): Promise<void> {
-  const addresses = [...new Set([...(await remembered(directory)).addresses, ...more])];
-  await remember(directory, `${JSON.stringify({ addresses, must_join: true })}\n`);
+export async function markMustJoin(directory: string, more: readonly string[] = []): Promise<void> {
+  const addresses = [...new Set([...(await readPeersFile(directory)).addresses, ...more])];
+  await writePeersFile(directory, `${JSON.stringify({ addresses, must_join: true })}\n`);
 }
 
 /** Returns the cached addresses to join in addition to those in the settings. Empty unless `must_join` is set. */
-export async function toBeJoined(directory: string): Promise<readonly string[]> {
-  const { addresses, must_join: must } = await remembered(directory);
+export async function readJoinAddresses(directory: string): Promise<readonly string[]> {
+  const { addresses, must_join: must } = await readPeersFile(directory);
   return must ? addresses : [];
 }
 
@@ -99,7 +102,7 @@ export class KnownPeers {
     if (members === NO_MEMBERS) return;
     const text = `${JSON.stringify({ addresses: addressesOf(members, this.#options.nodeId) })}\n`;
     if (text === this.#written) return;
-    await remember(this.#options.directory, text);
+    await writePeersFile(this.#options.directory, text);
     this.#written = text;
   }
 }

@@ -6,7 +6,7 @@ import type { Log } from '../../log/log.ts';
 import { membersById } from '../../log/format/members.ts';
 import type { Check } from '../../protocols/membership/checks.ts';
 import {
-  type Claim,
+  type ClusterClaim,
   CLAIM_TOPIC,
   SecondClusterCheck,
   type SecondClusterOptions,
@@ -15,7 +15,7 @@ import { startNetwork } from './cluster-network.ts';
 import { conflictError, markConflict } from './conflict-marker.ts';
 import { realClock } from '../../base/real-clock.ts';
 
-export interface OneClusterOptions extends Pick<
+export interface SecondClusterGuardOptions extends Pick<
   SecondClusterOptions,
   'engine' | 'exchange' | 'links'
 > {
@@ -26,13 +26,13 @@ export interface OneClusterOptions extends Pick<
   readonly onFault: (fault: Error) => void;
 }
 
-export class OneCluster implements Check {
-  readonly #options: OneClusterOptions;
+export class SecondClusterGuard implements Check {
+  readonly #options: SecondClusterGuardOptions;
   readonly #secondCluster: SecondClusterCheck;
   #stopping: Promise<void> | undefined;
   #hasWarned = false;
 
-  constructor(options: OneClusterOptions) {
+  constructor(options: SecondClusterGuardOptions) {
     this.#options = options;
     this.#secondCluster = new SecondClusterCheck({
       ...options,
@@ -82,7 +82,7 @@ export class OneCluster implements Check {
     await network.stop();
   }
 
-  async #stopServing({ from, clusterId, members }: Claim): Promise<void> {
+  async #stopServing({ from, clusterId, members }: ClusterClaim): Promise<void> {
     const { config, log, logger, onFault } = this.#options;
     const conflict = {
       store_id: log.identity.storeId,

@@ -11,7 +11,7 @@
 import type { Logger } from 'pino';
 import { KnownPeers } from './known-peers.ts';
 import { createJoining } from './joining.ts';
-import { OneCluster } from './one-cluster.ts';
+import { SecondClusterGuard } from './one-cluster.ts';
 import { startNetwork } from './cluster-network.ts';
 import { type ClusterConfig, contactsOf } from '../../config/cluster.ts';
 import type { Config } from '../../config/config.ts';
@@ -27,28 +27,28 @@ import type {
   StartEngine,
 } from '../../protocols/engine.ts';
 import type { Loop, LoopStatus } from '../../base/loop.ts';
-import { BOUNDS, GROUP_BOUNDS, RESTING, timingOf } from '../../protocols/raft/timing.ts';
+import { BOUNDS, GROUP_BOUNDS, QUIESCING_TIMING, timingOf } from '../../protocols/raft/timing.ts';
 import type { Trace } from '../../protocols/raft/core/input.ts';
 import type { Exchange } from '../../protocols/raft/exchange.ts';
-import { startFounded } from '../../protocols/raft/founding.ts';
-import type { Joining } from '../../protocols/membership/joining.ts';
-import { type Check, loopOf } from '../../protocols/membership/checks.ts';
+import { startFoundedEngine } from '../../protocols/raft/founding.ts';
+import type { ClusterJoiner } from '../../protocols/membership/joining.ts';
+import { type Check, createCheckLoop } from '../../protocols/membership/checks.ts';
 import { type Intake, LeaderIntake } from '../../protocols/membership/leader-intake.ts';
 import { LeaderReason } from '../../protocols/membership/leader-reason.ts';
 import { PeerClocks } from '../../protocols/membership/peer-clocks.ts';
 import { RaftEngine } from '../../protocols/raft/raft-engine.ts';
-import { askToReturn } from '../../protocols/membership/returning.ts';
-import { hardStateIn } from '../../protocols/raft/restoring.ts';
+import { requestRejoin } from '../../protocols/membership/returning.ts';
+import { readHardState } from '../../protocols/raft/restoring.ts';
 import { RemovalCheck } from '../../protocols/membership/removal-check.ts';
 import { ClockSkewHandover } from '../../protocols/membership/clock-skew-handover.ts';
 import { AddressUpdate } from '../../protocols/membership/address-update.ts';
-import { endpoint } from '../../protocols/transport/address.ts';
+import { formatEndpoint } from '../../protocols/transport/address.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { TcpNetwork } from '../../protocols/transport/tcp-network.ts';
-import type { GroupDirectory, NodeQuestions } from '../../protocols/transport/router.ts';
+import type { GroupDirectory, NodeRpc } from '../../protocols/transport/router.ts';
 import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
-import { type Upgrade, upgradeTogether } from '../../protocols/upgrade/upgrade.ts';
-import { type VoterConfig, voterConfig } from '../../protocols/membership/voter-list.ts';
+import { type Upgrade, createClusterUpgrade } from '../../protocols/upgrade/upgrade.ts';
+import { type VoterConfig, compareVoters } from '../../protocols/membership/voter-list.ts';
 import { yieldTurn, realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 
@@ -65,7 +65,7 @@ const LEVELS: Readonly<Record<Trace['kind'], 'debug' | 'info' | 'warn'>> = {
   lost_entries: 'warn',
 };
 
-export interface ClusterSideOptions {
+export interface ClusterRuntimeOptions {
   readonly config: Config;
   readonly cluster: ClusterConfig;
   readonly logger: Logger;
@@ -75,8 +75,8 @@ export interface ClusterSideOptions {
   readonly onFault: (fault: Error) => void;
 }
 
-export class ClusterSide {
-  readonly #options: ClusterSideOptions;
+export class ClusterRuntime {
+  readonly #options: ClusterRuntimeOptions;
   readonly #exchange: Exchange;
   readonly #network: TcpNetwork;
   /** The clock that timestamps entries, checked against the clocks of peers. */
@@ -91,9 +91,9 @@ export class ClusterSide {
   readonly #checks: Loop;
   #engine: RaftEngine | undefined;
   #main: Group | undefined;
-  #joining: Joining | undefined;
+  #joining: ClusterJoiner | undefined;
 
-  private constructor(options: ClusterSideOptions, exchange: Exchange, network: TcpNetwork) {
+  private constructor(options: ClusterRuntimeOptions, exchange: Exchange, network: TcpNetwork) {
     this.#options = options;
     this.#exchange = exchange;
     this.#network = network;
@@ -111,7 +111,7 @@ export class ClusterSide {
       leadership: () => this.#engineOfMain.status(),
       own: () => this.#engineOfMain.report()['last_election'] as ElectionReport | null,
     });
-    this.upgrade = upgradeTogether({
+    this.upgrade = createClusterUpgrade({
       nodeId: options.config.nodeId,
       build: VERSION,
       clock: realClock,
@@ -128,14 +128,14 @@ export class ClusterSide {
       }),
     });
     const checks = [this.#removalCheck, this.#leaderReason, ...this.#backgroundChecks()];
-    this.#checks = loopOf([...checks, this.upgrade, ...options.checks], realClock);
+    this.#checks = createCheckLoop([...checks, this.upgrade, ...options.checks], realClock);
   }
 
   /**
    * Starts listening for peers.
    * @throws TlsFileError, or a listen error if the port is in use or the address is not local.
    */
-  static async start(options: ClusterSideOptions): Promise<ClusterSide> {
+  static async start(options: ClusterRuntimeOptions): Promise<ClusterRuntime> {
     const { config, cluster, log, logger } = options;
     const { exchange, network } = await startNetwork({
       nodeId: config.nodeId,
@@ -145,7 +145,7 @@ export class ClusterSide {
       listen: { host: cluster.host, port: cluster.port },
       logger,
     });
-    return new ClusterSide(options, exchange, network);
+    return new ClusterRuntime(options, exchange, network);
   }
 
   /** Starts the Raft engine of `main`. */
@@ -157,11 +157,11 @@ export class ClusterSide {
       log,
       nodeId: config.nodeId,
       clock: this.#clocks,
-      random: () => this.#clocks.draw(Math.random()),
+      random: () => this.#clocks.electionJitter(Math.random()),
       timing: timingOf(cluster),
       bounds: BOUNDS,
       exchange: this.#exchange,
-      onTrace: (trace) => this.#note(trace),
+      onTrace: (trace) => this.#onMainTrace(trace),
       onError: (error) => logger.warn({ group: start.group.id, err: error }, 'raft'),
       onFault,
     });
@@ -179,39 +179,39 @@ export class ClusterSide {
   startGroupEngine(voters: readonly Member[]): StartEngine {
     const { config, cluster, log, logger, onFault } = this.#options;
     return (start) =>
-      startFounded({
+      startFoundedEngine({
         ...start,
         yieldTurn,
         log,
         nodeId: config.nodeId,
         clock: this.#clocks,
-        random: () => this.#clocks.draw(Math.random()),
-        timing: { ...timingOf(cluster), ...RESTING },
+        random: () => this.#clocks.electionJitter(Math.random()),
+        timing: { ...timingOf(cluster), ...QUIESCING_TIMING },
         bounds: GROUP_BOUNDS,
         exchange: this.#exchange,
         voters,
         membersOfMain: () => this.#engineOfMain.members(),
-        onTrace: (trace) => this.#noteOfGroup(start.group, trace),
+        onTrace: (trace) => this.#onGroupTrace(start.group, trace),
         onError: (error) => logger.warn({ group: start.group.id, err: error }, 'raft'),
         onFault,
       });
   }
 
   /** Requests to rejoin a group whose log this node has lost. */
-  async askToReturn(group: GroupId, others: readonly string[]): Promise<void> {
+  async requestRejoin(group: GroupId, others: readonly string[]): Promise<void> {
     const asked = { exchange: this.#exchange, self: this.#self(), group, others };
-    const answer = await askToReturn(asked);
+    const answer = await requestRejoin(asked);
     const level = answer.verdict === 'learner' ? 'info' : 'debug';
     this.#options.logger[level]({ group: group.id, ...answer }, 'returning_to_group');
   }
 
   /** The router for group messages and node-level requests. */
-  get groupDirectory(): GroupDirectory & NodeQuestions {
+  get groupDirectory(): GroupDirectory & NodeRpc {
     return this.#exchange;
   }
 
   /** Founds or joins the cluster if the store is empty, and starts the background loops. `main` must be open. */
-  takePart(): void {
+  joinCluster(): void {
     this.#joining = createJoining({
       ...this.#options,
       self: this.#self(),
@@ -260,7 +260,7 @@ export class ClusterSide {
 
   /** Compares the configured voters with the committed voters. Undefined if either list is missing. */
   get voterConfig(): VoterConfig | undefined {
-    return this.#heldAgainst(this.#committedMembers.at(-1)?.configuration ?? NO_MEMBERS);
+    return this.#voterConfigFor(this.#committedMembers.at(-1)?.configuration ?? NO_MEMBERS);
   }
 
   leaderIntake(): Promise<Intake | undefined> {
@@ -285,14 +285,14 @@ export class ClusterSide {
 
   get #committedMembers(): readonly MembersAt[] {
     const { commit_index } = this.#engineOfMain.status();
-    const { members } = hardStateIn(this.#options.log, MAIN);
+    const { members } = readHardState(this.#options.log, MAIN);
     return members.filter(({ index }) => index <= commit_index);
   }
 
-  #heldAgainst(members: Members): VoterConfig | undefined {
+  #voterConfigFor(members: Members): VoterConfig | undefined {
     const { voters, saysVoters } = this.#options.cluster;
     const ids = members.voters.map(({ id }) => id);
-    return saysVoters && ids.length > 0 ? voterConfig(voters, ids) : undefined;
+    return saysVoters && ids.length > 0 ? compareVoters(voters, ids) : undefined;
   }
 
   /**
@@ -300,7 +300,7 @@ export class ClusterSide {
    * configuration, because the commit index is unknown until there is a leader.
    */
   #compareVoters(): void {
-    const config = this.#heldAgainst(this.#engineOfMain.members());
+    const config = this.#voterConfigFor(this.#engineOfMain.members());
     if (config?.matches === false)
       this.#options.logger.warn(config, 'voters_of_settings_differ_from_log');
   }
@@ -322,7 +322,7 @@ export class ClusterSide {
         nodeId: config.nodeId,
         members: () => this.#committedMembers.at(-1)?.configuration ?? NO_MEMBERS,
       }),
-      new OneCluster({ ...this.#options, exchange, engine, links: () => this.links() }),
+      new SecondClusterGuard({ ...this.#options, exchange, engine, links: () => this.links() }),
     ];
   }
 
@@ -332,7 +332,7 @@ export class ClusterSide {
       contacts: contactsOf(cluster),
       self: { id: config.nodeId, store: log.identity.storeId },
       exchange,
-      members: () => hardStateIn(log, MAIN).members,
+      members: () => readHardState(log, MAIN).members,
       commit: () => this.#engineOfMain.status().commit_index,
       silence: () => this.#engineOfMain.status().age_ms,
       isJoining: () => log.identity.isJoining === true,
@@ -347,7 +347,7 @@ export class ClusterSide {
 
   #self(): Member {
     const { config, cluster, log } = this.#options;
-    const own = endpoint(cluster.advertiseHost, this.#network.port);
+    const own = formatEndpoint(cluster.advertiseHost, this.#network.port);
     const addresses = cluster.advertised.length > 0 ? cluster.advertised : [own];
     return { id: config.nodeId, store: log.identity.storeId, addresses };
   }
@@ -356,12 +356,12 @@ export class ClusterSide {
    * Logs a trace of a group other than `main`. There may be thousands of groups, so everything except warnings is
    * logged at debug level.
    */
-  #noteOfGroup({ id: group }: GroupId, trace: Trace): void {
+  #onGroupTrace({ id: group }: GroupId, trace: Trace): void {
     const level = LEVELS[trace.kind] === 'warn' ? 'warn' : 'debug';
     this.#options.logger[level]({ group, ...trace }, `raft_${trace.kind}`);
   }
 
-  #note(trace: Trace): void {
+  #onMainTrace(trace: Trace): void {
     this.#options.logger[LEVELS[trace.kind]](trace, `raft_${trace.kind}`);
     if (trace.kind === 'configuration') this.#connect(trace.configuration);
     if (trace.kind === 'became' && trace.role === 'leader') void this.upgrade.begin();

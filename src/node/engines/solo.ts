@@ -1,6 +1,6 @@
 /** Starts the engine of a standalone node, whose log has no other members. */
 import type { Config } from '../../config/config.ts';
-import { LogFault } from '../../log/format/fault.ts';
+import { LogError } from '../../log/format/fault.ts';
 import type { Log } from '../../log/log.ts';
 import { NO_MEMBERS } from '../../log/format/members.ts';
 import type { StartEngine } from '../../protocols/engine.ts';
@@ -9,12 +9,12 @@ import { realClock } from '../../base/real-clock.ts';
 
 const MAIN = { id: 'main', incarnation: 0 } as const;
 
-interface Alone {
+interface SoloParts {
   readonly config: Pick<Config, 'nodeId'>;
   readonly log: Log;
 }
 
-export function startAlone({ config, log }: Alone): StartEngine {
+export function startSoloEngine({ config, log }: SoloParts): StartEngine {
   return (start) => {
     assertAlone(log);
     return SoloEngine.start({ log, nodeId: config.nodeId, clock: realClock, ...start });
@@ -26,7 +26,7 @@ function assertAlone(log: Log): void {
   const others = membersOf(log).filter((id) => id !== log.identity.nodeId);
   if (others.length === 0) return;
   const names = others.join(', ');
-  throw new LogFault(
+  throw new LogError(
     'foreign-store',
     `this log belongs to a cluster with ${names}; start the node with --raft-port or --peers`,
   );

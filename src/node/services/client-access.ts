@@ -2,10 +2,10 @@
 import { hkdfSync, randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
 import { type Access, LOCAL_ACCESS, TokenAccess } from '../../api/access/access.ts';
-import { type Credential, readTokens } from '../../api/access/tokens.ts';
-import { underNames } from '../../api/access/host.ts';
+import { type Credential, parseTokens } from '../../api/access/tokens.ts';
+import { createHostCheck } from '../../api/access/host.ts';
 import type { Config } from '../../config/config.ts';
-import { FileFault } from '../../config/tls-files.ts';
+import { SettingFileError } from '../../config/tls-files.ts';
 import { WatchedFile } from '../../config/watched-file.ts';
 import { HttpCertificate } from './http-certificate.ts';
 import { realClock } from '../../base/real-clock.ts';
@@ -61,16 +61,16 @@ async function openTokens(parts: TokenParts): Promise<Pick<ClientAccess, 'access
     path,
     clock: realClock,
     onChange: (text) => {
-      const read = readTokens(text);
+      const read = parseTokens(text);
       if (read.kind === 'fault')
         logger.error({ path, problem: read.problem }, 'invalid_tokens_file_ignored');
-      else replaced(access, read.credentials, logger);
+      else replaceCredentials(access, read.credentials, logger);
     },
     onMissing: ({ message }) =>
       logger.error({ path, problem: message }, 'unreadable_tokens_file_ignored'),
   });
   const text = await file.start().catch((error: Error) => {
-    throw new FileFault(
+    throw new SettingFileError(
       `AUTH_TOKENS_FILE ${path} cannot be read: ${error.message}; check the path and its permissions`,
     );
   });
@@ -83,7 +83,7 @@ async function openTokens(parts: TokenParts): Promise<Pick<ClientAccess, 'access
   return { access, stop: () => file.stop() };
 }
 
-function replaced(
+function replaceCredentials(
   access: TokenAccess | undefined,
   credentials: readonly Credential[],
   logger: Logger,
@@ -93,9 +93,9 @@ function replaced(
 }
 
 function credentialsIn(text: string, path: string): readonly Credential[] {
-  const read = readTokens(text);
+  const read = parseTokens(text);
   if (read.kind === 'tokens') return read.credentials;
-  throw new FileFault(
+  throw new SettingFileError(
     `AUTH_TOKENS_FILE ${path} ${read.problem}; "quorate token new --actor gpu-7 --role worker" prints an entry`,
   );
 }
@@ -105,7 +105,7 @@ function accessTo(credentials: readonly Credential[], { config, names }: TokenPa
     credentials,
     key: sessionKey(config),
     anonymous: config.http.anonymous,
-    judgeHost: underNames(names),
+    judgeHost: createHostCheck(names),
     clock: realClock,
     nonce: () => randomBytes(NONCE_BYTES).toString('base64url'),
   });

@@ -5,34 +5,34 @@ import { rulesInForce } from '../../projections/machine/rules.ts';
 import { type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { Fleet } from '../../protocols/fleet/fleet.ts';
-import { type Registration, together } from '../../protocols/fleet/registration.ts';
+import { type Registration, mergeRegistration } from '../../protocols/fleet/registration.ts';
 import { Reporter } from '../../protocols/fleet/reporter.ts';
-import { GossipSide, type GossipSideOptions } from './gossip.ts';
-import { Machine } from './host-load.ts';
+import { GossipService, type GossipServiceOptions } from './gossip.ts';
+import { HostMonitor } from './host-load.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 
 /** The first rules version that supports fleet nodes. */
 const RULES_MIN = 2;
 
-export interface FleetSideOptions extends GossipSideOptions {
+export interface FleetServiceOptions extends GossipServiceOptions {
   /** Returns this node's URL once it is listening. */
   readonly url: () => string;
 }
 
-export class FleetSide {
+export class FleetService {
   readonly #fleet: Fleet;
-  readonly #swim: GossipSide;
-  readonly #options: FleetSideOptions;
-  readonly #machine: Machine;
+  readonly #swim: GossipService;
+  readonly #options: FleetServiceOptions;
+  readonly #machine: HostMonitor;
   readonly #reporting: Loop;
 
-  constructor(options: FleetSideOptions) {
+  constructor(options: FleetServiceOptions) {
     this.#options = options;
     const { config, main, exchange, logger } = options;
     const { heartbeatMs: interval, peerTimeoutMs: peerTimeout, loadMax } = config.membership;
     const onError = (err: unknown): void => logger.warn({ err }, 'membership_failed');
-    this.#swim = new GossipSide(options);
+    this.#swim = new GossipService(options);
     this.#fleet = new Fleet({
       gossip: this.#swim.view,
       nodeId: config.nodeId,
@@ -44,7 +44,7 @@ export class FleetSide {
       loadMax,
       onError,
     });
-    this.#machine = new Machine(config.dataDir);
+    this.#machine = new HostMonitor(config.dataDir);
     const reporter = this.#reporter();
     this.#reporting = new Loop({
       name: 'heartbeat',
@@ -93,8 +93,8 @@ export class FleetSide {
   async #register(): Promise<void> {
     const { config, main } = this.#options;
     const known = main.machine.tables.of(NODES).get(config.nodeId);
-    const data = together(this.#registration, known);
-    if (known !== undefined && isSaid(data, known)) return;
+    const data = mergeRegistration(this.#registration, known);
+    if (known !== undefined && isUnchanged(data, known)) return;
     const answer = await main.propose({ type: 'register_node', data: { ...data } }, 'control');
     if (answer.kind !== 'answered') throw new Error(`this node is not registered: ${answer.kind}`);
   }
@@ -117,7 +117,7 @@ export class FleetSide {
   }
 }
 
-function isSaid(registration: Registration, known: NodeRow): boolean {
+function isUnchanged(registration: Registration, known: NodeRow): boolean {
   return Object.entries(registration).every(([name, value]) =>
     isDeepStrictEqual(value, known[name as keyof NodeRow]),
   );

@@ -11,35 +11,39 @@ import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { MEMBERS_MAX } from '../../protocols/swim/core/members.ts';
 import type { GossipView } from '../../protocols/fleet/gossip-detector.ts';
 import type { Gossip, GossipListener } from '../../protocols/swim/gossip.ts';
-import { answerWithSeed, askForSeed, type Invitation } from '../../protocols/swim/invitation.ts';
-import { gossipKey } from '../../protocols/swim/seal.ts';
+import {
+  registerSeedHandler,
+  requestSeed,
+  type Invitation,
+} from '../../protocols/swim/invitation.ts';
+import { deriveGossipKey } from '../../protocols/swim/seal.ts';
 import { isLoopback, parseAddress } from '../../protocols/transport/address.ts';
-import type { NodeQuestions } from '../../protocols/transport/router.ts';
+import type { NodeRpc } from '../../protocols/transport/router.ts';
 import { realClock } from '../../base/real-clock.ts';
-import { startGossip, withoutWildcard } from './real-gossip.ts';
+import { startGossip, expandWildcard } from './real-gossip.ts';
 
 /** The interval for trying to start gossip and, once it runs, for checking that the leader is a gossip member. */
 const LOOK_MS = 1_000;
 
-export interface GossipSideOptions {
+export interface GossipServiceOptions {
   readonly config: Config;
   readonly log: Pick<Log, 'identity'>;
   readonly main: Group;
   /** The channel for requests to peers, or undefined for a standalone node. */
-  readonly exchange: NodeQuestions | undefined;
+  readonly exchange: NodeRpc | undefined;
   readonly logger: Logger;
 }
 
-export class GossipSide implements ServedSwim {
+export class GossipService implements ServedSwim {
   readonly config: SwimConfig;
   gossip: Gossip | undefined;
   port: number | undefined;
   trouble: string | undefined;
-  readonly #options: GossipSideOptions;
+  readonly #options: GossipServiceOptions;
   readonly #loop: Loop;
   #keys: readonly string[] = [];
 
-  constructor(options: GossipSideOptions) {
+  constructor(options: GossipServiceOptions) {
     this.#options = options;
     this.config = options.config.membership.swim;
     this.#loop = new Loop({
@@ -49,7 +53,8 @@ export class GossipSide implements ServedSwim {
       run: () => this.#look(),
       onError: (error) => this.#failed(error),
     });
-    if (options.exchange !== undefined) answerWithSeed(options.exchange, () => this.gossip?.self);
+    if (options.exchange !== undefined)
+      registerSeedHandler(options.exchange, () => this.gossip?.self);
   }
 
   /** The gossip view of the members, or undefined in `http` mode. */
@@ -82,17 +87,17 @@ export class GossipSide implements ServedSwim {
     if (seed !== undefined) this.gossip?.introduce(seed);
   }
 
-  async #leaderAsSeed(): ReturnType<typeof askForSeed> {
+  async #leaderAsSeed(): ReturnType<typeof requestSeed> {
     const { main, exchange } = this.#options;
     if (exchange === undefined || main.leader === undefined || main.isLeader) return undefined;
-    return askForSeed(exchange, main.leader);
+    return requestSeed(exchange, main.leader);
   }
 
   async #begin(): Promise<void> {
     const { config, log, logger } = this.#options;
     const { clusterId } = log.identity;
     if (clusterId === NO_CLUSTER) return;
-    this.#keys = secretsOf(config).map((secret) => gossipKey(secret, clusterId));
+    this.#keys = secretsOf(config).map((secret) => deriveGossipKey(secret, clusterId));
     const { gossip, port } = await startGossip({
       ...this.config,
       node_id: config.nodeId,
@@ -100,7 +105,7 @@ export class GossipSide implements ServedSwim {
       host: listenHost(config),
       advertised: advertisedBy(config),
       relays: { urls: this.config.relayPeers, always: true },
-      listener: logging(logger),
+      listener: createLoggingListener(logger),
     });
     Object.assign(this, { gossip, port, trouble: undefined });
     logger.info({ mode: this.config.mode, addresses: gossip.self.addresses }, 'gossip_started');
@@ -132,7 +137,7 @@ function listenHost(config: Config): string {
 function advertisedBy(config: Config): readonly string[] {
   const { addresses, host } = config.membership.swim;
   if (addresses.length > 0) return addresses;
-  return (host === undefined ? knownHosts(config) : [host]).flatMap(withoutWildcard);
+  return (host === undefined ? knownHosts(config) : [host]).flatMap(expandWildcard);
 }
 
 /** Returns the hosts that this node advertises to peers, or the HTTP host of a standalone node. */
@@ -142,7 +147,7 @@ function knownHosts({ cluster, host }: Config): readonly string[] {
   return named.length > 0 ? named : [cluster.advertiseHost];
 }
 
-function logging(logger: Logger): GossipListener {
+function createLoggingListener(logger: Logger): GossipListener {
   return {
     onEvent: ({ node_id, state, observers }) =>
       logger.debug({ member: node_id, state, observers }, 'gossip_member_changed'),

@@ -25,7 +25,7 @@ const REAL: System = { ...os, process: randomInt(2 ** 47) };
 
 const MIB = 2 ** 20;
 
-export class Machine {
+export class HostMonitor {
   readonly #system: System;
   /** A path on the disk whose usage is reported. */
   readonly #path: string;

@@ -24,7 +24,7 @@ export class HttpCertificate {
           path,
           clock: realClock,
           onChange: () => void this.#renew(),
-          onMissing: ({ message }) => this.#stays(message),
+          onMissing: ({ message }) => this.#logIgnored(message),
         }),
     );
   }
@@ -55,11 +55,11 @@ export class HttpCertificate {
       this.#follow(this.#current);
       this.#logger.info('http_certificate_renewed');
     } catch (error) {
-      this.#stays((error as Error).message);
+      this.#logIgnored((error as Error).message);
     }
   }
 
-  #stays(problem: string): void {
+  #logIgnored(problem: string): void {
     this.#logger.warn({ problem }, 'new_http_certificate_ignored');
   }
 }

@@ -17,7 +17,7 @@ import { Gossip, type GossipOptions } from '../../protocols/swim/gossip.ts';
 import { NO_NETWORK, type RelayLink } from '../../protocols/swim/network.ts';
 import type { Relays } from '../../protocols/swim/relay.ts';
 import { GossipSockets } from '../../protocols/swim/sockets.ts';
-import { endpoint, isLoopback, parseAddress } from '../../protocols/transport/address.ts';
+import { formatEndpoint, isLoopback, parseAddress } from '../../protocols/transport/address.ts';
 import { realClock } from '../../base/real-clock.ts';
 
 export interface RealGossipOptions extends Pick<
@@ -37,7 +37,7 @@ export interface RealGossipOptions extends Pick<
   readonly relays: Omit<Relays, 'dial'>;
 }
 
-interface Place {
+interface HostAndPort {
   readonly host: string;
   /** The external port, if a router or container maps the bound port to another one. */
   readonly port?: number;
@@ -47,7 +47,7 @@ interface Place {
 export async function startGossip(
   options: RealGossipOptions,
 ): Promise<{ gossip: Gossip; port: number | undefined }> {
-  const { network, addresses, port } = await listening(options);
+  const { network, addresses, port } = await openNetwork(options);
   const relays = { ...options.relays, dial };
   const id = randomInt(1, MEMBER_ID_MAX);
   return {
@@ -66,20 +66,22 @@ export async function startGossip(
 
 type Listening = Pick<GossipOptions, 'network' | 'addresses'> & { readonly port?: number };
 
-async function listening(options: RealGossipOptions): Promise<Listening> {
+async function openNetwork(options: RealGossipOptions): Promise<Listening> {
   if (options.advertised.length === 0) return { network: NO_NETWORK, addresses: [] };
-  const places = await resolved(options.advertised);
+  const places = await resolveHosts(options.advertised);
   const network = await openSockets(options.host ?? listenHost(places), options.port);
   const ordered = options.preferPublic === true ? publicFirst(places) : places;
-  const addresses = new Set(ordered.map(({ host, port = network.port }) => endpoint(host, port)));
+  const addresses = new Set(
+    ordered.map(({ host, port = network.port }) => formatEndpoint(host, port)),
+  );
   return { network, addresses: [...addresses].slice(0, ADDRESSES_MAX), port: network.port };
 }
 
 /** Resolves host names and skips those that fail, such as the name of an overlay network that is down. */
-async function resolved(advertised: readonly string[]): Promise<readonly Place[]> {
+async function resolveHosts(advertised: readonly string[]): Promise<readonly HostAndPort[]> {
   const found = await Promise.allSettled(
     advertised
-      .map(placeIn)
+      .map(parseHostAndPort)
       .map(async (place) => ({ ...place, host: (await lookup(place.host)).address })),
   );
   const places = found.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
@@ -89,13 +91,13 @@ async function resolved(advertised: readonly string[]): Promise<readonly Place[]
   );
 }
 
-function placeIn(text: string): Place {
+function parseHostAndPort(text: string): HostAndPort {
   return (
     parseAddress(text.replace(/^http(?=s?:\/\/)/, 'ws')) ?? { host: text.replace(/^\[|\]$/g, '') }
   );
 }
 
-function listenHost(places: readonly Place[]): string {
+function listenHost(places: readonly HostAndPort[]): string {
   const hosts = places.map(({ host }) => host);
   if (hosts.every(isLoopback)) return String(hosts[0]);
   return hosts.some((host) => isIPv6(host)) ? '::' : '0.0.0.0';
@@ -118,14 +120,14 @@ PRIVATE.addSubnet('192.168.0.0', 16);
 PRIVATE.addSubnet('100.64.0.0', 10);
 PRIVATE.addSubnet('fc00::', 7, 'ipv6');
 
-export function publicFirst(places: readonly Place[]): readonly Place[] {
-  const rank = ({ host }: Place): number =>
+export function publicFirst(places: readonly HostAndPort[]): readonly HostAndPort[] {
+  const rank = ({ host }: HostAndPort): number =>
     Number(isLoopback(host) || PRIVATE.check(host, isIPv6(host) ? 'ipv6' : 'ipv4'));
   return places.toSorted((one, other) => rank(one) - rank(other));
 }
 
 /** Expands a wildcard host to the IPv4 addresses of all external interfaces. */
-export function withoutWildcard(host: string): readonly string[] {
+export function expandWildcard(host: string): readonly string[] {
   if (host !== '0.0.0.0' && host !== '::') return [host];
   const all = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
   const outer = all.filter(({ internal, family }) => !internal && family === 'IPv4');
@@ -133,12 +135,16 @@ export function withoutWildcard(host: string): readonly string[] {
 }
 
 /** Returns the local addresses that the OS would use to reach the given addresses. Sends no packets. */
-export async function hostsTowards(addresses: readonly string[]): Promise<readonly string[]> {
-  const found = await Promise.all(addresses.map((address) => hostTowards(placeIn(address))));
+export async function findSourceAddresses(
+  addresses: readonly string[],
+): Promise<readonly string[]> {
+  const found = await Promise.all(
+    addresses.map((address) => findSourceAddress(parseHostAndPort(address))),
+  );
   return [...new Set(found.flat())];
 }
 
-async function hostTowards({ host }: Place): Promise<readonly string[]> {
+async function findSourceAddress({ host }: HostAndPort): Promise<readonly string[]> {
   const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
   try {
     socket.connect(SWIM_PORT, host);

@@ -14,7 +14,7 @@ const RETRY_MS = 5_000;
 const OCCASIONS: ReadonlySet<string> = new Set(['no_op', 'raise_rules_version']);
 
 /** Creates the loop that writes the thresholds. The caller must start it. */
-export function thresholdsLoop(main: Group, thresholds: Thresholds): Loop {
+export function createThresholdsLoop(main: Group, thresholds: Thresholds): Loop {
   const run = async (): Promise<void> => {
     // The loop is poked while an entry is being applied, and proposing is not allowed at that point.
     await Promise.resolve();

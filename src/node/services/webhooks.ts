@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import type { Logger } from 'pino';
-import { answeredWithin } from '../../base/deadline.ts';
-import { sealFor } from '../../api/endpoint/proposal.ts';
+import { withTimeout } from '../../base/deadline.ts';
+import { setSecretEncryption } from '../../api/endpoint/proposal.ts';
 import type { WebhookConfig } from '../../config/webhooks.ts';
 import {
   allWebhooks,
@@ -29,15 +29,15 @@ const LOOK_MS = 10;
 /** How long a divergence report waits for a leader. */
 const REPORT_MS_MAX = 5_000;
 
-export interface WebhookSideOptions {
+export interface WebhookServiceOptions {
   readonly config: { readonly nodeId: string; readonly webhooks: WebhookConfig };
   readonly main: Group;
   readonly groups: { awake(): Iterable<Group> };
   readonly logger: Logger;
 }
 
-export class WebhookSide {
-  readonly #options: WebhookSideOptions;
+export class WebhookService {
+  readonly #options: WebhookServiceOptions;
   readonly #keyring: Keyring | undefined;
   readonly #deliveries: Deliveries;
   readonly #loop: Loop;
@@ -45,12 +45,12 @@ export class WebhookSide {
   #cancelLook: (() => void) | undefined;
   #unlisten: (() => void) | undefined;
 
-  constructor(options: WebhookSideOptions) {
+  constructor(options: WebhookServiceOptions) {
     this.#options = options;
     const { config, main, logger } = options;
     const { key, formerKey, allow, timeout, retry } = config.webhooks;
     const keyring = key === undefined ? undefined : new Keyring({ key, formerKey, randomBytes });
-    if (keyring !== undefined) sealFor(main, { keyring, allow });
+    if (keyring !== undefined) setSecretEncryption(main, { keyring, allow });
     const clock = realClock;
     const resolve = (host: string) => lookup(host, { all: true });
     const posting = { allow, timeout, clock, resolve, userAgent: `quorate/${VERSION}` };
@@ -103,7 +103,7 @@ export class WebhookSide {
     const { main, groups } = this.#options;
     const { tables } = main.machine;
     this.#deliveries.look();
-    if (main.isLeader) await Promise.all(allWebhooks(tables).map((row) => this.#reseal(row)));
+    if (main.isLeader) await Promise.all(allWebhooks(tables).map((row) => this.#reencrypt(row)));
     if (subscribers(tables, 'divergence').length === 0) return;
     for (const group of [main, ...groups.awake()]) {
       this.#watch(group);
@@ -114,11 +114,11 @@ export class WebhookSide {
   /** Installs a hook that reports a fatal divergence before the node stops, because there will be no next round. */
   #watch(group: Group): void {
     const limit = { clock: realClock, within: REPORT_MS_MAX, otherwise: undefined };
-    group.comparing.beforeFault = () => answeredWithin(this.#reportDivergence(group), limit);
+    group.digestCheck.beforeFault = () => withTimeout(this.#reportDivergence(group), limit);
   }
 
-  async #reseal({ id, sealed, changed_index }: WebhookRow): Promise<void> {
-    const renewed = this.#keyring?.resealed(id, sealed);
+  async #reencrypt({ id, sealed, changed_index }: WebhookRow): Promise<void> {
+    const renewed = this.#keyring?.reencrypt(id, sealed);
     if (renewed === undefined) return;
     // The write is conditional, so that it cannot overwrite a secret that an operator has set in the meantime.
     const command = {
@@ -131,7 +131,7 @@ export class WebhookSide {
   }
 
   /** Writes a divergence that this node detected to the log, so that it is delivered like any other event. */
-  async #reportDivergence({ id, comparing }: Group): Promise<void> {
+  async #reportDivergence({ id, digestCheck: comparing }: Group): Promise<void> {
     const { last } = comparing.divergences;
     if (last === null || this.#reported.has(last)) return;
     const { main, config } = this.#options;

@@ -23,7 +23,7 @@ const TRIM_MAX = 8;
  * Limit on the bytes of caller-supplied data in ended assignments. To meet it, one entry trims up to TRIM_FOR_BYTES
  * rows.
  */
-const ENDED_SAID_MAX = 32 * 1024 * 1024;
+const ENDED_BYTES_MAX = 32 * 1024 * 1024;
 const TRIM_FOR_BYTES = 1000;
 
 export const STATUSES = ['assigned', 'running', 'completed', 'failed'] as const;
@@ -86,7 +86,7 @@ export const ASSIGNMENTS: TableDefinition<AssignmentRow> = {
     node: (row) => row.node_id,
     active_on_node: (row) => (row.completed_at === null ? row.node_id : undefined),
   },
-  heavy: { columns: ['config', 'result', 'error'], isOver: (row) => row.completed_at !== null },
+  heavy: { columns: ['config', 'result', 'error'], isEnded: (row) => row.completed_at !== null },
 };
 
 export function activeCount(tables: ReadonlyTables): number {
@@ -95,7 +95,7 @@ export function activeCount(tables: ReadonlyTables): number {
 }
 
 /** Updates the given columns of an assignment. The row must exist. */
-export function change(
+export function updateAssignment(
   tables: WritableTables,
   job_id: string,
   columns: Partial<AssignmentRow>,
@@ -109,39 +109,41 @@ export function change(
  * Marks the placement of an ended assignment as ended, so that its candidates count toward ENDED_BYTES_MAX. Then trims
  * the table.
  */
-export function retire(tables: WritableTables, job_id: string, moment: Moment): void {
+export function retireAssignment(tables: WritableTables, job_id: string, moment: Moment): void {
   const placed = tables.of(PLACEMENTS).get(job_id);
   if (placed !== undefined && moment.rules >= 2)
     tables.of(PLACEMENTS).put({ ...placed, is_ended: true });
-  trim(tables, moment);
+  trimAssignments(tables, moment);
 }
 
 /** Removes ended assignments that exceed the limits on count, age or bytes. */
-export function trim(tables: WritableTables, moment: Moment): void {
-  for (const job_id of forgettable(tables, moment)) forget(tables, job_id);
+export function trimAssignments(tables: WritableTables, moment: Moment): void {
+  for (const job_id of trimmableIds(tables, moment)) removeAssignment(tables, job_id);
   trimToBytes(tables, moment);
 }
 
 function trimToBytes(tables: WritableTables, moment: Moment): void {
-  for (let trimmed = 0; trimmed < TRIM_FOR_BYTES && isTooMuch(tables, moment); trimmed++) {
+  for (let trimmed = 0; trimmed < TRIM_FOR_BYTES && exceedsByteLimit(tables, moment); trimmed++) {
     const oldest = tables.of(ASSIGNMENTS).index('by_end').first([]);
-    forget(tables, oldest?.at(-1) as string);
+    removeAssignment(tables, oldest?.at(-1) as string);
   }
 }
 
-function forget(tables: WritableTables, job_id: string): void {
+function removeAssignment(tables: WritableTables, job_id: string): void {
   tables.of(ASSIGNMENTS).remove(job_id);
   tables.of(PLACEMENTS).remove(job_id);
 }
 
 /** Reports whether ended assignments exceed the byte limit. Rules version 1 has no byte limit. */
-function isTooMuch(tables: ReadonlyTables, { rules }: Moment): boolean {
+function exceedsByteLimit(tables: ReadonlyTables, { rules }: Moment): boolean {
   return (
-    rules >= 2 && tables.of(ASSIGNMENTS).saidOver + tables.of(PLACEMENTS).saidOver > ENDED_SAID_MAX
+    rules >= 2 &&
+    tables.of(ASSIGNMENTS).endedPayloadBytes + tables.of(PLACEMENTS).endedPayloadBytes >
+      ENDED_BYTES_MAX
   );
 }
 
-function forgettable(tables: ReadonlyTables, moment: Moment): readonly string[] {
+function trimmableIds(tables: ReadonlyTables, moment: Moment): readonly string[] {
   const assignments = tables.of(ASSIGNMENTS);
   const surplus = Math.min(assignments.index('by_end').size - ENDED_MAX, TRIM_MAX);
   const job_ids: string[] = [];

@@ -21,17 +21,17 @@ import {
   type Decision,
   projection,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
 } from '../machine/projection.ts';
 import {
   ACTIVE_MAX,
   activeCount,
   type AssignmentRow,
   ASSIGNMENTS,
-  change,
+  updateAssignment,
   type JobFields,
-  retire,
-  trim,
+  retireAssignment,
+  trimAssignments,
 } from './assignment-table.ts';
 import {
   type Candidate,
@@ -39,41 +39,41 @@ import {
   candidateSchema,
   firstFit,
   PLACEMENTS,
-  type RuledOut,
-  ruledOut,
+  type RuledOutNode,
+  findRuledOut,
 } from './placement.ts';
-import { nextFor, takersIn } from './next-node.ts';
+import { chooseNextNode, findEligibleNodes } from './next-node.ts';
 
 /** Suggested retry delay when the table is full. Space frees up as jobs end. */
 const RETRY_SECONDS = 10;
 
-interface Held {
+interface AssignmentHolder {
   readonly job_id: string;
   readonly node_id: string;
   readonly token: number;
 }
 
 type Facts =
-  | ({ readonly type: 'job_assigned' } & JobFields & Held)
+  | ({ readonly type: 'job_assigned' } & JobFields & AssignmentHolder)
   | {
       readonly type: 'job_placed';
       readonly job_id: string;
       readonly chosen: string;
       readonly candidates: readonly Candidate[];
       /** Since rules version 2. */
-      readonly ruled_out?: readonly RuledOut[];
+      readonly ruled_out?: readonly RuledOutNode[];
     }
-  | ({ readonly type: 'job_started' } & Held)
+  | ({ readonly type: 'job_started' } & AssignmentHolder)
   | ({
       readonly type: 'job_assignment_completed';
       readonly result: Readonly<Record<string, unknown>>;
-    } & Held)
-  | ({ readonly type: 'job_assignment_failed'; readonly error: string } & Held)
+    } & AssignmentHolder)
+  | ({ readonly type: 'job_assignment_failed'; readonly error: string } & AssignmentHolder)
   | ({
       readonly type: 'job_reassigned';
       readonly from_node_id: string;
       readonly reassigned_count: number;
-    } & Held);
+    } & AssignmentHolder);
 
 const OBJECT = z.record(z.string(), z.unknown());
 
@@ -86,7 +86,7 @@ const jobSchema = z.object({
 });
 
 /** Returns a refusal if the job id is already in use or too many assignments are active. */
-function obstacleTo({ job_id }: JobFields, tables: ReadonlyTables): Refusal | undefined {
+function checkAssignable({ job_id }: JobFields, tables: ReadonlyTables): Refusal | undefined {
   const row = tables.of(ASSIGNMENTS).get(job_id);
   if (row !== undefined)
     return refuse('exists', 'the job is assigned already', { node_id: row.node_id });
@@ -100,8 +100,8 @@ function obstacleTo({ job_id }: JobFields, tables: ReadonlyTables): Refusal | un
 
 const assignSchema = jobSchema.extend({ node_id: IDENTIFIER });
 
-function assign(ruling: Ruling, job: z.output<typeof assignSchema>): Decision {
-  const obstacle = obstacleTo(job, ruling.tables);
+function assign(ruling: RuleContext, job: z.output<typeof assignSchema>): Decision {
+  const obstacle = checkAssignable(job, ruling.tables);
   if (obstacle !== undefined) return obstacle;
   ruling.emit<Facts>({ type: 'job_assigned', ...job, token: ruling.token });
   return undefined;
@@ -113,13 +113,17 @@ const placeSchema = jobSchema.extend({
 });
 
 /** Used under rules version 1, which has no `nodes` table and rules out no candidate. */
-const NOBODY: { readonly ruled_out?: readonly RuledOut[] } = {};
+const NONE_RULED_OUT: { readonly ruled_out?: readonly RuledOutNode[] } = {};
 
-function place(ruling: Ruling, { candidates, ...job }: z.output<typeof placeSchema>): Decision {
+function place(
+  ruling: RuleContext,
+  { candidates, ...job }: z.output<typeof placeSchema>,
+): Decision {
   // Rules version 1 uses only the candidate data in the command.
-  const known = ruling.rules < 2 ? NOBODY : { ruled_out: ruledOut(ruling.tables, candidates) };
+  const known =
+    ruling.rules < 2 ? NONE_RULED_OUT : { ruled_out: findRuledOut(ruling.tables, candidates) };
   const chosen = firstFit(candidates, known.ruled_out);
-  if (chosen === undefined) return noneMay(candidates, known.ruled_out);
+  if (chosen === undefined) return refuseNoCandidate(candidates, known.ruled_out);
   const { node_id } = chosen;
   const obstacle = assign(ruling, Object.assign({}, job, { node_id }));
   if (obstacle !== undefined) return obstacle;
@@ -128,7 +132,10 @@ function place(ruling: Ruling, { candidates, ...job }: z.output<typeof placeSche
   return undefined;
 }
 
-function noneMay(candidates: readonly Candidate[], ruled_out: readonly RuledOut[] = []): Refusal {
+function refuseNoCandidate(
+  candidates: readonly Candidate[],
+  ruled_out: readonly RuledOutNode[] = [],
+): Refusal {
   const about = { candidates: candidates.length };
   if (ruled_out.length === 0) return refuse('conflict', 'no candidate may take the job', about);
   const reasons = ruled_out.map(({ node_id, reason }) => `${node_id} is ${reason}`).join(', ');
@@ -142,16 +149,16 @@ const MOVED_MAX = 1000;
  * Reassigns the jobs of a node that died or left to the next best nodes. A job that no node can take stays assigned
  * until its node returns.
  */
-export function moveJobsOf(ruling: Ruling, from_node_id: string): void {
+export function moveJobsOf(ruling: RuleContext, from_node_id: string): void {
   const { tables, token } = ruling;
   const jobs = ['assigned', 'running'].flatMap((status) => [
     ...tables.of(ASSIGNMENTS).select('by_node', [from_node_id, status]),
   ]);
   if (jobs.length === 0) return;
   const moving = jobs.slice(0, MOVED_MAX);
-  const takers = takersIn(tables, moving.length);
+  const takers = findEligibleNodes(tables, moving.length);
   for (const { job_id, reassigned_count: count } of moving) {
-    const node_id = nextFor(tables, job_id, takers);
+    const node_id = chooseNextNode(tables, job_id, takers);
     if (node_id === undefined) continue;
     const moved = { job_id, node_id, token, from_node_id, reassigned_count: count + 1 };
     ruling.emit<Facts>({ type: 'job_reassigned', ...moved });
@@ -160,10 +167,10 @@ export function moveJobsOf(ruling: Ruling, from_node_id: string): void {
 
 const heldSchema = z.object({ job_id: IDENTIFIER, token: TOKEN });
 type Claim = z.output<typeof heldSchema>;
-type Grip = { readonly kind: 'held'; readonly row: AssignmentRow } | Refusal;
+type HolderCheck = { readonly kind: 'held'; readonly row: AssignmentRow } | Refusal;
 
 /** Returns the assignment if it is active and the caller's token is current. Otherwise returns a refusal. */
-function gripOf({ tables }: Ruling, { job_id, token }: Claim): Grip {
+function checkHolder({ tables }: RuleContext, { job_id, token }: Claim): HolderCheck {
   const row = tables.of(ASSIGNMENTS).get(job_id);
   if (row === undefined) return refuse('not-found', 'no such assignment', { job_id });
   const { node_id: holder, token: current } = row;
@@ -172,25 +179,25 @@ function gripOf({ tables }: Ruling, { job_id, token }: Claim): Grip {
       holder,
       token: current,
     });
-  return row.completed_at === null ? { kind: 'held', row } : ended(row);
+  return row.completed_at === null ? { kind: 'held', row } : refuseEnded(row);
 }
 
-function ended({ status }: AssignmentRow): Refusal {
+function refuseEnded({ status }: AssignmentRow): Refusal {
   return refuse('illegal-transition', `the job has ${status} already`, { status });
 }
 
 /** Calls `decide` if the caller holds the assignment, and refuses the command otherwise. */
-function byHolder(
-  ruling: Ruling,
+function decideAsHolder(
+  ruling: RuleContext,
   claim: Claim,
   decide: (row: AssignmentRow) => Decision,
 ): Decision {
-  const grip = gripOf(ruling, claim);
+  const grip = checkHolder(ruling, claim);
   return grip.kind === 'refused' ? grip : decide(grip.row);
 }
 
-function start(ruling: Ruling, claim: Claim): Decision {
-  return byHolder(ruling, claim, ({ job_id, node_id, token, status }) => {
+function start(ruling: RuleContext, claim: Claim): Decision {
+  return decideAsHolder(ruling, claim, ({ job_id, node_id, token, status }) => {
     if (status !== 'assigned')
       return refuse('illegal-transition', 'the job runs already', { status });
     ruling.emit<Facts>({ type: 'job_started', job_id, node_id, token });
@@ -200,8 +207,8 @@ function start(ruling: Ruling, claim: Claim): Decision {
 
 const completeSchema = heldSchema.extend({ result: OBJECT.default({}) });
 
-function complete(ruling: Ruling, claim: z.output<typeof completeSchema>): Decision {
-  return byHolder(ruling, claim, ({ job_id, node_id, token }) => {
+function complete(ruling: RuleContext, claim: z.output<typeof completeSchema>): Decision {
+  return decideAsHolder(ruling, claim, ({ job_id, node_id, token }) => {
     const { result } = claim;
     ruling.emit<Facts>({ type: 'job_assignment_completed', job_id, node_id, token, result });
     return undefined;
@@ -210,8 +217,8 @@ function complete(ruling: Ruling, claim: z.output<typeof completeSchema>): Decis
 
 const failSchema = heldSchema.extend({ error: z.string().max(10_000).default('') });
 
-function fail(ruling: Ruling, claim: z.output<typeof failSchema>): Decision {
-  return byHolder(ruling, claim, ({ job_id, node_id, token }) => {
+function fail(ruling: RuleContext, claim: z.output<typeof failSchema>): Decision {
+  return decideAsHolder(ruling, claim, ({ job_id, node_id, token }) => {
     const { error } = claim;
     ruling.emit<Facts>({ type: 'job_assignment_failed', job_id, node_id, token, error });
     return undefined;
@@ -220,8 +227,8 @@ function fail(ruling: Ruling, claim: z.output<typeof failSchema>): Decision {
 
 const reassignSchema = heldSchema.extend({ node_id: IDENTIFIER });
 
-function reassign(ruling: Ruling, claim: z.output<typeof reassignSchema>): Decision {
-  return byHolder(ruling, claim, (row) => {
+function reassign(ruling: RuleContext, claim: z.output<typeof reassignSchema>): Decision {
+  return decideAsHolder(ruling, claim, (row) => {
     ruling.emit<Facts>({
       type: 'job_reassigned',
       job_id: row.job_id,
@@ -308,31 +315,36 @@ export const assignments = projection<Facts>({
         changed_index: moment.token,
         ...assigned,
       });
-      trim(tables, moment);
+      trimAssignments(tables, moment);
     },
     job_placed: (tables, { type: _type, ...placed }, moment) =>
       tables
         .of(PLACEMENTS)
         .put({ placed_index: moment.index, ruled_out: [], is_ended: false, ...placed }),
     job_started: (tables, { job_id }, { at, token }) =>
-      change(tables, job_id, { status: 'running', started_at: at, changed_index: token }),
+      updateAssignment(tables, job_id, { status: 'running', started_at: at, changed_index: token }),
     job_assignment_completed: (tables, { job_id, result }, moment) => {
       const { at, token } = moment;
-      change(tables, job_id, {
+      updateAssignment(tables, job_id, {
         status: 'completed',
         completed_at: at,
         result,
         changed_index: token,
       });
-      retire(tables, job_id, moment);
+      retireAssignment(tables, job_id, moment);
     },
     job_assignment_failed: (tables, { job_id, error }, moment) => {
       const { at, token } = moment;
-      change(tables, job_id, { status: 'failed', completed_at: at, error, changed_index: token });
-      retire(tables, job_id, moment);
+      updateAssignment(tables, job_id, {
+        status: 'failed',
+        completed_at: at,
+        error,
+        changed_index: token,
+      });
+      retireAssignment(tables, job_id, moment);
     },
     job_reassigned: (tables, { job_id, node_id, token, reassigned_count }, moment) =>
-      change(tables, job_id, {
+      updateAssignment(tables, job_id, {
         node_id,
         token,
         status: 'assigned',

@@ -4,47 +4,47 @@
  */
 import { gpuPower } from '../placement/gpu-power.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
-import { type NodeRow, NODES, obstacleOf } from '../nodes/node-table.ts';
+import { type NodeRow, NODES, unavailableReasonOf } from '../nodes/node-table.ts';
 import { ASSIGNMENTS } from './assignment-table.ts';
 import { firstFit, PLACEMENTS } from './placement.ts';
 
-interface Taker {
+interface EligibleNode {
   readonly node_id: string;
   readonly power: number;
 }
 
 /** Roles that only replicate the log. A node that has only these roles runs no jobs. */
-const ROLES_OF_LOG: ReadonlySet<string> = new Set(['voter', 'learner']);
+const LOG_ONLY_ROLES: ReadonlySet<string> = new Set(['voter', 'learner']);
 
-interface Takers {
+interface EligibleNodes {
   /** Ids of the nodes that can accept a job. */
   readonly able: ReadonlySet<string>;
   /**
    * The least busy eligible nodes, sorted by name. The list has one node per job to move, so no node outside it can
    * become the least busy.
    */
-  readonly best: readonly Taker[];
+  readonly best: readonly EligibleNode[];
 }
 
 /**
  * Returns the nodes that can take over jobs.
  * @param jobs the number of jobs to move
  */
-export function takersIn(tables: ReadonlyTables, jobs: number): Takers {
+export function findEligibleNodes(tables: ReadonlyTables, jobs: number): EligibleNodes {
   const rows = [...tables.of(NODES).select('by_name', [])];
   const all = rows
-    .filter(mayTake)
+    .filter(isEligible)
     .map((row) => ({ node_id: row.node_id, power: powerOf(tables, row) }));
-  const best = new Set(ranked(tables, all).slice(0, jobs));
+  const best = new Set(rankByLoad(tables, all).slice(0, jobs));
   return {
     able: new Set(all.map(({ node_id }) => node_id)),
     best: all.filter(({ node_id }) => best.has(node_id)),
   };
 }
 
-function mayTake(row: NodeRow): boolean {
-  const isOfLog = row.roles.length > 0 && row.roles.every((role) => ROLES_OF_LOG.has(role));
-  return !isOfLog && obstacleOf(row) === undefined;
+function isEligible(row: NodeRow): boolean {
+  const isOfLog = row.roles.length > 0 && row.roles.every((role) => LOG_ONLY_ROLES.has(role));
+  return !isOfLog && unavailableReasonOf(row) === undefined;
 }
 
 function powerOf(tables: ReadonlyTables, { gpu_model, gpu_count }: NodeRow): number {
@@ -52,18 +52,18 @@ function powerOf(tables: ReadonlyTables, { gpu_model, gpu_count }: NodeRow): num
 }
 
 /** Returns the id of the node that should take over the job, or undefined if no node can. */
-export function nextFor(
+export function chooseNextNode(
   tables: ReadonlyTables,
   job_id: string,
-  { able, best }: Takers,
+  { able, best }: EligibleNodes,
 ): string | undefined {
   const { candidates = [] } = tables.of(PLACEMENTS).get(job_id) ?? {};
   const next = firstFit(candidates.filter(({ node_id }) => able.has(node_id)));
-  return next === undefined ? ranked(tables, best)[0] : next.node_id;
+  return next === undefined ? rankByLoad(tables, best)[0] : next.node_id;
 }
 
 /** Returns the node ids, least busy first. Ties keep their order by name. */
-function ranked(tables: ReadonlyTables, takers: readonly Taker[]): readonly string[] {
+function rankByLoad(tables: ReadonlyTables, takers: readonly EligibleNode[]): readonly string[] {
   const jobsOf = (node_id: string): number =>
     tables.of(ASSIGNMENTS).count('active_on_node', node_id);
   const shares = takers.map(({ node_id, power }) => ({

@@ -10,7 +10,7 @@ import { IDENTIFIER } from '../machine/identifier.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
 import { memoryOf } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { NODES, type Obstacle, obstacleOf } from '../nodes/node-table.ts';
+import { NODES, type UnavailableReason, unavailableReasonOf } from '../nodes/node-table.ts';
 
 /** Load above which a node receives no new jobs, in thousandths of full load. */
 export const LOAD_MILLI_MAX = 800;
@@ -39,7 +39,7 @@ export interface PlacementRow {
   readonly candidates: readonly Candidate[];
   readonly placed_index: number;
   /** Candidates that the `nodes` table ruled out, each with the reason at the time of placement. */
-  readonly ruled_out: readonly RuledOut[];
+  readonly ruled_out: readonly RuledOutNode[];
   /** True once the assignment has ended. The row is then retained only to explain the placement. */
   readonly is_ended: boolean;
 }
@@ -47,7 +47,7 @@ export interface PlacementRow {
 /** Estimated memory of a candidate in bytes, excluding its two strings. */
 const CANDIDATE_BYTES = 128;
 
-function weightOf({ candidates, ruled_out }: PlacementRow): number {
+function placementBytes({ candidates, ruled_out }: PlacementRow): number {
   const texts = candidates.reduce(
     (sum, { node_id, gpu_model }) => sum + memoryOf(node_id) + memoryOf(gpu_model),
     0,
@@ -60,27 +60,27 @@ export const PLACEMENTS: TableDefinition<PlacementRow> = {
   key: (row) => row.job_id,
   columns: ['job_id', 'chosen', 'candidates', 'placed_index', 'ruled_out', 'is_ended'],
   later: { ruled_out: { since: 2, before: [] }, is_ended: { since: 2, before: false } },
-  heavy: { columns: [], besides: weightOf, isOver: (row) => row.is_ended },
+  heavy: { columns: [], extraBytes: placementBytes, isEnded: (row) => row.is_ended },
 };
 
 type Unfitness = 'draining' | 'overloaded';
 
-export interface RuledOut {
+export interface RuledOutNode {
   readonly node_id: string;
-  readonly reason: Obstacle;
+  readonly reason: UnavailableReason;
 }
 
 /**
  * Returns the candidates that cannot accept a job according to the `nodes` table, regardless of their data in the
  * command.
  */
-export function ruledOut(
+export function findRuledOut(
   tables: ReadonlyTables,
   candidates: readonly Candidate[],
-): readonly RuledOut[] {
+): readonly RuledOutNode[] {
   return candidates.flatMap(({ node_id }) => {
     const row = tables.of(NODES).get(node_id);
-    const reason = row && obstacleOf(row);
+    const reason = row && unavailableReasonOf(row);
     return reason === undefined ? [] : [{ node_id, reason }];
   });
 }
@@ -117,7 +117,7 @@ export function rankCandidates(nodes: readonly Candidate[]): readonly Candidate[
 
 export function firstFit(
   candidates: readonly Candidate[],
-  ruled_out: readonly RuledOut[] = [],
+  ruled_out: readonly RuledOutNode[] = [],
 ): Candidate | undefined {
   const out = new Set(ruled_out.map(({ node_id }) => node_id));
   return candidates.find(
@@ -125,7 +125,7 @@ export function firstFit(
   );
 }
 
-type Verdict = Unfitness | Obstacle | 'chosen' | 'ranked lower';
+type Verdict = Unfitness | UnavailableReason | 'chosen' | 'ranked lower';
 
 export interface ExplainedCandidate extends Candidate {
   readonly score: number;

@@ -11,16 +11,16 @@ import {
   type Moment,
   NOTHING_DUE,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
 } from '../machine/projection.ts';
-import { DC_JOBS, type DcJobPlace } from './dc-job-table.ts';
+import { DC_JOBS, type DcJobKey } from './dc-job-table.ts';
 
 /** How long an ended job can still be queried. */
 const KEPT_SECONDS = 24 * 60 * 60;
 /** The maximum number of jobs of each kind that one entry deletes. A larger backlog takes several entries. */
 const DELETED_MAX = 100;
 
-export interface DcJobForgotten extends DcJobPlace {
+export interface DcJobForgotten extends DcJobKey {
   readonly type: 'dc_job_forgotten';
 }
 
@@ -28,7 +28,7 @@ interface Ended {
   readonly ended_at: number | null;
 }
 
-function cleanUp(ruling: Ruling, seconds: number): undefined {
+function cleanUp(ruling: RuleContext, seconds: number): undefined {
   const until = ruling.at - seconds * 1000;
   for (const { job_id } of endedBy(ruling.tables.of(JOBS).select('by_end', []), until))
     ruling.emit<JobDeleted>({ type: 'job_deleted', job_id });

@@ -4,9 +4,9 @@
  */
 import { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
-import { type ClaimPlace, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
+import { type ClaimKey, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
 import { checkToken } from '../jobs/claims.ts';
-import { illegal } from '../jobs/job-states.ts';
+import { checkLegal } from '../jobs/job-states.ts';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import type { Refusal } from '../machine/outcome.ts';
 import {
@@ -14,28 +14,28 @@ import {
   type CommandRule,
   type Decision,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
 } from '../machine/projection.ts';
 import {
-  DC_JOB_CELLS,
+  LEGAL_DC_JOB_COMMANDS,
   type DcJobCommand,
-  WORKFLOW_CELLS,
+  LEGAL_WORKFLOW_COMMANDS,
   type WorkflowCommand,
 } from './dc-job-states.ts';
 import {
   DC_JOBS,
   dcJobKey,
-  type DcJobPlace,
+  type DcJobKey,
   workflowKey,
-  type WorkflowPlace,
+  type WorkflowKey,
   WORKFLOWS,
 } from './dc-job-table.ts';
 
 /** Identifies a job in a datacenter. `dc_id` has a default for deployments with a single datacenter. */
-export const PLACE = z.object({ job_id: IDENTIFIER, dc_id: IDENTIFIER.default('local') });
+export const DC_JOB_KEY = z.object({ job_id: IDENTIFIER, dc_id: IDENTIFIER.default('local') });
 
 /** Identifies a job in a datacenter, with the optional fencing token of its leader. */
-export const DC_JOB = PLACE.extend({
+export const DC_JOB = DC_JOB_KEY.extend({
   token: TOKEN.nullable()
     .default(null)
     .describe(
@@ -44,16 +44,16 @@ export const DC_JOB = PLACE.extend({
 });
 export const WORKFLOW = DC_JOB.extend({ workflow_id: IDENTIFIER });
 
-interface Spec<Schema extends z.ZodType<DcJobPlace>> {
+interface Spec<Schema extends z.ZodType<DcJobKey>> {
   readonly summary: string;
   readonly traffic: Traffic;
   readonly fenced?: boolean;
   readonly schema: Schema;
-  readonly decide: (ruling: Ruling, data: z.output<Schema>) => Decision;
+  readonly decide: (ruling: RuleContext, data: z.output<Schema>) => Decision;
 }
 
 /** Defines a command that runs only if the job's state allows it and the token, if given, is the current leader's. */
-export function dcJobCommand<Schema extends z.ZodType<DcJobPlace>>(
+export function dcJobCommand<Schema extends z.ZodType<DcJobKey>>(
   name: DcJobCommand,
   { decide, ...spec }: Spec<Schema>,
 ): CommandRule {
@@ -63,12 +63,14 @@ export function dcJobCommand<Schema extends z.ZodType<DcJobPlace>>(
     grows: spec.traffic !== 'control',
     changed: dcJobChanged,
     decide: (ruling, data) =>
-      obstacleTo(ruling.tables, data, name) ?? deposed(ruling, data) ?? decide(ruling, data),
+      checkState(ruling.tables, data, name) ??
+      checkLeaderToken(ruling, data) ??
+      decide(ruling, data),
   });
 }
 
 /** Like `dcJobCommand`, but the state of the workflow must also allow the command. */
-export function workflowCommand<Schema extends z.ZodType<WorkflowPlace>>(
+export function workflowCommand<Schema extends z.ZodType<WorkflowKey>>(
   name: WorkflowCommand,
   { decide, ...spec }: Spec<Schema>,
 ): CommandRule {
@@ -77,34 +79,37 @@ export function workflowCommand<Schema extends z.ZodType<WorkflowPlace>>(
     decide: (ruling, data) => {
       const status = ruling.tables.of(WORKFLOWS).get(workflowKey(data))?.status ?? 'absent';
       const about = { command: name, what: `workflow ${data.workflow_id}` };
-      return illegal(WORKFLOW_CELLS, status, about) ?? decide(ruling, data);
+      return checkLegal(LEGAL_WORKFLOW_COMMANDS, status, about) ?? decide(ruling, data);
     },
   });
 }
 
-function obstacleTo(
+function checkState(
   tables: ReadonlyTables,
-  place: DcJobPlace,
+  place: DcJobKey,
   command: DcJobCommand,
 ): Refusal | undefined {
   const status = tables.of(DC_JOBS).get(dcJobKey(place))?.status ?? 'absent';
-  return illegal(DC_JOB_CELLS, status, { command, what: `job ${place.job_id} in ${place.dc_id}` });
+  return checkLegal(LEGAL_DC_JOB_COMMANDS, status, {
+    command,
+    what: `job ${place.job_id} in ${place.dc_id}`,
+  });
 }
 
-export function dcJobLeader({ job_id, dc_id }: DcJobPlace): ClaimPlace {
+export function dcJobLeader({ job_id, dc_id }: DcJobKey): ClaimKey {
   return { kind: 'job_leader', job_id, dc_id };
 }
 
-function deposed(
-  ruling: Ruling,
-  data: DcJobPlace & { readonly token?: number | null },
+function checkLeaderToken(
+  ruling: RuleContext,
+  data: DcJobKey & { readonly token?: number | null },
 ): Refusal | undefined {
   if (typeof data.token !== 'number') return undefined;
   return checkToken(ruling, dcJobLeader(data), data.token);
 }
 
 /** Returns the `changed_index` of the job or of its leader claim, whichever is greater. */
-export function dcJobChanged(tables: ReadonlyTables, place: DcJobPlace): number {
+export function dcJobChanged(tables: ReadonlyTables, place: DcJobKey): number {
   const job = tables.of(DC_JOBS).get(dcJobKey(place));
   const leader = tables.of(JOB_CLAIMS).get(claimKey(dcJobLeader(place)));
   return Math.max(0, ...[job, leader].map((row) => row?.changed_index ?? 0));

@@ -7,9 +7,9 @@ import { dcJobChanged, dcJobLeader } from './dc-job-command.ts';
 import {
   DC_JOBS,
   dcJobKey,
-  type DcJobPlace,
+  type DcJobKey,
   type DcJobRow,
-  type PartRow,
+  type SubWorkflowRow,
   SUB_WORKFLOWS,
   type WorkflowRow,
   WORKFLOWS,
@@ -22,14 +22,14 @@ export interface DcJobView extends DcJobRow {
 
 export interface WorkflowView extends WorkflowRow {
   /** The parts of the workflow, one per worker. */
-  readonly sub_workflows: readonly Omit<PartRow, 'job_id' | 'dc_id' | 'workflow_id'>[];
+  readonly sub_workflows: readonly Omit<SubWorkflowRow, 'job_id' | 'dc_id' | 'workflow_id'>[];
 }
 
 /** Returns the view of a job, or undefined if the datacenter has no such job. */
 export function dcJobView(
   tables: ReadonlyTables,
   moment: Moment,
-  place: DcJobPlace,
+  place: DcJobKey,
 ): DcJobView | undefined {
   const row = tables.of(DC_JOBS).get(dcJobKey(place));
   return row && viewOf(tables, moment, row);
@@ -47,7 +47,7 @@ export function listDcJobs(
 
 export function listWorkflows(
   tables: ReadonlyTables,
-  { job_id, dc_id, ...page }: PageRequest & DcJobPlace,
+  { job_id, dc_id, ...page }: PageRequest & DcJobKey,
 ): Page<WorkflowView> {
   const selection = { index: 'by_job', prefix: [job_id, dc_id] };
   const { rows, next } = pageOfRows(tables.of(WORKFLOWS), selection, page);

@@ -9,7 +9,7 @@
  *                └─────▶ failed, cancelled           cancelled is terminal
  * ```
  */
-import type { Cells, JobStatus } from '../jobs/job-states.ts';
+import type { LegalCommands, JobStatus } from '../jobs/job-states.ts';
 
 export const DC_JOB_COMMANDS = [
   'create_job',
@@ -92,7 +92,7 @@ const ABSENT: JobRow = {
   release_job_leadership: false,
 };
 
-export const DC_JOB_CELLS: Cells<JobStatus, DcJobCommand> = {
+export const LEGAL_DC_JOB_COMMANDS: LegalCommands<JobStatus, DcJobCommand> = {
   absent: ABSENT,
   submitted: OPEN,
   queued: OPEN,
@@ -119,7 +119,7 @@ export const WORKFLOW_STATUSES = [
 export type WorkflowStatus = (typeof WORKFLOW_STATUSES)[number];
 
 /** The transitions that `update_workflow_status` allows from each state. */
-export const NEXT: Readonly<Record<WorkflowStatus, readonly WorkflowStatus[]>> = {
+export const WORKFLOW_TRANSITIONS: Readonly<Record<WorkflowStatus, readonly WorkflowStatus[]>> = {
   pending: ['assigned', 'failed', 'cancelled'],
   assigned: ['running', 'completed', 'failed', 'cancelled'],
   running: ['completed', 'failed', 'cancelled'],
@@ -131,7 +131,7 @@ export const NEXT: Readonly<Record<WorkflowStatus, readonly WorkflowStatus[]>> =
 };
 
 /** Maps each status that ends a workflow to the job counter that it increments. */
-export const COUNTED = {
+export const END_COUNTERS = {
   completed: 'workflows_completed',
   failed: 'workflows_failed',
   cancelled: 'workflows_cancelled',
@@ -178,7 +178,7 @@ const NOTHING: WorkflowRow = {
   update_workflow_status: false,
 };
 
-export const WORKFLOW_CELLS: Cells<WorkflowStatus, WorkflowCommand> = {
+export const LEGAL_WORKFLOW_COMMANDS: LegalCommands<WorkflowStatus, WorkflowCommand> = {
   absent: NOTHING,
   pending: PENDING,
   assigned: RUNNING,

@@ -3,7 +3,7 @@ import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
-import { counted } from '../tables/row-bytes.ts';
+import { countedColumns } from '../tables/row-bytes.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import type { WorkflowStatus } from './dc-job-states.ts';
 
@@ -17,14 +17,14 @@ export const WORKFLOWS_MAX = 1000;
 export const ALL_WORKFLOWS_MAX = 100_000;
 /** The maximum number of workers per workflow. `ALL_SUB_WORKFLOWS_MAX` limits the total of sub-workflows. */
 export const WORKERS_MAX = 1000;
-export const ALL_PARTS_MAX = 100_000;
+export const ALL_SUB_WORKFLOWS_MAX = 100_000;
 
-export interface DcJobPlace {
+export interface DcJobKey {
   readonly job_id: string;
   readonly dc_id: string;
 }
 
-export interface DcJobRow extends DcJobPlace {
+export interface DcJobRow extends DcJobKey {
   readonly status: JobStatus;
   /** The submitted job definition, or null for a job that is only tracked here and was submitted to another manager. */
   readonly submission: Json | null;
@@ -46,7 +46,7 @@ export interface DcJobRow extends DcJobPlace {
   readonly changed_index: number;
 }
 
-export function dcJobKey({ job_id, dc_id }: DcJobPlace): string {
+export function dcJobKey({ job_id, dc_id }: DcJobKey): string {
   return `${job_id}/${dc_id}`;
 }
 
@@ -76,15 +76,22 @@ export const DC_JOBS: TableDefinition<DcJobRow> = {
     by_id: ['job_id', 'dc_id'],
     by_end: (row) => (row.ended_at === null ? [] : [[row.ended_at]]),
   },
-  heavy: counted('job_id', 'dc_id', 'callback_addr', 'confirmed_by', 'submission', 'context'),
+  heavy: countedColumns(
+    'job_id',
+    'dc_id',
+    'callback_addr',
+    'confirmed_by',
+    'submission',
+    'context',
+  ),
   counters: { status: (row) => row.status },
 };
 
-export interface WorkflowPlace extends DcJobPlace {
+export interface WorkflowKey extends DcJobKey {
   readonly workflow_id: string;
 }
 
-export interface WorkflowRow extends WorkflowPlace {
+export interface WorkflowRow extends WorkflowKey {
   readonly name: string;
   readonly workflow: Json;
   readonly status: WorkflowStatus;
@@ -94,7 +101,7 @@ export interface WorkflowRow extends WorkflowPlace {
   readonly changed_index: number;
 }
 
-export function workflowKey({ workflow_id, ...job }: WorkflowPlace): string {
+export function workflowKey({ workflow_id, ...job }: WorkflowKey): string {
   return `${dcJobKey(job)}/${workflow_id}`;
 }
 
@@ -114,15 +121,15 @@ export const WORKFLOWS: TableDefinition<WorkflowRow> = {
   ],
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id'] },
-  heavy: counted('job_id', 'dc_id', 'workflow_id', 'name', 'workflow', 'error'),
+  heavy: countedColumns('job_id', 'dc_id', 'workflow_id', 'name', 'workflow', 'error'),
 };
 
-export interface PartPlace extends WorkflowPlace {
+export interface SubWorkflowKey extends WorkflowKey {
   readonly worker_id: string;
 }
 
 /** The part of a workflow that one worker runs. */
-export interface PartRow extends PartPlace {
+export interface SubWorkflowRow extends SubWorkflowKey {
   readonly cores_allocated: number;
   readonly progress: Json | null;
   /** The sequence number of the newest progress report. Older reports are ignored. */
@@ -131,13 +138,13 @@ export interface PartRow extends PartPlace {
   readonly changed_index: number;
 }
 
-export function partKey({ worker_id, ...workflow }: PartPlace): string {
+export function subWorkflowKey({ worker_id, ...workflow }: SubWorkflowKey): string {
   return `${workflowKey(workflow)}/${worker_id}`;
 }
 
-export const SUB_WORKFLOWS: TableDefinition<PartRow> = {
+export const SUB_WORKFLOWS: TableDefinition<SubWorkflowRow> = {
   name: 'sub_workflows',
-  key: partKey,
+  key: subWorkflowKey,
   columns: [
     'job_id',
     'dc_id',
@@ -151,7 +158,7 @@ export const SUB_WORKFLOWS: TableDefinition<PartRow> = {
   ],
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id', 'worker_id'] },
-  heavy: counted('job_id', 'dc_id', 'workflow_id', 'worker_id', 'progress', 'result'),
+  heavy: countedColumns('job_id', 'dc_id', 'workflow_id', 'worker_id', 'progress', 'result'),
   counters: {
     workflow: workflowKey,
     unfinished: (row) => (row.result === null ? workflowKey(row) : undefined),
@@ -159,13 +166,13 @@ export const SUB_WORKFLOWS: TableDefinition<PartRow> = {
 };
 
 /** Returns the row of a job. Asserts that the job exists. */
-export function dcJobIn(tables: ReadonlyTables, place: DcJobPlace): DcJobRow {
+export function dcJobIn(tables: ReadonlyTables, place: DcJobKey): DcJobRow {
   const row = tables.of(DC_JOBS).get(dcJobKey(place));
   assert(row !== undefined, 'there is such a job');
   return row;
 }
 
-export function workflowIn(tables: ReadonlyTables, place: WorkflowPlace): WorkflowRow {
+export function workflowIn(tables: ReadonlyTables, place: WorkflowKey): WorkflowRow {
   const row = tables.of(WORKFLOWS).get(workflowKey(place));
   assert(row !== undefined, 'there is such a workflow');
   return row;
@@ -174,7 +181,7 @@ export function workflowIn(tables: ReadonlyTables, place: WorkflowPlace): Workfl
 /** Updates columns of an existing job, and maintains `changed_index` and `ended_at`. */
 export function changeDcJob(
   tables: WritableTables,
-  place: DcJobPlace,
+  place: DcJobKey,
   { columns, moment }: { readonly columns: Partial<DcJobRow>; readonly moment: Moment },
 ): void {
   const row = dcJobIn(tables, place);

@@ -19,11 +19,11 @@ import {
   type Decision,
   type FoldsOf,
   projection,
-  type Ruling,
+  type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
 import { cleanupOldJobs, type DcJobForgotten, due } from './cleanup.ts';
-import { DC_JOB, dcJobCommand, dcJobLeader, PLACE } from './dc-job-command.ts';
+import { DC_JOB, dcJobCommand, dcJobLeader, DC_JOB_KEY } from './dc-job-command.ts';
 import { isUnfinished } from './dc-job-states.ts';
 import {
   changeDcJob,
@@ -31,19 +31,19 @@ import {
   DC_JOBS_MAX,
   dcJobIn,
   dcJobKey,
-  type DcJobPlace,
+  type DcJobKey,
   type DcJobRow,
-  partKey,
+  subWorkflowKey,
   SUB_WORKFLOWS,
   workflowKey,
   type WorkflowRow,
   WORKFLOWS,
 } from './dc-job-table.ts';
-import { move, WORKFLOW_FOLDS, WORKFLOW_RULES, type WorkflowFacts } from './workflows.ts';
+import { moveWorkflow, WORKFLOW_FOLDS, WORKFLOW_RULES, type WorkflowFacts } from './workflows.ts';
 
 const CONFIRMATIONS_MAX = 64;
 
-const NEW_JOB = PLACE.extend({
+const NEW_JOB = DC_JOB_KEY.extend({
   submission: BOUNDED_JSON.default({}),
   callback_addr: ADDRESS,
   confirmations: z
@@ -56,59 +56,62 @@ const NEW_JOB = PLACE.extend({
 
 type Facts =
   /** The fold reads the submission from the command. */
-  | ({ readonly type: 'dc_job_created' } & DcJobPlace)
-  | ({ readonly type: 'dc_job_tracked' } & DcJobPlace)
-  | ({ readonly type: 'dc_job_moved'; readonly status: JobStatus } & DcJobPlace)
-  | ({ readonly type: 'dc_job_confirmed'; readonly node_id: string } & DcJobPlace)
-  | ({ readonly type: 'dc_job_context_updated'; readonly layer_version: number } & DcJobPlace)
+  | ({ readonly type: 'dc_job_created' } & DcJobKey)
+  | ({ readonly type: 'dc_job_tracked' } & DcJobKey)
+  | ({ readonly type: 'dc_job_moved'; readonly status: JobStatus } & DcJobKey)
+  | ({ readonly type: 'dc_job_confirmed'; readonly node_id: string } & DcJobKey)
+  | ({ readonly type: 'dc_job_context_updated'; readonly layer_version: number } & DcJobKey)
   | DcJobForgotten
   | WorkflowFacts;
 
-function placeOf({ job_id, dc_id }: DcJobPlace): DcJobPlace {
+function keyOf({ job_id, dc_id }: DcJobKey): DcJobKey {
   return { job_id, dc_id };
 }
 
 function add(
-  ruling: Ruling,
-  place: DcJobPlace,
+  ruling: RuleContext,
+  place: DcJobKey,
   type: 'dc_job_created' | 'dc_job_tracked',
 ): Refusal | undefined {
-  const refusal = madeRoom(ruling);
-  if (refusal === undefined) ruling.emit<Facts>({ type, ...placeOf(place) });
+  const refusal = makeRoom(ruling);
+  if (refusal === undefined) ruling.emit<Facts>({ type, ...keyOf(place) });
   return refusal;
 }
 
 /** Evicts the job that ended first if the table is full. Returns a refusal if no job can be evicted. */
-function madeRoom(ruling: Ruling): Refusal | undefined {
+function makeRoom(ruling: RuleContext): Refusal | undefined {
   const jobs = ruling.tables.of(DC_JOBS);
   if (jobs.size < DC_JOBS_MAX) return undefined;
   const [oldest] = jobs.select('by_end', []);
   if (oldest === undefined) return refuse('backpressure', 'too many jobs', { limit: DC_JOBS_MAX });
-  ruling.emit<Facts>({ type: 'dc_job_forgotten', ...placeOf(oldest) });
+  ruling.emit<Facts>({ type: 'dc_job_forgotten', ...keyOf(oldest) });
   return undefined;
 }
 
-interface Leading extends DcJobPlace {
+interface LeadershipRequest extends DcJobKey {
   readonly leader_id: string;
   readonly leader_addr: string | null;
   readonly seen_token?: number | null;
 }
 
-function lead(ruling: Ruling, { leader_id, leader_addr, ...data }: Leading): Refusal | undefined {
+function lead(
+  ruling: RuleContext,
+  { leader_id, leader_addr, ...data }: LeadershipRequest,
+): Refusal | undefined {
   const { seen_token = null } = data;
   const leader = { holder: leader_id, address: leader_addr, lease_ms: null };
   return claim(ruling, { ...dcJobLeader(data), ...leader, seen_token });
 }
 
-function track(ruling: Ruling, data: Leading): Decision {
+function track(ruling: RuleContext, data: LeadershipRequest): Decision {
   const isKnown = ruling.tables.of(DC_JOBS).has(dcJobKey(data));
   const refusal = isKnown ? undefined : add(ruling, data, 'dc_job_tracked');
   return refusal ?? lead(ruling, data);
 }
 
-function moveJob(ruling: Ruling, place: DcJobPlace, status: JobStatus): undefined {
+function moveJob(ruling: RuleContext, place: DcJobKey, status: JobStatus): undefined {
   if (dcJobIn(ruling.tables, place).status === status) return;
-  ruling.emit<Facts>({ type: 'dc_job_moved', ...placeOf(place), status });
+  ruling.emit<Facts>({ type: 'dc_job_moved', ...keyOf(place), status });
 }
 
 /**
@@ -116,7 +119,10 @@ function moveJob(ruling: Ruling, place: DcJobPlace, status: JobStatus): undefine
  */
 const STATUS = z.enum(JOB_STATUSES).exclude(['cancelling', 'cancelled']);
 
-function updateStatus(ruling: Ruling, data: DcJobPlace & { readonly status: JobStatus }): Decision {
+function updateStatus(
+  ruling: RuleContext,
+  data: DcJobKey & { readonly status: JobStatus },
+): Decision {
   const { status: from, job_id } = dcJobIn(ruling.tables, data);
   if (isForward(from, data.status)) return moveJob(ruling, data, data.status);
   return refuse(
@@ -129,59 +135,59 @@ function updateStatus(ruling: Ruling, data: DcJobPlace & { readonly status: JobS
 /**
  * Records a confirmation, and dispatches the job on the last required one. Ignores duplicate and extra confirmations.
  */
-function confirm(ruling: Ruling, place: DcJobPlace, node_id: string): Decision {
+function confirm(ruling: RuleContext, place: DcJobKey, node_id: string): Decision {
   const { confirmations, confirmed_by } = dcJobIn(ruling.tables, place);
   const missing = confirmations - confirmed_by.length;
   if (missing <= 0 || confirmed_by.includes(node_id)) return undefined;
-  ruling.emit<Facts>({ type: 'dc_job_confirmed', ...placeOf(place), node_id });
+  ruling.emit<Facts>({ type: 'dc_job_confirmed', ...keyOf(place), node_id });
   return missing === 1 ? dispatch(ruling, place) : undefined;
 }
 
 /** Moves a queued job to `dispatching`. Does nothing if the manager has already advanced the job. */
-function dispatch(ruling: Ruling, place: DcJobPlace): undefined {
+function dispatch(ruling: RuleContext, place: DcJobKey): undefined {
   if (dcJobIn(ruling.tables, place).status === 'queued') moveJob(ruling, place, 'dispatching');
 }
 
 type Json = DcJobRow['context'];
 
 /** Merges `updates` into `context`. A null value removes its key. */
-function merged(context: Json, updates: Json): Json {
+function mergeContext(context: Json, updates: Json): Json {
   const entries = Object.entries({ ...context, ...updates });
   return Object.fromEntries(entries.filter(([, value]) => value !== null));
 }
 
 function updateContext(
-  ruling: Ruling,
-  data: DcJobPlace & { readonly context_updates: Json },
+  ruling: RuleContext,
+  data: DcJobKey & { readonly context_updates: Json },
 ): Decision {
   const { context, layer_version: before } = dcJobIn(ruling.tables, data);
-  if (!isBounded(merged(context, data.context_updates)))
+  if (!isBounded(mergeContext(context, data.context_updates)))
     return refuse('conflict', 'the context of the job would be too large');
   const layer_version = before + 1;
-  ruling.emit<Facts>({ type: 'dc_job_context_updated', ...placeOf(data), layer_version });
+  ruling.emit<Facts>({ type: 'dc_job_context_updated', ...keyOf(data), layer_version });
   return { results: [{ layer_version }] };
 }
 
-function workflowsOf({ tables }: Ruling, { job_id, dc_id }: DcJobPlace): readonly WorkflowRow[] {
+function workflowsOf({ tables }: RuleContext, { job_id, dc_id }: DcJobKey): readonly WorkflowRow[] {
   return [...tables.of(WORKFLOWS).select('by_job', [job_id, dc_id])];
 }
 
-function cancel(ruling: Ruling, place: DcJobPlace): Decision {
+function cancel(ruling: RuleContext, place: DcJobKey): Decision {
   moveJob(ruling, place, 'cancelling');
   const workflows = workflowsOf(ruling, place);
-  for (const row of workflows) if (row.status === 'pending') move(ruling, row, 'cancelled');
+  for (const row of workflows) if (row.status === 'pending') moveWorkflow(ruling, row, 'cancelled');
   const running = workflows.filter(({ status }) => status === 'assigned' || status === 'running');
   return { results: [{ pending_workflows: running.map(({ workflow_id }) => workflow_id) }] };
 }
 
-function completeCancellation(ruling: Ruling, place: DcJobPlace): Decision {
+function completeCancellation(ruling: RuleContext, place: DcJobKey): Decision {
   const unfinished = workflowsOf(ruling, place).filter(({ status }) => isUnfinished(status));
-  for (const row of unfinished) move(ruling, row, 'cancelled');
+  for (const row of unfinished) moveWorkflow(ruling, row, 'cancelled');
   moveJob(ruling, place, 'cancelled');
   return undefined;
 }
 
-const LEADER = PLACE.extend({
+const LEADER = DC_JOB_KEY.extend({
   leader_id: IDENTIFIER.describe('The manager that is to lead the job.'),
   leader_addr: ADDRESS,
 });
@@ -207,12 +213,12 @@ const folds: FoldsOf<Facts> = {
     tables.of(DC_JOBS).put({
       ...NEW,
       ...(data as z.output<typeof NEW_JOB>),
-      ...placeOf(place),
+      ...keyOf(place),
       created_at: at,
       changed_index: token,
     }),
   dc_job_tracked: (tables, place, { at, token }) =>
-    tables.of(DC_JOBS).put({ ...NEW, ...placeOf(place), created_at: at, changed_index: token }),
+    tables.of(DC_JOBS).put({ ...NEW, ...keyOf(place), created_at: at, changed_index: token }),
   dc_job_moved: (tables, { status, ...place }, moment) =>
     changeDcJob(tables, place, { columns: { status }, moment }),
   dc_job_confirmed: (tables, { node_id, ...place }, moment) => {
@@ -221,15 +227,15 @@ const folds: FoldsOf<Facts> = {
   },
   dc_job_context_updated: (tables, { layer_version, ...place }, moment) => {
     const { context_updates } = moment.data as { readonly context_updates: Json };
-    const context = merged(dcJobIn(tables, place).context, context_updates);
+    const context = mergeContext(dcJobIn(tables, place).context, context_updates);
     changeDcJob(tables, place, { columns: { context, layer_version }, moment });
   },
   dc_job_forgotten: (tables, place) => remove(tables, place),
 };
 
-function remove(tables: WritableTables, place: DcJobPlace): void {
+function remove(tables: WritableTables, place: DcJobKey): void {
   const prefix = [place.job_id, place.dc_id];
-  const parts = [...tables.of(SUB_WORKFLOWS).select('by_job', prefix)].map(partKey);
+  const parts = [...tables.of(SUB_WORKFLOWS).select('by_job', prefix)].map(subWorkflowKey);
   for (const key of parts) tables.of(SUB_WORKFLOWS).remove(key);
   const workflows = [...tables.of(WORKFLOWS).select('by_job', prefix)].map(workflowKey);
   for (const key of workflows) tables.of(WORKFLOWS).remove(key);
@@ -298,7 +304,7 @@ export const dcJobs = projection<Facts>({
       summary: 'Release the leadership of a job in a datacenter.',
       traffic: 'control',
       fenced: true,
-      schema: PLACE.extend({ token: TOKEN }),
+      schema: DC_JOB_KEY.extend({ token: TOKEN }),
       decide: (ruling, data) => release(ruling, dcJobLeader(data), data.token),
     }),
     initiate_cancellation: dcJobCommand('initiate_cancellation', {
@@ -317,7 +323,7 @@ export const dcJobs = projection<Facts>({
       summary:
         'Confirm that a node has free capacity for a job. The last required confirmation dispatches the job.',
       traffic: 'control',
-      schema: PLACE.extend({ confirming_node_id: IDENTIFIER }),
+      schema: DC_JOB_KEY.extend({ confirming_node_id: IDENTIFIER }),
       decide: (ruling, data) => confirm(ruling, data, data.confirming_node_id),
     }),
   },

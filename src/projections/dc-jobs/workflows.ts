@@ -9,23 +9,28 @@ import { BOUNDED_JSON } from '../jobs/job-command.ts';
 import { assert } from '../../base/assert.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Decision, Moment, Ruling, WritableTables } from '../machine/projection.ts';
+import type { Decision, Moment, RuleContext, WritableTables } from '../machine/projection.ts';
 import { TEXT } from '../work-queue/work-item.ts';
 import { dcJobCommand, WORKFLOW, workflowCommand } from './dc-job-command.ts';
-import { COUNTED, NEXT, WORKFLOW_STATUSES, type WorkflowStatus } from './dc-job-states.ts';
 import {
-  ALL_PARTS_MAX,
+  END_COUNTERS,
+  WORKFLOW_TRANSITIONS,
+  WORKFLOW_STATUSES,
+  type WorkflowStatus,
+} from './dc-job-states.ts';
+import {
+  ALL_SUB_WORKFLOWS_MAX,
   ALL_WORKFLOWS_MAX,
   changeDcJob,
   dcJobIn,
-  partKey,
-  type PartPlace,
-  type PartRow,
+  subWorkflowKey,
+  type SubWorkflowKey,
+  type SubWorkflowRow,
   SUB_WORKFLOWS,
   WORKERS_MAX,
   workflowIn,
   workflowKey,
-  type WorkflowPlace,
+  type WorkflowKey,
   type WorkflowRow,
   WORKFLOWS,
   WORKFLOWS_MAX,
@@ -42,52 +47,52 @@ const RESULT = PART.extend({ result: BOUNDED_JSON });
 
 /** Workflow facts. The folds read registrations, progress and results from the command. */
 export type WorkflowFacts =
-  | ({ readonly type: 'workflow_registered' } & WorkflowPlace)
+  | ({ readonly type: 'workflow_registered' } & WorkflowKey)
   | WorkflowMoved
-  | ({ readonly type: 'sub_workflow_registered' } & PartPlace)
-  | ({ readonly type: 'workflow_progressed' } & PartPlace)
-  | ({ readonly type: 'sub_workflow_ended' } & PartPlace);
+  | ({ readonly type: 'sub_workflow_registered' } & SubWorkflowKey)
+  | ({ readonly type: 'workflow_progressed' } & SubWorkflowKey)
+  | ({ readonly type: 'sub_workflow_ended' } & SubWorkflowKey);
 
-interface WorkflowMoved extends WorkflowPlace {
+interface WorkflowMoved extends WorkflowKey {
   readonly type: 'workflow_moved';
   readonly status: WorkflowStatus;
   readonly error: string | null;
 }
 
-function placeOf({ job_id, dc_id, workflow_id }: WorkflowPlace): WorkflowPlace {
+function keyOf({ job_id, dc_id, workflow_id }: WorkflowKey): WorkflowKey {
   return { job_id, dc_id, workflow_id };
 }
 
-function partOf({ worker_id, ...workflow }: PartPlace): PartPlace {
-  return { ...placeOf(workflow), worker_id };
+function partOf({ worker_id, ...workflow }: SubWorkflowKey): SubWorkflowKey {
+  return { ...keyOf(workflow), worker_id };
 }
 
 /** Registers a workflow. Does nothing if the workflow already exists. */
-function register(ruling: Ruling, data: WorkflowPlace): Decision {
+function register(ruling: RuleContext, data: WorkflowKey): Decision {
   const workflows = ruling.tables.of(WORKFLOWS);
   if (workflows.has(workflowKey(data))) return undefined;
-  const refusal = full('workflows', [
+  const refusal = checkLimits('workflows', [
     [dcJobIn(ruling.tables, data).workflows_total, WORKFLOWS_MAX],
     [workflows.size, ALL_WORKFLOWS_MAX],
   ]);
   if (refusal !== undefined) return refusal;
-  ruling.emit<WorkflowFacts>({ type: 'workflow_registered', ...placeOf(data) });
+  ruling.emit<WorkflowFacts>({ type: 'workflow_registered', ...keyOf(data) });
   return undefined;
 }
 
 type Bound = readonly [count: number, limit: number];
 
-function full(what: string, bounds: readonly Bound[]): Refusal | undefined {
+function checkLimits(what: string, bounds: readonly Bound[]): Refusal | undefined {
   const reached = bounds.find(([count, limit]) => count >= limit);
   return reached && refuse('backpressure', `there are too many ${what}`, { limit: reached[1] });
 }
 
-function allocate(ruling: Ruling, data: PartPlace): Decision {
+function allocate(ruling: RuleContext, data: SubWorkflowKey): Decision {
   const parts = ruling.tables.of(SUB_WORKFLOWS);
-  if (parts.has(partKey(data))) return undefined;
-  const refusal = full('workers', [
+  if (parts.has(subWorkflowKey(data))) return undefined;
+  const refusal = checkLimits('workers', [
     [parts.count('workflow', workflowKey(data)), WORKERS_MAX],
-    [parts.size, ALL_PARTS_MAX],
+    [parts.size, ALL_SUB_WORKFLOWS_MAX],
   ]);
   if (refusal !== undefined) return refusal;
   ruling.emit<WorkflowFacts>({ type: 'sub_workflow_registered', ...partOf(data) });
@@ -101,27 +106,27 @@ interface Step {
 }
 
 /** Moves a workflow to `to` if its status is `from`. */
-function advance(ruling: Ruling, place: WorkflowPlace, { from, to }: Step): void {
+function advance(ruling: RuleContext, place: WorkflowKey, { from, to }: Step): void {
   const row = ruling.tables.of(WORKFLOWS).get(workflowKey(place));
-  if (row?.status === from) move(ruling, place, to);
+  if (row?.status === from) moveWorkflow(ruling, place, to);
 }
 
-export function move(
-  ruling: Ruling,
-  place: WorkflowPlace,
+export function moveWorkflow(
+  ruling: RuleContext,
+  place: WorkflowKey,
   status: WorkflowStatus,
   error: string | null = null,
 ): undefined {
-  ruling.emit<WorkflowFacts>({ type: 'workflow_moved', ...placeOf(place), status, error });
+  ruling.emit<WorkflowFacts>({ type: 'workflow_moved', ...keyOf(place), status, error });
 }
 
-function partIn({ tables }: Ruling, data: PartPlace): PartRow | Refusal {
-  const row = tables.of(SUB_WORKFLOWS).get(partKey(data));
+function partIn({ tables }: RuleContext, data: SubWorkflowKey): SubWorkflowRow | Refusal {
+  const row = tables.of(SUB_WORKFLOWS).get(subWorkflowKey(data));
   const { worker_id, workflow_id } = data;
   return row ?? refuse('not-found', `${worker_id} has no part of workflow ${workflow_id}`);
 }
 
-function progress(ruling: Ruling, data: z.output<typeof PROGRESS>): Decision {
+function progress(ruling: RuleContext, data: z.output<typeof PROGRESS>): Decision {
   const part = partIn(ruling, data);
   if ('kind' in part) return part;
   if (data.sequence <= part.progress_sequence || part.result !== null) return undefined;
@@ -134,7 +139,7 @@ function progress(ruling: Ruling, data: z.output<typeof PROGRESS>): Decision {
  * Records the first result of a sub-workflow. The response reports whether this result was recorded and whether all
  * sub-workflows have finished.
  */
-function record(ruling: Ruling, data: z.output<typeof RESULT>): Decision {
+function record(ruling: RuleContext, data: z.output<typeof RESULT>): Decision {
   const part = partIn(ruling, data);
   if ('kind' in part) return part;
   const recorded = part.result === null;
@@ -148,11 +153,11 @@ const UPDATE = WORKFLOW.extend({
   error: TEXT.nullable().default(null),
 });
 
-function update(ruling: Ruling, data: z.output<typeof UPDATE>): Decision {
+function update(ruling: RuleContext, data: z.output<typeof UPDATE>): Decision {
   const { status: from } = workflowIn(ruling.tables, data);
   if (from === data.status) return undefined;
   return canBecome(ruling, from, data)
-    ? move(ruling, data, data.status, data.error)
+    ? moveWorkflow(ruling, data, data.status, data.error)
     : refuse(
         'illegal-transition',
         `workflow ${data.workflow_id} is ${from}: update_workflow_status cannot make it ${data.status}`,
@@ -162,13 +167,13 @@ function update(ruling: Ruling, data: z.output<typeof UPDATE>): Decision {
 
 /** Reports whether the transition is legal. A workflow cannot start while its job is being cancelled. */
 function canBecome(
-  { tables }: Ruling,
+  { tables }: RuleContext,
   from: WorkflowStatus,
   data: z.output<typeof UPDATE>,
 ): boolean {
   const begins = data.status === 'assigned' || data.status === 'running';
   if (begins && dcJobIn(tables, data).status === 'cancelling') return false;
-  return NEXT[from].includes(data.status);
+  return WORKFLOW_TRANSITIONS[from].includes(data.status);
 }
 
 export const WORKFLOW_RULES = {
@@ -202,20 +207,20 @@ export const WORKFLOW_RULES = {
     traffic: 'control',
     fenced: true,
     schema: WORKFLOW,
-    decide: (ruling, data) => move(ruling, data, 'completed'),
+    decide: (ruling, data) => moveWorkflow(ruling, data, 'completed'),
   }),
   mark_workflow_failed: workflowCommand('mark_workflow_failed', {
     summary: 'Mark a workflow as failed.',
     traffic: 'control',
     fenced: true,
     schema: WORKFLOW.extend({ error: TEXT }),
-    decide: (ruling, data) => move(ruling, data, 'failed', data.error),
+    decide: (ruling, data) => moveWorkflow(ruling, data, 'failed', data.error),
   }),
   mark_aggregation_failed: workflowCommand('mark_aggregation_failed', {
     summary: 'Mark a completed workflow whose results could not be aggregated.',
     traffic: 'control',
     schema: WORKFLOW.extend({ error: TEXT }),
-    decide: (ruling, data) => move(ruling, data, 'aggregation_failed', data.error),
+    decide: (ruling, data) => moveWorkflow(ruling, data, 'aggregation_failed', data.error),
   }),
   update_workflow_status: workflowCommand('update_workflow_status', {
     summary: 'Update the status of a workflow. A failed one can run again.',
@@ -225,23 +230,29 @@ export const WORKFLOW_RULES = {
   }),
 };
 
-function changePart(tables: WritableTables, place: PartPlace, columns: Partial<PartRow>): void {
-  const row = tables.of(SUB_WORKFLOWS).get(partKey(place));
+function changePart(
+  tables: WritableTables,
+  place: SubWorkflowKey,
+  columns: Partial<SubWorkflowRow>,
+): void {
+  const row = tables.of(SUB_WORKFLOWS).get(subWorkflowKey(place));
   assert(row !== undefined, 'a fact about a part speaks of a row');
   tables.of(SUB_WORKFLOWS).put({ ...row, ...columns });
 }
 
 /** Returns the job counter to increment, or undefined unless this transition is the workflow's first end. */
 function counterOf({ is_counted }: WorkflowRow, to: WorkflowStatus) {
-  return is_counted || !(to in COUNTED) ? undefined : COUNTED[to as keyof typeof COUNTED];
+  return is_counted || !(to in END_COUNTERS)
+    ? undefined
+    : END_COUNTERS[to as keyof typeof END_COUNTERS];
 }
 
 export const WORKFLOW_FOLDS = {
-  workflow_registered: (tables: WritableTables, place: WorkflowPlace, moment: Moment): void => {
+  workflow_registered: (tables: WritableTables, place: WorkflowKey, moment: Moment): void => {
     const { name, workflow } = moment.data as z.output<typeof REGISTRATION>;
     const added = { status: 'pending', is_counted: false, error: null } as const;
     const changed_index = moment.token;
-    tables.of(WORKFLOWS).put({ ...placeOf(place), name, workflow, ...added, changed_index });
+    tables.of(WORKFLOWS).put({ ...keyOf(place), name, workflow, ...added, changed_index });
     const total = dcJobIn(tables, place).workflows_total;
     changeDcJob(tables, place, { columns: { workflows_total: total + 1 }, moment });
   },
@@ -258,18 +269,22 @@ export const WORKFLOW_FOLDS = {
     const columns = counter === undefined ? {} : { [counter]: job[counter] + 1 };
     changeDcJob(tables, place, { columns, moment });
   },
-  sub_workflow_registered: (tables: WritableTables, place: PartPlace, moment: Moment): void => {
+  sub_workflow_registered: (
+    tables: WritableTables,
+    place: SubWorkflowKey,
+    moment: Moment,
+  ): void => {
     const { cores_allocated } = moment.data as z.output<typeof ALLOCATION>;
     const added = { progress: null, progress_sequence: 0, result: null } as const;
     const changed_index = moment.token;
     tables.of(SUB_WORKFLOWS).put({ ...partOf(place), cores_allocated, ...added, changed_index });
   },
-  workflow_progressed: (tables: WritableTables, place: PartPlace, moment: Moment): void => {
+  workflow_progressed: (tables: WritableTables, place: SubWorkflowKey, moment: Moment): void => {
     const { progress: said, sequence } = moment.data as z.output<typeof PROGRESS>;
     const changed_index = moment.token;
     changePart(tables, place, { progress: said, progress_sequence: sequence, changed_index });
   },
-  sub_workflow_ended: (tables: WritableTables, place: PartPlace, moment: Moment): void => {
+  sub_workflow_ended: (tables: WritableTables, place: SubWorkflowKey, moment: Moment): void => {
     const { result } = moment.data as z.output<typeof RESULT>;
     changePart(tables, place, { result, changed_index: moment.token });
   },

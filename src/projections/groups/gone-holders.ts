@@ -8,7 +8,7 @@
 import { z } from 'zod';
 import { DC_JOBS, dcJobKey } from '../dc-jobs/dc-job-table.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
-import { command, type ReadonlyTables, type Ruling } from '../machine/projection.ts';
+import { command, type ReadonlyTables, type RuleContext } from '../machine/projection.ts';
 import { claimKey, type ClaimRow, JOB_CLAIMS } from '../jobs/claim-table.ts';
 import { emitRelease } from '../jobs/claims.ts';
 import { JOBS } from '../jobs/job-table.ts';
@@ -20,7 +20,7 @@ import { DC_RESULTS, resultKey } from '../jobs/result-table.ts';
  * returned.
  */
 export function releaseJobClaimsOf(
-  ruling: Ruling,
+  ruling: RuleContext,
   node_id: string,
   gone_at = ruling.at,
 ): undefined {
@@ -30,7 +30,7 @@ export function releaseJobClaimsOf(
 }
 
 /** Returns the holders of claims on unfinished jobs, each with the time of its oldest claim. */
-export function holdersIn(tables: ReadonlyTables): ReadonlyMap<string, number> {
+export function openClaimHolders(tables: ReadonlyTables): ReadonlyMap<string, number> {
   const holders = new Map<string, number>();
   for (const row of tables.of(JOB_CLAIMS).select('by_holder', []))
     if (!holders.has(row.holder) && isOpen(tables, row)) holders.set(row.holder, row.claimed_at);

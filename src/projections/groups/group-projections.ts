@@ -14,7 +14,7 @@ import { seal } from './seal.ts';
  * Job groups and gate groups both accept gate and manager commands, because the claims and the fence of a job involve
  * both.
  */
-export const EVERY_GROUP: readonly Projection[] = [
+export const COMMON_GROUP_PROJECTIONS: readonly Projection[] = [
   rules,
   sessions,
   locks,

@@ -26,7 +26,10 @@ export const GROUP_ID = z.string().regex(/^(job|gate)\/[A-Za-z0-9._:-]{1,128}$/)
 export const INCARNATION = z.int().min(1);
 
 /** Splits a name such as `job/7@41` into the id `job/7` and the incarnation 41. The incarnation is optional. */
-export function meantBy(name: string): { readonly id: string; readonly incarnation?: number } {
+export function parseGroupName(name: string): {
+  readonly id: string;
+  readonly incarnation?: number;
+} {
   const [, id, incarnation] = /^(.+)@(\d+)$/.exec(name) ?? [];
   return id === undefined ? { id: name } : { id, incarnation: Number(incarnation) };
 }
@@ -85,7 +88,7 @@ export const GROUPS: TableDefinition<GroupRow> = {
   counters: { state: (row) => row.state },
 };
 
-export function isOver({ ended_at }: GroupRow): boolean {
+export function hasGroupEnded({ ended_at }: GroupRow): boolean {
   return ended_at !== null;
 }
 
@@ -97,29 +100,29 @@ export function liveCount(tables: ReadonlyTables): number {
 /** Returns the group with this id, unless it has ended. */
 export function liveGroup(tables: ReadonlyTables, id: string): GroupRow | undefined {
   const row = tables.of(GROUPS).get(id);
-  return row === undefined || isOver(row) ? undefined : row;
+  return row === undefined || hasGroupEnded(row) ? undefined : row;
 }
 
 /** Like `liveGroup`, but the name may include an incarnation, as in `job/7@41`. */
-export function liveGroupNamed(tables: ReadonlyTables, name: string): GroupRow | undefined {
-  const { id, incarnation } = meantBy(name);
+export function liveGroupByName(tables: ReadonlyTables, name: string): GroupRow | undefined {
+  const { id, incarnation } = parseGroupName(name);
   const row = liveGroup(tables, id);
   return incarnation === undefined || row?.incarnation === incarnation ? row : undefined;
 }
 
 /** Updates the given columns of a group. The row must exist. */
-export function change(tables: WritableTables, id: string, columns: Partial<GroupRow>): void {
+export function updateGroup(tables: WritableTables, id: string, columns: Partial<GroupRow>): void {
   const row = tables.of(GROUPS).get(id);
   assert(row !== undefined, 'a fact about a group speaks of a row');
   tables.of(GROUPS).put({ ...row, ...columns });
 }
 
 /** Removes ended groups that exceed the limits on count or age. */
-export function trim(tables: WritableTables, moment: Moment): void {
-  for (const id of forgettable(tables, moment)) tables.of(GROUPS).remove(id);
+export function trimGroups(tables: WritableTables, moment: Moment): void {
+  for (const id of trimmableIds(tables, moment)) tables.of(GROUPS).remove(id);
 }
 
-function forgettable(tables: ReadonlyTables, moment: Moment): readonly string[] {
+function trimmableIds(tables: ReadonlyTables, moment: Moment): readonly string[] {
   const groups = tables.of(GROUPS);
   const surplus = Math.min(groups.index('by_end').size - ENDED_MAX, TRIM_MAX);
   const ids: string[] = [];

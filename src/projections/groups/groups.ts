@@ -23,10 +23,10 @@ import {
   type Decision,
   projection,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
 } from '../machine/projection.ts';
 import {
-  change,
+  updateGroup,
   GROUP_ID,
   GROUP_KINDS,
   type GroupKind,
@@ -38,7 +38,7 @@ import {
   liveGroup,
   MAX_GROUPS,
   MEMBER,
-  trim,
+  trimGroups,
 } from './group-table.ts';
 import {
   deleteSealedLog,
@@ -61,7 +61,7 @@ const RETRY_SECONDS = 10;
 
 const VOTERS = z.array(IDENTIFIER).max(VOTERS_MAX);
 
-interface Named {
+interface GroupRef {
   readonly id: string;
   readonly incarnation: number;
 }
@@ -73,23 +73,23 @@ type Facts =
       readonly type: 'group_created';
       readonly kind: GroupKind;
       readonly voters: readonly string[];
-    } & Named)
-  | ({ readonly type: 'group_founded'; readonly members: readonly GroupMember[] } & Named)
+    } & GroupRef)
+  | ({ readonly type: 'group_founded'; readonly members: readonly GroupMember[] } & GroupRef)
   | ({
       readonly type: 'group_sealed';
       readonly sealed_index: number;
       readonly sealed_root: string;
-    } & Named)
-  | ({ readonly type: 'group_destroyed' } & Named);
+    } & GroupRef)
+  | ({ readonly type: 'group_destroyed' } & GroupRef);
 
-interface Wanted {
+interface GroupSpec {
   readonly id: string;
   readonly kind: GroupKind;
   readonly voters: readonly string[];
 }
 
-function create(ruling: Ruling, { id, kind, voters }: Wanted): Decision {
-  const obstacle = obstacleTo(id, ruling.tables);
+function create(ruling: RuleContext, { id, kind, voters }: GroupSpec): Decision {
+  const obstacle = checkCreatable(id, ruling.tables);
   if (obstacle !== undefined) return obstacle;
   // Use the token, not the index: a lost history may have created a group of this name at the same index.
   const incarnation = ruling.token;
@@ -103,7 +103,7 @@ function create(ruling: Ruling, { id, kind, voters }: Wanted): Decision {
   return { results: [{ group: id, incarnation }] };
 }
 
-function obstacleTo(id: string, tables: ReadonlyTables): Refusal | undefined {
+function checkCreatable(id: string, tables: ReadonlyTables): Refusal | undefined {
   const known = liveGroup(tables, id);
   if (known !== undefined)
     return refuse('exists', `the group ${id} is there`, { incarnation: known.incarnation });
@@ -114,7 +114,7 @@ function obstacleTo(id: string, tables: ReadonlyTables): Refusal | undefined {
   });
 }
 
-function destroy(ruling: Ruling, id: string): Decision {
+function destroy(ruling: RuleContext, id: string): Decision {
   const row = liveGroup(ruling.tables, id);
   if (row === undefined) return noSuchGroup(id);
   ruling.emit<Facts>({ type: 'group_destroyed', id, incarnation: row.incarnation });
@@ -126,7 +126,10 @@ function noSuchGroup(id: string): Refusal {
 }
 
 /** Returns the group if its incarnation matches. Commands from an engine may arrive late or twice. */
-function spokenOf({ tables }: Ruling, { id, incarnation }: Named): GroupRow | undefined {
+function findIncarnation(
+  { tables }: RuleContext,
+  { id, incarnation }: GroupRef,
+): GroupRow | undefined {
   const row = tables.of(GROUPS).get(id);
   return row?.incarnation === incarnation ? row : undefined;
 }
@@ -138,11 +141,11 @@ const FOUND = z.object({
 });
 
 /** Records the founding members of a group. Only the first such command takes effect. */
-function found(
-  ruling: Ruling,
+function foundGroup(
+  ruling: RuleContext,
   { group: id, incarnation, members }: z.output<typeof FOUND>,
 ): Decision {
-  const row = spokenOf(ruling, { id, incarnation });
+  const row = findIncarnation(ruling, { id, incarnation });
   if (row === undefined) return noSuchGroup(id);
   if (row.state !== 'created') return undefined;
   ruling.emit<Facts>({ type: 'group_founded', id, incarnation, members });
@@ -164,18 +167,18 @@ const SEALED = z.object({
 });
 
 /** Records that the log of a group was sealed. A repeated command changes nothing. */
-function sealed(ruling: Ruling, said: z.output<typeof SEALED>): Decision {
+function recordSeal(ruling: RuleContext, said: z.output<typeof SEALED>): Decision {
   const { group: id, incarnation, index: sealed_index, root: sealed_root } = said;
-  const row = spokenOf(ruling, { id, incarnation });
+  const row = findIncarnation(ruling, { id, incarnation });
   if (row === undefined) return noSuchGroup(id);
   if (row.state !== 'founded') return undefined;
   ruling.emit<Facts>({ type: 'group_sealed', id, incarnation, sealed_index, sealed_root });
-  keep(ruling, said);
+  retainSealedLog(ruling, said);
   return undefined;
 }
 
-function keep(
-  ruling: Ruling,
+function retainSealedLog(
+  ruling: RuleContext,
   { group: id, incarnation, index, root, kept }: z.output<typeof SEALED>,
 ): void {
   if (ruling.rules < 2 || kept === undefined) return;
@@ -253,13 +256,13 @@ export const groups = projection<Facts>({
       ...ENGINES,
       summary: 'Record the data directories with which a new group begins.',
       schema: FOUND,
-      decide: found,
+      decide: foundGroup,
     }),
     job_sealed: command({
       ...ENGINES,
       summary: 'Record the entry that sealed the log of a group, and the digest of that log.',
       schema: SEALED,
-      decide: sealed,
+      decide: recordSeal,
     }),
     delete_sealed_log: deleteSealedLog,
     summarize_groups: summarizeGroups,
@@ -278,10 +281,10 @@ export const groups = projection<Facts>({
         changed_index: moment.token,
         ...created,
       });
-      trim(tables, moment);
+      trimGroups(tables, moment);
     },
     group_founded: (tables, { id, members }, { token }) =>
-      change(tables, id, {
+      updateGroup(tables, id, {
         members,
         voters: members.map((member) => member.id),
         state: 'founded',
@@ -289,14 +292,14 @@ export const groups = projection<Facts>({
       }),
     group_sealed: (tables, { id, sealed_index, sealed_root }, moment) => {
       const ended = { state: 'sealed', ended_at: moment.at, changed_index: moment.token } as const;
-      change(tables, id, { ...ended, sealed_index, sealed_root });
-      trim(tables, moment);
+      updateGroup(tables, id, { ...ended, sealed_index, sealed_root });
+      trimGroups(tables, moment);
     },
     group_destroyed: (tables, { id, incarnation }, moment) => {
       tables.of(GROUP_SUMMARIES).remove(String(incarnation));
       const ended_at = moment.at;
-      change(tables, id, { state: 'destroyed', ended_at, changed_index: moment.token });
-      trim(tables, moment);
+      updateGroup(tables, id, { state: 'destroyed', ended_at, changed_index: moment.token });
+      trimGroups(tables, moment);
     },
   },
 });

@@ -19,10 +19,10 @@ import {
   type FoldsOf,
   type Moment,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
 } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { GROUP_ID, INCARNATION, meantBy } from './group-table.ts';
+import { GROUP_ID, INCARNATION, parseGroupName } from './group-table.ts';
 import { GROUP_SUMMARIES } from './summaries.ts';
 
 /** Maximum number of sealed logs. At the limit, the log whose retention ends first is deleted. */
@@ -69,8 +69,8 @@ export function sealedLog(
  * Looks up a sealed log by name.
  * @param name `job/7@41`, or `job/7` for the newest incarnation
  */
-export function sealedLogNamed(main: ReadonlyTables, name: string): SealedLogRow | undefined {
-  const { id, incarnation } = meantBy(name);
+export function sealedLogByName(main: ReadonlyTables, name: string): SealedLogRow | undefined {
+  const { id, incarnation } = parseGroupName(name);
   if (incarnation !== undefined) return sealedLog(main, { id, incarnation });
   return [...main.of(SEALED_LOGS).select('by_name', [id])].at(-1);
 }
@@ -79,14 +79,14 @@ export type SealedLogFacts =
   | ({ readonly type: 'sealed_log_kept' } & SealedLogRow)
   | ({ readonly type: 'sealed_log_deleted' } & GroupId);
 
-export function keepLog(ruling: Ruling, row: SealedLogRow): void {
+export function keepLog(ruling: RuleContext, row: SealedLogRow): void {
   const logs = ruling.tables.of(SEALED_LOGS);
   const [first] = logs.select('by_end', []);
   if (first !== undefined && logs.size >= SEALED_LOGS_MAX) deleteLog(ruling, first);
   ruling.emit<SealedLogFacts>({ type: 'sealed_log_kept', ...row });
 }
 
-function deleteLog(ruling: Ruling, { id, incarnation }: GroupId): Decision {
+function deleteLog(ruling: RuleContext, { id, incarnation }: GroupId): Decision {
   if (sealedLog(ruling.tables, { id, incarnation }) === undefined)
     return refuse('not-found', `there is no sealed log ${id}@${incarnation}`);
   ruling.emit<SealedLogFacts>({ type: 'sealed_log_deleted', id, incarnation });

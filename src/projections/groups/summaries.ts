@@ -7,7 +7,12 @@ import { z } from 'zod';
 import { DC_JOBS } from '../dc-jobs/dc-job-table.ts';
 import { JOB_STATUSES, type JobStatus } from '../jobs/job-states.ts';
 import { JOBS } from '../jobs/job-table.ts';
-import { command, type FoldsOf, type ReadonlyTables, type Ruling } from '../machine/projection.ts';
+import {
+  command,
+  type FoldsOf,
+  type ReadonlyTables,
+  type RuleContext,
+} from '../machine/projection.ts';
 import type { ReadonlyTable, TableDefinition } from '../tables/table.ts';
 import { GROUP_ID, INCARNATION, liveGroup } from './group-table.ts';
 
@@ -60,13 +65,13 @@ const NO_JOBS = { index: 0, jobs: [], dc_jobs: [] };
  * Reports whether the summary belongs to a live group, and is both newer than the stored summary and different from it.
  * A summary from a deposed leader may arrive after a newer one.
  */
-export function isNews(main: ReadonlyTables, summary: SummaryRow): boolean {
+export function isNewSummary(main: ReadonlyTables, summary: SummaryRow): boolean {
   const { incarnation, index } = summary;
   const known = main.of(GROUP_SUMMARIES).get(String(incarnation)) ?? NO_JOBS;
-  return index > known.index && textOf(summary) !== textOf(known) && isLiving(main, summary);
+  return index > known.index && textOf(summary) !== textOf(known) && isGroupLive(main, summary);
 }
 
-function isLiving(main: ReadonlyTables, { group, incarnation }: SummaryRow): boolean {
+function isGroupLive(main: ReadonlyTables, { group, incarnation }: SummaryRow): boolean {
   return liveGroup(main, group)?.incarnation === incarnation;
 }
 
@@ -78,9 +83,9 @@ export interface GroupSummarized extends SummaryRow {
   readonly type: 'group_summarized';
 }
 
-function summarize(ruling: Ruling, summaries: readonly SummaryRow[]): undefined {
+function summarize(ruling: RuleContext, summaries: readonly SummaryRow[]): undefined {
   for (const summary of summaries)
-    if (isNews(ruling.tables, summary))
+    if (isNewSummary(ruling.tables, summary))
       ruling.emit<GroupSummarized>({ type: 'group_summarized', ...summary });
 }
 

@@ -3,10 +3,10 @@
  * the API of a running node. The output is one finding per problem. Problems are returned as data and never thrown.
  */
 import type { GroupId } from '../../log/format/group.ts';
-import type { Sighting } from '../../log/format/audit-record.ts';
+import type { AuditRecord } from '../../log/format/audit-record.ts';
 import type { Projection } from '../machine/projection.ts';
 
-export interface Evidence {
+export interface AuditSource {
   readonly group: GroupId;
   readonly projections: readonly Projection[];
   /** The oldest index that was not trimmed. */
@@ -14,12 +14,12 @@ export interface Evidence {
   /** The last index that the log is expected to contain. */
   readonly last: number;
   /** Reads all records from index `from` on, in order. May be called more than once. */
-  read(from: number): AsyncIterable<readonly Sighting[]>;
+  read(from: number): AsyncIterable<readonly AuditRecord[]>;
   /** The snapshots of the group, oldest first. */
-  readonly snapshots: readonly SnapshotEvidence[];
+  readonly snapshots: readonly AuditSnapshot[];
 }
 
-export interface SnapshotEvidence {
+export interface AuditSnapshot {
   readonly index: number;
   /** Path of the snapshot, for display. */
   readonly where: string;
@@ -63,7 +63,7 @@ export class Findings {
   }
 
   /** Reports whether a listed finding refers to this index. */
-  speaksOf(index: number): boolean {
+  hasIndex(index: number): boolean {
     return this.listed.some((finding) => finding.index === index);
   }
 

@@ -11,7 +11,7 @@
  */
 import { decodeEntry, type Entry } from '../../log/format/command.ts';
 import { NO_MEMBERS } from '../../log/format/members.ts';
-import type { SeenEntry, Sighting } from '../../log/format/audit-record.ts';
+import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
 import { type AppliedEntry, Machine, type MachineOptions } from '../machine/machine.ts';
 import { decodeOutcome } from '../machine/stored-outcome.ts';
 import type { Outcome } from '../machine/outcome.ts';
@@ -23,11 +23,11 @@ import {
   type SnapshotRoots,
 } from '../machine/snapshot.ts';
 import { type AgreedRoot, agreedRoot } from './agreed-root.ts';
-import type { Evidence, Progress, SnapshotEvidence } from './evidence.ts';
+import type { AuditSource, Progress, AuditSnapshot } from './evidence.ts';
 
 export interface ReplayOptions {
   /** The snapshot to start from, or undefined to start at the first entry. */
-  readonly start: SnapshotEvidence | undefined;
+  readonly start: AuditSnapshot | undefined;
   /** The last index to fold. */
   readonly until: number;
   /** If true, every entry is decided again and compared with its recorded outcome. */
@@ -38,7 +38,7 @@ export interface ReplayOptions {
 }
 
 /** The reason why a replay stopped early. */
-export type Stop =
+export type ReplayStop =
   | {
       readonly kind: 'difference';
       readonly index: number;
@@ -48,7 +48,7 @@ export type Stop =
     }
   | { readonly kind: 'broken'; readonly index: number; readonly problem: string };
 
-export interface Replayed {
+export interface ReplayResult {
   /** Index of the state from which the replay started. */
   readonly after: number;
   /** The last index that was folded. */
@@ -63,7 +63,7 @@ export interface Replayed {
   readonly checkpoints: ReadonlyMap<number, SnapshotRoots>;
   /** Roots from the `state_root` entries that were replayed, oldest first. */
   readonly agreed: readonly AgreedRoot[];
-  readonly stop: Stop | undefined;
+  readonly stop: ReplayStop | undefined;
 }
 
 /** Returns the digest and the root of each projection, as a snapshot of the current state would record them. */
@@ -79,7 +79,7 @@ export function stateRoots(machine: Machine): SnapshotRoots {
  * State machine options for audits. An audit reads each entry once and never goes back, so only the open entry needs
  * undo records.
  */
-export const AUDIT: Pick<MachineOptions, 'undo' | 'keepsPages'> = {
+export const AUDIT_OPTIONS: Pick<MachineOptions, 'undo' | 'keepsPages'> = {
   undo: { entries: 0, bytes: 0 },
   keepsPages: false,
 };
@@ -89,16 +89,16 @@ export const AUDIT: Pick<MachineOptions, 'undo' | 'keepsPages'> = {
  * @throws if the snapshot is unusable.
  */
 async function machineAt(
-  { projections }: Evidence,
-  snapshot: SnapshotEvidence | undefined,
+  { projections }: AuditSource,
+  snapshot: AuditSnapshot | undefined,
 ): Promise<Machine> {
-  const machine = new Machine({ projections, ...AUDIT });
+  const machine = new Machine({ projections, ...AUDIT_OPTIONS });
   if (snapshot !== undefined) await restoreSnapshot(machine, snapshot.content());
   return machine;
 }
 
-export async function replay(evidence: Evidence, options: ReplayOptions): Promise<Replayed> {
-  const folding = new Folding(await machineAt(evidence, options.start), options);
+export async function replay(evidence: AuditSource, options: ReplayOptions): Promise<ReplayResult> {
+  const folding = new Replayer(await machineAt(evidence, options.start), options);
   for await (const sightings of evidence.read(folding.index + 1)) {
     for (const sighting of sightings) folding.take(sighting);
     options.progress(folding.index);
@@ -107,14 +107,14 @@ export async function replay(evidence: Evidence, options: ReplayOptions): Promis
   return folding.finish();
 }
 
-class Folding {
+class Replayer {
   readonly #machine: Machine;
   readonly #options: ReplayOptions;
   readonly #after: number;
   readonly #checkpoints = new Map<number, SnapshotRoots>();
   readonly #agreed: AgreedRoot[] = [];
   #decided = 0;
-  #stop: Stop | undefined;
+  #stop: ReplayStop | undefined;
 
   constructor(machine: Machine, options: ReplayOptions) {
     this.#machine = machine;
@@ -131,14 +131,14 @@ class Folding {
     return this.#stop === undefined && this.index < this.#options.until;
   }
 
-  take(sighting: Sighting): void {
-    if (!this.wantsMore || isBeside(sighting)) return;
+  take(sighting: AuditRecord): void {
+    if (!this.wantsMore || isMetadataDamage(sighting)) return;
     const broken = this.#brokenBy(sighting);
     if (broken !== undefined) this.#break(broken);
-    else this.#fold(sighting as SeenEntry);
+    else this.#fold(sighting as AuditEntry);
   }
 
-  finish(): Replayed {
+  finish(): ReplayResult {
     const { index, skipped, faults } = this.#machine.position;
     return {
       after: this.#after,
@@ -155,7 +155,7 @@ class Folding {
     };
   }
 
-  #brokenBy(sighting: Sighting): string | undefined {
+  #brokenBy(sighting: AuditRecord): string | undefined {
     if (sighting.kind === 'damage') return sighting.reason;
     return sighting.index === this.index + 1 ? undefined : `entry ${sighting.index} follows`;
   }
@@ -164,10 +164,10 @@ class Folding {
     this.#stop = { kind: 'broken', index: this.index + 1, problem };
   }
 
-  #fold(seen: SeenEntry): void {
+  #fold(seen: AuditEntry): void {
     try {
       const applied = this.#settle(decodeEntry(seen.frame), seen.outcome);
-      this.#agreed.push(...agreedIn(applied));
+      this.#agreed.push(...agreedRootsOf(applied));
     } catch (error) {
       // The state machine catches errors from rules, so the recorded data either cannot be folded or needs a newer
       // build.
@@ -204,13 +204,13 @@ class Folding {
 }
 
 /** Returns the roots of an applied `state_root` entry. Returns an empty list for a refused entry or another type. */
-function agreedIn({ entry, outcome }: AppliedEntry): readonly AgreedRoot[] {
+function agreedRootsOf({ entry, outcome }: AppliedEntry): readonly AgreedRoot[] {
   if (entry.type !== 'state_root' || outcome.kind !== 'applied') return [];
   return [agreedRoot(entry)];
 }
 
 /** Reports whether the damage affects only metadata, which leaves the entries readable. */
-function isBeside(sighting: Sighting): boolean {
+function isMetadataDamage(sighting: AuditRecord): boolean {
   return sighting.kind === 'damage' && sighting.what === 'record';
 }
 

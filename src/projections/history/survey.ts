@@ -4,21 +4,21 @@
  * and unreadable envelopes. It also collects the agreed state roots, against which a replay is later compared.
  */
 import { decodeEntry, type Entry, packr } from '../../log/format/command.ts';
-import type { SeenDamage, SeenEntry, Sighting } from '../../log/format/audit-record.ts';
+import type { AuditDamage, AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
 import type { Outcome } from '../machine/outcome.ts';
 import { type AgreedRoot, agreedRoot } from './agreed-root.ts';
-import { type Evidence, Findings, type Progress } from './evidence.ts';
-import { type Counts, Tally } from './tally.ts';
+import { type AuditSource, Findings, type Progress } from './evidence.ts';
+import { type LogCounts, Tally } from './tally.ts';
 
 export interface Survey {
-  readonly counts: Counts;
+  readonly counts: LogCounts;
   readonly agreed: readonly AgreedRoot[];
   readonly findings: Findings;
 }
 
 /** Surveys the log from index `from`, which defaults to the first entry that was not trimmed. */
 export async function survey(
-  evidence: Evidence,
+  evidence: AuditSource,
   progress: Progress,
   from?: number,
 ): Promise<Survey> {
@@ -36,7 +36,7 @@ class Surveyor {
   readonly #findings: Findings;
   #expected: number;
 
-  constructor({ group }: Evidence, from: number) {
+  constructor({ group }: AuditSource, from: number) {
     this.#findings = new Findings(group.id);
     this.#expected = from;
   }
@@ -46,46 +46,46 @@ class Surveyor {
     return this.#expected;
   }
 
-  take(sighting: Sighting): void {
+  take(sighting: AuditRecord): void {
     if (sighting.kind === 'entry') this.#takeEntry(sighting);
     else this.#takeDamage(sighting);
   }
 
   finish(last: number): Survey {
-    const [from, problem] = [this.#expected, missing(this.#expected, last)];
+    const [from, problem] = [this.#expected, describeMissing(this.#expected, last)];
     if (from <= last) this.#findings.add({ index: from, where: 'log', offset: 0, problem });
     return { counts: this.#tally, agreed: this.#agreed, findings: this.#findings };
   }
 
-  #takeDamage(seen: SeenDamage): void {
+  #takeDamage(seen: AuditDamage): void {
     this.#report(seen, seen.reason);
     // A damaged entry does not affect the entries after it.
     if (seen.what === 'entry') this.#expected = seen.index + 1;
   }
 
-  #takeEntry(seen: SeenEntry): void {
-    this.#tally.see(seen);
-    const [expected, problem] = [this.#expected, misplaced(seen.index, this.#expected)];
+  #takeEntry(seen: AuditEntry): void {
+    this.#tally.countFrame(seen);
+    const [expected, problem] = [this.#expected, describeMisplaced(seen.index, this.#expected)];
     if (seen.index !== expected) this.#report({ ...seen, index: expected }, problem);
     this.#expected = seen.index + 1;
-    const entry = readable(seen.frame);
+    const entry = tryDecodeEntry(seen.frame);
     if (entry === undefined) this.#report(seen, 'its command cannot be read by this build');
     else this.#read(entry, seen);
   }
 
-  #read(entry: Entry, seen: SeenEntry): void {
-    for (const problem of fallen(this.#tally.newest, entry)) this.#report(seen, problem);
-    this.#tally.read(entry);
+  #read(entry: Entry, seen: AuditEntry): void {
+    for (const problem of checkMonotonic(this.#tally.newest, entry)) this.#report(seen, problem);
+    this.#tally.countEntry(entry);
     if (entry.type === 'state_root' && wasApplied(seen.outcome))
       this.#agreed.push(agreedRoot(entry));
   }
 
-  #report({ index, where, offset }: Sighting, problem: string): void {
+  #report({ index, where, offset }: AuditRecord, problem: string): void {
     this.#findings.add({ index, where, offset, problem });
   }
 }
 
-function readable(frame: Buffer): Entry | undefined {
+function tryDecodeEntry(frame: Buffer): Entry | undefined {
   try {
     return decodeEntry(frame);
   } catch {
@@ -97,7 +97,7 @@ function readable(frame: Buffer): Entry | undefined {
  * Returns a problem for a term or timestamp that is lower than in the previous entry. Neither may decrease within a
  * log.
  */
-function fallen(before: Entry | undefined, { term, at }: Entry): readonly string[] {
+function checkMonotonic(before: Entry | undefined, { term, at }: Entry): readonly string[] {
   if (before === undefined) return [];
   const problems: string[] = [];
   if (term < before.term) problems.push(`its term is ${term}, after ${before.term}`);
@@ -106,12 +106,12 @@ function fallen(before: Entry | undefined, { term, at }: Entry): readonly string
   return problems;
 }
 
-function misplaced(index: number, expected: number): string {
+function describeMisplaced(index: number, expected: number): string {
   if (index < expected) return `it lies where entry ${expected} should be, but is entry ${index}`;
-  return missing(expected, index - 1);
+  return describeMissing(expected, index - 1);
 }
 
-function missing(from: number, to: number): string {
+function describeMissing(from: number, to: number): string {
   return from === to ? `entry ${from} is missing` : `entries ${from} to ${to} are missing`;
 }
 

@@ -1,8 +1,8 @@
 /** Statistics of a log: entries by type and by term, total bytes, and the time span. */
 import type { Entry } from '../../log/format/command.ts';
-import type { SeenEntry } from '../../log/format/audit-record.ts';
+import type { AuditEntry } from '../../log/format/audit-record.ts';
 
-export interface Counts {
+export interface LogCounts {
   readonly entries: number;
   /** Total size of all frames. */
   readonly bytes: number;
@@ -19,7 +19,7 @@ function countOne<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 }
 
-export class Tally implements Counts {
+export class Tally implements LogCounts {
   readonly types = new Map<string, number>();
   readonly terms = new Map<number, number>();
   entries = 0;
@@ -29,14 +29,14 @@ export class Tally implements Counts {
   newest: Entry | undefined;
 
   /** Counts a frame, whether or not it can be decoded. */
-  see({ frame, outcome }: SeenEntry): void {
+  countFrame({ frame, outcome }: AuditEntry): void {
     this.entries += 1;
     this.bytes += frame.length;
     this.unrecorded += Number(outcome === undefined);
   }
 
   /** Counts a decoded entry by type and term. */
-  read(entry: Entry): void {
+  countEntry(entry: Entry): void {
     countOne(this.types, entry.type);
     countOne(this.terms, entry.term);
     this.oldest ??= entry;

@@ -13,24 +13,24 @@
 import { Machine } from '../machine/machine.ts';
 import { restoreSnapshot, type SnapshotRoots } from '../machine/snapshot.ts';
 import type { AgreedRoot } from './agreed-root.ts';
-import type { Evidence, Finding, Findings, Progress, SnapshotEvidence } from './evidence.ts';
-import { AUDIT, replay, type Replayed, stateRoots, type Stop } from './replay.ts';
+import type { AuditSource, Finding, Findings, Progress, AuditSnapshot } from './evidence.ts';
+import { AUDIT_OPTIONS, replay, type ReplayResult, stateRoots, type ReplayStop } from './replay.ts';
 import { type Survey, survey } from './survey.ts';
 
-export interface Verified {
+export interface VerifyResult {
   readonly survey: Survey;
   readonly snapshots: number;
   /** Number of agreed roots and snapshots that were compared with a replay. */
   readonly compared: number;
   /** The replayed index ranges, each as (after, index]. */
-  readonly replayed: readonly Pick<Replayed, 'after' | 'index'>[];
+  readonly replayed: readonly Pick<ReplayResult, 'after' | 'index'>[];
   readonly findings: readonly Finding[];
   /** Total number of findings. In a badly damaged log, it exceeds the number of listed findings. */
   readonly finding_count: number;
 }
 
 /** The roots that a snapshot or an entry records for the state at an index. */
-interface Claim {
+interface RecordedRoots {
   readonly at_index: number;
   readonly says: SnapshotRoots;
   /** The snapshot or entry that records the roots. */
@@ -48,13 +48,13 @@ export interface VerifyProgress {
 }
 
 export async function verify(
-  evidence: Evidence,
+  evidence: AuditSource,
   { surveying, replaying }: VerifyProgress,
-): Promise<Verified> {
+): Promise<VerifyResult> {
   const looked = await survey(evidence, surveying);
   const { findings } = looked;
-  const sealed = await sealedRoots(evidence, findings);
-  const claims = [...looked.agreed.slice(-CLAIMS_MAX).map(claimOf), ...sealed];
+  const sealed = await verifySnapshots(evidence, findings);
+  const claims = [...looked.agreed.slice(-CLAIMS_MAX).map(recordedRootsOf), ...sealed];
   const runs = await replayAll(evidence, claims, replaying);
   const compared = compare(claims, runs, findings);
   reportUnfoldable(runs, findings);
@@ -68,7 +68,7 @@ export async function verify(
   };
 }
 
-function claimOf({ said_at: index, at_index, digest, roots }: AgreedRoot): Claim {
+function recordedRootsOf({ said_at: index, at_index, digest, roots }: AgreedRoot): RecordedRoots {
   return { at_index, says: { digest, roots }, where: `state_root entry ${index}`, index };
 }
 
@@ -76,12 +76,20 @@ function claimOf({ said_at: index, at_index, digest, roots }: AgreedRoot): Claim
  * Returns the roots of each snapshot that is intact and whose rows match its roots. Adds a finding for every other
  * snapshot.
  */
-async function sealedRoots(evidence: Evidence, findings: Findings): Promise<readonly Claim[]> {
-  const claims: Claim[] = [];
+async function verifySnapshots(
+  evidence: AuditSource,
+  findings: Findings,
+): Promise<readonly RecordedRoots[]> {
+  const claims: RecordedRoots[] = [];
   for (const snapshot of evidence.snapshots) {
     const { index, where } = snapshot;
     try {
-      claims.push({ at_index: index, says: await rootsBorneOut(evidence, snapshot), where, index });
+      claims.push({
+        at_index: index,
+        says: await verifySnapshotRoots(evidence, snapshot),
+        where,
+        index,
+      });
     } catch (error) {
       findings.add({ index, where, offset: 0, problem: (error as Error).message });
     }
@@ -93,29 +101,29 @@ async function sealedRoots(evidence: Evidence, findings: Findings): Promise<read
  * Returns the roots stored in a snapshot.
  * @throws if the rows of the snapshot do not hash to these roots.
  */
-export async function rootsBorneOut(
-  { projections }: Pick<Evidence, 'projections'>,
-  snapshot: SnapshotEvidence,
+export async function verifySnapshotRoots(
+  { projections }: Pick<AuditSource, 'projections'>,
+  snapshot: AuditSnapshot,
 ): Promise<SnapshotRoots> {
-  const machine = new Machine({ projections, ...AUDIT });
+  const machine = new Machine({ projections, ...AUDIT_OPTIONS });
   const { manifest, sealed } = await restoreSnapshot(machine, snapshot.content());
   if (manifest.position.index !== snapshot.index)
     throw new Error(`it holds the state at ${manifest.position.index}, not at ${snapshot.index}`);
-  const [different] = differences(sealed, stateRoots(machine));
+  const [different] = diffRoots(sealed, stateRoots(machine));
   if (different !== undefined) throw new Error(`its rows do not match its ${different}`);
   return sealed;
 }
 
 /** Replays as much of the log as possible. After a break, resumes from the next snapshot. */
 async function replayAll(
-  evidence: Evidence,
-  claims: readonly Claim[],
+  evidence: AuditSource,
+  claims: readonly RecordedRoots[],
   progress: Progress,
-): Promise<readonly Replayed[]> {
+): Promise<readonly ReplayResult[]> {
   const checkpoints = new Set(claims.map(({ at_index }) => at_index));
   const usable = evidence.snapshots.filter(({ where }) => claims.some((it) => it.where === where));
   const until = Number.MAX_SAFE_INTEGER;
-  const runs: Replayed[] = [];
+  const runs: ReplayResult[] = [];
   let start = firstStart(evidence, usable);
   while (start !== undefined) {
     const run = await replay(evidence, {
@@ -126,17 +134,17 @@ async function replayAll(
       progress,
     });
     runs.push(run);
-    start = startBehind(run, usable);
+    start = startAfter(run, usable);
   }
   return runs;
 }
 
 interface Start {
   /** The snapshot to start from, or undefined to start at the first entry. */
-  readonly snapshot: SnapshotEvidence | undefined;
+  readonly snapshot: AuditSnapshot | undefined;
 }
 
-function startAt(snapshot: SnapshotEvidence | undefined): Start | undefined {
+function startAt(snapshot: AuditSnapshot | undefined): Start | undefined {
   return snapshot === undefined ? undefined : { snapshot };
 }
 
@@ -145,14 +153,14 @@ function startAt(snapshot: SnapshotEvidence | undefined): Start | undefined {
  * snapshot covers it.
  */
 export function firstStart(
-  { first }: Pick<Evidence, 'first'>,
-  snapshots: readonly SnapshotEvidence[],
+  { first }: Pick<AuditSource, 'first'>,
+  snapshots: readonly AuditSnapshot[],
 ): Start | undefined {
   if (first === 1) return { snapshot: undefined };
   return startAt(snapshots.find(({ index }) => index >= first - 1));
 }
 
-function startBehind(run: Replayed, usable: readonly SnapshotEvidence[]): Start | undefined {
+function startAfter(run: ReplayResult, usable: readonly AuditSnapshot[]): Start | undefined {
   if (run.stop === undefined) return undefined;
   return startAt(usable.find(({ index }) => index > run.index));
 }
@@ -161,12 +169,16 @@ function startBehind(run: Replayed, usable: readonly SnapshotEvidence[]): Start 
  * Compares the recorded roots with the replayed roots, and adds a finding for each difference.
  * @returns the number of recorded roots that a replay reached
  */
-function compare(claims: readonly Claim[], runs: readonly Replayed[], findings: Findings): number {
+function compare(
+  claims: readonly RecordedRoots[],
+  runs: readonly ReplayResult[],
+  findings: Findings,
+): number {
   let compared = 0;
   for (const { at_index, says, where, index } of claims) {
     const found = runs.flatMap(({ checkpoints }) => checkpoints.get(at_index) ?? []).slice(0, 1);
     compared += found.length;
-    for (const what of found.flatMap((roots) => differences(says, roots)))
+    for (const what of found.flatMap((roots) => diffRoots(says, roots)))
       findings.add({
         index,
         where,
@@ -181,7 +193,7 @@ function compare(claims: readonly Claim[], runs: readonly Replayed[], findings: 
  * Returns the names of the hashes that differ, such as `digest` or `root of work_queue`. Projections that are absent
  * from `says` are not compared.
  */
-export function differences(says: SnapshotRoots, found: SnapshotRoots): readonly string[] {
+export function diffRoots(says: SnapshotRoots, found: SnapshotRoots): readonly string[] {
   const roots = Object.entries(says.roots)
     .filter(([name, root]) => found.roots[name] !== root)
     .map(([name]) => `root of ${name}`);
@@ -192,11 +204,13 @@ export function differences(says: SnapshotRoots, found: SnapshotRoots): readonly
  * Adds findings for problems that stopped a replay but that the survey cannot detect, such as an outcome that cannot be
  * folded.
  */
-function reportUnfoldable(runs: readonly Replayed[], findings: Findings): void {
+function reportUnfoldable(runs: readonly ReplayResult[], findings: Findings): void {
   for (const { index, problem } of runs.flatMap(({ stop }) => brokenAt(stop)))
-    if (!findings.speaksOf(index)) findings.add({ index, where: 'replay', offset: 0, problem });
+    if (!findings.hasIndex(index)) findings.add({ index, where: 'replay', offset: 0, problem });
 }
 
-function brokenAt(stop: Stop | undefined): readonly Extract<Stop, { kind: 'broken' }>[] {
+function brokenAt(
+  stop: ReplayStop | undefined,
+): readonly Extract<ReplayStop, { kind: 'broken' }>[] {
   return stop?.kind === 'broken' ? [stop] : [];
 }

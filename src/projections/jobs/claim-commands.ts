@@ -1,7 +1,7 @@
 /** Commands for the claims on a job: its leading gate, its manager in each datacenter, and datacenter leases. */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import type { Decision, Ruling } from '../machine/projection.ts';
+import type { Decision, RuleContext } from '../machine/projection.ts';
 import { claimKey, gateLeader, JOB_CLAIMS } from './claim-table.ts';
 import { claim, emitRelease, release } from './claims.ts';
 import { ADDRESS, gateCommand, JOB, jobCommand } from './job-command.ts';
@@ -19,20 +19,23 @@ const LEADING = JOB.extend({
   leader_addr: ADDRESS,
 });
 
-interface Leading {
+interface LeadershipRequest {
   readonly job_id: string;
   readonly leader_id: string;
   readonly leader_addr: string | null;
   readonly seen_token?: number;
 }
 
-function lead(ruling: Ruling, { job_id, leader_id, leader_addr, seen_token }: Leading): Decision {
+function lead(
+  ruling: RuleContext,
+  { job_id, leader_id, leader_addr, seen_token }: LeadershipRequest,
+): Decision {
   const place = { ...gateLeader(job_id), seen_token: seen_token ?? null, lease_ms: null };
   return claim(ruling, { ...place, holder: leader_id, address: leader_addr });
 }
 
 /** Releases the manager claims of a job in all datacenters. */
-function releaseManagers(ruling: Ruling, job_id: string): undefined {
+function releaseManagers(ruling: RuleContext, job_id: string): undefined {
   const managers = ruling.tables.of(JOB_CLAIMS).select('by_job', [job_id, 'dc_manager']);
   const keys = [...managers].map(claimKey);
   for (const key of keys) emitRelease(ruling, key);

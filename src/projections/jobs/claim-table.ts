@@ -1,10 +1,10 @@
 /** The table of claims on jobs: leaders, datacenter managers and datacenter leases. */
-import { isVoid } from '../machine/grants.ts';
+import { isGrantExpired } from '../machine/grants.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { GATES, isLive } from './gate-table.ts';
 import { JOBS } from './job-table.ts';
-import { counted } from '../tables/row-bytes.ts';
+import { countedColumns } from '../tables/row-bytes.ts';
 
 /** The maximum number of claims across all jobs. Further claims are rejected. */
 export const CLAIMS_MAX = 100_000;
@@ -14,14 +14,14 @@ export const CLAIM_KINDS = ['gate_leader', 'dc_manager', 'dc_lease', 'job_leader
 export type ClaimKind = (typeof CLAIM_KINDS)[number];
 
 /** Identifies a claim. Each key has at most one holder. */
-export interface ClaimPlace {
+export interface ClaimKey {
   readonly kind: ClaimKind;
   readonly job_id: string;
   /** The datacenter, or null for a claim on the whole job. */
   readonly dc_id: string | null;
 }
 
-export interface ClaimRow extends ClaimPlace {
+export interface ClaimRow extends ClaimKey {
   readonly holder: string;
   /** The holder's address, or null if none was given. */
   readonly address: string | null;
@@ -38,16 +38,16 @@ export interface ClaimRow extends ClaimPlace {
   readonly changed_index: number;
 }
 
-export function gateLeader(job_id: string): ClaimPlace {
+export function gateLeader(job_id: string): ClaimKey {
   return { kind: 'gate_leader', job_id, dc_id: null };
 }
 
-export function claimKey({ kind, job_id, dc_id }: ClaimPlace): string {
+export function claimKey({ kind, job_id, dc_id }: ClaimKey): string {
   return `${kind}/${job_id}/${dc_id ?? ''}`;
 }
 
 /** Returns the counter label for the claims of one kind on one job. */
-export function claimsLabel({ kind, job_id }: ClaimPlace): string {
+export function claimsLabel({ kind, job_id }: ClaimKey): string {
   return `${kind}/${job_id}`;
 }
 
@@ -74,13 +74,13 @@ export const JOB_CLAIMS: TableDefinition<ClaimRow> = {
     by_kind: ['kind', 'job_id', (row) => row.dc_id ?? ''],
   },
   counters: { of_job: claimsLabel },
-  heavy: counted('job_id', 'dc_id', 'holder', 'address'),
+  heavy: countedColumns('job_id', 'dc_id', 'holder', 'address'),
 };
 
 /** Returns the claim for a key, or undefined if it is missing, fenced off or expired at `moment`. */
 export function heldClaim(
   tables: ReadonlyTables,
-  place: ClaimPlace,
+  place: ClaimKey,
   moment: Moment,
 ): ClaimRow | undefined {
   const row = tables.of(JOB_CLAIMS).get(claimKey(place));
@@ -101,7 +101,7 @@ export function fenceOf(tables: ReadonlyTables, job_id: string): number {
 function isOver(tables: ReadonlyTables, row: ClaimRow, moment: Moment): boolean {
   const { deadline_at, lease_ms } = row;
   if (deadline_at === null || lease_ms === null) return false;
-  return isVoid({ deadline_at, lease_ms }, moment) && !isKeptAlive(tables, row, moment);
+  return isGrantExpired({ deadline_at, lease_ms }, moment) && !isKeptAlive(tables, row, moment);
 }
 
 function isKeptAlive(

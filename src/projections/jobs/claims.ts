@@ -10,10 +10,10 @@
  * ```
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Moment, Ruling, WritableTables } from '../machine/projection.ts';
+import type { Moment, RuleContext, WritableTables } from '../machine/projection.ts';
 import {
   claimKey,
-  type ClaimPlace,
+  type ClaimKey,
   type ClaimRow,
   claimsLabel,
   CLAIMS_MAX,
@@ -23,7 +23,7 @@ import {
 import { GATES, isLive } from './gate-table.ts';
 import { DATACENTERS_MAX, JOBS } from './job-table.ts';
 
-export interface ClaimGranted extends ClaimPlace {
+export interface ClaimGranted extends ClaimKey {
   readonly type: 'job_claimed';
   readonly holder: string;
   readonly address: string | null;
@@ -32,13 +32,13 @@ export interface ClaimGranted extends ClaimPlace {
   readonly session: number | null;
 }
 
-export interface ClaimReleased extends ClaimPlace {
+export interface ClaimReleased extends ClaimKey {
   readonly type: 'job_claim_released';
   readonly holder: string;
   readonly token: number;
 }
 
-export interface Wanted extends ClaimPlace {
+export interface JobClaimRequest extends ClaimKey {
   readonly holder: string;
   readonly address: string | null;
   /** The token of the claim to take over. If null, the claim must be free or belong to the same holder. */
@@ -48,10 +48,10 @@ export interface Wanted extends ClaimPlace {
 }
 
 /** Grants a claim, or returns a refusal. The current holder may claim again and gets a new token. */
-export function claim(ruling: Ruling, wanted: Wanted): Refusal | undefined {
+export function claim(ruling: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
   const { seen_token, ...grant } = wanted;
-  const obstacle = seen_token === null ? taken(ruling, wanted) : changed(ruling, wanted);
-  const refusal = obstacle ?? crowded(ruling, wanted);
+  const obstacle = seen_token === null ? checkFree(ruling, wanted) : checkSeenToken(ruling, wanted);
+  const refusal = obstacle ?? checkCapacity(ruling, wanted);
   if (refusal !== undefined) return refusal;
   const session = sessionOf(ruling, wanted);
   ruling.emit<ClaimGranted>({ type: 'job_claimed', ...grant, token: ruling.token, session });
@@ -59,12 +59,12 @@ export function claim(ruling: Ruling, wanted: Wanted): Refusal | undefined {
 }
 
 /** Returns the holder's session if the request is for a lease and the holder is a live gate, otherwise null. */
-function sessionOf(ruling: Ruling, { holder, lease_ms }: Wanted): number | null {
+function sessionOf(ruling: RuleContext, { holder, lease_ms }: JobClaimRequest): number | null {
   const gate = lease_ms === null ? undefined : ruling.tables.of(GATES).get(holder);
   return gate !== undefined && isLive(gate, ruling) ? gate.session : null;
 }
 
-function taken(ruling: Ruling, wanted: Wanted): Refusal | undefined {
+function checkFree(ruling: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
   const row = heldClaim(ruling.tables, wanted, ruling);
   if (row === undefined || row.holder === wanted.holder) return undefined;
   return refuse('already-claimed', `${row.holder} holds it with token ${row.token}`, {
@@ -74,12 +74,12 @@ function taken(ruling: Ruling, wanted: Wanted): Refusal | undefined {
 }
 
 /** Rejects a takeover unless `seen_token` matches the stored claim, which may be expired or fenced off. */
-function changed({ tables }: Ruling, wanted: Wanted): Refusal | undefined {
+function checkSeenToken({ tables }: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
   const row = tables.of(JOB_CLAIMS).get(claimKey(wanted));
-  return row?.token === wanted.seen_token ? undefined : stale(row);
+  return row?.token === wanted.seen_token ? undefined : refuseStaleToken(row);
 }
 
-export function stale(row: ClaimRow | undefined): Refusal {
+export function refuseStaleToken(row: ClaimRow | undefined): Refusal {
   if (row === undefined)
     return refuse('stale-token', 'nobody holds it any more', { holder: null, token: null });
   const { holder, token } = row;
@@ -87,18 +87,22 @@ export function stale(row: ClaimRow | undefined): Refusal {
 }
 
 /** Returns a refusal unless the claim is currently held under `token`. */
-export function checkToken(ruling: Ruling, place: ClaimPlace, token: number): Refusal | undefined {
+export function checkToken(
+  ruling: RuleContext,
+  place: ClaimKey,
+  token: number,
+): Refusal | undefined {
   const row = heldClaim(ruling.tables, place, ruling);
-  return row?.token === token ? undefined : stale(row);
+  return row?.token === token ? undefined : refuseStaleToken(row);
 }
 
 /** Returns a refusal if `token` is greater than the token of the current entry. */
-export function ungranted(ruling: Ruling, token: number): Refusal | undefined {
+export function checkTokenIssued(ruling: RuleContext, token: number): Refusal | undefined {
   if (token <= ruling.token) return undefined;
   return refuse('conflict', 'the log has not granted this token yet', { token: ruling.token });
 }
 
-function crowded({ tables }: Ruling, wanted: Wanted): Refusal | undefined {
+function checkCapacity({ tables }: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
   const claims = tables.of(JOB_CLAIMS);
   if (claims.has(claimKey(wanted))) return undefined;
   if (claims.count('of_job', claimsLabel(wanted)) >= DATACENTERS_MAX)
@@ -108,17 +112,17 @@ function crowded({ tables }: Ruling, wanted: Wanted): Refusal | undefined {
 }
 
 /** Releases a claim if it was granted with `token`. Otherwise returns a refusal. */
-export function release(ruling: Ruling, place: ClaimPlace, token: number): Refusal | undefined {
+export function release(ruling: RuleContext, place: ClaimKey, token: number): Refusal | undefined {
   const key = claimKey(place);
   // Rules version 2 also accepts the token of a claim that is fenced off or has expired.
   const { tables, rules } = ruling;
   const row = rules < 3 ? tables.of(JOB_CLAIMS).get(key) : heldClaim(tables, place, ruling);
-  if (row?.token !== token) return stale(row);
+  if (row?.token !== token) return refuseStaleToken(row);
   emitRelease(ruling, key);
   return undefined;
 }
 
-export function emitRelease(ruling: Ruling, key: string): void {
+export function emitRelease(ruling: RuleContext, key: string): void {
   const row = ruling.tables.of(JOB_CLAIMS).get(key);
   if (row === undefined) return;
   const { kind, job_id, dc_id, holder, token } = row;
@@ -126,7 +130,7 @@ export function emitRelease(ruling: Ruling, key: string): void {
 }
 
 /** Updates the job's `changed_index`, so that a claim change invalidates earlier reads of the job. */
-function touch(tables: WritableTables, { job_id }: ClaimPlace, { token }: Moment): void {
+function touch(tables: WritableTables, { job_id }: ClaimKey, { token }: Moment): void {
   const row = tables.of(JOBS).get(job_id);
   if (row !== undefined) tables.of(JOBS).put({ ...row, changed_index: token });
 }

@@ -1,8 +1,8 @@
 /** The table of gates that coordinate jobs. Each gate has one lease, which it renews. */
-import { type Grant, isVoid } from '../machine/grants.ts';
+import { type Grant, isGrantExpired } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { counted } from '../tables/row-bytes.ts';
+import { countedColumns } from '../tables/row-bytes.ts';
 
 /** The maximum number of gates. At the limit, the gate that has been gone longest is evicted. */
 export const GATES_MAX = 1000;
@@ -25,10 +25,10 @@ export const GATES: TableDefinition<GateRow> = {
   columns: ['gate_id', 'address', 'state', 'session', 'lease_ms', 'deadline_at', 'changed_index'],
   since: 2,
   indexes: { by_id: [], by_state: ['state', 'changed_index'] },
-  heavy: counted('gate_id', 'address'),
+  heavy: countedColumns('gate_id', 'address'),
 };
 
 /** Reports whether the gate is not gone and its lease has not expired. */
 export function isLive(row: GateRow, moment: Moment): boolean {
-  return row.state !== 'gone' && !isVoid(row, moment);
+  return row.state !== 'gone' && !isGrantExpired(row, moment);
 }

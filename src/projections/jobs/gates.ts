@@ -16,7 +16,7 @@ import {
   command,
   type Decision,
   type Moment,
-  type Ruling,
+  type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
 import { GATES, GATES_MAX, type GateRow, type GateState, isLive } from './gate-table.ts';
@@ -64,15 +64,15 @@ interface GateForgotten {
 
 export type GateFacts = GateRenewed | GateStateChanged | GateForgotten;
 
-function observe(ruling: Ruling, event: GateEvent): Refusal | undefined {
+function observe(ruling: RuleContext, event: GateEvent): Refusal | undefined {
   const state = STATE_AFTER[event.event];
-  return state === 'alive' ? renew(ruling, event) : note(ruling, event.node_id, state);
+  return state === 'alive' ? renew(ruling, event) : setGateState(ruling, event.node_id, state);
 }
 
-function renew(ruling: Ruling, event: GateEvent): Refusal | undefined {
+function renew(ruling: RuleContext, event: GateEvent): Refusal | undefined {
   const { node_id: gate_id, node_addr: address, lease_seconds } = event;
   const row = ruling.tables.of(GATES).get(gate_id);
-  const refusal = row === undefined ? madeRoom(ruling) : undefined;
+  const refusal = row === undefined ? makeRoom(ruling) : undefined;
   if (refusal !== undefined) return refusal;
   const session = isContinued(ruling, row, event) ? row.session : ruling.index;
   const lease_ms = lease_seconds * 1000;
@@ -92,13 +92,13 @@ function isContinued(
   return event === 'alive' && row !== undefined && isLive(row, moment);
 }
 
-function note(ruling: Ruling, gate_id: string, state: GateState): undefined {
+function setGateState(ruling: RuleContext, gate_id: string, state: GateState): undefined {
   const row = ruling.tables.of(GATES).get(gate_id);
   if (row === undefined || row.state === state) return;
   ruling.emit<GateFacts>({ type: 'gate_state_changed', gate_id, state });
 }
 
-function madeRoom(ruling: Ruling): Refusal | undefined {
+function makeRoom(ruling: RuleContext): Refusal | undefined {
   const gates = ruling.tables.of(GATES);
   if (gates.size < GATES_MAX) return undefined;
   const [gone] = gates.select('by_state', ['gone']);
@@ -108,7 +108,7 @@ function madeRoom(ruling: Ruling): Refusal | undefined {
   return undefined;
 }
 
-function observeAll(ruling: Ruling, events: readonly GateEvent[]): Decision {
+function observeAll(ruling: RuleContext, events: readonly GateEvent[]): Decision {
   for (const event of events) {
     const refusal = observe(ruling, event);
     if (refusal !== undefined) return refusal;

@@ -9,12 +9,18 @@ import {
   type Decision,
   type ReadonlyTables,
   type Role,
-  type Ruling,
+  type RuleContext,
 } from '../machine/projection.ts';
 import { JSON_OBJECT, TEXT } from '../work-queue/work-item.ts';
 import { gateLeader } from './claim-table.ts';
 import { checkToken } from './claims.ts';
-import { illegal, JOB_CELLS, type JobCommand, type JobStatus, type State } from './job-states.ts';
+import {
+  checkLegal,
+  LEGAL_JOB_COMMANDS,
+  type JobCommand,
+  type JobStatus,
+  type State,
+} from './job-states.ts';
 import { JOBS } from './job-table.ts';
 
 export const JOB = z.object({ job_id: IDENTIFIER });
@@ -45,7 +51,7 @@ interface Spec<Schema extends z.ZodType<Named>> {
   readonly role?: Role;
   readonly fenced?: boolean;
   readonly schema: Schema;
-  readonly decide: (ruling: Ruling, data: z.output<Schema>) => Decision;
+  readonly decide: (ruling: RuleContext, data: z.output<Schema>) => Decision;
 }
 
 /** Defines a command that runs only if the job's state allows it. */
@@ -58,7 +64,7 @@ export function jobCommand<Schema extends z.ZodType<Named>>(
     since: 2,
     grows: spec.traffic !== 'control',
     changed: (tables, { job_id }) => tables.of(JOBS).get(job_id)?.changed_index ?? 0,
-    decide: (ruling, data) => obstacleTo(ruling.tables, data.job_id, name) ?? decide(ruling, data),
+    decide: (ruling, data) => checkState(ruling.tables, data.job_id, name) ?? decide(ruling, data),
   });
 }
 
@@ -91,21 +97,21 @@ export function gateCommand<Schema extends z.ZodObject & z.ZodType<Named>>(
 ): CommandRule {
   const rule = jobCommand(name, {
     ...spec,
-    decide: (ruling, data) => replacedGate(ruling, data) ?? spec.decide(ruling, data),
+    decide: (ruling, data) => checkGateToken(ruling, data) ?? spec.decide(ruling, data),
   });
   return { ...rule, ...withToken(spec.schema, GATE_TOKEN) };
 }
 
-function replacedGate(
-  ruling: Ruling,
+function checkGateToken(
+  ruling: RuleContext,
   { job_id, token }: Named & { readonly token?: number | null },
 ): Refusal | undefined {
   return typeof token === 'number' ? checkToken(ruling, gateLeader(job_id), token) : undefined;
 }
 
-function obstacleTo(tables: ReadonlyTables, job_id: string, name: JobCommand): Refusal | undefined {
+function checkState(tables: ReadonlyTables, job_id: string, name: JobCommand): Refusal | undefined {
   const row = tables.of(JOBS).get(job_id);
-  return illegalFor(row ?? { job_id, status: 'absent' }, name);
+  return checkJobState(row ?? { job_id, status: 'absent' }, name);
 }
 
 interface JobAndStatus {
@@ -113,9 +119,9 @@ interface JobAndStatus {
   readonly status: State<JobStatus>;
 }
 
-export function illegalFor(
+export function checkJobState(
   { job_id, status }: JobAndStatus,
   name: JobCommand,
 ): Refusal | undefined {
-  return illegal(JOB_CELLS, status, { command: name, what: `job ${job_id}` });
+  return checkLegal(LEGAL_JOB_COMMANDS, status, { command: name, what: `job ${job_id}` });
 }

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Moment } from '../machine/projection.ts';
-import { BOUNDED_JSON, ERRORS, illegalFor, JOB } from './job-command.ts';
+import { BOUNDED_JSON, ERRORS, checkJobState, JOB } from './job-command.ts';
 import { isEnd, isForward, JOB_STATUSES } from './job-states.ts';
 import { DATACENTERS_MAX, type JobRow } from './job-table.ts';
 
@@ -22,15 +22,17 @@ export const SET_JOB = JOB.extend({
 export type SetJob = z.output<typeof SET_JOB> & { readonly token?: number | null };
 
 /** Fields that have a command of their own. `set_job` accepts each field only in the states that allow its command. */
-const ALONE = { target_dcs: 'set_target_dcs', submission: 'set_job_submission' } as const;
-const PARTS = Object.keys(ALONE) as (keyof typeof ALONE)[];
+const FIELD_COMMANDS = { target_dcs: 'set_target_dcs', submission: 'set_job_submission' } as const;
+const PARTS = Object.keys(FIELD_COMMANDS) as (keyof typeof FIELD_COMMANDS)[];
 
-export function obstacleIn(row: JobRow, said: SetJob): Refusal | undefined {
-  const refused = PARTS.filter((part) => part in said).map((part) => illegalFor(row, ALONE[part]));
-  return backward(row, said) ?? refused.find((refusal) => refusal !== undefined);
+export function checkSetJob(row: JobRow, said: SetJob): Refusal | undefined {
+  const refused = PARTS.filter((part) => part in said).map((part) =>
+    checkJobState(row, FIELD_COMMANDS[part]),
+  );
+  return checkTransition(row, said) ?? refused.find((refusal) => refusal !== undefined);
 }
 
-function backward(
+function checkTransition(
   { job_id, status }: JobRow,
   { status: to = status }: SetJob,
 ): Refusal | undefined {
@@ -55,7 +57,11 @@ const NEW = {
 } as const satisfies Partial<JobRow>;
 
 /** Returns the job's row after `set_job`. Totals never decrease, because a lower total comes from a delayed report. */
-export function asSet(before: JobRow | undefined, data: SetJob, { at, token }: Moment): JobRow {
+export function applySetJob(
+  before: JobRow | undefined,
+  data: SetJob,
+  { at, token }: Moment,
+): JobRow {
   const { target_dcs: _target_dcs, token: _token, ...said } = data;
   const known = before ?? { ...NEW, job_id: data.job_id, created_at: at, changed_index: token };
   // The spread cannot overwrite a column with undefined, because logged data never contains undefined.

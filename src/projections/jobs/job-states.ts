@@ -41,7 +41,7 @@ export function isForward(from: JobStatus, to: JobStatus): boolean {
 export type State<Status extends string> = Status | 'absent';
 
 /** A table of which commands are legal in which state. */
-export type Cells<Status extends string, Command extends string> = Readonly<
+export type LegalCommands<Status extends string, Command extends string> = Readonly<
   Record<State<Status>, Readonly<Record<Command, boolean>>>
 >;
 
@@ -122,7 +122,7 @@ const ABSENT: Row = {
   release_lease: false,
 };
 
-export const JOB_CELLS: Cells<JobStatus, JobCommand> = {
+export const LEGAL_JOB_COMMANDS: LegalCommands<JobStatus, JobCommand> = {
   absent: ABSENT,
   submitted: OPEN,
   queued: OPEN,
@@ -137,8 +137,8 @@ export const JOB_CELLS: Cells<JobStatus, JobCommand> = {
 };
 
 /** Returns a refusal if the command is not legal in `state`. */
-export function illegal<Status extends string, Command extends string>(
-  cells: Cells<Status, Command>,
+export function checkLegal<Status extends string, Command extends string>(
+  cells: LegalCommands<Status, Command>,
   state: State<Status>,
   { command, what }: { readonly command: Command; readonly what: string },
 ): Refusal | undefined {

@@ -1,7 +1,7 @@
 /** The table of jobs that gates coordinate across datacenters. */
 import { assert } from '../../base/assert.ts';
 import type { Moment, WritableTables } from '../machine/projection.ts';
-import { counted } from '../tables/row-bytes.ts';
+import { countedColumns } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
 import { isEnd, type JobStatus } from './job-states.ts';
@@ -55,7 +55,7 @@ export const JOBS: TableDefinition<JobRow> = {
     'changed_index',
   ],
   since: 2,
-  heavy: counted('job_id', 'target_dcs', 'callback_addr', 'submission', 'errors'),
+  heavy: countedColumns('job_id', 'target_dcs', 'callback_addr', 'submission', 'errors'),
   indexes: {
     by_id: [],
     by_status: ['status'],

@@ -11,7 +11,7 @@ import {
   type Decision,
   type FoldsOf,
   projection,
-  type Ruling,
+  type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
 import type { WritableTable } from '../tables/table.ts';
@@ -20,10 +20,10 @@ import { claimKey, fenceOf, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
 import { GATE_COMMANDS, GATE_FOLDS, type GateFacts } from './gates.ts';
 import { GATES } from './gate-table.ts';
 import { DC_RESULTS, WORKFLOW_DC_RESULTS } from './result-table.ts';
-import { conclude, RESULT_COMMANDS, RESULT_FOLDS, type ResultFacts } from './results.ts';
-import { CLAIM_FOLDS, type ClaimGranted, type ClaimReleased, ungranted } from './claims.ts';
+import { endJobIfReported, RESULT_COMMANDS, RESULT_FOLDS, type ResultFacts } from './results.ts';
+import { CLAIM_FOLDS, type ClaimGranted, type ClaimReleased, checkTokenIssued } from './claims.ts';
 import { BOUNDED_JSON, JOB, gateCommand } from './job-command.ts';
-import { asSet, DATACENTERS, obstacleIn, SET_JOB, type SetJob } from './job-setting.ts';
+import { applySetJob, DATACENTERS, checkSetJob, SET_JOB, type SetJob } from './job-setting.ts';
 import { changeJob, DATACENTERS_MAX, type JobRow, JOBS, JOBS_MAX } from './job-table.ts';
 
 export interface JobDeleted {
@@ -53,17 +53,17 @@ type Facts =
   | GateFacts
   | ResultFacts;
 
-function setJob(ruling: Ruling, said: SetJob): Decision {
+function setJob(ruling: RuleContext, said: SetJob): Decision {
   const { job_id, target_dcs } = said;
   const row = ruling.tables.of(JOBS).get(job_id);
-  const refusal = row === undefined ? madeRoom(ruling) : obstacleIn(row, said);
+  const refusal = row === undefined ? makeRoom(ruling) : checkSetJob(row, said);
   if (refusal !== undefined) return refusal;
   ruling.emit<Facts>({ type: 'job_set', job_id });
   return target_dcs && setTargets(ruling, job_id, target_dcs);
 }
 
 /** Evicts the job that ended first if the table is full. Returns a refusal if no job can be evicted. */
-function madeRoom(ruling: Ruling): Refusal | undefined {
+function makeRoom(ruling: RuleContext): Refusal | undefined {
   const jobs = ruling.tables.of(JOBS);
   if (jobs.size < JOBS_MAX) return undefined;
   const [oldest] = jobs.select('by_end', []);
@@ -73,7 +73,7 @@ function madeRoom(ruling: Ruling): Refusal | undefined {
 }
 
 function setTargets(
-  ruling: Ruling,
+  ruling: RuleContext,
   job_id: string,
   wanted: readonly string[],
 ): Refusal | undefined {
@@ -82,15 +82,15 @@ function setTargets(
     return refuse('conflict', 'the job has too many datacenters', { limit: DATACENTERS_MAX });
   ruling.emit<Facts>({ type: 'job_targets_set', job_id, target_dcs });
   // The job may end here, if the datacenters that have not reported are no longer targets.
-  conclude(ruling, job_id);
+  endJobIfReported(ruling, job_id);
   return undefined;
 }
 
-function callBack(ruling: Ruling, job_id: string, callback_addr: string | null): undefined {
+function setCallback(ruling: RuleContext, job_id: string, callback_addr: string | null): undefined {
   ruling.emit<Facts>({ type: 'job_callback_set', job_id, callback_addr });
 }
 
-function targetsOf({ tables }: Ruling, job_id: string): readonly string[] {
+function targetsOf({ tables }: RuleContext, job_id: string): readonly string[] {
   return tables.of(JOBS).get(job_id)?.target_dcs ?? [];
 }
 
@@ -99,9 +99,9 @@ interface Fence {
   readonly fence_token: number | null;
 }
 
-function fence(ruling: Ruling, { job_id, fence_token }: Fence): Decision {
+function fence(ruling: RuleContext, { job_id, fence_token }: Fence): Decision {
   const token = fence_token ?? ruling.token;
-  const refusal = misplaced(ruling, token, fenceOf(ruling.tables, job_id));
+  const refusal = checkFence(ruling, token, fenceOf(ruling.tables, job_id));
   if (refusal === undefined) ruling.emit<Facts>({ type: 'job_fenced', job_id, fence_token: token });
   return refusal;
 }
@@ -110,10 +110,10 @@ function fence(ruling: Ruling, { job_id, fence_token }: Fence): Decision {
  * Checks a new fence token. It must exceed the old fence, but not the current entry's token, because it would then
  * fence off future claims.
  */
-function misplaced(ruling: Ruling, token: number, before: number): Refusal | undefined {
+function checkFence(ruling: RuleContext, token: number, before: number): Refusal | undefined {
   if (token <= before)
     return refuse('stale-token', `the fence token is already ${before}`, { token: before });
-  return ungranted(ruling, token);
+  return checkTokenIssued(ruling, token);
 }
 
 function removeOf<Row>(table: WritableTable<Row>, job: readonly string[]): void {
@@ -137,7 +137,7 @@ const folds: FoldsOf<Facts> = {
   ...RESULT_FOLDS,
   job_set: (tables, { job_id }, moment) => {
     // The fact holds only the id. The other fields come from the command.
-    const row = asSet(tables.of(JOBS).get(job_id), moment.data as SetJob, moment);
+    const row = applySetJob(tables.of(JOBS).get(job_id), moment.data as SetJob, moment);
     tables.of(JOBS).put(row);
   },
   job_targets_set: (tables, { job_id, target_dcs }, moment) =>
@@ -207,13 +207,13 @@ export const jobs = projection<Facts>({
       summary: 'Set the address to notify when a job ends.',
       traffic: 'control',
       schema: JOB.extend({ callback_addr: z.string().min(1).max(255) }),
-      decide: (ruling, { job_id, callback_addr }) => callBack(ruling, job_id, callback_addr),
+      decide: (ruling, { job_id, callback_addr }) => setCallback(ruling, job_id, callback_addr),
     }),
     remove_callback: gateCommand('remove_callback', {
       summary: 'Remove the address to notify when a job ends.',
       traffic: 'control',
       schema: JOB,
-      decide: (ruling, { job_id }) => callBack(ruling, job_id, null),
+      decide: (ruling, { job_id }) => setCallback(ruling, job_id, null),
     }),
     set_job_submission: gateCommand('set_job_submission', {
       summary: 'Replace the submission of a job before the job is dispatched.',

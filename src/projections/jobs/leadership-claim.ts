@@ -12,9 +12,9 @@
  */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import type { Decision, ReadonlyTables, Ruling } from '../machine/projection.ts';
+import type { Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
 import { claimKey, type ClaimRow, gateLeader, heldClaim, JOB_CLAIMS } from './claim-table.ts';
-import { claim, stale, ungranted } from './claims.ts';
+import { claim, refuseStaleToken, checkTokenIssued } from './claims.ts';
 import { ADDRESS, JOB } from './job-command.ts';
 import { JOBS } from './job-table.ts';
 
@@ -27,23 +27,25 @@ export const LEADERSHIP_CLAIM = JOB.extend({
 });
 type LeadershipClaim = z.output<typeof LEADERSHIP_CLAIM>;
 
-export function processLeadershipClaim(ruling: Ruling, request: LeadershipClaim): Decision {
+export function processLeadershipClaim(ruling: RuleContext, request: LeadershipClaim): Decision {
   const leader = heldClaim(ruling.tables, gateLeader(request.job_id), ruling);
   if (ruling.rules < 3) return acceptNewer(ruling, request, leader);
   return (
-    ungranted(ruling, request.fencing_token) ??
+    checkTokenIssued(ruling, request.fencing_token) ??
     (leader === undefined ? fillVacancy(ruling, request) : confirm(leader, request))
   );
 }
 
 function confirm(leader: ClaimRow, { claimer_id, fencing_token }: LeadershipClaim): Decision {
-  return leader.holder === claimer_id && leader.token === fencing_token ? undefined : stale(leader);
+  return leader.holder === claimer_id && leader.token === fencing_token
+    ? undefined
+    : refuseStaleToken(leader);
 }
 
-function fillVacancy(ruling: Ruling, request: LeadershipClaim): Decision {
+function fillVacancy(ruling: RuleContext, request: LeadershipClaim): Decision {
   const { tables } = ruling;
   const isCurrent = isLastChange(tables, request) || isFenceOfLastLeader(tables, request);
-  return isCurrent ? grant(ruling, request, null) : stale(undefined);
+  return isCurrent ? grant(ruling, request, null) : refuseStaleToken(undefined);
 }
 
 /**
@@ -69,21 +71,21 @@ function isFenceOfLastLeader(
 }
 
 /** Implements rules version 2, in which any token greater than the leader's wins. */
-function acceptNewer(ruling: Ruling, request: LeadershipClaim, leader?: ClaimRow): Decision {
+function acceptNewer(ruling: RuleContext, request: LeadershipClaim, leader?: ClaimRow): Decision {
   if (leader === undefined) return grantUnlessFuture(ruling, request, null);
   if (leader.token < request.fencing_token) return grantUnlessFuture(ruling, request, leader.token);
-  return leader.holder === request.claimer_id ? undefined : stale(leader);
+  return leader.holder === request.claimer_id ? undefined : refuseStaleToken(leader);
 }
 
 function grantUnlessFuture(
-  ruling: Ruling,
+  ruling: RuleContext,
   request: LeadershipClaim,
   seen: number | null,
 ): Decision {
-  return ungranted(ruling, request.fencing_token) ?? grant(ruling, request, seen);
+  return checkTokenIssued(ruling, request.fencing_token) ?? grant(ruling, request, seen);
 }
 
-function grant(ruling: Ruling, request: LeadershipClaim, seen_token: number | null): Decision {
+function grant(ruling: RuleContext, request: LeadershipClaim, seen_token: number | null): Decision {
   const { job_id, claimer_id: holder, claimer_addr: address } = request;
   return claim(ruling, { ...gateLeader(job_id), holder, address, seen_token, lease_ms: null });
 }

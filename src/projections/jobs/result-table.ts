@@ -1,7 +1,7 @@
 /** Tables for the results of a job in each datacenter, and their aggregation. */
 import type { TableDefinition } from '../tables/table.ts';
 import type { Json } from '../work-queue/work-item.ts';
-import { counted } from '../tables/row-bytes.ts';
+import { countedColumns } from '../tables/row-bytes.ts';
 
 /** The maximum number of workflow results across all jobs. Further results are rejected. */
 export const WORKFLOW_RESULTS_MAX = 100_000;
@@ -46,7 +46,7 @@ export const DC_RESULTS: TableDefinition<DcResultRow> = {
     'changed_index',
   ],
   since: 2,
-  heavy: counted('job_id', 'dc_id', 'errors'),
+  heavy: countedColumns('job_id', 'dc_id', 'errors'),
   indexes: { by_job: ['job_id', 'dc_id'] },
   counters: { job: (row) => row.job_id },
 };
@@ -59,9 +59,9 @@ export interface WorkflowResultRow {
   readonly changed_index: number;
 }
 
-type WorkflowPlace = Pick<WorkflowResultRow, 'job_id' | 'dc_id' | 'workflow_id'>;
+type WorkflowKey = Pick<WorkflowResultRow, 'job_id' | 'dc_id' | 'workflow_id'>;
 
-export function workflowResultKey({ workflow_id, ...place }: WorkflowPlace): string {
+export function workflowResultKey({ workflow_id, ...place }: WorkflowKey): string {
   return `${resultKey(place)}/${workflow_id}`;
 }
 
@@ -71,7 +71,7 @@ export const WORKFLOW_DC_RESULTS: TableDefinition<WorkflowResultRow> = {
   columns: ['job_id', 'dc_id', 'workflow_id', 'result', 'changed_index'],
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id'] },
-  heavy: counted('job_id', 'dc_id', 'workflow_id', 'result'),
+  heavy: countedColumns('job_id', 'dc_id', 'workflow_id', 'result'),
   counters: { place: resultKey },
 };
 
@@ -90,7 +90,7 @@ export interface Aggregate {
 export function aggregate(targets: readonly string[], results: readonly DcResultRow[]): Aggregate {
   const reported = new Set(results.map(({ dc_id }) => dc_id));
   const missing_dcs = targets.filter((dc_id) => !reported.has(dc_id));
-  const { status, dc_id: decided_by } = deciding(results, missing_dcs) ?? UNDECIDED;
+  const { status, dc_id: decided_by } = findDecidingResult(results, missing_dcs) ?? UNDECIDED;
   return {
     status,
     decided_by,
@@ -107,7 +107,7 @@ const UNDECIDED = { status: null, dc_id: null } as const;
  * Returns the result with the worst status, preferring the earliest report. `completed` counts only if all datacenters
  * have reported.
  */
-function deciding(
+function findDecidingResult(
   results: readonly DcResultRow[],
   missing: readonly string[],
 ): DcResultRow | undefined {

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Decision, Moment, Ruling, WritableTables } from '../machine/projection.ts';
+import type { Decision, Moment, RuleContext, WritableTables } from '../machine/projection.ts';
 import { gateLeader } from './claim-table.ts';
 import { checkToken } from './claims.ts';
 import { BOUNDED_JSON, COUNT, ERRORS, JOB, jobCommand, withToken } from './job-command.ts';
@@ -71,17 +71,17 @@ interface JobEnded {
 
 export type ResultFacts = ResultSet | WorkflowResultSet | JobEnded;
 
-function report(ruling: Ruling, result: Result): Decision {
+function report(ruling: RuleContext, result: Result): Decision {
   const { job_id, dc_id, status } = result;
-  const refusal = reported(ruling, result) ?? deposed(ruling, result);
+  const refusal = checkFirstReport(ruling, result) ?? checkReporterToken(ruling, result);
   if (refusal !== undefined) return refusal;
   ruling.emit<ResultFacts>({ type: 'dc_result_set', job_id, dc_id, status });
-  conclude(ruling, job_id);
+  endJobIfReported(ruling, job_id);
   return undefined;
 }
 
 /** Rejects a second report from a datacenter, and a report that would exceed `DATACENTERS_MAX`. */
-function reported({ tables }: Ruling, result: Result): Refusal | undefined {
+function checkFirstReport({ tables }: RuleContext, result: Result): Refusal | undefined {
   const results = tables.of(DC_RESULTS);
   const row = results.get(resultKey(result));
   if (row !== undefined)
@@ -93,17 +93,20 @@ function reported({ tables }: Ruling, result: Result): Refusal | undefined {
 /**
  * Checks an optional token. It must belong to the datacenter's manager or, since rules version 3, to the job's leader.
  */
-function deposed(ruling: Ruling, { job_id, dc_id, token }: Reporter): Refusal | undefined {
+function checkReporterToken(
+  ruling: RuleContext,
+  { job_id, dc_id, token }: Reporter,
+): Refusal | undefined {
   if (typeof token !== 'number' || isOfLeader(ruling, job_id, token)) return undefined;
   return checkToken(ruling, { kind: 'dc_manager', job_id, dc_id }, token);
 }
 
-function isOfLeader(ruling: Ruling, job_id: string, token: number): boolean {
+function isOfLeader(ruling: RuleContext, job_id: string, token: number): boolean {
   return ruling.rules >= 3 && checkToken(ruling, gateLeader(job_id), token) === undefined;
 }
 
 /** Ends the job if all its target datacenters have reported. */
-export function conclude(ruling: Ruling, job_id: string): void {
+export function endJobIfReported(ruling: RuleContext, job_id: string): void {
   const job = ruling.tables.of(JOBS).get(job_id);
   if (job === undefined || isEnd(job.status)) return;
   const status = endOf(ruling, job);
@@ -111,30 +114,30 @@ export function conclude(ruling: Ruling, job_id: string): void {
 }
 
 /** Returns the job's final status, or undefined if the job has no targets or a target has not reported. */
-function endOf({ tables }: Ruling, job: JobRow): DcStatus | undefined {
+function endOf({ tables }: RuleContext, job: JobRow): DcStatus | undefined {
   const results = [...tables.of(DC_RESULTS).select('by_job', [job.job_id])];
   const { status, missing_dcs } = aggregate(job.target_dcs, results);
   const isWhole = job.target_dcs.length > 0 && missing_dcs.length === 0;
-  return isWhole && status !== null ? afterAll(job, status) : undefined;
+  return isWhole && status !== null ? finalStatusOf(job, status) : undefined;
 }
 
 /**
  * Maps any outcome except `failed` to `cancelled` if the job is being cancelled, even if every datacenter completed.
  */
-function afterAll(job: JobRow, status: DcStatus): DcStatus {
+function finalStatusOf(job: JobRow, status: DcStatus): DcStatus {
   if (job.status !== 'cancelling') return status;
   return status === 'failed' ? status : 'cancelled';
 }
 
-function reportWorkflow(ruling: Ruling, result: WorkflowResult): Decision {
+function reportWorkflow(ruling: RuleContext, result: WorkflowResult): Decision {
   const { job_id, dc_id, workflow_id } = result;
-  const refusal = deposed(ruling, result) ?? crowded(ruling, result);
+  const refusal = checkReporterToken(ruling, result) ?? checkCapacity(ruling, result);
   if (refusal === undefined)
     ruling.emit<ResultFacts>({ type: 'workflow_dc_result_set', job_id, dc_id, workflow_id });
   return refusal;
 }
 
-function crowded({ tables }: Ruling, result: WorkflowResult): Refusal | undefined {
+function checkCapacity({ tables }: RuleContext, result: WorkflowResult): Refusal | undefined {
   const results = tables.of(WORKFLOW_DC_RESULTS);
   if (results.has(workflowResultKey(result))) return undefined;
   if (results.count('place', resultKey(result)) >= WORKFLOWS_MAX)

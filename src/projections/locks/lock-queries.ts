@@ -4,7 +4,7 @@
  */
 import { secondsUntil } from '../machine/grants.ts';
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
-import type { Reading, ReadonlyTables } from '../machine/projection.ts';
+import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
 import { LOCKS, type LockState, lockStateOf } from './lock-table.ts';
 
 export type LockView =
@@ -34,7 +34,7 @@ export type LockView =
 /** Returns the view of a lock, or undefined if the lock is free. */
 export function lockView(
   tables: ReadonlyTables,
-  moment: Reading,
+  moment: QueryMoment,
   name: string,
 ): LockView | undefined {
   return viewOf(lockStateOf(tables.of(LOCKS).get(name), moment), moment);
@@ -43,7 +43,7 @@ export function lockView(
 /** Lists held and delayed locks by name, optionally filtered by owner. A page may contain fewer than `limit` rows. */
 export function listLocks(
   tables: ReadonlyTables,
-  moment: Reading,
+  moment: QueryMoment,
   { owner, ...page }: PageRequest & { readonly owner?: string | undefined },
 ): Page<LockView> {
   const selection =
@@ -52,7 +52,7 @@ export function listLocks(
   return { rows: rows.flatMap((row) => viewOf(lockStateOf(row, moment), moment) ?? []), next };
 }
 
-function viewOf(state: LockState, { now }: Reading): LockView | undefined {
+function viewOf(state: LockState, { now }: QueryMoment): LockView | undefined {
   if (state.kind === 'free') return undefined;
   const { row, until } = state;
   const { name, owner, token, acquired_at, changed_index } = row;

@@ -4,10 +4,10 @@
  * A row outlives its lease until `expire_lock` records the expiry, so the `state` column alone is not reliable. Use
  * `lockStateOf`, which returns the same state before and after the expiry is recorded.
  */
-import { type Grant, isVoid, voidAt } from '../machine/grants.ts';
+import { type Grant, isGrantExpired, grantExpiresAt } from '../machine/grants.ts';
 import type { Moment } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { counted } from '../tables/row-bytes.ts';
+import { countedColumns } from '../tables/row-bytes.ts';
 
 export interface LockRow extends Grant {
   readonly name: string;
@@ -45,13 +45,15 @@ export const LOCKS: TableDefinition<LockRow> = {
   indexes: {
     by_name: [],
     by_owner: ['owner'],
-    by_end: { rising: endInIndex },
+    by_end: { rising: earliestEndOf },
   },
-  heavy: counted('name', 'owner'),
+  heavy: countedColumns('name', 'owner'),
 };
 
 /** Returns a mutable copy of a row. An object literal is used so that V8 stores the columns as in-object properties. */
-export function copyOf(row: LockRow): { -readonly [Column in keyof LockRow]: LockRow[Column] } {
+export function copyLockRow(row: LockRow): {
+  -readonly [Column in keyof LockRow]: LockRow[Column];
+} {
   return {
     name: row.name,
     owner: row.owner,
@@ -71,7 +73,7 @@ export function copyOf(row: LockRow): { -readonly [Column in keyof LockRow]: Loc
  * Returns the earliest time at which a row can expire or change state. A new term may extend a lease slightly beyond
  * this time.
  */
-export function endInIndex(row: LockRow): number {
+export function earliestEndOf(row: LockRow): number {
   return row.blocked_until ?? row.deadline_at;
 }
 
@@ -83,16 +85,16 @@ export type LockState =
 
 export function lockStateOf(row: LockRow | undefined, moment: Moment): LockState {
   if (row === undefined) return { kind: 'free' };
-  if (isHeld(row, moment)) return { kind: 'held', row, until: voidAt(row, moment) };
+  if (isHeld(row, moment)) return { kind: 'held', row, until: grantExpiresAt(row, moment) };
   const until = delayedUntil(row, moment);
   return until > moment.at ? { kind: 'delayed', row, until } : { kind: 'free' };
 }
 
 function isHeld(row: LockRow, moment: Moment): boolean {
-  return row.state === 'held' && !isVoid(row, moment);
+  return row.state === 'held' && !isGrantExpired(row, moment);
 }
 
 /** Returns the end of the lock delay. The delay starts when the lease expires, not when the expiry is recorded. */
 function delayedUntil(row: LockRow, moment: Moment): number {
-  return row.blocked_until ?? voidAt(row, moment) + row.lock_delay_ms;
+  return row.blocked_until ?? grantExpiresAt(row, moment) + row.lock_delay_ms;
 }

@@ -20,7 +20,7 @@
  */
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
-import { secondsUntil, voidAt } from '../machine/grants.ts';
+import { secondsUntil, grantExpiresAt } from '../machine/grants.ts';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import {
@@ -31,10 +31,10 @@ import {
   type Moment,
   projection,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
-import { copyOf, LOCKS, type LockRow, type LockState, lockStateOf } from './lock-table.ts';
+import { copyLockRow, LOCKS, type LockRow, type LockState, lockStateOf } from './lock-table.ts';
 
 /** Maximum number of rows. At the limit, acquiring another lock is refused with `backpressure`. */
 export const LOCKS_MAX = 100_000;
@@ -43,7 +43,7 @@ const RETRY_SECONDS = 10;
 const TTL_SECONDS_MAX = 24 * 60 * 60;
 const LOCK_DELAY_SECONDS_MAX = 60 * 60;
 
-interface Grip {
+interface LockHolder {
   readonly name: string;
   readonly owner: string;
   readonly token: number;
@@ -56,12 +56,12 @@ type Facts =
       readonly lease_ms: number;
       readonly lock_delay_ms: number;
       readonly acquired_count: number;
-    } & Grip)
-  | ({ readonly type: 'lock_renewed'; readonly deadline_at: number } & Grip)
-  | ({ readonly type: 'lock_released' } & Grip)
-  | ({ readonly type: 'lock_delayed'; readonly blocked_until: number } & Grip)
+    } & LockHolder)
+  | ({ readonly type: 'lock_renewed'; readonly deadline_at: number } & LockHolder)
+  | ({ readonly type: 'lock_released' } & LockHolder)
+  | ({ readonly type: 'lock_delayed'; readonly blocked_until: number } & LockHolder)
   /** The lease and any lock delay have ended, so the lock is free. */
-  | ({ readonly type: 'lock_expired' } & Grip);
+  | ({ readonly type: 'lock_expired' } & LockHolder);
 
 const acquireSchema = z.object({
   name: IDENTIFIER,
@@ -70,10 +70,10 @@ const acquireSchema = z.object({
   lock_delay_seconds: z.int().min(0).max(LOCK_DELAY_SECONDS_MAX).default(0),
 });
 
-function acquire(ruling: Ruling, wanted: z.output<typeof acquireSchema>): Decision {
+function acquire(ruling: RuleContext, wanted: z.output<typeof acquireSchema>): Decision {
   const { name, owner } = wanted;
   const locks = ruling.tables.of(LOCKS);
-  const obstacle = obstacleTo(owner, lockStateOf(locks.get(name), ruling), ruling);
+  const obstacle = checkAcquirable(owner, lockStateOf(locks.get(name), ruling), ruling);
   if (obstacle !== undefined) return obstacle;
   if (locks.size >= LOCKS_MAX && !locks.has(name))
     return refuse('backpressure', 'too many locks', {
@@ -89,12 +89,12 @@ function acquire(ruling: Ruling, wanted: z.output<typeof acquireSchema>): Decisi
     deadline_at: ruling.at + lease_ms,
     lease_ms,
     lock_delay_ms: wanted.lock_delay_seconds * 1000,
-    acquired_count: timesInARow(locks.get(name), owner) + 1,
+    acquired_count: consecutiveAcquisitions(locks.get(name), owner) + 1,
   });
   return undefined;
 }
 
-function obstacleTo(owner: string, state: LockState, moment: Moment): Refusal | undefined {
+function checkAcquirable(owner: string, state: LockState, moment: Moment): Refusal | undefined {
   if (state.kind === 'free') return undefined;
   const seconds = secondsUntil(state.until, moment.at);
   if (state.kind === 'delayed')
@@ -110,7 +110,7 @@ function obstacleTo(owner: string, state: LockState, moment: Moment): Refusal | 
   });
 }
 
-function timesInARow(before: LockRow | undefined, owner: string): number {
+function consecutiveAcquisitions(before: LockRow | undefined, owner: string): number {
   return before?.owner === owner ? before.acquired_count : 0;
 }
 
@@ -125,10 +125,13 @@ interface Claim {
 }
 
 /** Returns the state of the lock if the caller holds it. Otherwise returns a refusal. */
-function gripOf(ruling: Ruling, claim: Claim): Extract<LockState, { kind: 'held' }> | Refusal {
+function checkHolder(
+  ruling: RuleContext,
+  claim: Claim,
+): Extract<LockState, { kind: 'held' }> | Refusal {
   const state = lockStateOf(ruling.tables.of(LOCKS).get(claim.name), ruling);
-  if (state.kind !== 'held') return unheld(claim);
-  return matches(state.row, claim) ? state : stale(state.row);
+  if (state.kind !== 'held') return refuseNotHeld(claim);
+  return matches(state.row, claim) ? state : refuseStaleToken(state.row);
 }
 
 /**
@@ -140,13 +143,13 @@ function matches(row: LockRow, { owner, token }: Claim): boolean {
   return token === null ? row.acquired_count === 1 : row.token === token;
 }
 
-function unheld({ token }: Claim): Refusal {
+function refuseNotHeld({ token }: Claim): Refusal {
   return token === null
     ? refuse('not-found', 'nobody holds the lock')
     : refuse('stale-token', 'nobody holds the lock any more', { holder: null, token: null });
 }
 
-function stale({ owner, token }: LockRow): Refusal {
+function refuseStaleToken({ owner, token }: LockRow): Refusal {
   return refuse('stale-token', `${owner} holds the lock with token ${token}`, {
     holder: owner,
     token,
@@ -156,8 +159,8 @@ function stale({ owner, token }: LockRow): Refusal {
 const held = z.object({ name: IDENTIFIER, owner: IDENTIFIER, token: TOKEN });
 const released = held.extend({ token: TOKEN.nullable().default(null) });
 
-function renew(ruling: Ruling, claim: Claim): Decision {
-  const grip = gripOf(ruling, claim);
+function renew(ruling: RuleContext, claim: Claim): Decision {
+  const grip = checkHolder(ruling, claim);
   if (grip.kind === 'refused') return grip;
   const { name, owner, token, lease_ms } = grip.row;
   const deadline_at = ruling.at + lease_ms;
@@ -165,8 +168,8 @@ function renew(ruling: Ruling, claim: Claim): Decision {
   return undefined;
 }
 
-function release(ruling: Ruling, claim: Claim): Decision {
-  const grip = gripOf(ruling, claim);
+function release(ruling: RuleContext, claim: Claim): Decision {
+  const grip = checkHolder(ruling, claim);
   if (grip.kind === 'refused') return grip;
   const { name, owner, token } = grip.row;
   ruling.emit<Facts>({ type: 'lock_released', name, owner, token });
@@ -186,7 +189,7 @@ const expireSchema = z.object({
   locks: z.array(z.object({ name: IDENTIFIER, token: TOKEN })).max(DUTIES_MAX),
 });
 
-function announceEnd(ruling: Ruling, { name, token }: { name: string; token: number }): void {
+function emitExpiry(ruling: RuleContext, { name, token }: { name: string; token: number }): void {
   const row = ruling.tables.of(LOCKS).get(name);
   const end = row?.token === token ? endOf(row, ruling) : undefined;
   if (end !== undefined) ruling.emit<Facts>(end);
@@ -219,7 +222,7 @@ function nextEnd(
   moment: Moment,
   passed: readonly LockRow[],
 ): number | undefined {
-  const ends = passed.map((row) => voidAt(row, moment));
+  const ends = passed.map((row) => grantExpiresAt(row, moment));
   const coming = tables.of(LOCKS).soonest('by_end', moment.at);
   if (coming !== undefined) ends.push(coming);
   return ends.length === 0 ? undefined : Math.min(...ends);
@@ -230,10 +233,10 @@ function lockChanged(tables: ReadonlyTables, data: { readonly name: string }): n
 }
 
 /** Returns a mutable copy of an existing row, because stored rows are immutable. */
-function changing(tables: WritableTables, name: string): ReturnType<typeof copyOf> {
+function copyForUpdate(tables: WritableTables, name: string): ReturnType<typeof copyLockRow> {
   const row = tables.of(LOCKS).get(name);
   assert(row !== undefined, 'a fact about a lock speaks of a row');
-  return copyOf(row);
+  return copyLockRow(row);
 }
 
 export const locks = projection<Facts>({
@@ -270,7 +273,7 @@ export const locks = projection<Facts>({
       traffic: 'control',
       schema: expireSchema,
       decide: (ruling, { locks: ended }) => {
-        for (const lock of ended) announceEnd(ruling, lock);
+        for (const lock of ended) emitExpiry(ruling, lock);
         return undefined;
       },
     }),
@@ -292,13 +295,13 @@ export const locks = projection<Facts>({
         changed_index: moment.token,
       }),
     lock_renewed: (tables, { name, deadline_at }, moment) => {
-      const row = changing(tables, name);
+      const row = copyForUpdate(tables, name);
       row.deadline_at = deadline_at;
       row.changed_index = moment.token;
       tables.of(LOCKS).put(row);
     },
     lock_delayed: (tables, { name, blocked_until }, moment) => {
-      const row = changing(tables, name);
+      const row = copyForUpdate(tables, name);
       row.state = 'delayed';
       row.blocked_until = blocked_until;
       row.changed_index = moment.token;

@@ -15,7 +15,7 @@
  * A session may be evicted at any time, because all its commands are refused from then on.
  */
 import { z } from 'zod';
-import type { SlotMark } from '../../base/session-key.ts';
+import type { SessionKeyParts } from '../../base/session-key.ts';
 import { type Outcome, refuse } from './outcome.ts';
 import { command, type Moment, type ReadonlyTables, type WritableTables } from './projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
@@ -87,27 +87,35 @@ export function isUnknownSession(outcome: Outcome): boolean {
 /** Returns the outcome of a retry, or undefined if the command is new. */
 export function recogniseSlot(
   tables: ReadonlyTables,
-  mark: SlotMark,
+  mark: SessionKeyParts,
   actor: string,
 ): Outcome | undefined {
   if (!isSessionOf(tables.of(CLIENT_SESSIONS).get(String(mark.client)), mark, actor))
     return UNKNOWN_SESSION;
   const last = tables.of(SLOTS).get(slotKey(mark));
-  return last === undefined || mark.seq > last.seq ? undefined : repeated(last, mark);
+  return last === undefined || mark.seq > last.seq ? undefined : retryOutcome(last, mark);
 }
 
-function isSessionOf(row: ClientSessionRow | undefined, mark: SlotMark, actor: string): boolean {
+function isSessionOf(
+  row: ClientSessionRow | undefined,
+  mark: SessionKeyParts,
+  actor: string,
+): boolean {
   return row !== undefined && row.nonce === mark.nonce && row.actor === actor;
 }
 
-function repeated(last: SlotRow, { seq }: SlotMark): Outcome {
+function retryOutcome(last: SlotRow, { seq }: SessionKeyParts): Outcome {
   return seq === last.seq
     ? { kind: 'replayed', of: last.index }
     : refuse('idempotency-expired', 'a later command has used the slot of this key');
 }
 
 /** Stores a decided command in its slot. */
-export function rememberSlot(tables: WritableTables, mark: SlotMark, { index, at }: Moment): void {
+export function rememberSlot(
+  tables: WritableTables,
+  mark: SessionKeyParts,
+  { index, at }: Moment,
+): void {
   const { client, slot, seq } = mark;
   const session = tables.of(CLIENT_SESSIONS).get(String(client));
   if (session === undefined) return;

@@ -4,10 +4,10 @@
  */
 import type { Entry } from '../../log/format/command.ts';
 import type { Fact } from './outcome.ts';
-import type { Moment, ReadonlyTables, Ruling } from './projection.ts';
+import type { Moment, ReadonlyTables, RuleContext } from './projection.ts';
 import type { TermStart } from './term-start.ts';
 
-export class EntryRuling implements Ruling {
+export class EntryRuleContext implements RuleContext {
   readonly facts: Fact[] = [];
   readonly index: number;
   readonly term: number;

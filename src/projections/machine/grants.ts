@@ -19,7 +19,7 @@ export interface Grant {
 }
 
 /** Returns the log time at which the grant expires, including any grace period. */
-export function voidAt({ deadline_at, lease_ms }: Grant, { term_start }: Moment): number {
+export function grantExpiresAt({ deadline_at, lease_ms }: Grant, { term_start }: Moment): number {
   const { started_at, previous_at, spared_after } = term_start;
   // A lease shorter than GRACE_MS can expire even during a term that is shorter than GRACE_MS.
   const over = lease_ms < GRACE_MS ? previous_at : spared_after;
@@ -27,8 +27,8 @@ export function voidAt({ deadline_at, lease_ms }: Grant, { term_start }: Moment)
   return Math.max(deadline_at, started_at + Math.min(lease_ms, GRACE_MS));
 }
 
-export function isVoid(grant: Grant, moment: Moment): boolean {
-  return voidAt(grant, moment) <= moment.at;
+export function isGrantExpired(grant: Grant, moment: Moment): boolean {
+  return grantExpiresAt(grant, moment) <= moment.at;
 }
 
 /**

@@ -23,10 +23,10 @@ import {
   type Decision,
   projection,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
 } from './projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { raisedOffset } from './token.ts';
+import { nextTokenOffset } from './token.ts';
 
 /** Maximum number of histories to retain. Cursors of older histories are refused like cursors of another log. */
 const HISTORIES_MAX = 100;
@@ -53,7 +53,7 @@ export const HISTORIES: TableDefinition<HistoryRow> = {
 
 export const HISTORY_ID = z.string().regex(/^[A-Za-z0-9._:/-]{1,300}$/, 'an id of a history');
 
-interface Begun extends HistoryRow {
+interface HistoryBegun extends HistoryRow {
   readonly type: 'history_begun';
 }
 
@@ -79,14 +79,14 @@ export function currentHistory(tables: ReadonlyTables, base: string): string {
 
 /** Returns the history id of a log that has never resumed from a copy. */
 export function baseHistory(clusterId: string, group: GroupId): string {
-  return historyOfGroupIn(clusterId, group);
+  return deriveGroupHistory(clusterId, group);
 }
 
 /**
  * Derives the history id of a group from a history id of `main`. The result is unique because no two groups share an
  * incarnation.
  */
-export function historyOfGroupIn(ofMain: string, { incarnation }: GroupId): string {
+export function deriveGroupHistory(ofMain: string, { incarnation }: GroupId): string {
   return incarnation === 0 ? ofMain : `${ofMain}:${incarnation}`;
 }
 
@@ -95,21 +95,21 @@ export function historyOfGroupIn(ofMain: string, { incarnation }: GroupId): stri
  * resumed from a copy, or if the group was created afterwards.
  * @param main the tables of `main`
  */
-export function historyOfGroup(
+export function requiredGroupHistory(
   main: ReadonlyTables | undefined,
   group: GroupId,
 ): string | undefined {
   const newest = main === undefined ? undefined : historiesIn(main).at(-1);
   if (newest === undefined || group.incarnation > newest.token_offset + newest.after)
     return undefined;
-  return historyOfGroupIn(newest.history, group);
+  return deriveGroupHistory(newest.history, group);
 }
 
 /**
  * Returns the last index that this log shares with a former history, or undefined if the history is not a former
  * history of this log.
  */
-export function lastShared(tables: ReadonlyTables, history: string): number | undefined {
+export function lastSharedIndex(tables: ReadonlyTables, history: string): number | undefined {
   return historiesIn(tables).find(({ former }) => former === history)?.after;
 }
 
@@ -119,7 +119,7 @@ export function tokenOffset(tables: ReadonlyTables): number {
 }
 
 /** Describes how the history of a cursor diverges from this log. */
-export interface Parting {
+export interface HistoryDivergence {
   /** The current history of this log. */
   readonly history: string;
   /** Index of the last shared entry, or undefined if the cursor's history is unknown to this log. */
@@ -130,14 +130,14 @@ export interface Parting {
  * Checks a cursor against this log. Returns undefined if the log contains every entry of the cursor's history up to the
  * cursor's index.
  */
-export function partingFrom(
+export function findHistoryDivergence(
   tables: ReadonlyTables,
   base: string,
   cursor: { readonly history: string; readonly index: number },
-): Parting | undefined {
+): HistoryDivergence | undefined {
   const history = currentHistory(tables, base);
   if (cursor.history === history) return undefined;
-  const parted = lastShared(tables, cursor.history);
+  const parted = lastSharedIndex(tables, cursor.history);
   return cursor.index <= (parted ?? -1) ? undefined : { history, parted };
 }
 
@@ -147,17 +147,17 @@ const BEGIN = z.object({
   after: z.int().min(0).describe('The last entry that the new history shares with the former one.'),
 });
 
-function begin(ruling: Ruling, { history, base, after }: z.output<typeof BEGIN>): Decision {
+function begin(ruling: RuleContext, { history, base, after }: z.output<typeof BEGIN>): Decision {
   if (after >= ruling.index)
     return refuse('conflict', 'a new history must begin after an earlier entry', { after });
   if (ruling.tables.of(HISTORIES).get(history) !== undefined)
     return refuse('exists', `the history ${history} already exists`, { history });
   const { index, token, at } = ruling;
-  const token_offset = raisedOffset({ at, after, former: token - index });
+  const token_offset = nextTokenOffset({ at, after, former: token - index });
   if (token_offset === undefined)
     return refuse('conflict', 'the clock is too far ahead for a new history', { at });
   const former = currentHistory(ruling.tables, base);
-  ruling.emit<Begun>({
+  ruling.emit<HistoryBegun>({
     type: 'history_begun',
     history,
     former,
@@ -168,7 +168,7 @@ function begin(ruling: Ruling, { history, base, after }: z.output<typeof BEGIN>)
   return undefined;
 }
 
-export const histories = projection<Begun>({
+export const histories = projection<HistoryBegun>({
   name: 'histories',
   summary:
     'The histories of the log. A new one begins when the log is restored from an older copy.',

@@ -14,9 +14,9 @@
  * not depend on a clock, a disk or the number of nodes.
  */
 import type { Command, Entry } from '../../log/format/command.ts';
-import { LogFault } from '../../log/format/fault.ts';
+import { LogError } from '../../log/format/fault.ts';
 import { assert } from '../../base/assert.ts';
-import { EntryRuling } from './entry-ruling.ts';
+import { EntryRuleContext } from './entry-ruling.ts';
 import { isNewHistory, tokenOffset } from './histories.ts';
 import { type ChainState, type FinishedPage, OutcomeChain } from './outcome-chain.ts';
 import { foldOf, RULES, RULES_VERSION, rulesInForce, type RulesRow } from './rules.ts';
@@ -30,7 +30,7 @@ import {
   type Moment,
   NOTHING_DUE,
   type Projection,
-  type Reading,
+  type QueryMoment,
   type ReadonlyTables,
 } from './projection.ts';
 import { recognise, remember } from './sessions.ts';
@@ -39,7 +39,7 @@ import type { Table } from '../tables/table.ts';
 import { NO_TERM, nextTerm, type TermStart } from './term-start.ts';
 import { Tables } from './tables.ts';
 import { epochOf, tokenOf } from './token.ts';
-import { type Change, UndoRing, type UndoLimits, weightOf } from '../tables/undo-ring.ts';
+import { type Change, UndoRing, type UndoLimits, undoBytesOf } from '../tables/undo-ring.ts';
 
 export interface MachineOptions {
   readonly projections: readonly Projection[];
@@ -65,7 +65,7 @@ export interface AppliedEntry {
  * Thrown if the log uses a rules version that this build does not support. The node exits and leaves its store
  * unchanged.
  */
-export class UpgradeRequired extends LogFault {
+export class UpgradeRequiredError extends LogError {
   constructor({ version, raised_index, build }: RulesRow, known: number) {
     const needed = build === null ? 'a newer build' : `Quorate ${build} or newer`;
     super(
@@ -93,11 +93,11 @@ function isRuleFault(outcome: Outcome): boolean {
   return outcome.kind === 'refused' && outcome.code === 'rule-fault';
 }
 
-type Closing = (tables: ReadonlyTables) => Refusal | undefined;
+type ClosedCheck = (tables: ReadonlyTables) => Refusal | undefined;
 
-type Recorded = Pick<AppliedEntry, 'outcome' | 'outcomeBytes'>;
+type EncodedOutcome = Pick<AppliedEntry, 'outcome' | 'outcomeBytes'>;
 
-function recorded(outcome: Outcome, { rules }: Pick<Moment, 'rules'>): Recorded {
+function withEncoding(outcome: Outcome, { rules }: Pick<Moment, 'rules'>): EncodedOutcome {
   return { outcome, outcomeBytes: encodeOutcome(outcome, rules) };
 }
 
@@ -111,7 +111,7 @@ export class Machine {
   readonly projections: readonly Projection[];
   #undo: UndoRing;
   #tables: Tables;
-  readonly #closing: readonly Closing[];
+  readonly #closing: readonly ClosedCheck[];
   readonly #commands = new Map<string, CommandRule>();
   readonly #folds = new Map<string, Fold>();
   #chain: OutcomeChain;
@@ -167,9 +167,10 @@ export class Machine {
   }
 
   /** @throws UpgradeRequiredError if the rules version in force is newer than this build supports. */
-  assertKnowsRules(): void {
+  assertSupportsRules(): void {
     const row = this.#tables.of(RULES).get('rules');
-    if (row !== undefined && row.version > this.#rules) throw new UpgradeRequired(row, this.#rules);
+    if (row !== undefined && row.version > this.#rules)
+      throw new UpgradeRequiredError(row, this.#rules);
   }
 
   /** Returns the digest of all outcomes up to the current position, as hex. */
@@ -245,7 +246,7 @@ export class Machine {
   }
 
   /** Returns the moment for a query that runs at log time `at`. */
-  readingAt(at: number): Reading {
+  readingAt(at: number): QueryMoment {
     const moment = this.momentAt(0);
     return { now: Math.max(at, moment.at), ...moment };
   }
@@ -304,7 +305,7 @@ export class Machine {
     const { position } = this;
     assert(index === position.index + 1, 'entries follow each other', index);
     const rules = rulesInForce(this.#tables);
-    if (rules > this.#rules) this.assertKnowsRules();
+    if (rules > this.#rules) this.assertSupportsRules();
     return {
       index,
       term,
@@ -319,19 +320,19 @@ export class Machine {
     };
   }
 
-  #settle(entry: Entry, moment: Moment): Recorded {
+  #settle(entry: Entry, moment: Moment): EncodedOutcome {
     const known = recognise(this.#tables, entry, moment);
-    if (known !== undefined) return recorded(known, moment);
+    if (known !== undefined) return withEncoding(known, moment);
     const rule = this.#ruleInForce(entry.type, moment.rules);
-    if (rule === undefined) return recorded({ kind: 'skipped', type: entry.type }, moment);
+    if (rule === undefined) return withEncoding({ kind: 'skipped', type: entry.type }, moment);
     try {
       // Encoding is inside the try block, because a fact that cannot be encoded is a rule error like a fact that cannot
       // be folded.
-      return recorded(this.#decide(rule, entry, moment), moment);
+      return withEncoding(this.#decide(rule, entry, moment), moment);
     } catch {
       // The rule throws identically on every node, so it is safe to roll back its changes and continue.
       this.#undo.rollback();
-      return recorded(RULE_FAULT, moment);
+      return withEncoding(RULE_FAULT, moment);
     }
   }
 
@@ -343,7 +344,7 @@ export class Machine {
   #decide(rule: CommandRule, entry: Entry, moment: Moment): Outcome {
     const refusal = this.#closedFor(rule) ?? this.#staleCondition(rule, entry);
     if (refusal !== undefined) return refusal;
-    const ruling = new EntryRuling(this.#tables, entry, moment, this.#fold);
+    const ruling = new EntryRuleContext(this.#tables, entry, moment, this.#fold);
     return this.#outcomeOf(rule.decide(ruling, entry.data), ruling.facts);
   }
 
@@ -375,7 +376,7 @@ export class Machine {
     return decision;
   }
 
-  #commit(entry: Entry, moment: Moment, { outcome, outcomeBytes }: Recorded): AppliedEntry {
+  #commit(entry: Entry, moment: Moment, { outcome, outcomeBytes }: EncodedOutcome): AppliedEntry {
     const page = this.#chain.push(outcomeBytes);
     this.#position = {
       index: entry.index,
@@ -388,9 +389,9 @@ export class Machine {
       skipped: this.#position.skipped + Number(outcome.kind === 'skipped'),
       faults: this.#position.faults + Number(isRuleFault(outcome)),
     };
-    const bytes = this.#undo.keeps(entry.index) ? weightOf(this.#undo.open) : 0;
+    const bytes = this.#undo.keeps(entry.index) ? undoBytesOf(this.#undo.open) : 0;
     const changes = this.#undo.commit(entry.index, bytes);
-    this.#tables.reached(entry.at);
+    this.#tables.advanceTo(entry.at);
     return { entry, outcome, outcomeBytes, changes, page };
   }
 }

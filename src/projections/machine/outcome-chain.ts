@@ -11,8 +11,8 @@ import {
   digestIn,
   encodeOutcomePage,
   GENESIS_DIGEST,
-  LONG_PAGE_BYTES,
-  LongPage,
+  LARGE_PAGE_BYTES,
+  LargePageBuilder,
   outcomeIn,
   PAGE_ENTRIES,
   pageDigest,
@@ -46,8 +46,8 @@ export class OutcomeChain {
   /** Outcomes of the page that is being filled. */
   #current: Uint8Array[] = [];
   #currentBytes = 0;
-  /** Incremental encoder of the current page. Set once the page exceeds LONG_PAGE_BYTES. */
-  #long: LongPage | undefined;
+  /** Incremental encoder of the current page. Set once the page exceeds LARGE_PAGE_BYTES. */
+  #long: LargePageBuilder | undefined;
   /** Cache of finished pages. They are kept encoded, which takes one buffer per page instead of 256. */
   #kept: FinishedPage[] = [];
   #keptBytes = 0;
@@ -114,12 +114,12 @@ export class OutcomeChain {
   #add(outcome: Uint8Array): void {
     this.#current.push(this.#long?.add(outcome) ?? outcome);
     this.#currentBytes += outcome.length;
-    if (this.#currentBytes > LONG_PAGE_BYTES) this.#becomeLong();
+    if (this.#currentBytes > LARGE_PAGE_BYTES) this.#becomeLong();
   }
 
   #becomeLong(): void {
     if (this.#long !== undefined || !this.#keepsPages) return;
-    const long = new LongPage(this.#previousDigest);
+    const long = new LargePageBuilder(this.#previousDigest);
     this.#current = this.#current.map((outcome) => long.add(outcome));
     this.#long = long;
   }

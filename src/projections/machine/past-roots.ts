@@ -4,7 +4,7 @@ import { cutSnapshot, encodeSnapshot, type SnapshotRoots } from './snapshot.ts';
 import type { Table } from '../tables/table.ts';
 
 /** A placeholder identity. The roots do not depend on the identity of a snapshot. */
-const NOBODY = {
+const NO_IDENTITY = {
   group: '',
   incarnation: 0,
   configuration: { voters: [], outgoing: [], learners: [] },
@@ -12,7 +12,7 @@ const NOBODY = {
 
 type Cut = ReturnType<typeof cutSnapshot>['tables'][number];
 /** Previous rows by key, in stored form. A value is undefined if the row did not exist. */
-type Before = Map<string, unknown>;
+type PreviousRows = Map<string, unknown>;
 
 /**
  * Returns a generator that computes the roots at `index` in slices, so that the caller can yield between them. The rows
@@ -30,16 +30,19 @@ export function rootsAt(
   const replaced = replacedAbove(machine, index);
   const tables = machine
     .allTables()
-    .map((table, place) => asBefore(cut.tables[place] as Cut, replaced.get(table)));
-  return encodeSnapshot({ ...cut, tables }, NOBODY);
+    .map((table, place) => undoChanges(cut.tables[place] as Cut, replaced.get(table)));
+  return encodeSnapshot({ ...cut, tables }, NO_IDENTITY);
 }
 
 /**
  * Returns the value at `index` of each row that has changed since. Changes are visited newest first, so the oldest
  * value wins.
  */
-function replacedAbove({ undo }: Machine, index: number): ReadonlyMap<Table<unknown>, Before> {
-  const replaced = new Map<Table<unknown>, Before>();
+function replacedAbove(
+  { undo }: Machine,
+  index: number,
+): ReadonlyMap<Table<unknown>, PreviousRows> {
+  const replaced = new Map<Table<unknown>, PreviousRows>();
   for (const { changes } of undo.above(index))
     for (const { table, key, before } of changes.toReversed())
       replaced.set(table, (replaced.get(table) ?? new Map<string, unknown>()).set(key, before));
@@ -50,9 +53,9 @@ function replacedAbove({ undo }: Machine, index: number): ReadonlyMap<Table<unkn
  * Restores the previous rows in a copy of a table. Uses parallel arrays instead of key-row pairs, because a table may
  * have a million rows and this function blocks the event loop.
  */
-function asBefore(cut: Cut, before: Before | undefined): Cut {
+function undoChanges(cut: Cut, before: PreviousRows | undefined): Cut {
   if (before === undefined) return cut;
-  const { definition, keys, kept } = unreplaced(cut, before);
+  const { definition, keys, kept } = unchangedRows(cut, before);
   for (const [key, row] of before) {
     if (row === undefined) continue;
     keys.push(key);
@@ -62,7 +65,7 @@ function asBefore(cut: Cut, before: Before | undefined): Cut {
 }
 
 /** Copies the rows that have not changed into new arrays. */
-function unreplaced({ definition, keys, kept }: Cut, before: Before) {
+function unchangedRows({ definition, keys, kept }: Cut, before: PreviousRows) {
   const same = { definition, keys: [] as string[], kept: [] as unknown[] };
   for (let place = 0; place < keys.length; place += 1) {
     const key = keys[place] as string;

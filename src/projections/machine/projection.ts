@@ -52,13 +52,13 @@ export interface Moment {
  * The moment of a query. The state is evaluated as of the last applied entry, so every node returns the same result at
  * the same index. The clock is used only to compute remaining times.
  */
-export interface Reading extends Moment {
+export interface QueryMoment extends Moment {
   /** Current log time according to this node's clock. Never earlier than `at`. */
   readonly now: number;
 }
 
 /** The inputs of a rule, and the method by which it emits facts. */
-export interface Ruling extends Moment {
+export interface RuleContext extends Moment {
   readonly tables: ReadonlyTables;
   readonly actor: string;
   /**
@@ -107,7 +107,7 @@ export interface CommandRule {
   readonly summary: string;
   /** Returns the revision of the command's target, or 0 if the target does not exist. Used for conditional commands. */
   changed(tables: ReadonlyTables, data: unknown): number;
-  decide(ruling: Ruling, data: unknown): Decision;
+  decide(ruling: RuleContext, data: unknown): Decision;
 }
 
 /** A command that the leader proposes when it becomes due. */
@@ -177,7 +177,7 @@ interface CommandSpec<Schema extends z.ZodType> {
   readonly fenced?: boolean;
   readonly summary: string;
   readonly changed?: (tables: ReadonlyTables, data: z.output<Schema>) => number;
-  readonly decide: (ruling: Ruling, data: z.output<Schema>) => Decision;
+  readonly decide: (ruling: RuleContext, data: z.output<Schema>) => Decision;
 }
 
 /** Declares a command. By default, clients with the worker role can propose it, and it exists since rules version 1. */

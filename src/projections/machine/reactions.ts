@@ -15,12 +15,13 @@ export function reactions<Facts extends Fact>(some: Partial<FoldsOf<Facts>>): Re
 /** Returns a copy of the projection whose folds also run the reactions. Facts without a reaction have no added cost. */
 export function withReactions(projection: Projection, ...all: readonly Reactions[]): Projection {
   const folds = Object.entries(projection.folds).map(
-    ([type, own]) => [type, all.flatMap((some) => some[type] ?? []).reduce(inTurn, own)] as const,
+    ([type, own]) =>
+      [type, all.flatMap((some) => some[type] ?? []).reduce(chainFolds, own)] as const,
   );
   return { ...projection, folds: Object.fromEntries(folds) };
 }
 
-function inTurn(first: Fold, second: Fold): Fold {
+function chainFolds(first: Fold, second: Fold): Fold {
   return (tables, fact, moment) => {
     first(tables, fact, moment);
     second(tables, fact, moment);

@@ -19,7 +19,7 @@ import {
   command,
   type Moment,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
   type WritableTables,
 } from './projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
@@ -49,14 +49,14 @@ export const CLOCK: TableDefinition<ClockRow> = {
 };
 
 /** The input of `realTime`. A RuleContext satisfies this interface. */
-export interface RealTimeQuestion {
+export interface RealTimeInput {
   readonly tables: ReadonlyTables;
   /** Log time, in ms since the epoch. */
   readonly at: number;
 }
 
 /** Returns the wall-clock time that corresponds to log time `at`. */
-export function realTime({ tables, at }: RealTimeQuestion): number {
+export function realTime({ tables, at }: RealTimeInput): number {
   const row = tables.of(CLOCK).get('clock');
   return row === undefined ? at : at + aheadAt(row, at);
 }
@@ -69,7 +69,7 @@ function aheadAt({ ahead, at: since }: ClockRow, at: number): number {
 
 /** Returns the correction to propose at wall-clock time `wall`, or undefined if none is needed. */
 export function clockCorrection(
-  asked: RealTimeQuestion & Pick<Moment, 'rules'>,
+  asked: RealTimeInput & Pick<Moment, 'rules'>,
   wall: number,
 ): { readonly ahead: number } | undefined {
   const error = Math.abs(wall - realTime(asked));
@@ -99,7 +99,7 @@ export const correctClock = command({
  * Resets the clock offset in the first entry of a term. Otherwise work would be offered hours early after a suspend
  * followed by a restart.
  */
-export function catchUp(ruling: Ruling): undefined {
+export function catchUp(ruling: RuleContext): undefined {
   if (realTime(ruling) > ruling.at)
     ruling.emit<ClockCorrected>({ type: 'clock_corrected', ahead: 0 });
 }

@@ -18,7 +18,7 @@
  * sessions of `client-sessions.ts` instead.
  */
 import { z } from 'zod';
-import type { Command, Entry, RetryMark } from '../../log/format/command.ts';
+import type { Command, Entry, DedupKey } from '../../log/format/command.ts';
 import {
   CLIENT_SESSIONS,
   type ClientSessionOpened,
@@ -96,7 +96,7 @@ export const SEQUENCES: TableDefinition<SequenceRow> = {
  * Refusal codes for which the key is not stored. The first three invite a retry with the same key, which must then be
  * decided. The other two concern a key that was already used.
  */
-const FORGOTTEN: ReadonlySet<string> = new Set([
+const UNSTORED_REFUSALS: ReadonlySet<string> = new Set([
   'backpressure',
   'group-limit',
   'upgrade-required',
@@ -104,8 +104,8 @@ const FORGOTTEN: ReadonlySet<string> = new Set([
   'idempotency-mismatch',
 ]);
 
-type KeyMark = Extract<RetryMark, { readonly key: string }>;
-type SequenceMark = Extract<RetryMark, { readonly session: number }>;
+type KeyMark = Extract<DedupKey, { readonly key: string }>;
+type SequenceMark = Extract<DedupKey, { readonly session: number }>;
 
 /** Runs the idempotency check. Returns a replay or a refusal, or undefined if the command must be decided. */
 export function recognise(
@@ -119,13 +119,13 @@ export function recognise(
 
 function recogniseMark(
   tables: ReadonlyTables,
-  once: RetryMark,
+  once: DedupKey,
   actor: string,
   moment: Moment,
 ): Outcome | undefined {
   if ('client' in once) return recogniseSlot(tables, once, actor);
   if ('session' in once) return recogniseSequence(tables, once, actor);
-  return recogniseKey(tables, identified(once, actor), moment);
+  return recogniseKey(tables, withKeyId(once, actor), moment);
 }
 
 const KEYS_FULL = 'too many idempotency keys in the window';
@@ -144,7 +144,7 @@ interface IdentifiedKey extends KeyMark {
   readonly id: string;
 }
 
-function identified(mark: KeyMark, actor: string | undefined): IdentifiedKey {
+function withKeyId(mark: KeyMark, actor: string | undefined): IdentifiedKey {
   return { key: mark.key, print: mark.print, id: keyId(actor, mark) };
 }
 
@@ -154,8 +154,8 @@ function recogniseKey(
   moment: Moment,
 ): Outcome | undefined {
   const known = tables.of(KEYS).get(mark.id);
-  if (known !== undefined) return rememberedKey(known, mark, moment);
-  if (realTime({ tables, at: moment.at }) - ownTime(mark.key) > KEY_WINDOW_MS)
+  if (known !== undefined) return storedKeyOutcome(known, mark, moment);
+  if (realTime({ tables, at: moment.at }) - uuidTimestamp(mark.key) > KEY_WINDOW_MS)
     return refuse('idempotency-expired', 'the key carries a time older than the window', {
       window_seconds: KEY_WINDOW_MS / 1000,
     });
@@ -164,7 +164,7 @@ function recogniseKey(
     : undefined;
 }
 
-function rememberedKey(known: KeyRow, mark: KeyMark, moment: Moment): Outcome {
+function storedKeyOutcome(known: KeyRow, mark: KeyMark, moment: Moment): Outcome {
   if (known.print !== mark.print)
     return refuse('idempotency-mismatch', 'the key was used for another request', {
       index: known.index,
@@ -177,7 +177,7 @@ function rememberedKey(known: KeyRow, mark: KeyMark, moment: Moment): Outcome {
 const UUID_V7 = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/i;
 
 /** Returns the timestamp of a UUIDv7 (RFC 9562 §5.7), or infinity for any other key. */
-function ownTime(key: string): number {
+function uuidTimestamp(key: string): number {
   if (!UUID_V7.test(key)) return Number.POSITIVE_INFINITY;
   return Number.parseInt(key.slice(0, 8) + key.slice(9, 13), 16);
 }
@@ -197,10 +197,10 @@ function recogniseSequence(
   const row = tables.of(SESSIONS).get(String(session));
   if (row?.actor !== actor)
     return refuse('idempotency-expired', 'no such session of yours is open', { session });
-  return seq > row.last_seq ? undefined : rememberedSequence(tables, { session, seq });
+  return seq > row.last_seq ? undefined : storedSequenceOutcome(tables, { session, seq });
 }
 
-function rememberedSequence(tables: ReadonlyTables, { session, seq }: SequenceMark): Outcome {
+function storedSequenceOutcome(tables: ReadonlyTables, { session, seq }: SequenceMark): Outcome {
   const known = tables.of(SEQUENCES).get(`${session}/${seq}`);
   return known === undefined
     ? refuse('idempotency-expired', 'the sequence number is behind the window', { session, seq })
@@ -217,24 +217,24 @@ export function remember(
   outcome: Outcome,
   moment: Moment,
 ): void {
-  if (once === undefined || leavesNoMemory(outcome)) return;
+  if (once === undefined || isUnstored(outcome)) return;
   rememberMark(tables, once, actor, moment);
 }
 
 function rememberMark(
   tables: WritableTables,
-  once: RetryMark,
+  once: DedupKey,
   actor: string | undefined,
   moment: Moment,
 ): void {
   if ('client' in once) rememberSlot(tables, once, moment);
   else if ('session' in once) rememberSequence(tables, once, moment);
-  else rememberKey(tables, identified(once, actor), moment);
+  else rememberKey(tables, withKeyId(once, actor), moment);
 }
 
-function leavesNoMemory(outcome: Outcome): boolean {
+function isUnstored(outcome: Outcome): boolean {
   if (outcome.kind === 'replayed') return true;
-  return outcome.kind === 'refused' && FORGOTTEN.has(outcome.code);
+  return outcome.kind === 'refused' && UNSTORED_REFUSALS.has(outcome.code);
 }
 
 function rememberKey(tables: WritableTables, { id, print }: IdentifiedKey, moment: Moment): void {

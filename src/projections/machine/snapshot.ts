@@ -24,8 +24,8 @@ import { packr } from '../../log/format/command.ts';
 import type { Members } from '../../log/format/members.ts';
 import { MerkleRoot } from '../../log/proofs/merkle.ts';
 import { assert } from '../../base/assert.ts';
-import { type Kept, unpacked } from '../tables/row-store.ts';
-import { type Machine, type Position, UpgradeRequired } from './machine.ts';
+import { type StoredRow, unpackRow } from '../tables/row-store.ts';
+import { type Machine, type Position, UpgradeRequiredError } from './machine.ts';
 import type { ChainState } from './outcome-chain.ts';
 import type { Projection } from './projection.ts';
 import { RULES, type RulesRow } from './rules.ts';
@@ -65,7 +65,7 @@ export interface SnapshotRoots {
 interface CutTable {
   readonly definition: TableDefinition<unknown>;
   readonly keys: readonly string[];
-  readonly kept: readonly Kept<unknown>[];
+  readonly kept: readonly StoredRow<unknown>[];
 }
 
 /** The state at one index, as references to its immutable rows. */
@@ -86,11 +86,11 @@ export function cutSnapshot(machine: Machine): SnapshotCut {
   return { position, chain, digest, projections, tables };
 }
 
-function framed(value: unknown): Buffer {
-  return inFrame([packr.pack(value)]);
+function encodeMessage(value: unknown): Buffer {
+  return prefixLength([packr.pack(value)]);
 }
 
-function inFrame(parts: readonly Uint8Array[]): Buffer {
+function prefixLength(parts: readonly Uint8Array[]): Buffer {
   const length = Buffer.allocUnsafe(4);
   length.writeUInt32BE(
     parts.reduce((sum, part) => sum + part.length, 0),
@@ -101,9 +101,9 @@ function inFrame(parts: readonly Uint8Array[]): Buffer {
 
 function rowValues(
   { definition, columns }: TableInForce,
-  { key, item }: Keyed<Kept<unknown>>,
+  { key, item }: Keyed<StoredRow<unknown>>,
 ): unknown[] {
-  const row = unpacked(definition.packing, key, item) as Readonly<Record<string, unknown>>;
+  const row = unpackRow(definition.packing, key, item) as Readonly<Record<string, unknown>>;
   return columns.map((column) => row[column]);
 }
 
@@ -129,8 +129,8 @@ export function* encodeSnapshot(
     chain,
     tables,
   };
-  yield framed(manifest);
-  const known = cut.projections.filter((projection) => isKnownBy(projection, inForce));
+  yield encodeMessage(manifest);
+  const known = cut.projections.filter((projection) => hasRoot(projection, inForce));
   const roots = new Map(known.map(({ name }) => [name, new MerkleRoot()]));
   for (const [place, table] of inForce.entries())
     yield* encodeTable(place, table, roots.get(ownerOf(cut.projections, table)) as MerkleRoot);
@@ -140,7 +140,7 @@ export function* encodeSnapshot(
       [...roots].map(([name, root]) => [name, root.root().toString('hex')]),
     ),
   };
-  yield framed(sealed);
+  yield encodeMessage(sealed);
   return sealed;
 }
 
@@ -174,7 +174,7 @@ function columnsInForce(
  * Reports whether a projection has a root. It has a root once any of its tables is in force, and always if it has no
  * tables.
  */
-function isKnownBy({ tables }: Projection, inForce: readonly TableInForce[]): boolean {
+function hasRoot({ tables }: Projection, inForce: readonly TableInForce[]): boolean {
   return tables.length === 0 || inForce.some(({ definition }) => tables.includes(definition));
 }
 
@@ -193,8 +193,8 @@ function* encodeTable(
 ): Generator<Buffer, void> {
   const { definition, columns, keys, kept } = table;
   const { name } = definition;
-  const rowHead = listHead(columns.length);
-  const leafHead = Buffer.concat([listHead(columns.length + 1), packr.pack(name)]);
+  const rowHead = arrayHeader(columns.length);
+  const leafHead = Buffer.concat([arrayHeader(columns.length + 1), packr.pack(name)]);
   const sorting = sortInSlices(keys, kept);
   let step = sorting.next();
   for (; step.done !== true; step = sorting.next()) yield EMPTY;
@@ -202,12 +202,16 @@ function* encodeTable(
     // A leaf is the table name followed by the columns, so it reuses the bytes of the row with a different array
     // header.
     for (const row of rows) root.add(leafHead, row.subarray(rowHead.length));
-    yield inFrame([packr.pack([place, null]).subarray(0, -1), listHead(rows.length), ...rows]);
+    yield prefixLength([
+      packr.pack([place, null]).subarray(0, -1),
+      arrayHeader(rows.length),
+      ...rows,
+    ]);
   }
 }
 
 /** Returns the MessagePack header of an array with `items` elements. */
-function listHead(items: number): Buffer {
+function arrayHeader(items: number): Buffer {
   const bytes = packr.pack(Array.from({ length: items }, () => null));
   return bytes.subarray(0, bytes.length - items);
 }
@@ -215,7 +219,7 @@ function listHead(items: number): Buffer {
 /** Yields the encoded rows in batches, one batch per message. */
 function* slices(
   table: TableInForce,
-  sorted: Iterator<Keyed<Kept<unknown>>, void>,
+  sorted: Iterator<Keyed<StoredRow<unknown>>, void>,
 ): Generator<readonly Buffer[], void> {
   let slice = new Slice();
   for (let next = sorted.next(); next.done !== true; next = sorted.next()) {
@@ -243,11 +247,11 @@ class Slice {
 }
 
 /** Splits a byte stream into length-prefixed messages, regardless of chunk boundaries. */
-class Messages {
+class MessageSplitter {
   #held: Buffer = EMPTY;
 
   /** Appends a chunk and yields the messages that it completes. */
-  *after(piece: Uint8Array): Generator<unknown> {
+  *push(piece: Uint8Array): Generator<unknown> {
     this.#held = Buffer.concat([this.#held, piece]);
     for (let end = this.#end(); end <= this.#held.length; end = this.#end()) {
       const message = this.#held.subarray(4, end);
@@ -271,7 +275,7 @@ export async function readManifest(
   readAt: (offset: number, length: number) => Promise<Buffer>,
 ): Promise<SnapshotManifest> {
   const length = (await readAt(0, 4)).readUInt32BE(0);
-  return usableManifest(packr.unpack(await readAt(4, length)));
+  return checkManifest(packr.unpack(await readAt(4, length)));
 }
 
 /** Thrown if a snapshot has a newer version, or if its content is invalid or does not match its name. */
@@ -287,7 +291,7 @@ export async function restoreSnapshot(
   machine: Machine,
   source: AsyncIterable<Uint8Array>,
 ): Promise<{ readonly manifest: SnapshotManifest; readonly sealed: SnapshotRoots }> {
-  const restoring = new Restoring(machine);
+  const restoring = new SnapshotRestorer(machine);
   for await (const piece of source) restoring.feed(piece);
   return restoring.finish();
 }
@@ -295,9 +299,9 @@ export async function restoreSnapshot(
 type RowsMessage = readonly [place: number, rows: readonly (readonly unknown[])[]];
 
 /** Consumes the messages of a snapshot in order: manifest, rows, roots. */
-class Restoring {
+class SnapshotRestorer {
   readonly #machine: Machine;
-  readonly #messages = new Messages();
+  readonly #messages = new MessageSplitter();
   #manifest: SnapshotManifest | undefined;
   #sealed: SnapshotRoots | undefined;
   #failure: Error | undefined;
@@ -313,14 +317,14 @@ class Restoring {
   feed(piece: Uint8Array): void {
     if (this.#failure !== undefined) return;
     try {
-      for (const message of this.#messages.after(piece)) this.#take(message);
+      for (const message of this.#messages.push(piece)) this.#take(message);
     } catch (error) {
       this.#failure = error as Error;
     }
   }
 
   finish(): { readonly manifest: SnapshotManifest; readonly sealed: SnapshotRoots } {
-    if (this.#failure !== undefined) throw unusable(this.#failure);
+    if (this.#failure !== undefined) throw toUnusableError(this.#failure);
     const [manifest, sealed] = [this.#manifest, this.#sealed];
     if (manifest === undefined || sealed === undefined)
       throw new SnapshotUnusable('the snapshot ends before its roots');
@@ -329,7 +333,7 @@ class Restoring {
   }
 
   #take(message: unknown): void {
-    if (this.#manifest === undefined) this.#manifest = usableManifest(message);
+    if (this.#manifest === undefined) this.#manifest = checkManifest(message);
     else if (Array.isArray(message))
       this.#takeRows(this.#manifest, message as unknown as RowsMessage);
     else this.#sealed = this.#complete(this.#manifest, message as SnapshotRoots);
@@ -340,7 +344,7 @@ class Restoring {
     const table = this.#tableNamed(name);
     const blank: Record<string, unknown> = {
       ...Object.fromEntries(columns.map((column) => [column, null])),
-      ...valuesOfBefore(table.definition, columns),
+      ...missingColumnDefaults(table.definition, columns),
     };
     const { key, compact = (row: unknown) => row } = table.definition;
     for (const values of rows) {
@@ -349,7 +353,7 @@ class Restoring {
       table.restore(key(row), compact(row));
     }
     // The rules table comes first, so data from a newer build is detected here and is not mistaken for damage.
-    if (table.definition === RULES) this.#machine.assertKnowsRules();
+    if (table.definition === RULES) this.#machine.assertSupportsRules();
   }
 
   /** Checks that every table has all its rows. Called for the roots, which are the last message. */
@@ -368,7 +372,7 @@ class Restoring {
 }
 
 /** Returns the default values of the columns that were added after the snapshot was taken. */
-function valuesOfBefore(
+function missingColumnDefaults(
   { later = {} }: TableDefinition<unknown>,
   columns: readonly string[],
 ): Readonly<Record<string, unknown>> {
@@ -376,7 +380,7 @@ function valuesOfBefore(
   return Object.fromEntries(lacking.map(([name, { before }]) => [name, before]));
 }
 
-function usableManifest(message: unknown): SnapshotManifest {
+function checkManifest(message: unknown): SnapshotManifest {
   const manifest = message as SnapshotManifest;
   if (manifest.version <= SNAPSHOT_VERSION) return manifest;
   throw new SnapshotUnusable(
@@ -384,8 +388,9 @@ function usableManifest(message: unknown): SnapshotManifest {
   );
 }
 
-function unusable(failure: Error): Error {
-  if (failure instanceof SnapshotUnusable || failure instanceof UpgradeRequired) return failure;
+function toUnusableError(failure: Error): Error {
+  if (failure instanceof SnapshotUnusable || failure instanceof UpgradeRequiredError)
+    return failure;
   return new SnapshotUnusable('the content of the snapshot does not match its name', {
     cause: failure,
   });

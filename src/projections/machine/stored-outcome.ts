@@ -10,7 +10,7 @@
  * This saves memory, because at least one page of 256 recent outcomes is cached and each result may be 1 MiB. Rules
  * version 1 stores complete facts, which remain readable under every version.
  */
-import { type Entry, packOften, packr } from '../../log/format/command.ts';
+import { type Entry, packOnHotPath, packr } from '../../log/format/command.ts';
 import type { Fact, Outcome } from './outcome.ts';
 
 const SINCE = 2;
@@ -27,20 +27,20 @@ const REPEATED: Readonly<Record<string, string>> = {
 
 export function encodeOutcome(outcome: Outcome, rules: number): Buffer {
   const stored = rules < SINCE ? outcome : withoutRepeated(outcome);
-  return packOften(stored);
+  return packOnHotPath(stored);
 }
 
 /** Removes the repeated fields. Most outcomes have none and are returned without copying. */
 function withoutRepeated(outcome: Outcome): Outcome {
   if (outcome.kind !== 'applied' || !outcome.facts.some(repeats)) return outcome;
-  return { ...outcome, facts: outcome.facts.map(stripped) };
+  return { ...outcome, facts: outcome.facts.map(stripRepeated) };
 }
 
 function repeats({ type }: Fact): boolean {
   return REPEATED[type] !== undefined;
 }
 
-function stripped(fact: Fact): Fact {
+function stripRepeated(fact: Fact): Fact {
   const repeated = REPEATED[fact.type];
   const stored: Record<string, unknown> = {};
   for (const name in fact) if (name !== repeated) stored[name] = fact[name as keyof Fact];
@@ -54,11 +54,11 @@ function stripped(fact: Fact): Fact {
 export function decodeOutcome(bytes: Uint8Array, data: Entry['data']): Outcome {
   // The cast is safe because the state machine wrote the outcome and the checksum of its page was verified.
   const outcome = packr.unpack(bytes) as Outcome;
-  return lacksSomething(outcome) ? completed(outcome, data) : outcome;
+  return needsCommandData(outcome) ? restoreRepeatedFields(outcome, data) : outcome;
 }
 
 /** Reports whether the outcome lacks fields that must be restored from its command. */
-export function lacksSomething(outcome: Outcome): boolean {
+export function needsCommandData(outcome: Outcome): boolean {
   return outcome.kind === 'applied' && outcome.facts.some(lacksRepeated);
 }
 
@@ -67,7 +67,7 @@ function lacksRepeated(fact: Fact): boolean {
   return name !== undefined && !(name in fact);
 }
 
-export function completed(outcome: Outcome, data: Entry['data']): Outcome {
+export function restoreRepeatedFields(outcome: Outcome, data: Entry['data']): Outcome {
   if (outcome.kind !== 'applied') return outcome;
   return { ...outcome, facts: outcome.facts.map((fact) => withRepeated(fact, data)) };
 }

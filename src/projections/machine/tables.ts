@@ -2,16 +2,16 @@
 import { assert } from '../../base/assert.ts';
 import type { WritableTables } from './projection.ts';
 import type { RisingIndex } from '../tables/rising-index.ts';
-import type { Shared } from '../tables/row-index.ts';
-import { type Recorder, Table, type TableDefinition } from '../tables/table.ts';
+import type { SharedInstances } from '../tables/row-index.ts';
+import { type ChangeRecorder, Table, type TableDefinition } from '../tables/table.ts';
 
 export class Tables implements WritableTables {
   readonly #tables = new Map<unknown, Table<unknown>>();
   readonly #rising: RisingIndex<unknown>[] = [];
   readonly #instances = new Map<unknown, unknown>();
-  readonly #record: Recorder;
+  readonly #record: ChangeRecorder;
 
-  constructor(record: Recorder) {
+  constructor(record: ChangeRecorder) {
     this.#record = record;
   }
 
@@ -24,8 +24,8 @@ export class Tables implements WritableTables {
   }
 
   /** Advances the rising indexes to log time `at`. */
-  reached(at: number): void {
-    for (const index of this.#rising) index.reached(at);
+  advanceTo(at: number): void {
+    for (const index of this.#rising) index.advanceTo(at);
   }
 
   all(): readonly Table<unknown>[] {
@@ -39,7 +39,7 @@ export class Tables implements WritableTables {
     return table as Table<Row>;
   }
 
-  readonly #shared: Shared = <Instance>(kind: new () => Instance) => {
+  readonly #shared: SharedInstances = <Instance>(kind: new () => Instance) => {
     if (!this.#instances.has(kind)) this.#instances.set(kind, new kind());
     // The map pairs each class with its instance.
     return this.#instances.get(kind) as Instance;

@@ -37,7 +37,7 @@ interface NewEpoch {
  * Returns the difference between token and index for a new history, or undefined if its tokens would exceed the safe
  * integer range.
  */
-export function raisedOffset({ at, after, former }: NewEpoch): number | undefined {
+export function nextTokenOffset({ at, after, former }: NewEpoch): number | undefined {
   const offset = Math.max(at * TOKENS_PER_MS - after, former + 1);
   return Number.isSafeInteger(offset + TOKEN_EPOCH) ? offset : undefined;
 }

@@ -12,8 +12,8 @@ import type { ReadonlyTables } from '../machine/projection.ts';
 import { type NodeRow, NODES } from './node-table.ts';
 
 /** Health states, best first. */
-export const HEALTHS = ['healthy', 'busy', 'degraded', 'unhealthy'] as const;
-export type Health = (typeof HEALTHS)[number];
+export const HEALTH_STATES = ['healthy', 'busy', 'degraded', 'unhealthy'] as const;
+export type Health = (typeof HEALTH_STATES)[number];
 
 export interface DatacenterView {
   readonly dc_id: string;
@@ -25,7 +25,7 @@ export interface DatacenterView {
 }
 
 /** Returns the datacenters of all registered nodes, sorted by health (best first) and then by name. */
-export function datacenters(tables: ReadonlyTables): readonly DatacenterView[] {
+export function listDatacenters(tables: ReadonlyTables): readonly DatacenterView[] {
   const byName = new Map<string, NodeRow[]>();
   for (const node of tables.of(NODES).rows()) {
     if (node.datacenter === null) continue;
@@ -37,7 +37,7 @@ export function datacenters(tables: ReadonlyTables): readonly DatacenterView[] {
 }
 
 function bestFirst(one: DatacenterView, other: DatacenterView): number {
-  const rank = HEALTHS.indexOf(one.health) - HEALTHS.indexOf(other.health);
+  const rank = HEALTH_STATES.indexOf(one.health) - HEALTH_STATES.indexOf(other.health);
   if (rank !== 0) return rank;
   return one.dc_id < other.dc_id ? -1 : 1;
 }
@@ -49,8 +49,8 @@ function datacenterOf(dc_id: string, nodes: readonly NodeRow[]): DatacenterView 
   return {
     dc_id,
     health: healthOf(managers, workers),
-    managers: managers.filter(isThere).length,
-    workers: workers.filter(isThere).length,
+    managers: managers.filter(isAlive).length,
+    workers: workers.filter(isAlive).length,
     free_workers: free.length,
   };
 }
@@ -60,21 +60,21 @@ function isWorker({ roles }: NodeRow): boolean {
   return roles.includes('worker') || roles.length === 0;
 }
 
-function isThere({ state }: NodeRow): boolean {
+function isAlive({ state }: NodeRow): boolean {
   return state === 'alive';
 }
 
-function isWell(node: NodeRow): boolean {
-  return isThere(node) && node.level !== 'degraded';
+function isHealthy(node: NodeRow): boolean {
+  return isAlive(node) && node.level !== 'degraded';
 }
 
 function isFree(node: NodeRow): boolean {
-  return isThere(node) && node.level === 'normal' && !node.is_drained;
+  return isAlive(node) && node.level === 'normal' && !node.is_drained;
 }
 
 export function healthOf(managers: readonly NodeRow[], workers: readonly NodeRow[]): Health {
   const both = [managers, workers];
-  if (both.some((nodes) => !nodes.some(isThere))) return 'unhealthy';
-  if (both.some((nodes) => nodes.filter(isWell).length * 2 < nodes.length)) return 'degraded';
+  if (both.some((nodes) => !nodes.some(isAlive))) return 'unhealthy';
+  if (both.some((nodes) => nodes.filter(isHealthy).length * 2 < nodes.length)) return 'degraded';
   return workers.some(isFree) ? 'healthy' : 'busy';
 }

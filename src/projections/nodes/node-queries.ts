@@ -1,7 +1,7 @@
 /** Queries on the nodes of the fleet. */
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
-import { type NodeRow, NODES, type NodeState, obstacleOf } from './node-table.ts';
+import { type NodeRow, NODES, type NodeState, unavailableReasonOf } from './node-table.ts';
 
 export interface NodeView extends NodeRow {
   /** True if the node is alive, not drained, and neither degraded nor overloaded. */
@@ -26,5 +26,5 @@ export function listNodes(
 }
 
 function viewOf(row: NodeRow): NodeView {
-  return { ...row, can_accept_jobs: obstacleOf(row) === undefined };
+  return { ...row, can_accept_jobs: unavailableReasonOf(row) === undefined };
 }

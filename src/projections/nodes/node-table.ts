@@ -2,7 +2,7 @@
 import type { ReadonlyTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { ClaimFilter } from '../placement/claim-filter.ts';
-import { counted } from '../tables/row-bytes.ts';
+import { countedColumns } from '../tables/row-bytes.ts';
 
 /**
  * Maximum number of rows. At the limit, a new node evicts a node that left or, failing that, a dead node, least
@@ -86,7 +86,15 @@ export const NODES: TableDefinition<NodeRow> = {
     state: (row) => row.state,
     level: (row) => (row.state === 'alive' ? row.level : undefined),
   },
-  heavy: counted('node_id', 'roles', 'gpu_model', 'datacenter', 'addresses', 'version', 'worker'),
+  heavy: countedColumns(
+    'node_id',
+    'roles',
+    'gpu_model',
+    'datacenter',
+    'addresses',
+    'version',
+    'worker',
+  ),
 };
 
 /** Reports whether a node is drained. An unregistered node is never drained. */
@@ -95,9 +103,13 @@ export function isDrained(tables: ReadonlyTables, node_id: string): boolean {
 }
 
 /** The reason why a node cannot accept new jobs. */
-export type Obstacle = 'suspect' | 'dead' | 'left' | 'drained' | 'degraded' | 'overloaded';
+export type UnavailableReason = 'suspect' | 'dead' | 'left' | 'drained' | 'degraded' | 'overloaded';
 
-export function obstacleOf({ state, is_drained, level }: NodeRow): Obstacle | undefined {
+export function unavailableReasonOf({
+  state,
+  is_drained,
+  level,
+}: NodeRow): UnavailableReason | undefined {
   if (state !== 'alive') return state;
   if (is_drained) return 'drained';
   return level === 'normal' ? undefined : level;

@@ -21,7 +21,7 @@ import {
   type Projection,
   projection,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
 import { CLAIM_FILTER } from '../placement/claim-filter.ts';
@@ -87,7 +87,7 @@ const EVENT = NODE.extend({
 });
 export type MembershipEvent = z.output<typeof EVENT>;
 
-interface OfNode {
+interface NodeFactFields {
   readonly node_id: string;
   /**
    * Index of the previous entry that changed the node, or 0 if there is none. These links let the node's history be
@@ -99,20 +99,20 @@ interface OfNode {
 /** Facts about a node that remains in the table. */
 export type NodeFacts =
   /** The node's description is in the command and is not repeated in the fact. */
-  | ({ readonly type: 'node_registered' } & OfNode)
+  | ({ readonly type: 'node_registered' } & NodeFactFields)
   | ({
       readonly type: 'node_state_changed';
       readonly state: NodeState;
       readonly incarnation: number;
-    } & OfNode)
-  | ({ readonly type: 'node_drained' } & OfNode)
-  | ({ readonly type: 'node_undrained' } & OfNode)
-  | ({ readonly type: 'node_level_set'; readonly level: NodeLevel } & OfNode);
+    } & NodeFactFields)
+  | ({ readonly type: 'node_drained' } & NodeFactFields)
+  | ({ readonly type: 'node_undrained' } & NodeFactFields)
+  | ({ readonly type: 'node_level_set'; readonly level: NodeLevel } & NodeFactFields);
 
 type Facts = NodeFacts | { readonly type: 'node_forgotten'; readonly node_id: string };
 
-function register(ruling: Ruling, { node_id }: Registration): Decision {
-  const refusal = madeRoom(ruling, node_id);
+function register(ruling: RuleContext, { node_id }: Registration): Decision {
+  const refusal = makeRoom(ruling, node_id);
   if (refusal !== undefined) return refusal;
   const before = ruling.tables.of(NODES).get(node_id)?.entry_index ?? 0;
   ruling.emit<Facts>({ type: 'node_registered', node_id, before });
@@ -123,7 +123,7 @@ function register(ruling: Ruling, { node_id }: Registration): Decision {
  * Makes room for a new node in a full table by evicting a node that left or died.
  * @returns a refusal if no node can be evicted
  */
-function madeRoom(ruling: Ruling, node_id: string): Refusal | undefined {
+function makeRoom(ruling: RuleContext, node_id: string): Refusal | undefined {
   const nodes = ruling.tables.of(NODES);
   if (nodes.has(node_id) || nodes.size < NODES_MAX) return undefined;
   const [gone] = [...nodes.select('by_state', ['left']), ...nodes.select('by_state', ['dead'])];
@@ -140,12 +140,12 @@ function madeRoom(ruling: Ruling, node_id: string): Refusal | undefined {
   return undefined;
 }
 
-type OnGone = (ruling: Ruling, node_id: string) => void;
+type OnGone = (ruling: RuleContext, node_id: string) => void;
 
-function observe(ruling: Ruling, event: MembershipEvent, onGone: OnGone): void {
+function observe(ruling: RuleContext, event: MembershipEvent, onGone: OnGone): void {
   const { node_id, incarnation } = event;
   const row = ruling.tables.of(NODES).get(node_id);
-  if (row === undefined || !isNews(row, event)) return;
+  if (row === undefined || !changesState(row, event)) return;
   const state = STATE_AFTER[event.event];
   const before = row.entry_index;
   ruling.emit<Facts>({ type: 'node_state_changed', node_id, state, incarnation, before });
@@ -158,14 +158,14 @@ const GONE: ReadonlySet<NodeState> = new Set(['dead', 'left']);
  * Reports whether an event changes the node's state. Events of an earlier incarnation have been refuted and are
  * ignored.
  */
-function isNews(row: NodeRow, { event, incarnation }: MembershipEvent): boolean {
+function changesState(row: NodeRow, { event, incarnation }: MembershipEvent): boolean {
   return incarnation >= row.incarnation && STATE_AFTER[event] !== row.state;
 }
 
 type Draining = Extract<Facts, { readonly type: 'node_drained' | 'node_undrained' }>;
 
 /** Drains or undrains a node. Repeating the command changes nothing. */
-function drain(ruling: Ruling, node_id: string, type: Draining['type']): Refusal | undefined {
+function drain(ruling: RuleContext, node_id: string, type: Draining['type']): Refusal | undefined {
   const row = ruling.tables.of(NODES).get(node_id);
   if (row === undefined) return refuse('not-found', `there is no node ${node_id}`, { node_id });
   if (row.is_drained !== (type === 'node_drained'))
@@ -174,7 +174,7 @@ function drain(ruling: Ruling, node_id: string, type: Draining['type']): Refusal
 }
 
 function setLevel(
-  ruling: Ruling,
+  ruling: RuleContext,
   { node_id, level }: { readonly node_id: string; readonly level: NodeLevel },
 ): undefined {
   const row = ruling.tables.of(NODES).get(node_id);
@@ -187,14 +187,24 @@ function nodeChanged(tables: ReadonlyTables, { node_id }: { readonly node_id: st
 }
 
 /** Initial column values of a newly registered node. */
-const UNKNOWN = { incarnation: 0, is_drained: false, level: 'normal', died_at: null } as const;
+const NEW_NODE_DEFAULTS = {
+  incarnation: 0,
+  is_drained: false,
+  level: 'normal',
+  died_at: null,
+} as const;
 
-function registered(
+function registeredRow(
   known: NodeRow | undefined,
   registration: Registration,
   { index, at, token }: Moment,
 ): NodeRow {
-  const before = known ?? { ...UNKNOWN, state: 'left', state_since: at, registered_index: index };
+  const before = known ?? {
+    ...NEW_NODE_DEFAULTS,
+    state: 'left',
+    state_since: at,
+    registered_index: index,
+  };
   return {
     ...before,
     ...registration,
@@ -205,7 +215,7 @@ function registered(
   };
 }
 
-function alter(
+function updateNode(
   tables: WritableTables,
   node_id: string,
   moment: Moment,
@@ -257,20 +267,21 @@ const folds: FoldsOf<Facts> = {
   node_registered: (tables, { node_id }, moment) => {
     const known = tables.of(NODES).get(node_id);
     // The entry's command is the registration.
-    tables.of(NODES).put(registered(known, moment.data as Registration, moment));
+    tables.of(NODES).put(registeredRow(known, moment.data as Registration, moment));
   },
   node_state_changed: (tables, { node_id, state, incarnation }, moment) =>
-    alter(tables, node_id, moment, {
+    updateNode(tables, node_id, moment, {
       state,
       incarnation,
       state_since: moment.at,
       ...(state === 'dead' && { died_at: moment.at }),
     }),
   node_drained: (tables, { node_id }, moment) =>
-    alter(tables, node_id, moment, { is_drained: true }),
+    updateNode(tables, node_id, moment, { is_drained: true }),
   node_undrained: (tables, { node_id }, moment) =>
-    alter(tables, node_id, moment, { is_drained: false }),
-  node_level_set: (tables, { node_id, level }, moment) => alter(tables, node_id, moment, { level }),
+    updateNode(tables, node_id, moment, { is_drained: false }),
+  node_level_set: (tables, { node_id, level }, moment) =>
+    updateNode(tables, node_id, moment, { level }),
   node_forgotten: (tables, { node_id }) => tables.of(NODES).remove(node_id),
 };
 
@@ -278,7 +289,7 @@ const folds: FoldsOf<Facts> = {
  * Creates the `nodes` projection.
  * @param onGone called when a node dies or leaves, so that other projections can react
  */
-export function nodesWith(onGone: OnGone): Projection {
+export function createNodesProjection(onGone: OnGone): Projection {
   const node_membership_event = command({
     summary: 'Record that nodes joined, are suspected, died or left, as the leader observed.',
     origin: 'duty',

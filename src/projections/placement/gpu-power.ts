@@ -63,7 +63,7 @@ type Facts = {
 };
 
 /** Vendor and product family names, which drivers put before the model. */
-const MAKERS = /^(?:(?:NVIDIA|AMD|Intel|GeForce|Tesla|Quadro|Radeon|Instinct)[ _-]+)+/i;
+const VENDORS = /^(?:(?:NVIDIA|AMD|Intel|GeForce|Tesla|Quadro|Radeon|Instinct)[ _-]+)+/i;
 const TRADEMARKS = /\((?:R|TM)\)/gi;
 /** Public traces identify a V100 by its memory size. */
 const V100 = /^V100\b.*\b(16|32)GB$/i;
@@ -96,7 +96,7 @@ const KNOWN_NAMES_MAX = 100;
 /**
  * Returns the match keys of a GPU that is reported as `model`. The GPU suits an item that accepts any of these keys.
  */
-export function gpuNames(tables: ReadonlyTables, model: string): ReadonlySet<string> {
+export function gpuKeys(tables: ReadonlyTables, model: string): ReadonlySet<string> {
   return readModel(tables, model).keys;
 }
 
@@ -126,29 +126,29 @@ function modelOf(model: string, spelling: keyof typeof KNOWN_NAMES): Model {
 
 function keyOf(name: string): string {
   const plain = plainName(name.replace(/[ _-]+$/, ''));
-  return inOtherCase(plain, /[a-z]/g).replaceAll(/[ _-]/g, '');
+  return flipCase(plain, /[a-z]/g).replaceAll(/[ _-]/g, '');
 }
 
 /** Memory and form factor, which drivers put after the model. */
-const PARTICULARS = /(?:[ _-](?:\d+GB?|HBM\dE?|SXM\d?|PCIE|NVL))+$/i;
-const WANTED = new Map<string, readonly string[]>();
+const MODEL_SUFFIXES = /(?:[ _-](?:\d+GB?|HBM\dE?|SXM\d?|PCIE|NVL))+$/i;
+const ACCEPTED_KEYS_CACHE = new Map<string, readonly string[]>();
 /**
  * Maximum size of the cache. A claim may check the model of every waiting item, and computing the keys takes a
  * microsecond per model.
  */
-const WANTED_MAX = 25_000;
+const ACCEPTED_KEYS_CACHE_MAX = 25_000;
 
 /**
  * Returns the keys of the GPUs that suit an item which requires this model. A full driver name also accepts a worker
  * that reports only the bare model: "NVIDIA H100 80GB HBM3" accepts "H100", but not "NVIDIA H100 PCIe".
  */
-export function gpusWanted(name: string): readonly string[] {
-  const found = WANTED.get(name);
+export function acceptedGpuKeys(name: string): readonly string[] {
+  const found = ACCEPTED_KEYS_CACHE.get(name);
   if (found !== undefined) return found;
-  const bare = MAKERS.test(name) ? [WHOLE + keyOf(name.replace(PARTICULARS, ''))] : [];
+  const bare = VENDORS.test(name) ? [WHOLE + keyOf(name.replace(MODEL_SUFFIXES, ''))] : [];
   const keys = [name, BEGINNING + keyOf(name), ...bare];
-  if (WANTED.size >= WANTED_MAX) WANTED.clear();
-  WANTED.set(name, keys);
+  if (ACCEPTED_KEYS_CACHE.size >= ACCEPTED_KEYS_CACHE_MAX) ACCEPTED_KEYS_CACHE.clear();
+  ACCEPTED_KEYS_CACHE.set(name, keys);
   return keys;
 }
 
@@ -165,8 +165,8 @@ function spellingsOf(model: string, spelling: keyof typeof KNOWN_NAMES): readonl
   ];
   return spellings.flatMap((spelled) => [
     spelled,
-    inOtherCase(spelled, /[a-z]/g),
-    inOtherCase(spelled, /[A-Z]/g),
+    flipCase(spelled, /[a-z]/g),
+    flipCase(spelled, /[A-Z]/g),
   ]);
 }
 
@@ -175,14 +175,14 @@ function spellingsOf(model: string, spelling: keyof typeof KNOWN_NAMES): readonl
  * but the first.
  */
 function plainName(model: string): string {
-  return model.replaceAll(TRADEMARKS, '').trim().replace(MAKERS, '');
+  return model.replaceAll(TRADEMARKS, '').trim().replace(VENDORS, '');
 }
 
 /**
  * Flips the case of the matching letters. Handles only ASCII, so that no outcome depends on the Unicode tables of the
  * runtime.
  */
-function inOtherCase(text: string, letters: RegExp): string {
+function flipCase(text: string, letters: RegExp): string {
   return text.replaceAll(letters, (letter) => String.fromCharCode(letter.charCodeAt(0) ^ 0x20));
 }
 

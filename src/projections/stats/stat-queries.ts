@@ -47,7 +47,7 @@ function stepsOf(windows: readonly StatsWindowRow[], range: StatsRange): readonl
     if (step === undefined) steps.set(at, [row]);
     else step.push(row);
   }
-  return [...steps].map(([at, rows]) => merged(at, rows, range.step_ms));
+  return [...steps].map(([at, rows]) => mergeWindows(at, rows, range.step_ms));
 }
 
 function* rowsIn(
@@ -64,7 +64,7 @@ function* rowsIn(
   }
 }
 
-function merged(at: number, rows: readonly StatsWindowRow[], step_ms: number): StatsStep {
+function mergeWindows(at: number, rows: readonly StatsWindowRow[], step_ms: number): StatsStep {
   const count = rows.reduce((total, row) => total + row.count, 0);
   const sum = rows.reduce((total, row) => total + row.sum, 0);
   const min = rows.reduce((least, row) => Math.min(least, row.min), Number.POSITIVE_INFINITY);

@@ -12,7 +12,7 @@ import {
   type Decision,
   type Moment,
   projection,
-  type Ruling,
+  type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
@@ -89,7 +89,7 @@ export const STATS_WINDOWS: TableDefinition<StatsWindowRow> = {
   ],
   since: 2,
   indexes: { by_job: ['job_id', 'at'], by_age: ['changed_index'] },
-  heavy: { columns: ['values'], isOver: () => true },
+  heavy: { columns: ['values'], isEnded: () => true },
 };
 
 interface SourceRow {
@@ -114,7 +114,7 @@ interface Flushed {
   readonly node_id: string;
 }
 
-function flush(ruling: Ruling, { node_id, boot, sequence }: Flush): Decision {
+function flush(ruling: RuleContext, { node_id, boot, sequence }: Flush): Decision {
   const last = ruling.tables.of(STATS_SOURCES).get(`${node_id}/${boot}`);
   const isRepeated = last !== undefined && sequence <= last.sequence;
   if (!isRepeated) ruling.emit<Flushed>({ type: 'stats_window_flushed', node_id });
@@ -135,7 +135,7 @@ function keep(tables: WritableTables, _fact: Flushed, { data, index }: Moment): 
 
 function trim<Row>(tables: WritableTables, definition: TableDefinition<Row>, most: number): void {
   const table = tables.of(definition);
-  while (table.size > most || table.saidOver > WINDOW_BYTES_MAX) {
+  while (table.size > most || table.endedPayloadBytes > WINDOW_BYTES_MAX) {
     const [oldest] = table.select('by_age', []);
     if (oldest === undefined) return;
     table.remove(definition.key(oldest));

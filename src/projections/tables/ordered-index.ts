@@ -36,7 +36,7 @@ function startsWith(key: IndexKey, prefix: IndexKey): boolean {
 const FEW = 4;
 
 /** Returns the tuples of `these` that are not in `those`. */
-function missing(these: readonly IndexKey[], those: readonly IndexKey[]): readonly IndexKey[] {
+function difference(these: readonly IndexKey[], those: readonly IndexKey[]): readonly IndexKey[] {
   if (these.length === 0 || those.length === 0) return these;
   if (those.length <= FEW)
     return these.filter((key) => !those.some((other) => compareKeys(key, other) === 0));
@@ -55,7 +55,7 @@ function textOf(key: IndexKey): string {
   return JSON.stringify(key);
 }
 
-function isPlaced(part: IndexPart): boolean {
+function isOrderable(part: IndexPart): boolean {
   return typeof part === 'string' || Number.isFinite(part);
 }
 
@@ -88,11 +88,11 @@ export class OrderedIndex implements ReadonlyOrderedIndex {
   }
 
   /** Asserts that a tuple has the width of the index and contains only strings and finite numbers. */
-  assertPlaced(tuple: IndexKey): void {
+  assertValid(tuple: IndexKey): void {
     assert(this.#tuples.fits(tuple), 'the tuples of an index are of one width', tuple.length);
     // NaN, infinity and undefined cannot be ordered below the sentinels.
     for (let part = 0; part < tuple.length; part++)
-      assert(isPlaced(tuple[part] as IndexPart), 'a tuple is of strings and numbers');
+      assert(isOrderable(tuple[part] as IndexPart), 'a tuple is of strings and numbers');
   }
 
   /**
@@ -100,8 +100,8 @@ export class OrderedIndex implements ReadonlyOrderedIndex {
    * appended to each tuple.
    */
   move(key: string, before: readonly IndexKey[], after: readonly IndexKey[]): void {
-    for (const tuple of missing(before, after)) this.take(tuple, key);
-    for (const tuple of missing(after, before)) this.put(tuple, key);
+    for (const tuple of difference(before, after)) this.take(tuple, key);
+    for (const tuple of difference(after, before)) this.put(tuple, key);
   }
 
   take(tuple: IndexKey, key: string): void {

@@ -10,7 +10,7 @@ import {
   type IndexPart,
   type ReadonlyOrderedIndex,
 } from './ordered-index.ts';
-import { addedBy, bytesOf } from './row-bytes.ts';
+import { bytesAdded, bytesOf } from './row-bytes.ts';
 import type { ReadonlyTable } from './table.ts';
 
 /** Maximum number of rows in a page. A larger `limit` is clamped to this value. */
@@ -46,8 +46,12 @@ export function pageOfRows<Row>(
   selection: Selection,
   { after, limit }: PageRequest,
 ): Page<Row> {
-  const filling = new Filling(table, Math.min(limit, PAGE_ROWS_MAX));
-  for (const spot of behind(table.index(selection.index), selection, after ?? selection.prefix))
+  const filling = new PageBuilder(table, Math.min(limit, PAGE_ROWS_MAX));
+  for (const spot of positionsAfter(
+    table.index(selection.index),
+    selection,
+    after ?? selection.prefix,
+  ))
     if (!filling.take(spot)) return { rows: filling.rows, next: filling.last };
   return { rows: filling.rows, next: undefined };
 }
@@ -56,7 +60,7 @@ export function pageOfRows<Row>(
  * Builds a page one row at a time, because packed rows are decoded on each read and a thousand rows may take a
  * gigabyte.
  */
-class Filling<Row> {
+class PageBuilder<Row> {
   readonly rows: Row[] = [];
   last: IndexKey | undefined;
   readonly #table: ReadonlyTable<Row>;
@@ -71,14 +75,14 @@ class Filling<Row> {
   }
 
   /** Adds a row to the page. Returns false if the page is full. */
-  take({ tuple, cursor }: Spot): boolean {
+  take({ tuple, cursor }: ListPosition): boolean {
     if (this.rows.length === this.#limit || !this.#keep(this.#table.at(tuple))) return false;
     this.last = cursor;
     return true;
   }
 
   #keep(row: Row): boolean {
-    this.#bytes += addedBy(this.#heavy, undefined, row, bytesOf);
+    this.#bytes += bytesAdded(this.#heavy, undefined, row, bytesOf);
     if (this.rows.length > 0 && this.#bytes > PAGE_BYTES_MAX) return false;
     this.rows.push(row);
     return true;
@@ -86,20 +90,20 @@ class Filling<Row> {
 }
 
 /** A position in a list. */
-interface Spot {
+interface ListPosition {
   readonly tuple: IndexKey;
   /** The tuple without its lane. */
   readonly cursor: IndexKey;
 }
 
 /** Yields the positions above `bound`. Each position is looked up from the previous one. */
-function behind(
+function positionsAfter(
   index: ReadonlyOrderedIndex,
   { prefix, lanes }: Selection,
   bound: IndexKey,
-): Generator<Spot> {
-  if (lanes === undefined) return lane(index, { prefix, bound, front: [] });
-  return merged(lanes.map((part) => lane(index, { prefix, bound, front: [part] })));
+): Generator<ListPosition> {
+  if (lanes === undefined) return scanLane(index, { prefix, bound, front: [] });
+  return mergeLanes(lanes.map((part) => scanLane(index, { prefix, bound, front: [part] })));
 }
 
 interface Lane {
@@ -109,7 +113,10 @@ interface Lane {
   readonly front: IndexKey;
 }
 
-function* lane(index: ReadonlyOrderedIndex, { prefix, bound, front }: Lane): Generator<Spot> {
+function* scanLane(
+  index: ReadonlyOrderedIndex,
+  { prefix, bound, front }: Lane,
+): Generator<ListPosition> {
   const whole = [...front, ...prefix];
   let tuple = index.next([...front, ...bound], whole);
   for (; tuple !== undefined; tuple = index.next(tuple, whole))
@@ -117,7 +124,7 @@ function* lane(index: ReadonlyOrderedIndex, { prefix, bound, front }: Lane): Gen
 }
 
 /** Merges a few lanes in cursor order. No row may appear in two lanes. */
-function* merged(lanes: readonly Generator<Spot>[]): Generator<Spot> {
+function* mergeLanes(lanes: readonly Generator<ListPosition>[]): Generator<ListPosition> {
   const heads = lanes.flatMap((one) => headOf(one));
   while (heads.length > 0) {
     const first = heads.reduce(earlier);
@@ -127,12 +134,12 @@ function* merged(lanes: readonly Generator<Spot>[]): Generator<Spot> {
 }
 
 interface Head {
-  readonly lane: Generator<Spot>;
-  readonly spot: Spot;
+  readonly lane: Generator<ListPosition>;
+  readonly spot: ListPosition;
 }
 
 /** Returns the next position of a lane, or an empty list if the lane is exhausted. */
-function headOf(one: Generator<Spot>): readonly Head[] {
+function headOf(one: Generator<ListPosition>): readonly Head[] {
   const next = one.next();
   return next.done === true ? [] : [{ lane: one, spot: next.value }];
 }

@@ -31,7 +31,7 @@ import {
 } from './ordered-index.ts';
 
 /** The position of a row in the index. */
-interface Place {
+interface FiledRow {
   /** The number under which the row is filed. */
   filed: number;
   /** The current number of the row. */
@@ -40,7 +40,7 @@ interface Place {
 
 export class RisingIndex<Row> implements ReadonlyOrderedIndex {
   readonly #tuples = new OrderedIndex();
-  readonly #places = new Map<string, Place>();
+  readonly #places = new Map<string, FiledRow>();
   readonly #numberOf: (row: Row) => number;
   /** Every row filed at or below this value is filed under its current number. */
   #mark = Number.NEGATIVE_INFINITY;
@@ -77,13 +77,13 @@ export class RisingIndex<Row> implements ReadonlyOrderedIndex {
    * Advances the mark to log time `at`, and refiles the rows up to it under their current numbers. Each row moves once
    * per lease period.
    */
-  reached(at: number): void {
+  advanceTo(at: number): void {
     if (at > this.#mark) this.#settle(at);
   }
 
   /** Yields the tuples of the rows whose number is at most `at`, in order. */
   *upTo(at: number): Generator<IndexKey> {
-    this.reached(at);
+    this.advanceTo(at);
     for (const tuple of this.#tuples.scan([])) {
       if (numberIn(tuple) > at) return;
       yield tuple;
@@ -92,7 +92,7 @@ export class RisingIndex<Row> implements ReadonlyOrderedIndex {
 
   /** Returns a lower bound on the smallest number above `at`, or undefined if no row has a number above `at`. */
   soonest(at: number): number | undefined {
-    this.reached(at);
+    this.advanceTo(at);
     const found = this.#tuples.next([at, AFTER_TEXT], []);
     return found === undefined ? undefined : numberIn(found);
   }
@@ -102,7 +102,7 @@ export class RisingIndex<Row> implements ReadonlyOrderedIndex {
   }
 
   next(bound: IndexKey, prefix: IndexKey): IndexKey | undefined {
-    if (bound.length > 0) this.reached(numberIn(bound));
+    if (bound.length > 0) this.advanceTo(numberIn(bound));
     let found = this.#tuples.next(bound, prefix);
     while (found !== undefined && this.#isBehind(found)) {
       assert(numberIn(found) > this.#mark, 'up to the mark every row stands at its number');
@@ -121,19 +121,19 @@ export class RisingIndex<Row> implements ReadonlyOrderedIndex {
     this.#places.set(key, { filed: to, number: to });
   }
 
-  #leave(key: string, place: Place | undefined): void {
+  #leave(key: string, place: FiledRow | undefined): void {
     if (place === undefined) return;
     this.#tuples.take([place.filed], key);
     this.#places.delete(key);
   }
 
-  #shift(key: string, place: Place, to: number): void {
+  #shift(key: string, place: FiledRow, to: number): void {
     place.number = to;
     if (to < place.filed || place.filed <= this.#mark) this.#file(key, place);
   }
 
   /** Refiles a row under its current number. */
-  #file(key: string, place: Place): void {
+  #file(key: string, place: FiledRow): void {
     if (place.filed === place.number) return;
     this.#tuples.take([place.filed], key);
     place.filed = place.number;
@@ -153,7 +153,7 @@ export class RisingIndex<Row> implements ReadonlyOrderedIndex {
     return this.#placeOf(tuple).number !== numberIn(tuple);
   }
 
-  #placeOf(tuple: IndexKey): Place {
+  #placeOf(tuple: IndexKey): FiledRow {
     const place = this.#places.get(keyIn(tuple));
     assert(place !== undefined, 'a tuple ends in the key of a row');
     return place;

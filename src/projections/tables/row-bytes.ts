@@ -76,32 +76,32 @@ function memoryOfMember(member: unknown): number {
 }
 
 /** Describes the variable-size data of a table. */
-export interface Heavy<Row> {
+export interface HeavyColumns<Row> {
   /** Columns that hold caller-supplied data of any size. */
   readonly columns: readonly (keyof Row & string)[];
   /** Returns additional bytes of a row, for columns that are usually small. */
-  readonly besides?: (row: Row) => number;
+  readonly extraBytes?: (row: Row) => number;
   /**
    * Reports whether a row has ended and is retained only for queries. Fewer such rows may be retained if they are
    * large.
    */
-  readonly isOver: (row: Row) => boolean;
+  readonly isEnded: (row: Row) => boolean;
 }
 
-const NONE: Heavy<unknown> = { columns: [], isOver: () => false };
+const NONE: HeavyColumns<unknown> = { columns: [], isEnded: () => false };
 
 type Measure = (value: unknown) => number;
 
 export class RowBytes<Row> {
   readonly #rowBytes: number;
-  readonly #heavy: Heavy<Row>;
+  readonly #heavy: HeavyColumns<Row>;
   readonly #measureOfOver: Measure;
   /** Bytes of the heavy columns of active rows and of ended rows, and the number of ended rows. */
   readonly #sums = { inUse: 0, over: 0, overRows: 0 };
   readonly #planned = { ...this.#sums };
 
   /** @param isPacked whether ended rows are stored as text */
-  constructor(columns: number, isPacked: boolean, heavy: Heavy<Row> = NONE) {
+  constructor(columns: number, isPacked: boolean, heavy: HeavyColumns<Row> = NONE) {
     this.#rowBytes = ROW_BYTES + COLUMN_BYTES * columns;
     this.#heavy = heavy;
     this.#measureOfOver = isPacked ? bytesOf : memoryOf;
@@ -113,7 +113,7 @@ export class RowBytes<Row> {
   }
 
   /** Estimated memory of the ended rows, in bytes. */
-  get ofOver(): number {
+  get endedBytes(): number {
     return this.#sums.overRows * this.#rowBytes + this.#sums.over;
   }
 
@@ -121,7 +121,7 @@ export class RowBytes<Row> {
    * Bytes in the heavy columns of ended rows. Rules read this value, so changing how it is computed requires a new
    * rules version.
    */
-  get saidOver(): number {
+  get endedPayloadBytes(): number {
     return this.#sums.over;
   }
 
@@ -140,20 +140,20 @@ export class RowBytes<Row> {
   }
 
   #ifOver(row: Row | undefined): Row | undefined {
-    return row !== undefined && this.#heavy.isOver(row) ? row : undefined;
+    return row !== undefined && this.#heavy.isEnded(row) ? row : undefined;
   }
 
   #added(before: Row | undefined, after: Row | undefined, measure: Measure): number {
     if (before === after) return 0;
     return (
-      addedBy(this.#heavy.columns, before, after, measure) +
+      bytesAdded(this.#heavy.columns, before, after, measure) +
       this.#besides(after) -
       this.#besides(before)
     );
   }
 
   #besides(row: Row | undefined): number {
-    const { besides } = this.#heavy;
+    const { extraBytes: besides } = this.#heavy;
     return row === undefined || besides === undefined ? 0 : besides(row);
   }
 }
@@ -163,7 +163,7 @@ function unless<Row>(over: Row | undefined, row: Row | undefined): Row | undefin
 }
 
 /** Returns how many more bytes these columns take in `after` than in `before`. */
-export function addedBy(
+export function bytesAdded(
   columns: readonly string[],
   before: unknown,
   after: unknown,
@@ -185,6 +185,8 @@ function valueIn(row: unknown, name: string): unknown {
 /**
  * Declares columns whose length callers choose. They count against the node's memory limit until their row is deleted.
  */
-export function counted<Row>(...columns: readonly (keyof Row & string)[]): Heavy<Row> {
-  return { columns, isOver: () => false };
+export function countedColumns<Row>(
+  ...columns: readonly (keyof Row & string)[]
+): HeavyColumns<Row> {
+  return { columns, isEnded: () => false };
 }

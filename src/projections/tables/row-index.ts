@@ -15,7 +15,7 @@ import { PartitionedTuples } from './partitioned-tuples.ts';
 import { RisingIndex } from './rising-index.ts';
 
 /** One part of an index tuple: a string or number column, or a function that computes the part from a row. */
-export type PartOf<Row> = (keyof Row & string) | ((row: Row) => IndexPart);
+export type PartDefinition<Row> = (keyof Row & string) | ((row: Row) => IndexPart);
 
 /**
  * The definition of an index, in one of four forms:
@@ -29,8 +29,8 @@ export type PartOf<Row> = (keyof Row & string) | ((row: Row) => IndexPart);
  *
  * The row's key is appended to each tuple, so the order is total.
  */
-export type IndexOf<Row> =
-  readonly PartOf<Row>[] | ((row: Row) => readonly IndexKey[]) | Single<Row> | Rising<Row>;
+export type IndexDefinition<Row> =
+  readonly PartDefinition<Row>[] | ((row: Row) => readonly IndexKey[]) | Single<Row> | Rising<Row>;
 
 /**
  * An index with at most one tuple per row. It is cheaper than a list of tuples, and suits tables that every command
@@ -51,7 +51,7 @@ interface Rising<Row> {
  * A structure that is updated on every row change. A projection can implement it as a custom index with its own query
  * methods.
  */
-export interface OwnIndex<Row> {
+export interface CustomIndex<Row> {
   plan(before: Row | undefined, after: Row | undefined): void;
   /**
    * Applies the change that was planned last.
@@ -64,19 +64,19 @@ export interface OwnIndex<Row> {
  * Returns the instance of a class that all tables of a state machine share. Used for an index that several tables
  * update.
  */
-export type Shared = <Instance>(kind: new () => Instance) => Instance;
+export type SharedInstances = <Instance>(kind: new () => Instance) => Instance;
 
-export interface RowIndex<Row> extends OwnIndex<Row> {
+export interface RowIndex<Row> extends CustomIndex<Row> {
   readonly ordered: ReadonlyOrderedIndex;
 }
 
-export function rowIndex<Row>(index: IndexOf<Row>): RowIndex<Row> {
+export function createRowIndex<Row>(index: IndexDefinition<Row>): RowIndex<Row> {
   if (typeof index === 'function') return new MappedIndex(index);
   if ('tuple' in index) return new SingleIndex(index);
   return 'rising' in index ? new RisingIndex(index.rising) : new PartsIndex(index);
 }
 
-function partOf<Row>(part: PartOf<Row>, row: Row): IndexPart {
+function partOf<Row>(part: PartDefinition<Row>, row: Row): IndexPart {
   return typeof part === 'function' ? part(row) : (row[part] as IndexPart);
 }
 
@@ -85,7 +85,7 @@ function partOf<Row>(part: PartOf<Row>, row: Row): IndexPart {
  */
 class PartsIndex<Row> implements RowIndex<Row> {
   readonly ordered = new OrderedIndex();
-  readonly #parts: readonly PartOf<Row>[];
+  readonly #parts: readonly PartDefinition<Row>[];
   // Initialized with strings, so that V8 does not store later numbers unboxed and box them on every read.
   readonly #from: IndexPart[];
   readonly #to: IndexPart[];
@@ -93,7 +93,7 @@ class PartsIndex<Row> implements RowIndex<Row> {
   #has = false;
   #isMoved = false;
 
-  constructor(parts: readonly PartOf<Row>[]) {
+  constructor(parts: readonly PartDefinition<Row>[]) {
     this.#parts = parts;
     this.#from = parts.map(() => '');
     this.#to = parts.map(() => '');
@@ -103,7 +103,7 @@ class PartsIndex<Row> implements RowIndex<Row> {
     this.#had = this.#read(before, this.#from);
     this.#has = this.#read(after, this.#to);
     this.#isMoved = this.#had !== this.#has || !areEqual(this.#from, this.#to);
-    if (this.#isMoved && this.#has) this.ordered.assertPlaced(this.#to);
+    if (this.#isMoved && this.#has) this.ordered.assertValid(this.#to);
   }
 
   move(key: string): void {
@@ -116,7 +116,7 @@ class PartsIndex<Row> implements RowIndex<Row> {
   #read(row: Row | undefined, into: IndexPart[]): boolean {
     if (row === undefined) return false;
     for (let part = 0; part < into.length; part++)
-      into[part] = partOf(this.#parts[part] as PartOf<Row>, row);
+      into[part] = partOf(this.#parts[part] as PartDefinition<Row>, row);
     return true;
   }
 }
@@ -144,7 +144,7 @@ class SingleIndex<Row> implements RowIndex<Row> {
     const to = this.#tupleOf(after);
     this.#isMoved = differ(from, to);
     if (!this.#isMoved) return;
-    if (to !== undefined) this.ordered.assertPlaced(to);
+    if (to !== undefined) this.ordered.assertValid(to);
     this.#from = from;
     this.#to = to;
   }
@@ -183,7 +183,7 @@ class MappedIndex<Row> implements RowIndex<Row> {
     const to = this.#tuplesOf(after);
     this.#isMoved = !areSame(from, to);
     if (!this.#isMoved) return;
-    for (const tuple of to) this.ordered.assertPlaced(tuple);
+    for (const tuple of to) this.ordered.assertValid(tuple);
     this.#from = distinct(from);
     this.#to = distinct(to);
   }
@@ -210,24 +210,24 @@ function isSame(one: IndexKey, other: IndexKey): boolean {
 // Sparse indexes contain few rows of their table. They share one predicate, so other rows skip all of them with one
 // check.
 
-export interface Sparse<Row> {
+export interface SparseDefinition<Row> {
   /** Must return true for every row that has a tuple in any of the indexes. */
   readonly applies: (row: Row) => boolean;
-  readonly indexes: Readonly<Record<string, IndexOf<Row>>>;
+  readonly indexes: Readonly<Record<string, IndexDefinition<Row>>>;
 }
 
-export class SparseIndexes<Row> implements OwnIndex<Row> {
+export class SparseIndexes<Row> implements CustomIndex<Row> {
   readonly named: readonly (readonly [name: string, index: RowIndex<Row>])[];
-  readonly #applies: Sparse<Row>['applies'];
+  readonly #applies: SparseDefinition<Row>['applies'];
   #isPlanned = false;
 
-  private constructor({ applies, indexes }: Sparse<Row>) {
+  private constructor({ applies, indexes }: SparseDefinition<Row>) {
     this.#applies = applies;
-    this.named = Object.entries(indexes).map(([name, index]) => [name, rowIndex(index)]);
+    this.named = Object.entries(indexes).map(([name, index]) => [name, createRowIndex(index)]);
   }
 
   /** Returns a list with one instance, or an empty list if the table declares no sparse indexes. */
-  static of<Row>(sparse: Sparse<Row> | undefined): readonly SparseIndexes<Row>[] {
+  static of<Row>(sparse: SparseDefinition<Row> | undefined): readonly SparseIndexes<Row>[] {
     return sparse === undefined ? [] : [new SparseIndexes(sparse)];
   }
 

@@ -16,7 +16,7 @@
 
 /** Converts rarely read rows to strings and back without loss. A table that never packs rows has no Packing. */
 export interface Packing<Row> {
-  readonly isAtRest: (row: Row) => boolean;
+  readonly shouldPack: (row: Row) => boolean;
   readonly pack: (row: Row) => string;
   /**
    * Returns a Row. The declared type is `unknown` because tables are registered by the parameter types of their
@@ -26,29 +26,29 @@ export interface Packing<Row> {
 }
 
 /** A row in stored form: an object, or a string if the row is packed. */
-export type Kept<Row> = Row | string;
+export type StoredRow<Row> = Row | string;
 
 /** Returns a stored row as an object, and unpacks it if necessary. */
-export function unpacked<Row>(
+export function unpackRow<Row>(
   packing: Packing<Row> | undefined,
   key: string,
-  kept: Kept<Row>,
+  kept: StoredRow<Row>,
 ): Row {
   // Rows are objects, so a string can only be the output of this packing.
   if (typeof kept !== 'string' || packing === undefined) return kept as Row;
   return packing.unpack(key, kept) as Row;
 }
 
-function packed<Row>(packing: Packing<Row> | undefined, row: Row): Kept<Row> {
+function packRow<Row>(packing: Packing<Row> | undefined, row: Row): StoredRow<Row> {
   if (packing === undefined) return row;
-  return packing.isAtRest(row) ? inOnePiece(packing.pack(row)) : row;
+  return packing.shouldPack(row) ? flattenString(packing.pack(row)) : row;
 }
 
 /**
  * Flattens a string. V8 represents a newly built string as a rope, and reading a character flattens it, which saves a
  * quarter of its size.
  */
-function inOnePiece(text: string): string {
+function flattenString(text: string): string {
   text.charCodeAt(0);
   return text;
 }
@@ -59,14 +59,14 @@ interface Read<Row> {
   readonly row: Row | undefined;
 }
 
-export class KeptRows<Row> {
-  readonly #kept = new Map<string, Kept<Row>>();
+export class RowStore<Row> {
+  readonly #kept = new Map<string, StoredRow<Row>>();
   readonly #packing: Packing<Row> | undefined;
   /** The last row that was unpacked. Callers usually read a row just before they remove it. */
   #newest: Read<Row> = { key: '', text: '', row: undefined };
   /** Cache of the last lookup. A command reads its row several times, and lookups in a large map miss the CPU cache. */
   #lastKey = '';
-  #last: Kept<Row> | undefined;
+  #last: StoredRow<Row> | undefined;
 
   constructor(packing: Packing<Row> | undefined) {
     this.#packing = packing;
@@ -86,22 +86,22 @@ export class KeptRows<Row> {
   }
 
   /** Converts a row from its stored form to an object. */
-  read(key: string, kept: Kept<Row>): Row {
+  read(key: string, kept: StoredRow<Row>): Row {
     if (typeof kept !== 'string') return kept;
     // Compare the key too, because rows with different keys can pack to the same string.
     if (this.#newest.text !== kept || this.#newest.key !== key)
-      this.#newest = { key, text: kept, row: unpacked(this.#packing, key, kept) };
+      this.#newest = { key, text: kept, row: unpackRow(this.#packing, key, kept) };
     return this.#newest.row as Row;
   }
 
   /** Returns a row in stored form, without copying or unpacking it. */
-  kept(key: string): Kept<Row> | undefined {
+  kept(key: string): StoredRow<Row> | undefined {
     if (key !== this.#lastKey) this.#remember(key, this.#kept.get(key));
     return this.#last;
   }
 
   set(key: string, row: Row): void {
-    const kept = packed(this.#packing, row);
+    const kept = packRow(this.#packing, row);
     this.#kept.set(key, kept);
     this.#remember(key, kept);
   }
@@ -112,15 +112,15 @@ export class KeptRows<Row> {
   }
 
   /** Returns all keys and their stored rows as parallel arrays. The rows are not copied. */
-  all(): { readonly keys: readonly string[]; readonly kept: readonly Kept<Row>[] } {
+  all(): { readonly keys: readonly string[]; readonly kept: readonly StoredRow<Row>[] } {
     return { keys: [...this.#kept.keys()], kept: [...this.#kept.values()] };
   }
 
   *rows(): IterableIterator<Row> {
-    for (const [key, kept] of this.#kept) yield unpacked(this.#packing, key, kept);
+    for (const [key, kept] of this.#kept) yield unpackRow(this.#packing, key, kept);
   }
 
-  #remember(key: string, kept: Kept<Row> | undefined): void {
+  #remember(key: string, kept: StoredRow<Row> | undefined): void {
     this.#lastKey = key;
     this.#last = kept;
   }

@@ -51,7 +51,7 @@ export class SortedTuples {
     if (this.#block(last).endsBelow(tuple, key))
       return this.#addAt(last, this.#block(last).end, tuple, key);
     const number = this.#blockFor(tuple, key);
-    return this.#addAt(number, this.#block(number).placeOf(tuple, key), tuple, key);
+    return this.#addAt(number, this.#block(number).offsetOf(tuple, key), tuple, key);
   }
 
   /** Removes a tuple. Returns false if it was not present. */
@@ -60,7 +60,7 @@ export class SortedTuples {
     // Queues mostly remove their first tuple, so try the front before searching.
     if (this.#deleteAt(0, this.#block(0).start, tuple, key)) return true;
     const number = this.#blockFor(tuple, key);
-    return this.#deleteAt(number, this.#block(number).placeOf(tuple, key), tuple, key);
+    return this.#deleteAt(number, this.#block(number).offsetOf(tuple, key), tuple, key);
   }
 
   /** Returns the first tuple above `bound`, including its key. */
@@ -75,7 +75,7 @@ export class SortedTuples {
     const first = this.#blockFor(bound, undefined);
     for (let number = first; number < this.#blocks.length; number++) {
       const block = this.#block(number);
-      const start = number === first ? block.placeOf(bound, undefined) : block.start;
+      const start = number === first ? block.offsetOf(bound, undefined) : block.start;
       for (let place = start; place < block.end; place += this.#width) yield block.at(place);
     }
   }
@@ -134,7 +134,7 @@ export class SortedTuples {
 
   #aboveIn(number: number, bound: Tuple): Tuple | undefined {
     const block = this.#block(number);
-    const found = block.placeOf(bound, undefined);
+    const found = block.offsetOf(bound, undefined);
     const place = block.holdsAt(found, bound, undefined) ? found + this.#width : found;
     return place < block.end ? block.at(place) : this.#firstIn(number + 1);
   }

@@ -6,19 +6,19 @@
  * counters are derived from the rows and are never stored.
  */
 import { assert } from '../../base/assert.ts';
-import { type Kept, KeptRows, type Packing } from './row-store.ts';
+import { type StoredRow, RowStore, type Packing } from './row-store.ts';
 import type { IndexKey, ReadonlyOrderedIndex } from './ordered-index.ts';
 import { RisingIndex } from './rising-index.ts';
 import {
-  type IndexOf,
-  type OwnIndex,
-  rowIndex,
+  type IndexDefinition,
+  type CustomIndex,
+  createRowIndex,
   type RowIndex,
-  type Shared,
-  type Sparse,
+  type SharedInstances,
+  type SparseDefinition,
   SparseIndexes,
 } from './row-index.ts';
-import { type Heavy, RowBytes } from './row-bytes.ts';
+import { type HeavyColumns, RowBytes } from './row-bytes.ts';
 
 /**
  * A column that a later rules version added. Until that version is in force, every row holds `before`. The column is
@@ -40,20 +40,20 @@ export interface TableDefinition<Row> {
   readonly since?: number;
   /** Columns that were added after the table was introduced, by name. */
   readonly later?: Readonly<Record<string, LaterColumn>>;
-  readonly indexes?: Readonly<Record<string, IndexOf<Row>>>;
+  readonly indexes?: Readonly<Record<string, IndexDefinition<Row>>>;
   /**
    * Additional indexes that contain only the rows for which `applies` is true. Changes to other rows skip all of them
    * with one check.
    */
-  readonly sparse?: Sparse<Row>;
+  readonly sparse?: SparseDefinition<Row>;
   /** Factories of custom indexes. Each table creates its own instances. */
-  readonly own?: readonly ((shared: Shared) => OwnIndex<Row>)[];
+  readonly own?: readonly ((shared: SharedInstances) => CustomIndex<Row>)[];
   /** Each counter counts the rows per label. Rows without a label are not counted. */
   readonly counters?: Readonly<Record<string, (row: Row) => string | undefined>>;
   /** Packs rows into strings. Useful for tables that retain many rarely read rows. */
   readonly packing?: Packing<Row>;
   /** The variable-size columns. Omit this field if all rows are small. */
-  readonly heavy?: Heavy<Row>;
+  readonly heavy?: HeavyColumns<Row>;
   /**
    * Returns an equal Row that takes as little memory as a row created by the rules. Applied to rows loaded from a
    * snapshot.
@@ -66,14 +66,14 @@ export interface ReadonlyTable<Row> {
   readonly definition: TableDefinition<Row>;
   readonly size: number;
   /** Bytes in the heavy columns of ended rows. */
-  readonly saidOver: number;
+  readonly endedPayloadBytes: number;
   get(key: string): Row | undefined;
   has(key: string): boolean;
   /** Returns all rows in unspecified order. Use it for snapshots and statistics, never for decisions. */
   rows(): IterableIterator<Row>;
   index(name: string): ReadonlyOrderedIndex;
   /** Returns the custom index that the factory `make` created for this table. */
-  own<Index>(make: (shared: Shared) => Index): Index;
+  own<Index>(make: (shared: SharedInstances) => Index): Index;
   /** Returns the row that an index tuple refers to. */
   at(tuple: IndexKey): Row;
   /** Yields the rows whose tuples in the index begin with `prefix`, in index order. */
@@ -100,7 +100,7 @@ export interface WritableTable<Row> extends ReadonlyTable<Row> {
  * Callback for every row change. `before` is undefined for an insertion, and `after` is undefined for a removal.
  * `before` is in stored form (see `Table.read`).
  */
-export type Recorder = (
+export type ChangeRecorder = (
   table: Table<unknown>,
   key: string,
   before: unknown,
@@ -148,24 +148,24 @@ class RowCounter<Row> {
 
 export class Table<Row> implements WritableTable<Row> {
   readonly definition: TableDefinition<Row>;
-  readonly #rows: KeptRows<Row>;
+  readonly #rows: RowStore<Row>;
   readonly #indexes: ReadonlyMap<string, RowIndex<Row>>;
-  readonly #own: ReadonlyMap<unknown, OwnIndex<Row>>;
+  readonly #own: ReadonlyMap<unknown, CustomIndex<Row>>;
   readonly #counters: ReadonlyMap<string, RowCounter<Row>>;
   readonly #bytes: RowBytes<Row>;
-  readonly #derived: readonly OwnIndex<Row>[];
-  readonly #record: Recorder;
+  readonly #derived: readonly CustomIndex<Row>[];
+  readonly #record: ChangeRecorder;
 
   /** @param shared may be omitted if the table shares no index with other tables */
   constructor(
     definition: TableDefinition<Row>,
-    record: Recorder,
-    shared: Shared = (kind) => new kind(),
+    record: ChangeRecorder,
+    shared: SharedInstances = (kind) => new kind(),
   ) {
     this.definition = definition;
     this.#record = record;
-    this.#rows = new KeptRows(definition.packing);
-    const dense = mapValues(definition.indexes, (index) => rowIndex(index));
+    this.#rows = new RowStore(definition.packing);
+    const dense = mapValues(definition.indexes, (index) => createRowIndex(index));
     const sparse = SparseIndexes.of(definition.sparse);
     this.#indexes = new Map([...dense, ...sparse.flatMap(({ named }) => named)]);
     this.#counters = mapValues(definition.counters, (label) => new RowCounter(label));
@@ -199,12 +199,12 @@ export class Table<Row> implements WritableTable<Row> {
   }
 
   /** Estimated memory of the ended rows, in bytes. */
-  get bytesOfOver(): number {
-    return this.#bytes.ofOver;
+  get endedBytes(): number {
+    return this.#bytes.endedBytes;
   }
 
-  get saidOver(): number {
-    return this.#bytes.saidOver;
+  get endedPayloadBytes(): number {
+    return this.#bytes.endedPayloadBytes;
   }
 
   get(key: string): Row | undefined {
@@ -220,12 +220,12 @@ export class Table<Row> implements WritableTable<Row> {
   }
 
   /** Returns all keys and stored rows, so that a snapshot can encode them in slices. */
-  all(): ReturnType<KeptRows<Row>['all']> {
+  all(): ReturnType<RowStore<Row>['all']> {
     return this.#rows.all();
   }
 
   /** Converts a row from its stored form to an object. */
-  read(key: string, kept: Kept<Row>): Row {
+  read(key: string, kept: StoredRow<Row>): Row {
     return this.#rows.read(key, kept);
   }
 
@@ -235,7 +235,7 @@ export class Table<Row> implements WritableTable<Row> {
     return found.ordered;
   }
 
-  own<Index>(make: (shared: Shared) => Index): Index {
+  own<Index>(make: (shared: SharedInstances) => Index): Index {
     const found = this.#own.get(make);
     assert(found !== undefined, 'the table declares the index');
     // The map pairs each factory with the index that it created.
@@ -290,7 +290,7 @@ export class Table<Row> implements WritableTable<Row> {
   }
 
   /** Restores a row without recording the change. Only for rollback and for loading snapshots. */
-  restore(key: string, kept: Kept<Row> | undefined): void {
+  restore(key: string, kept: StoredRow<Row> | undefined): void {
     const row = this.#row(key, kept);
     this.#plan(this.#rows.get(key), row);
     this.#move(key, row);
@@ -302,7 +302,7 @@ export class Table<Row> implements WritableTable<Row> {
     return found;
   }
 
-  #row(key: string, kept: Kept<Row> | undefined): Row | undefined {
+  #row(key: string, kept: StoredRow<Row> | undefined): Row | undefined {
     return kept === undefined ? undefined : this.read(key, kept);
   }
 

@@ -62,7 +62,7 @@ export class TupleBlock {
   }
 
   /** Returns the offset of the first tuple that is not below the given tuple, or `end` if there is none. */
-  placeOf(tuple: Tuple, key: Key): number {
+  offsetOf(tuple: Tuple, key: Key): number {
     let low = 0;
     let high = this.size;
     while (low < high) {

@@ -23,12 +23,12 @@ export interface Change {
 }
 
 /** A row as it was before an entry. */
-export type Replaced = Omit<Change, 'after'>;
+export type ReplacedRow = Omit<Change, 'after'>;
 
 /** The rows that one entry replaced, in the order of replacement. */
 export interface Changes {
   readonly index: number;
-  readonly changes: readonly Replaced[];
+  readonly changes: readonly ReplacedRow[];
 }
 
 export interface UndoLimits {
@@ -49,7 +49,7 @@ const COLUMN_BYTES = 11;
  * Estimates the memory of the rows that an entry replaced. A heavy column counts only if the new row does not share its
  * value.
  */
-export function weightOf(changes: readonly Change[]): number {
+export function undoBytesOf(changes: readonly Change[]): number {
   let bytes = ENTRY_BYTES;
   for (const change of changes) bytes += CHANGE_BYTES + rowBytes(change);
   return bytes;
@@ -63,7 +63,7 @@ function rowBytes(change: Change): number {
 
 function columnBytes({ table: { definition }, before, after }: Change): number {
   const { columns, heavy } = definition;
-  const shared = isInUse(definition, after) ? after : undefined;
+  const shared = isUnpacked(definition, after) ? after : undefined;
   const alone =
     heavy === undefined
       ? 0
@@ -84,12 +84,12 @@ function unsharedBytes(columns: readonly string[], before: Row, after: Row | und
 }
 
 /** Reports whether a row exists and is stored as an object. A packed row is a separate string and shares no values. */
-function isInUse({ packing }: Table<unknown>['definition'], row: unknown): boolean {
-  return row !== undefined && !(packing !== undefined && packing.isAtRest(row));
+function isUnpacked({ packing }: Table<unknown>['definition'], row: unknown): boolean {
+  return row !== undefined && !(packing !== undefined && packing.shouldPack(row));
 }
 
 /** Number of entries in a segment. Segments are released as a unit, so dropping an entry costs O(1). */
-const STRETCH_ENTRIES = 1024;
+const SEGMENT_ENTRIES = 1024;
 
 /**
  * A segment of the ring, stored as parallel arrays. One object per change would take most of the ring's memory, and the
@@ -102,7 +102,7 @@ const STRETCH_ENTRIES = 1024;
  *  changes   table  work queues    work      likewise for key and before
  * ```
  */
-class Stretch {
+class Segment {
   readonly #indices: number[] = [];
   readonly #ends: number[] = [];
   readonly #bytes: number[] = [];
@@ -117,7 +117,7 @@ class Stretch {
   }
 
   get isFull(): boolean {
-    return this.#indices.length >= STRETCH_ENTRIES;
+    return this.#indices.length >= SEGMENT_ENTRIES;
   }
 
   get oldest(): number | undefined {
@@ -162,8 +162,8 @@ class Stretch {
     return entry === 0 ? 0 : (this.#ends[entry - 1] as number);
   }
 
-  #changesOf(entry: number): readonly Replaced[] {
-    const changes: Replaced[] = [];
+  #changesOf(entry: number): readonly ReplacedRow[] {
+    const changes: ReplacedRow[] = [];
     for (let at = this.#start(entry); at < (this.#ends[entry] as number); at++)
       changes.push({
         table: this.#tables[at] as Table<unknown>,
@@ -177,8 +177,8 @@ class Stretch {
 export class UndoRing {
   readonly #limits: UndoLimits;
   /** The segments, oldest first. Only the newest segment can be empty. */
-  #stretches: Stretch[] = [];
-  #newest = new Stretch();
+  #stretches: Segment[] = [];
+  #newest = new Segment();
   #size = 0;
   #bytes = 0;
   #open: Change[] = [];
@@ -260,7 +260,7 @@ export class UndoRing {
   }
 
   #begin(): void {
-    this.#newest = new Stretch();
+    this.#newest = new Segment();
     this.#stretches = [...this.#stretches.filter(({ size }) => size > 0), this.#newest];
   }
 
@@ -269,7 +269,7 @@ export class UndoRing {
   }
 
   #drop(): void {
-    const oldest = this.#stretches[0] as Stretch;
+    const oldest = this.#stretches[0] as Segment;
     this.#bytes -= oldest.drop();
     this.#size -= 1;
     if (oldest.size === 0 && oldest !== this.#newest) this.#stretches.shift();

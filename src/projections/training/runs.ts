@@ -6,7 +6,7 @@ import { announce } from '../webhooks/outbox.ts';
 import type { Facts as WorkFacts } from '../work-queue/facts.ts';
 import { TEXT } from '../work-queue/work-item.ts';
 import {
-  alter,
+  changeTraining,
   ELO_MAX,
   runKey,
   thresholdsIn,
@@ -27,11 +27,11 @@ const ELO_AS_TEXT = z
 /** The fields read from a worker's result. An invalid field becomes null and never fails the completion. */
 const RESULT = z.object({
   model: TEXT.max(MODEL_LENGTH_MAX).nullable().catch(null),
-  elo: z.union([ELO, ELO_AS_TEXT]).transform(wholeElo).nullable().catch(null),
+  elo: z.union([ELO, ELO_AS_TEXT]).transform(roundElo).nullable().catch(null),
 });
 
 /** Rounds a rating. Adding 0 turns -0 into 0, so that the row is the same after encoding and decoding. */
-export function wholeElo(elo: number): number {
+export function roundElo(elo: number): number {
   return Math.round(elo) + 0;
 }
 
@@ -57,14 +57,14 @@ export const RUN_REACTIONS = reactions<WorkFacts>({
     if (row === undefined) return;
     const { config } = row;
     const { model, elo } = RESULT.parse(result);
-    alter(tables, config, {
+    changeTraining(tables, config, {
       trained_games: row.run_games,
       fresh_at: moment.at,
       completed_runs: row.completed_runs + 1,
       candidate: { model },
     });
     announce(tables, { type: 'training_complete', data: { config, work_id, model, elo } }, moment);
-    if (elo !== null) rate(tables, config, elo, moment);
+    if (elo !== null) rateModel(tables, config, elo, moment);
   },
 });
 
@@ -72,19 +72,24 @@ export const RUN_REACTIONS = reactions<WorkFacts>({
  * Rates the candidate model and promotes it if it gains enough. Without a candidate, updates the promoted model's
  * rating.
  */
-export function rate(tables: WritableTables, config: string, elo: number, moment: Moment): void {
+export function rateModel(
+  tables: WritableTables,
+  config: string,
+  elo: number,
+  moment: Moment,
+): void {
   const { candidate, elo: former_elo } = trainingRow(tables, config);
-  if (candidate === null) return alter(tables, config, { elo });
+  if (candidate === null) return changeTraining(tables, config, { elo });
   if (former_elo !== null && elo - former_elo < thresholdsIn(tables).min_elo_gain)
     return stagnate(tables, config, moment);
   const { model } = candidate;
-  alter(tables, config, { candidate: null, model, elo, stagnant_runs: 0 });
+  changeTraining(tables, config, { candidate: null, model, elo, stagnant_runs: 0 });
   announce(tables, { type: 'model_promoted', data: { config, model, elo, former_elo } }, moment);
 }
 
 function stagnate(tables: WritableTables, config: string, moment: Moment): void {
   const stagnant_runs = trainingRow(tables, config).stagnant_runs + 1;
-  alter(tables, config, { candidate: null, stagnant_runs });
+  changeTraining(tables, config, { candidate: null, stagnant_runs });
   if (stagnant_runs >= thresholdsIn(tables).max_stagnant_runs)
     announce(tables, { type: 'training_paused', data: { config, stagnant_runs } }, moment);
 }

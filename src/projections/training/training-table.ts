@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.ts';
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { Json, Requirements } from '../work-queue/work-item.ts';
-import { counted } from '../tables/row-bytes.ts';
+import { countedColumns } from '../tables/row-bytes.ts';
 
 /** The maximum number of configurations. The leader scans all of them on each check for due duties. */
 export const CONFIGS_MAX = 256;
@@ -69,7 +69,7 @@ export const TRAINING: TableDefinition<TrainingRow> = {
   ],
   since: 2,
   indexes: { by_name: [] },
-  heavy: counted('requires', 'parameters'),
+  heavy: countedColumns('requires', 'parameters'),
 };
 
 export function trainingRow(tables: ReadonlyTables, config: string): TrainingRow {
@@ -78,7 +78,11 @@ export function trainingRow(tables: ReadonlyTables, config: string): TrainingRow
   return row;
 }
 
-export function alter(tables: WritableTables, config: string, columns: Partial<TrainingRow>): void {
+export function changeTraining(
+  tables: WritableTables,
+  config: string,
+  columns: Partial<TrainingRow>,
+): void {
   tables.of(TRAINING).put({ ...trainingRow(tables, config), ...columns });
 }
 

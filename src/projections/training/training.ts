@@ -20,15 +20,15 @@ import {
   NOTHING_DUE,
   projection,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
 } from '../machine/projection.ts';
 import { bytesOf } from '../tables/row-bytes.ts';
 import { announce } from '../webhooks/outbox.ts';
 import { addWork } from '../work-queue/adding.ts';
 import { JSON_OBJECT, NO_REQUIREMENTS, WORK_ITEM, type WorkItem } from '../work-queue/work-item.ts';
-import { ELO, rate, wholeElo } from './runs.ts';
+import { ELO, rateModel, roundElo } from './runs.ts';
 import {
-  alter,
+  changeTraining,
   CONFIG,
   CONFIGS_MAX,
   GAMES_MAX,
@@ -96,12 +96,12 @@ type Facts =
   | ({ readonly type: 'training_deleted' } & Named)
   | ({ readonly type: 'training_thresholds_set' } & Thresholds);
 
-function tell(ruling: Ruling, fact: Facts): undefined {
+function emitFact(ruling: RuleContext, fact: Facts): undefined {
   ruling.emit(fact);
 }
 
 /** Emits a fact about a configuration, creating the configuration first if necessary. */
-function ofAny(ruling: Ruling, fact: Facts & Named): Decision {
+function emitCreatingConfig(ruling: RuleContext, fact: Facts & Named): Decision {
   const table = ruling.tables.of(TRAINING);
   const { config } = fact;
   if (!table.has(config)) {
@@ -113,16 +113,19 @@ function ofAny(ruling: Ruling, fact: Facts & Named): Decision {
       );
     ruling.emit<Facts>({ type: 'training_config_added', config });
   }
-  return tell(ruling, fact);
+  return emitFact(ruling, fact);
 }
 
-function ofKnown(ruling: Ruling, fact: Facts & Named): Decision {
+function emitIfConfigExists(ruling: RuleContext, fact: Facts & Named): Decision {
   const { config } = fact;
-  if (ruling.tables.of(TRAINING).has(config)) return tell(ruling, fact);
+  if (ruling.tables.of(TRAINING).has(config)) return emitFact(ruling, fact);
   return refuse('not-found', `there is no training configuration ${config}`, { config });
 }
 
-function trigger(ruling: Ruling, { config, games, items }: z.output<typeof TRIGGER>): Decision {
+function trigger(
+  ruling: RuleContext,
+  { config, games, items }: z.output<typeof TRIGGER>,
+): Decision {
   const row = ruling.tables.of(TRAINING).get(config);
   if (row === undefined || stateOf(row, ruling) !== 'ready' || games > row.games)
     return refuse('conflict', `no run of ${config} is due`, { config });
@@ -176,11 +179,11 @@ const commands = {
     schema: REPORT,
     changed,
     decide: (ruling, { config, games, elo }) =>
-      ofAny(ruling, {
+      emitCreatingConfig(ruling, {
         type: 'training_reported',
         config,
         games,
-        elo: elo === null ? null : wholeElo(elo),
+        elo: elo === null ? null : roundElo(elo),
       }),
   }),
   configure_training: command({
@@ -188,19 +191,22 @@ const commands = {
     summary: 'Set the queue, the requirements and the parameters of future training runs.',
     grows: true,
     schema: SETUP,
-    decide: (ruling, { config }) => ofAny(ruling, { type: 'training_configured', config }),
+    decide: (ruling, { config }) =>
+      emitCreatingConfig(ruling, { type: 'training_configured', config }),
   }),
   resume_training: command({
     ...OPERATING,
     summary: 'Resume training that was paused after stagnant runs.',
     schema: NAMED,
-    decide: (ruling, { config }) => ofKnown(ruling, { type: 'training_resumed', config }),
+    decide: (ruling, { config }) =>
+      emitIfConfigExists(ruling, { type: 'training_resumed', config }),
   }),
   delete_training: command({
     ...OPERATING,
     summary: 'Delete a training configuration. A run that was added stays in its queue.',
     schema: NAMED,
-    decide: (ruling, { config }) => ofKnown(ruling, { type: 'training_deleted', config }),
+    decide: (ruling, { config }) =>
+      emitIfConfigExists(ruling, { type: 'training_deleted', config }),
   }),
   training_triggered: command({
     ...DUTY,
@@ -213,7 +219,7 @@ const commands = {
     summary: 'Put the training settings of the leader in force.',
     schema: THRESHOLDS,
     decide: (ruling, thresholds) =>
-      tell(ruling, { type: 'training_thresholds_set', ...thresholds }),
+      emitFact(ruling, { type: 'training_thresholds_set', ...thresholds }),
   }),
 };
 
@@ -238,15 +244,15 @@ const folds: FoldsOf<Facts> = {
     tables.of(TRAINING).put({ config, ...UNTRAINED, fresh_at: at, changed_index: token }),
   training_configured: (tables, { config }, { data, token }) => {
     const { queue, requires, parameters } = data as z.output<typeof SETUP>;
-    alter(tables, config, { queue, requires, parameters, changed_index: token });
+    changeTraining(tables, config, { queue, requires, parameters, changed_index: token });
   },
   training_reported: (tables, { config, games, elo }, moment) => {
     const sum = trainingRow(tables, config).games + games;
-    alter(tables, config, { games: Math.min(sum, Number.MAX_SAFE_INTEGER) });
-    if (elo !== null) rate(tables, config, elo, moment);
+    changeTraining(tables, config, { games: Math.min(sum, Number.MAX_SAFE_INTEGER) });
+    if (elo !== null) rateModel(tables, config, elo, moment);
   },
   training_triggered: (tables, { type, ...data }, moment) => {
-    alter(tables, data.config, {
+    changeTraining(tables, data.config, {
       work_id: data.work_id,
       triggered_at: moment.at,
       run_games: data.games,
@@ -254,7 +260,7 @@ const folds: FoldsOf<Facts> = {
     announce(tables, { type, data }, moment);
   },
   training_resumed: (tables, { config }, { token }) =>
-    alter(tables, config, { stagnant_runs: 0, changed_index: token }),
+    changeTraining(tables, config, { stagnant_runs: 0, changed_index: token }),
   training_deleted: (tables, { config }) => tables.of(TRAINING).remove(config),
   training_thresholds_set: (tables, { type: _type, ...thresholds }) =>
     tables.of(TRAINING_THRESHOLDS).put(thresholds),

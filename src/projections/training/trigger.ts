@@ -1,7 +1,7 @@
 /** Computes when a training run is due, and its priority. Shared by the duty, its rule and the queries. */
 import type { ReadonlyTables } from '../machine/projection.ts';
-import { refusalOfUniqueKey } from '../work-queue/adding.ts';
-import { refusalToAdmit } from '../work-queue/queues.ts';
+import { checkUniqueKey } from '../work-queue/adding.ts';
+import { checkQueueCapacity } from '../work-queue/queues.ts';
 import { runKey, type Thresholds, thresholdsIn, type TrainingRow } from './training-table.ts';
 
 /** The states in order of precedence. A configuration is in the first state whose condition holds. */
@@ -23,11 +23,11 @@ export interface TablesAt {
 
 const HOLDS: Readonly<Record<TrainingState, (row: TrainingRow, now: TablesAt) => boolean>> = {
   running: ({ config }, { tables }) =>
-    refusalOfUniqueKey(tables, { unique_key: runKey(config) }) !== undefined,
+    checkUniqueKey(tables, { unique_key: runKey(config) }) !== undefined,
   paused: (row, { tables }) => isPaused(row, thresholdsIn(tables)),
   rate_limited: (row, { tables, at }) => at < allowedAt(row, thresholdsIn(tables)),
   collecting: (row, { tables, at }) => at < wantedAt(row, thresholdsIn(tables)),
-  queue_full: ({ queue }, { tables }) => refusalToAdmit(tables, queue) !== undefined,
+  queue_full: ({ queue }, { tables }) => checkQueueCapacity(tables, queue) !== undefined,
   ready: () => true,
 };
 

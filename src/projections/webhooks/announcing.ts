@@ -1,6 +1,6 @@
 /** Turns facts of other projections into webhook events. Changes no outcome or row unless a webhook subscribes. */
 import { assert } from '../../base/assert.ts';
-import type { Moment, Projection, Ruling, WritableTables } from '../machine/projection.ts';
+import type { Moment, Projection, RuleContext, WritableTables } from '../machine/projection.ts';
 import { reactions } from '../machine/reactions.ts';
 import { catchUp } from '../machine/real-time.ts';
 import type { NodeFacts } from '../nodes/nodes.ts';
@@ -14,7 +14,7 @@ const GIVEN_UP: ReadonlySet<string> = new Set(['failed', 'dead', 'timeout']);
 /** The maximum length of the error in an event, in code points. The work item keeps the full text. */
 const ERROR_LENGTH_MAX = 200;
 
-function ended(
+function announceIfDead(
   tables: WritableTables,
   { work_id, status, error }: EventData['work_dead'],
   moment: Moment,
@@ -24,24 +24,25 @@ function ended(
   announce(tables, { type: 'work_dead', data }, moment);
 }
 
-export const ANNOUNCEMENTS = reactions<WorkFacts | NodeFacts>({
-  work_failed: ended,
-  work_expired: (tables, fact, moment) => ended(tables, { ...fact, error: fact.reason }, moment),
+export const WEBHOOK_REACTIONS = reactions<WorkFacts | NodeFacts>({
+  work_failed: announceIfDead,
+  work_expired: (tables, fact, moment) =>
+    announceIfDead(tables, { ...fact, error: fact.reason }, moment),
   work_dependency_failed: (tables, fact, moment) =>
-    ended(tables, { ...fact, error: `${fact.dependency} was not completed` }, moment),
+    announceIfDead(tables, { ...fact, error: `${fact.dependency} was not completed` }, moment),
   node_state_changed: (tables, { node_id, state }, moment) => {
     if (state === 'dead') announce(tables, { type: 'node_offline', data: { node_id } }, moment);
   },
 });
 
-function beginTerm(ruling: Ruling, { leader_id }: { readonly leader_id: string }): undefined {
+function beginTerm(ruling: RuleContext, { leader_id }: { readonly leader_id: string }): undefined {
   catchUp(ruling);
   if (subscribers(ruling.tables, 'leader_changed').length > 0)
     ruling.emit<Facts>({ type: 'leader_changed', leader_id });
 }
 
 /** Wraps `no_op`, the first command of a term, so that it also emits a fact that names the new leader. */
-export function announcingLeaders(rules: Projection): Projection {
+export function withLeaderEvents(rules: Projection): Projection {
   const { no_op } = rules.commands;
   assert(no_op !== undefined, 'the projection has the command that begins a term');
   return { ...rules, commands: { ...rules.commands, no_op: { ...no_op, decide: beginTerm } } };

@@ -14,7 +14,7 @@ import type { Moment, ReadonlyTables, WritableTables } from '../machine/projecti
 import { realTime } from '../machine/real-time.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { EventType, Format, WebhookEvent } from './events.ts';
-import { counted } from '../tables/row-bytes.ts';
+import { countedColumns } from '../tables/row-bytes.ts';
 
 export const WEBHOOKS_MAX = 32;
 /**
@@ -88,7 +88,7 @@ export const OUTBOX: TableDefinition<OutboxRow> = {
   key: (row) => keyOf(row.id, row.sequence),
   columns: ['id', 'sequence', 'event', 'index', 'at'],
   since: 2,
-  heavy: counted('id', 'event'),
+  heavy: countedColumns('id', 'event'),
 };
 
 function keyOf(id: string, sequence: number): string {
@@ -143,11 +143,11 @@ function makeRoom(tables: WritableTables): void {
   const { id, cursor } = allWebhooks(tables).reduce((longest, row) =>
     backlogOf(row) > backlogOf(longest) ? row : longest,
   );
-  settle(tables, id, cursor + 1, 'dropped');
+  advanceCursor(tables, id, cursor + 1, 'dropped');
 }
 
 /** Advances the cursor to `through`, removes the events up to it, and adds their number to the counter `how`. */
-export function settle(
+export function advanceCursor(
   tables: WritableTables,
   id: string,
   through: number,

@@ -14,14 +14,14 @@ import {
   type FoldsOf,
   projection,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
 import { EVENT_TYPES, type EventData, FORMATS } from './events.ts';
 import {
   announce,
   enqueue,
-  settle,
+  advanceCursor,
   type WebhookRow,
   webhookRow,
   WEBHOOKS,
@@ -87,24 +87,24 @@ export type Facts =
 
 type Named = z.output<typeof NAMED>;
 
-function tell(ruling: Ruling, fact: Facts): undefined {
+function emitFact(ruling: RuleContext, fact: Facts): undefined {
   ruling.emit(fact);
 }
 
-function put(ruling: Ruling, { id }: Named): Decision {
+function put(ruling: RuleContext, { id }: Named): Decision {
   const table = ruling.tables.of(WEBHOOKS);
   if (table.size >= WEBHOOKS_MAX && !table.has(id))
     return refuse('conflict', `there are ${WEBHOOKS_MAX} webhooks; delete one first`, {
       limit: WEBHOOKS_MAX,
     });
-  return tell(ruling, { type: 'webhook_put', id });
+  return emitFact(ruling, { type: 'webhook_put', id });
 }
 
 /** Wraps a rule so that it receives the webhook's row. Rejects the command if the webhook does not exist. */
-function ofWebhook<Data extends Named>(
-  decide: (ruling: Ruling, row: WebhookRow, data: Data) => Decision,
+function withWebhook<Data extends Named>(
+  decide: (ruling: RuleContext, row: WebhookRow, data: Data) => Decision,
 ) {
-  return (ruling: Ruling, data: Data): Decision => {
+  return (ruling: RuleContext, data: Data): Decision => {
     const { id } = data;
     const row = ruling.tables.of(WEBHOOKS).get(id);
     return row === undefined
@@ -114,22 +114,22 @@ function ofWebhook<Data extends Named>(
 }
 
 function skip(
-  ruling: Ruling,
+  ruling: RuleContext,
   { id, cursor, queued }: WebhookRow,
   { through }: Named & { readonly through: number },
 ): Decision {
   if (through > queued)
     return refuse('conflict', `the newest event of ${id} has the number ${queued}`, { queued });
   return through > cursor
-    ? tell(ruling, { type: 'webhook_events_skipped', id, through })
+    ? emitFact(ruling, { type: 'webhook_events_skipped', id, through })
     : undefined;
 }
 
-function record(ruling: Ruling, row: WebhookRow, attempt: z.output<typeof ATTEMPT>): Decision {
+function record(ruling: RuleContext, row: WebhookRow, attempt: z.output<typeof ATTEMPT>): Decision {
   const { id, sequence, error } = attempt;
   if (!isNext(row, attempt))
     return refuse('conflict', 'this event is not the next one', { cursor: row.cursor });
-  return tell(
+  return emitFact(
     ruling,
     error === null
       ? { type: 'webhook_delivered', id, sequence }
@@ -164,7 +164,7 @@ const commands = {
     role: 'admin',
     schema: NAMED,
     changed,
-    decide: ofWebhook((ruling, { id }) => tell(ruling, { type: 'webhook_deleted', id })),
+    decide: withWebhook((ruling, { id }) => emitFact(ruling, { type: 'webhook_deleted', id })),
   }),
   test_webhook: command({
     ...CONTROL,
@@ -172,7 +172,7 @@ const commands = {
     role: 'operator',
     schema: NAMED,
     changed,
-    decide: ofWebhook((ruling, { id }) => tell(ruling, { type: 'webhook_tested', id })),
+    decide: withWebhook((ruling, { id }) => emitFact(ruling, { type: 'webhook_tested', id })),
   }),
   skip_webhook_events: command({
     ...CONTROL,
@@ -180,20 +180,20 @@ const commands = {
     role: 'operator',
     schema: NAMED.extend({ through: SEQUENCE.describe('The last event to give up.') }),
     changed,
-    decide: ofWebhook(skip),
+    decide: withWebhook(skip),
   }),
   record_webhook_attempt: command({
     ...DUTY,
     summary: 'Record that an event was delivered, or why it was not.',
     schema: ATTEMPT,
-    decide: ofWebhook(record),
+    decide: withWebhook(record),
   }),
   reseal_webhook: command({
     ...DUTY,
     summary: 'Store the URL and the secrets of a webhook under the current key.',
     schema: NAMED.extend({ sealed: z.string().describe('The URL and the secrets, encrypted.') }),
     changed,
-    decide: ofWebhook((ruling, { id }) => tell(ruling, { type: 'webhook_resealed', id })),
+    decide: withWebhook((ruling, { id }) => emitFact(ruling, { type: 'webhook_resealed', id })),
   }),
   report_divergence: command({
     ...DUTY,
@@ -207,11 +207,11 @@ const commands = {
         .enum(['right', 'wrong', 'unknown'])
         .describe('Whether a majority agrees with `node_id`.'),
     }),
-    decide: (ruling, found) => tell(ruling, { type: 'divergence_reported', ...found }),
+    decide: (ruling, found) => emitFact(ruling, { type: 'divergence_reported', ...found }),
   }),
 };
 
-const WELL = { error: null, failing_since: null } as const;
+const NO_ERROR = { error: null, failing_since: null } as const;
 const UNUSED = {
   queued: 0,
   cursor: 0,
@@ -231,10 +231,10 @@ const folds: FoldsOf<Facts> = {
     const before = tables.of(WEBHOOKS).get(id) ?? { ...UNUSED, id, incarnation: token };
     tables
       .of(WEBHOOKS)
-      .put({ ...before, ...WELL, origin, sealed, events, format, changed_index: token });
+      .put({ ...before, ...NO_ERROR, origin, sealed, events, format, changed_index: token });
   },
   webhook_deleted: (tables, { id }) => {
-    settle(tables, id, webhookRow(tables, id).queued, 'skipped');
+    advanceCursor(tables, id, webhookRow(tables, id).queued, 'skipped');
     tables.of(WEBHOOKS).remove(id);
   },
   webhook_tested: (tables, { id }, moment) => {
@@ -244,14 +244,14 @@ const folds: FoldsOf<Facts> = {
   webhook_resealed: (tables, { id }, { data }) =>
     alter(tables, id, { sealed: (data as Pick<WebhookRow, 'sealed'>).sealed }),
   webhook_delivered: (tables, { id, sequence }, { at }) => {
-    settle(tables, id, sequence, 'delivered');
-    alter(tables, id, { ...WELL, delivered_at: at });
+    advanceCursor(tables, id, sequence, 'delivered');
+    alter(tables, id, { ...NO_ERROR, delivered_at: at });
   },
   webhook_failed: (tables, { id, error }, { at }) =>
     alter(tables, id, { error, failing_since: webhookRow(tables, id).failing_since ?? at }),
   webhook_events_skipped: (tables, { id, through }, { token }) => {
-    settle(tables, id, through, 'skipped');
-    alter(tables, id, { ...WELL, changed_index: token });
+    advanceCursor(tables, id, through, 'skipped');
+    alter(tables, id, { ...NO_ERROR, changed_index: token });
   },
   leader_changed: (tables, { type, leader_id }, moment) =>
     announce(tables, { type, data: { leader_id, term: moment.term } }, moment),

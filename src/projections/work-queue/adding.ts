@@ -1,16 +1,16 @@
 /** Rules for adding work, as a single item or as a batch with one result per item. */
 import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Decision, ReadonlyTables, Ruling } from '../machine/projection.ts';
+import type { Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
 import {
-  circular,
+  refuseCycle,
   type Component,
   inDependencyOrder,
-  isCircle,
-  refusalToWait,
-  unmetOf,
+  isCycle,
+  checkDependencies,
+  unmetDependenciesOf,
 } from './dependencies.ts';
-import { tell } from './facts.ts';
-import { refusalToAdmit } from './queues.ts';
+import { emitWorkFact } from './facts.ts';
+import { checkQueueCapacity } from './queues.ts';
 import type { WorkItem } from './work-item.ts';
 import { waitingStatus, WORK } from './work-table.ts';
 
@@ -19,28 +19,28 @@ export type ItemResult =
   | { readonly work_id: string; readonly ok: true }
   | ({ readonly work_id: string; readonly ok: false } & Omit<Refusal, 'kind'>);
 
-export function itemRefused(work_id: string, { kind: _kind, ...why }: Refusal): ItemResult {
+export function toItemRefusal(work_id: string, { kind: _kind, ...why }: Refusal): ItemResult {
   return { work_id, ok: false, ...why };
 }
 
-type Obstacle = (tables: ReadonlyTables, item: WorkItem) => Refusal | undefined;
+type AdmissionCheck = (tables: ReadonlyTables, item: WorkItem) => Refusal | undefined;
 
 /** The admission checks. The caller receives the refusal of the first check that fails. */
-const OBSTACLES: readonly Obstacle[] = [
-  refusalOfId,
-  refusalOfUniqueKey,
-  refusalToWait,
-  (tables, { queue }) => refusalToAdmit(tables, queue),
+const ADMISSION_CHECKS: readonly AdmissionCheck[] = [
+  checkIdFree,
+  checkUniqueKey,
+  checkDependencies,
+  (tables, { queue }) => checkQueueCapacity(tables, queue),
 ];
 
-function refusalOfId(tables: ReadonlyTables, { work_id }: WorkItem): Refusal | undefined {
+function checkIdFree(tables: ReadonlyTables, { work_id }: WorkItem): Refusal | undefined {
   const row = tables.of(WORK).get(work_id);
   if (row === undefined) return undefined;
   return refuse('exists', `there is work ${work_id}`, { work_id, status: row.status });
 }
 
 /** Returns a refusal if an item that has not ended has the same `unique_key`. */
-export function refusalOfUniqueKey(
+export function checkUniqueKey(
   tables: ReadonlyTables,
   { unique_key }: Pick<WorkItem, 'unique_key'>,
 ): Refusal | undefined {
@@ -52,14 +52,14 @@ export function refusalOfUniqueKey(
 }
 
 /** Adds the item, or returns the refusal of the first failed check. */
-function admit(ruling: Ruling, item: WorkItem, position: number): Refusal | undefined {
-  for (const obstacle of OBSTACLES) {
+function admit(ruling: RuleContext, item: WorkItem, position: number): Refusal | undefined {
+  for (const obstacle of ADMISSION_CHECKS) {
     const refusal = obstacle(ruling.tables, item);
     if (refusal !== undefined) return refusal;
   }
-  const waiting_on = unmetOf(ruling.tables, item);
+  const waiting_on = unmetDependenciesOf(ruling.tables, item);
   const status = waitingStatus({ not_before: item.not_before, waiting_on }, ruling);
-  tell(ruling, item.queue, {
+  emitWorkFact(ruling, item.queue, {
     type: 'work_added',
     work_id: item.work_id,
     queue: item.queue,
@@ -70,17 +70,17 @@ function admit(ruling: Ruling, item: WorkItem, position: number): Refusal | unde
   return undefined;
 }
 
-export function addWork(ruling: Ruling, item: WorkItem): Decision {
-  return isCircle([item], [0]) ? refuseCircle([item], [0]) : admit(ruling, item, 0);
+export function addWork(ruling: RuleContext, item: WorkItem): Decision {
+  return isCycle([item], [0]) ? refuseComponent([item], [0]) : admit(ruling, item, 0);
 }
 
-function refuseCircle(items: readonly WorkItem[], places: Component): Refusal {
+function refuseComponent(items: readonly WorkItem[], places: Component): Refusal {
   const circle = places.flatMap((place) => items[place]?.work_id ?? []).sort();
-  return circular('these items depend on each other', circle);
+  return refuseCycle('these items depend on each other', circle);
 }
 
 export function addWorkBatch(
-  ruling: Ruling,
+  ruling: RuleContext,
   { items }: { readonly items: readonly WorkItem[] },
 ): Decision {
   const results = new Map<number, ItemResult>();
@@ -91,17 +91,19 @@ export function addWorkBatch(
 }
 
 function addComponent(
-  ruling: Ruling,
+  ruling: RuleContext,
   items: readonly WorkItem[],
   component: Component,
 ): readonly (readonly [number, ItemResult])[] {
-  const refusal = isCircle(items, component) ? refuseCircle(items, component) : undefined;
+  const refusal = isCycle(items, component) ? refuseComponent(items, component) : undefined;
   return component.flatMap((place) => {
     const item = items[place];
-    return item === undefined ? [] : [[place, answer(item, refusal ?? admit(ruling, item, place))]];
+    return item === undefined
+      ? []
+      : [[place, toItemResult(item, refusal ?? admit(ruling, item, place))]];
   });
 }
 
-function answer({ work_id }: WorkItem, refusal: Refusal | undefined): ItemResult {
-  return refusal === undefined ? { work_id, ok: true } : itemRefused(work_id, refusal);
+function toItemResult({ work_id }: WorkItem, refusal: Refusal | undefined): ItemResult {
+  return refusal === undefined ? { work_id, ok: true } : toItemRefusal(work_id, refusal);
 }

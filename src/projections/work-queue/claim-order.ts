@@ -21,14 +21,14 @@ import type { LeastDemand } from './least-demand.ts';
 import {
   ANY_NODE,
   arrivalOf,
-  type Items,
+  type ItemTree,
   PENDING,
-  type Priority,
+  type PriorityLevel,
   type WaitingGroup,
 } from './pending-items.ts';
 import { openQueues } from './queues.ts';
 import type { Claimer } from './shape.ts';
-import { beginWaiting, endWaiting, type Place, servedAt, serveGroup } from './turns.ts';
+import { beginWaiting, endWaiting, type ClaimPosition, servedAt, serveGroup } from './turns.ts';
 import { WORK, type WorkRow } from './work-table.ts';
 
 type InForce = Pick<Moment, 'rules'>;
@@ -53,7 +53,11 @@ export function leaveOrder(
 }
 
 /** Records that the group of a claimed item has had its turn. */
-export function serve(tables: WritableTables, row: WorkRow, at: Place & InForce): void {
+export function recordTurn(
+  tables: WritableTables,
+  row: WorkRow,
+  at: ClaimPosition & InForce,
+): void {
   if (at.rules < 2) serveLanes(tables, row, at);
   else serveGroup(tables, row, servedAt(at));
 }
@@ -111,12 +115,12 @@ class QueueWalk implements Search<WaitingGroup> {
   readonly #tables: ReadonlyTables;
   readonly #search: ClaimSearch;
   /** The queue's priorities. A claim makes no item pending, so no priority is added during the walk. */
-  readonly #priorities: readonly Priority[];
+  readonly #priorities: readonly PriorityLevel[];
   /** The current index into `#priorities`. `#order` is the order of the current group. */
   #place = 0;
   #order = 0;
   /** The arrival number at which to resume the search in each item tree. */
-  readonly #from = new Map<Items, number>();
+  readonly #from = new Map<ItemTree, number>();
   /** The first eligible item of the group that was examined last. */
   #row: WorkRow | undefined;
   #offer: Offer | undefined;
@@ -129,7 +133,7 @@ class QueueWalk implements Search<WaitingGroup> {
 
   /** Returns the best item of the queue that the claimer is currently eligible for. */
   next(): Offer | undefined {
-    if (this.#offer === undefined || !this.#isOpen(this.#offer)) this.#offer = this.#found();
+    if (this.#offer === undefined || !this.#isOpen(this.#offer)) this.#offer = this.#findOffer();
     return this.#offer;
   }
 
@@ -150,9 +154,9 @@ class QueueWalk implements Search<WaitingGroup> {
     return this.#tables.of(WORK).get(row.work_id) === row && this.#search.isFound(row);
   }
 
-  #found(): Offer | undefined {
+  #findOffer(): Offer | undefined {
     for (; this.#place < this.#priorities.length; this.#place++) {
-      const { priority, groups } = this.#priorities[this.#place] as Priority;
+      const { priority, groups } = this.#priorities[this.#place] as PriorityLevel;
       const group = groups.first(this, this.#order);
       if (group !== undefined) return this.#offerOf(priority, group);
       this.#order = 0;
@@ -165,7 +169,7 @@ class QueueWalk implements Search<WaitingGroup> {
     return { row: this.#row as WorkRow, rank: [-priority, order] };
   }
 
-  #firstIn(items: Items | undefined): WorkRow | undefined {
+  #firstIn(items: ItemTree | undefined): WorkRow | undefined {
     if (items === undefined || !this.mayFind(items.least)) return undefined;
     const row = items.first(this.#search, this.#from.get(items));
     this.#from.set(items, row === undefined ? Number.MAX_SAFE_INTEGER : arrivalOf(row));

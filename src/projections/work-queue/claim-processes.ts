@@ -28,7 +28,7 @@ export const CLAIM_PROCESSES: TableDefinition<ClaimProcessRow> = {
 };
 
 /** Records the process named by this entry's claim command, if any. */
-export function noteProcess(
+export function recordProcess(
   tables: WritableTables,
   claim: Omit<ClaimProcessRow, 'process'>,
   { data, rules }: Moment,

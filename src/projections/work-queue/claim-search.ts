@@ -4,10 +4,10 @@ import {
   bitsOfClaimer,
   type ClaimerBits,
   excludes,
-  isFor,
+  matchesBits,
   type LeastDemand,
 } from './least-demand.ts';
-import { type Claimer, demandOfRow, mayHave, without } from './shape.ts';
+import { type Claimer, demandOfRow, canClaim, subtractDemand } from './shape.ts';
 import { NO_REQUIREMENTS } from './work-item.ts';
 import type { WorkRow } from './work-table.ts';
 
@@ -26,18 +26,20 @@ export class ClaimSearch implements Search<WorkRow> {
 
   mayFind(least: LeastDemand): boolean {
     return (
-      this.#hasRoom(least) && isFor(least, this.#bits) && !excludes(least, this.#claimer.node_id)
+      this.#hasRoom(least) &&
+      matchesBits(least, this.#bits) &&
+      !excludes(least, this.#claimer.node_id)
     );
   }
 
   isFound(row: WorkRow): boolean {
-    return mayHave(this.#claimer, row);
+    return canClaim(this.#claimer, row);
   }
 
   /** Subtracts the demand of a granted item from the claimer's free resources. */
   spend(row: WorkRow): void {
     if (row.requires === NO_REQUIREMENTS) return;
-    const free = without(this.#claimer.free, demandOfRow(row));
+    const free = subtractDemand(this.#claimer.free, demandOfRow(row));
     this.#claimer = { ...this.#claimer, free };
   }
 

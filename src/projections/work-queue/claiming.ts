@@ -6,23 +6,23 @@
  * work. A claim by id grants that item or nothing.
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Decision, Moment, ReadonlyTables, Ruling } from '../machine/projection.ts';
+import type { Decision, Moment, ReadonlyTables, RuleContext } from '../machine/projection.ts';
 import { realTime } from '../machine/real-time.ts';
 import { bytesOf } from '../tables/row-bytes.ts';
 import { isDrained } from '../nodes/node-table.ts';
 import { inClaimOrder } from './claim-order.ts';
-import { activateRipe } from './dependencies.ts';
+import { activateReady } from './dependencies.ts';
 import { expire } from './expiring.ts';
-import { tell } from './facts.ts';
+import { emitWorkFact } from './facts.ts';
 import { openQueues, queueRow } from './queues.ts';
-import { claimerOf, demandOfRow, fits, mayHave, nodeVetoOf, vetoOf } from './shape.ts';
+import { claimerOf, demandOfRow, fits, canClaim, nodeVetoOf, vetoOf } from './shape.ts';
 import { CLAIM_FILTER, type ClaimFilter } from '../placement/claim-filter.ts';
 import {
   type HeldRow,
   holderAt,
   isEnded,
   isGranted,
-  ripeAt,
+  readyAt,
   secondsLeft,
   timeoutAt,
   WORK,
@@ -31,7 +31,7 @@ import {
 } from './work-table.ts';
 
 /** The maximum number of due items that a claim activates per queue. The `activate_work` duty handles the rest. */
-const RIPENED_MAX = 100;
+const ACTIVATED_MAX = 100;
 
 /**
  * The limit on the total config size of a claim, because the response includes the configs. The item that reaches the
@@ -62,7 +62,7 @@ export interface Claim {
   readonly deadline_at: number;
 }
 
-export function claimWork(ruling: Ruling, request: ClaimRequest): Decision {
+export function claimWork(ruling: RuleContext, request: ClaimRequest): Decision {
   const { work_id, filter } = request;
   return work_id === null
     ? claimNext(ruling, request, filter ?? ANYTHING)
@@ -70,7 +70,7 @@ export function claimWork(ruling: Ruling, request: ClaimRequest): Decision {
 }
 
 /** Reports whether a claim with this filter would be granted an item now. Uses the same selection as the claim. */
-export function claimable(
+export function hasClaimableWork(
   tables: ReadonlyTables,
   moment: Moment,
   node_id: string,
@@ -81,13 +81,13 @@ export function claimable(
   const [next] = inClaimOrder(tables, claimer, moment);
   if (next !== undefined) return true;
   return openQueues(tables, claimer.queues)
-    .flatMap((queue) => ripenedIn(tables, moment, queue))
-    .some((row) => mayHave(claimer, row));
+    .flatMap((queue) => dueItemsIn(tables, moment, queue))
+    .some((row) => canClaim(claimer, row));
 }
 
-function claimNext(ruling: Ruling, request: ClaimRequest, filter: ClaimFilter): Decision {
+function claimNext(ruling: RuleContext, request: ClaimRequest, filter: ClaimFilter): Decision {
   const claimer = claimerOf(ruling.tables, request.node_id, filter);
-  for (const queue of openQueues(ruling.tables, claimer.queues)) offerRipened(ruling, queue);
+  for (const queue of openQueues(ruling.tables, claimer.queues)) activateDueItems(ruling, queue);
   return {
     results: grantInOrder(
       ruling,
@@ -99,7 +99,7 @@ function claimNext(ruling: Ruling, request: ClaimRequest, filter: ClaimFilter): 
 }
 
 function grantInOrder(
-  ruling: Ruling,
+  ruling: RuleContext,
   request: ClaimRequest,
   rows: Iterable<WorkRow>,
   max: number,
@@ -119,27 +119,27 @@ function roomOfClaim({ rules }: Moment): number {
   return rules < 2 ? Number.POSITIVE_INFINITY : CLAIM_BYTES_MAX;
 }
 
-function ripenedIn(tables: ReadonlyTables, moment: Moment, queue: string): readonly WorkRow[] {
+function dueItemsIn(tables: ReadonlyTables, moment: Moment, queue: string): readonly WorkRow[] {
   const rows: WorkRow[] = [];
   const now = realTime({ tables, at: moment.at });
   for (const row of tables.of(WORK).select('ripening_in_queue', [queue])) {
-    if (ripeAt(row) > now || rows.length === RIPENED_MAX) break;
+    if (readyAt(row) > now || rows.length === ACTIVATED_MAX) break;
     rows.push(row);
   }
   return rows;
 }
 
-function offerRipened(ruling: Ruling, queue: string): void {
+function activateDueItems(ruling: RuleContext, queue: string): void {
   if (ruling.tables.of(WORK).count('status', 'scheduled') === 0) return;
-  const ripened = ripenedIn(ruling.tables, ruling, queue);
-  activateRipe(
+  const ripened = dueItemsIn(ruling.tables, ruling, queue);
+  activateReady(
     ruling,
     ripened.map((row) => row.work_id),
   );
 }
 
 function grant(
-  ruling: Ruling,
+  ruling: RuleContext,
   { node_id, lease_seconds }: ClaimRequest,
   { row, place }: { readonly row: WorkRow; readonly place: number },
 ): Claim {
@@ -147,7 +147,7 @@ function grant(
   const { work_id, timeout_seconds } = row;
   const lease_ms = lease_seconds * 1000;
   const deadline_at = deadlineOf({ claimed_at: ruling.at, timeout_seconds }, lease_ms, ruling);
-  tell(ruling, row.queue, {
+  emitWorkFact(ruling, row.queue, {
     type: 'work_claimed',
     work_id,
     node_id,
@@ -168,7 +168,7 @@ export function deadlineOf(
   return Math.min(at + lease_ms, timeoutAt(held) ?? Number.POSITIVE_INFINITY);
 }
 
-function claimNamed(ruling: Ruling, request: ClaimRequest, work_id: string): Decision {
+function claimNamed(ruling: RuleContext, request: ClaimRequest, work_id: string): Decision {
   const row = ruling.tables.of(WORK).get(work_id);
   if (row === undefined) return refuse('not-found', `there is no work ${work_id}`, { work_id });
   const holder = holderAt(row, ruling);
@@ -179,49 +179,49 @@ function claimNamed(ruling: Ruling, request: ClaimRequest, work_id: string): Dec
       expires_in: secondsLeft(holder, ruling, ruling.at),
     });
   const offered = freshen(ruling, row);
-  const obstacle = obstacleTo(ruling.tables, offered, request);
+  const obstacle = checkClaimable(ruling.tables, offered, request);
   return obstacle ?? { results: [grant(ruling, request, { row: offered, place: 0 })] };
 }
 
 /** Expires the item's void claim and activates the item if it is due. Returns the updated row. */
-function freshen(ruling: Ruling, row: WorkRow): WorkRow {
+function freshen(ruling: RuleContext, row: WorkRow): WorkRow {
   if (isGranted(row)) expire(ruling, row);
-  activateRipe(ruling, [row.work_id]);
+  activateReady(ruling, [row.work_id]);
   return workRow(ruling.tables, row.work_id);
 }
 
-function obstacleTo(
+function checkClaimable(
   tables: ReadonlyTables,
   row: WorkRow,
   request: ClaimRequest,
 ): Refusal | undefined {
   const { work_id, status, queue } = row;
   if (isEnded(row)) return refuse('illegal-transition', `${work_id} is ${status}`, { status });
-  if (status === 'scheduled') return notOffered(row);
+  if (status === 'scheduled') return refuseScheduled(row);
   if (queueRow(tables, queue).paused)
     return refuse('conflict', `queue ${queue} is paused`, { reason: 'paused', queue });
-  return ineligible(tables, row, request);
+  return checkEligible(tables, row, request);
 }
 
-function notOffered({ work_id, waiting_on, not_before }: WorkRow): Refusal {
+function refuseScheduled({ work_id, waiting_on, not_before }: WorkRow): Refusal {
   return waiting_on.length > 0
     ? refuse('conflict', `${work_id} waits for other work`, { reason: 'dependencies', waiting_on })
     : refuse('conflict', `${work_id} is not offered yet`, { reason: 'not-before', not_before });
 }
 
-function ineligible(
+function checkEligible(
   tables: ReadonlyTables,
   row: WorkRow,
   { node_id, filter }: ClaimRequest,
 ): Refusal | undefined {
   const reason = isDrained(tables, node_id)
     ? 'drained'
-    : unfitness(tables, row, { node_id, filter });
+    : ineligibilityOf(tables, row, { node_id, filter });
   if (reason === undefined) return undefined;
   return refuse('conflict', `${node_id} may not have ${row.work_id}: ${reason}`, { reason });
 }
 
-function unfitness(
+function ineligibilityOf(
   tables: ReadonlyTables,
   row: WorkRow,
   { node_id, filter }: Pick<ClaimRequest, 'node_id' | 'filter'>,

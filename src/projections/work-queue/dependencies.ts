@@ -6,30 +6,30 @@
  * already been added or rejected. Items in a cycle are rejected.
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { ReadonlyTables, Ruling } from '../machine/projection.ts';
+import type { ReadonlyTables, RuleContext } from '../machine/projection.ts';
 import { isAwaited, isCompleted, UNMEETABLE } from './dependency-failures.ts';
-import { type Facts, tell } from './facts.ts';
+import { type Facts, emitWorkFact } from './facts.ts';
 import type { WorkItem } from './work-item.ts';
-import { isRipe, waitingStatus, WORK, type WorkRow, workRow } from './work-table.ts';
+import { isReady, waitingStatus, WORK, type WorkRow, workRow } from './work-table.ts';
 
 /** The maximum number of items that may ever wait for one item. Bounds the rows that its completion updates. */
 export const DEPENDENTS_MAX = 10_000;
 
 /** Returns the item's dependencies that are not completed, without duplicates. */
-export function unmetOf(tables: ReadonlyTables, item: WorkItem): readonly string[] {
+export function unmetDependenciesOf(tables: ReadonlyTables, item: WorkItem): readonly string[] {
   if (item.depends_on.length === 0) return item.depends_on;
   return [...new Set(item.depends_on)].filter((id) => !isCompleted(tables, id));
 }
 
 /** Returns a refusal if an unmet dependency is unknown, has too many dependents or could form a cycle. */
-export function refusalToWait(tables: ReadonlyTables, item: WorkItem): Refusal | undefined {
-  const unmet = unmetOf(tables, item);
+export function checkDependencies(tables: ReadonlyTables, item: WorkItem): Refusal | undefined {
+  const unmet = unmetDependenciesOf(tables, item);
   if (unmet.length === 0) return undefined;
-  const veto = unmet.map((id) => refusalToWaitFor(tables, id)).find(Boolean);
-  return veto ?? awaitedRefusal(tables, item);
+  const veto = unmet.map((id) => checkDependency(tables, id)).find(Boolean);
+  return veto ?? checkReusedId(tables, item);
 }
 
-function refusalToWaitFor(tables: ReadonlyTables, work_id: string): Refusal | undefined {
+function checkDependency(tables: ReadonlyTables, work_id: string): Refusal | undefined {
   const row = tables.of(WORK).get(work_id);
   if (row === undefined)
     return refuse('unknown-dependency', `there is no work ${work_id}`, { work_id });
@@ -44,13 +44,13 @@ function refusalToWaitFor(tables: ReadonlyTables, work_id: string): Refusal | un
  * Rejects an item with unmet dependencies if others still wait for a removed item with the same id. The new item's
  * dependencies could be among those waiters, which would form a cycle.
  */
-function awaitedRefusal(tables: ReadonlyTables, { work_id }: WorkItem): Refusal | undefined {
+function checkReusedId(tables: ReadonlyTables, { work_id }: WorkItem): Refusal | undefined {
   const waiter = tables.of(WORK).index('by_dependency').first([work_id]);
   if (waiter === undefined) return undefined;
-  return circular('others wait for an earlier item of this name', [work_id]);
+  return refuseCycle('others wait for an earlier item of this name', [work_id]);
 }
 
-export function circular(detail: string, work_ids: readonly string[]): Refusal {
+export function refuseCycle(detail: string, work_ids: readonly string[]): Refusal {
   return refuse('dependency-cycle', detail, { work_ids });
 }
 
@@ -61,11 +61,11 @@ export function waitersFor(tables: ReadonlyTables, work_id: string): readonly st
 }
 
 /** Activates the given items that are ready to run. Skips missing ids, because an ended item may have been trimmed. */
-export function activateRipe(ruling: Ruling, work_ids: readonly string[]): void {
+export function activateReady(ruling: RuleContext, work_ids: readonly string[]): void {
   const work = ruling.tables.of(WORK);
   for (const work_id of work_ids.filter((id) => work.has(id))) {
     const row = workRow(ruling.tables, work_id);
-    if (isRipe(row, ruling)) tell(ruling, row.queue, { type: 'work_activated', work_id });
+    if (isReady(row, ruling)) emitWorkFact(ruling, row.queue, { type: 'work_activated', work_id });
   }
 }
 
@@ -80,13 +80,13 @@ interface Unmeetable {
  * Applies `on_dependency_failure` to the dependents of items that ended without completing. Dependents beyond
  * `SETTLED_MAX` are left to the next entry.
  */
-export function settleDependents(ruling: Ruling, { items }: Unmeetable): undefined {
+export function settleDependents(ruling: RuleContext, { items }: Unmeetable): undefined {
   let left = SETTLED_MAX;
   for (const { work_id } of items.filter((item) =>
     ruling.tables.of(UNMEETABLE).has(item.work_id),
   )) {
-    const told = dependentsToTell(ruling.tables, work_id, left);
-    for (const row of told) tellOfFailure(ruling, row, work_id);
+    const told = dependentsToSettle(ruling.tables, work_id, left);
+    for (const row of told) settleDependent(ruling, row, work_id);
     left -= told.length;
     if (left === 0) break;
     ruling.emit<Facts>({ type: 'work_dependents_settled', work_id });
@@ -94,7 +94,7 @@ export function settleDependents(ruling: Ruling, { items }: Unmeetable): undefin
   return undefined;
 }
 
-function dependentsToTell(
+function dependentsToSettle(
   tables: ReadonlyTables,
   work_id: string,
   most: number,
@@ -102,23 +102,23 @@ function dependentsToTell(
   const rows: WorkRow[] = [];
   for (const row of tables.of(WORK).select('by_dependency', [work_id])) {
     if (rows.length === most) break;
-    if (isToTell(row)) rows.push(row);
+    if (needsSettling(row)) rows.push(row);
   }
   return rows;
 }
 
-function isToTell({ status, on_dependency_failure }: WorkRow): boolean {
+function needsSettling({ status, on_dependency_failure }: WorkRow): boolean {
   return status === 'scheduled' && on_dependency_failure !== 'wait';
 }
 
-function tellOfFailure(ruling: Ruling, row: WorkRow, dependency: string): void {
+function settleDependent(ruling: RuleContext, row: WorkRow, dependency: string): void {
   const { work_id, queue, not_before } = row;
   const waiting_on = row.waiting_on.filter((id) => id !== dependency);
   const status =
     row.on_dependency_failure === 'fail'
       ? 'failed'
       : waitingStatus({ not_before, waiting_on }, ruling);
-  tell(ruling, queue, { type: 'work_dependency_failed', work_id, dependency, status });
+  emitWorkFact(ruling, queue, { type: 'work_dependency_failed', work_id, dependency, status });
 }
 
 /** The batch positions of a strongly connected component. Has a single element unless the items form a cycle. */
@@ -130,7 +130,7 @@ export function inDependencyOrder(items: readonly WorkItem[]): readonly Componen
 }
 
 /** Reports whether the component is a cycle, including a single item that depends on itself. */
-export function isCircle(items: readonly WorkItem[], component: Component): boolean {
+export function isCycle(items: readonly WorkItem[], component: Component): boolean {
   const [place, ...others] = component;
   const item = items[place];
   return others.length > 0 || item?.depends_on.includes(item.work_id) === true;

@@ -49,7 +49,7 @@ export const FINISHED: TableDefinition<FinishedRow> = {
 };
 
 /** Returns the ids of the items whose dependents must be settled, oldest first. */
-export function unmeetable(tables: ReadonlyTables): readonly string[] {
+export function listUnmeetable(tables: ReadonlyTables): readonly string[] {
   const ids: string[] = [];
   for (const { work_id } of tables.of(UNMEETABLE).select('by_age', [])) {
     if (ids.length === UNMEETABLE_MAX) break;
@@ -65,7 +65,7 @@ export function isCompleted(tables: ReadonlyTables, work_id: string): boolean {
 }
 
 /** Queues the dependents of an item for settlement, after the item ended or was removed without completing. */
-export function noteUnmeetable(
+export function recordUnmeetable(
   tables: WritableTables,
   work_id: string,
   { index, rules }: Moment,
@@ -80,13 +80,13 @@ export function isAwaited(tables: ReadonlyTables, work_id: string): boolean {
 }
 
 /** Updates the dependency tables after an item was removed from the work table. */
-export function noteGone(tables: WritableTables, row: WorkRow, moment: Moment): void {
+export function recordRemoval(tables: WritableTables, row: WorkRow, moment: Moment): void {
   if (moment.rules < SINCE) return;
-  if (row.status === 'completed') noteFinished(tables, row.work_id, moment);
-  else noteUnmeetable(tables, row.work_id, moment);
+  if (row.status === 'completed') recordFinished(tables, row.work_id, moment);
+  else recordUnmeetable(tables, row.work_id, moment);
 }
 
-function noteFinished(tables: WritableTables, work_id: string, { index }: Moment): void {
+function recordFinished(tables: WritableTables, work_id: string, { index }: Moment): void {
   const finished = tables.of(FINISHED);
   finished.put({ work_id, gone_index: index });
   if (finished.size <= FINISHED_MAX) return;
@@ -98,12 +98,12 @@ function noteFinished(tables: WritableTables, work_id: string, { index }: Moment
  * Updates the dependency tables after an item was added or retried. Clears the item's earlier outcome, and queues any
  * of its dependencies that have already failed.
  */
-export function noteWaiting(tables: WritableTables, row: WorkRow, moment: Moment): void {
+export function recordWaiting(tables: WritableTables, row: WorkRow, moment: Moment): void {
   if (moment.rules < SINCE) return;
   tables.of(UNMEETABLE).remove(row.work_id);
   tables.of(FINISHED).remove(row.work_id);
   for (const dependency of row.waiting_on)
-    if (!isUnderWay(tables, dependency)) noteUnmeetable(tables, dependency, moment);
+    if (!isUnderWay(tables, dependency)) recordUnmeetable(tables, dependency, moment);
 }
 
 function isUnderWay(tables: ReadonlyTables, work_id: string): boolean {

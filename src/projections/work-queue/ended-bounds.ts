@@ -20,23 +20,23 @@ const TRIMMED_PER_FOLD = 10;
  */
 const TRIMMED_FOR_BYTES = 1000;
 
-export function trimmedAtOnce(tables: ReadonlyTables, moment: Moment): number {
-  return isTooMuch(tables, moment) ? TRIMMED_FOR_BYTES : TRIMMED_PER_FOLD;
+export function trimLimit(tables: ReadonlyTables, moment: Moment): number {
+  return exceedsByteLimit(tables, moment) ? TRIMMED_FOR_BYTES : TRIMMED_PER_FOLD;
 }
 
 /** Returns the id of the item that ended first, if a retention limit requires its removal. */
-export function endedToGo(tables: ReadonlyTables, moment: Moment): string | undefined {
+export function nextToTrim(tables: ReadonlyTables, moment: Moment): string | undefined {
   const oldest = tables.of(WORK).index('by_end').first([]);
   if (oldest === undefined) return undefined;
   const isOld = (oldest[0] as number) + ENDED_KEPT_MS <= moment.at;
-  return isOld || isCrowded(tables, moment) ? (oldest.at(-1) as string) : undefined;
+  return isOld || exceedsLimits(tables, moment) ? (oldest.at(-1) as string) : undefined;
 }
 
-function isCrowded(tables: ReadonlyTables, moment: Moment): boolean {
-  return tables.of(WORK).index('by_end').size > ENDED_MAX || isTooMuch(tables, moment);
+function exceedsLimits(tables: ReadonlyTables, moment: Moment): boolean {
+  return tables.of(WORK).index('by_end').size > ENDED_MAX || exceedsByteLimit(tables, moment);
 }
 
 /** Reports whether ended items exceed `ENDED_BYTES_MAX`. Rules version 1 has no byte limit. */
-function isTooMuch(tables: ReadonlyTables, { rules }: Moment): boolean {
-  return rules >= 2 && tables.of(WORK).saidOver > ENDED_BYTES_MAX;
+function exceedsByteLimit(tables: ReadonlyTables, { rules }: Moment): boolean {
+  return rules >= 2 && tables.of(WORK).endedPayloadBytes > ENDED_BYTES_MAX;
 }

@@ -1,39 +1,45 @@
 /** Duties of the work queue, which expire claims, activate scheduled items and end temporary node exclusions. */
-import { isVoid, voidAt } from '../machine/grants.ts';
+import { isGrantExpired, grantExpiresAt } from '../machine/grants.ts';
 import {
   type Due,
   DUTIES_MAX,
   type Moment,
   type ReadonlyTables,
-  type Ruling,
+  type RuleContext,
 } from '../machine/projection.ts';
 import { realTime } from '../machine/real-time.ts';
-import { activateRipe } from './dependencies.ts';
-import { unmeetable } from './dependency-failures.ts';
-import { type Facts, tell } from './facts.ts';
-import { PASSED_BY, readmissions } from './passing-by.ts';
-import { type HeldRow, isGranted, ripeAt, timeoutAt, WORK, type WorkRow } from './work-table.ts';
+import { activateReady } from './dependencies.ts';
+import { listUnmeetable } from './dependency-failures.ts';
+import { type Facts, emitWorkFact } from './facts.ts';
+import { TEMPORARY_EXCLUSIONS, expiredExclusions } from './passing-by.ts';
+import { type HeldRow, isGranted, readyAt, timeoutAt, WORK, type WorkRow } from './work-table.ts';
 
 type Expired = Extract<Facts, { readonly type: 'work_expired' }>;
 
 /** Ends an expired claim. The item becomes pending again if it has attempts left and no cancellation was requested. */
-export function expire(ruling: Ruling, row: HeldRow): void {
+export function expire(ruling: RuleContext, row: HeldRow): void {
   end(ruling, row, isOutOfTime(row, ruling) ? 'timeout' : 'lease-expired');
 }
 
-function end(ruling: Ruling, row: HeldRow, reason: Expired['reason']): void {
+function end(ruling: RuleContext, row: HeldRow, reason: Expired['reason']): void {
   const { work_id, token, queue } = row;
-  tell(ruling, queue, { type: 'work_expired', work_id, token, reason, status: afterwards(row) });
+  emitWorkFact(ruling, queue, {
+    type: 'work_expired',
+    work_id,
+    token,
+    reason,
+    status: statusAfterExpiry(row),
+  });
 }
 
 /** Ends the claims of a machine that is gone. Claims beyond the first `DUTIES_MAX` end when their leases expire. */
-export function endClaimsOf(ruling: Ruling, node_id: string): void {
+export function endClaimsOf(ruling: RuleContext, node_id: string): void {
   const held = firstRows(ruling.tables, 'by_holder', [node_id]).filter(isGranted);
   for (const row of held) end(ruling, row, 'node-gone');
 }
 
 /** Ends the claims of processes that are gone. Skips items that have since ended or been claimed again. */
-export function endClaims(ruling: Ruling, { items }: Expiries): undefined {
+export function endClaims(ruling: RuleContext, { items }: Expiries): undefined {
   for (const { work_id, token } of items) {
     const row = ruling.tables.of(WORK).get(work_id);
     if (row !== undefined && isHeldUnder(row, token)) end(ruling, row, 'process-gone');
@@ -45,13 +51,13 @@ function isOutOfTime(row: HeldRow, { at }: Moment): boolean {
   return (timeoutAt(row) ?? Number.POSITIVE_INFINITY) <= at;
 }
 
-function afterwards({ directive, attempts, max_attempts }: HeldRow): Expired['status'] {
+function statusAfterExpiry({ directive, attempts, max_attempts }: HeldRow): Expired['status'] {
   if (directive === 'cancel') return 'cancelled';
   return attempts < max_attempts ? 'pending' : 'timeout';
 }
 
 /** Expires the given claims. Rechecks each claim, because it may have been extended or replaced since the proposal. */
-export function expireWork(ruling: Ruling, { items }: Expiries): undefined {
+export function expireWork(ruling: RuleContext, { items }: Expiries): undefined {
   for (const { work_id, token } of items) {
     const row = ruling.tables.of(WORK).get(work_id);
     if (row !== undefined && isOver(row, token, ruling)) expire(ruling, row);
@@ -64,7 +70,7 @@ interface Expiries {
 }
 
 function isOver(row: WorkRow, token: number, moment: Moment): row is HeldRow {
-  return isHeldUnder(row, token) && isVoid(row, moment);
+  return isHeldUnder(row, token) && isGrantExpired(row, moment);
 }
 
 function isHeldUnder(row: WorkRow, token: number): row is HeldRow {
@@ -72,11 +78,11 @@ function isHeldUnder(row: WorkRow, token: number): row is HeldRow {
 }
 
 export function activateWork(
-  ruling: Ruling,
+  ruling: RuleContext,
   { items }: { readonly items: readonly { readonly work_id: string }[] },
 ): undefined {
   const known = items.map(({ work_id }) => work_id).filter((id) => ruling.tables.of(WORK).has(id));
-  activateRipe(ruling, known);
+  activateReady(ruling, known);
   for (const { work_id } of items) readmit(ruling, work_id);
   return undefined;
 }
@@ -85,14 +91,16 @@ export function activateWork(
  * Ends the item's temporary exclusions. Rechecks the deadline, because the item may have failed on another machine
  * since.
  */
-function readmit(ruling: Ruling, work_id: string): void {
-  const row = ruling.tables.of(PASSED_BY).get(work_id);
+function readmit(ruling: RuleContext, work_id: string): void {
+  const row = ruling.tables.of(TEMPORARY_EXCLUSIONS).get(work_id);
   if (row !== undefined && row.until <= ruling.at)
     ruling.emit<Facts>({ type: 'work_readmitted', work_id, node_ids: row.node_ids });
 }
 
 export function due(tables: ReadonlyTables, moment: Moment): Due {
-  const asked = [expiries, activations, settlements, readmitting].map((ask) => ask(tables, moment));
+  const asked = [expiries, activations, settlements, exclusionExpiries].map((ask) =>
+    ask(tables, moment),
+  );
   const times = asked.flatMap(({ next_at }) => next_at ?? []);
   return {
     duties: asked.flatMap(({ duties }) => duties),
@@ -106,11 +114,11 @@ export function due(tables: ReadonlyTables, moment: Moment): Due {
  */
 function expiries(tables: ReadonlyTables, moment: Moment): Due {
   const soonest = firstRows(tables, 'by_deadline').filter(isGranted);
-  const over = soonest.filter((row) => isVoid(row, moment));
+  const over = soonest.filter((row) => isGrantExpired(row, moment));
   const items = over.map(({ work_id, token }) => ({ work_id, token }));
   return duty('expire_work', items, {
     now: moment.at,
-    times: soonest.map((row) => voidAt(row, moment)),
+    times: soonest.map((row) => grantExpiresAt(row, moment)),
   });
 }
 
@@ -118,23 +126,23 @@ function activations(tables: ReadonlyTables, moment: Moment): Due {
   const soonest = firstRows(tables, 'ripening');
   const { at } = moment;
   const now = realTime({ tables, at });
-  const ripe = soonest.filter((row) => ripeAt(row) <= now);
+  const ripe = soonest.filter((row) => readyAt(row) <= now);
   const items = ripe.map(({ work_id }) => ({ work_id }));
   return duty('activate_work', items, {
     now: at,
-    times: soonest.map((row) => at + ripeAt(row) - now),
+    times: soonest.map((row) => at + readyAt(row) - now),
   });
 }
 
 /** Returns the duty that settles the dependents of failed items, oldest first. */
 function settlements(tables: ReadonlyTables, { at }: Moment): Due {
-  const items = unmeetable(tables).map((work_id) => ({ work_id }));
+  const items = listUnmeetable(tables).map((work_id) => ({ work_id }));
   return duty('settle_dependents', items, { now: at, times: [] });
 }
 
 /** Returns the duty that ends the temporary node exclusions that have expired. */
-function readmitting(tables: ReadonlyTables, { at }: Moment): Due {
-  const { ids, next } = readmissions(tables, { at }, DUTIES_MAX);
+function exclusionExpiries(tables: ReadonlyTables, { at }: Moment): Due {
+  const { ids, next } = expiredExclusions(tables, { at }, DUTIES_MAX);
   const times = next === undefined ? [] : [next];
   return duty(
     'activate_work',

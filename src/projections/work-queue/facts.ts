@@ -1,26 +1,31 @@
 /** The facts of the work queue, and the folds that apply them to the tables. */
-import type { FoldsOf, Moment, Ruling, WritableTables } from '../machine/projection.ts';
-import { joinOrder, leaveOrder, serve } from './claim-order.ts';
-import { forgetProcess, noteProcess } from './claim-processes.ts';
+import type { FoldsOf, Moment, RuleContext, WritableTables } from '../machine/projection.ts';
+import { joinOrder, leaveOrder, recordTurn } from './claim-order.ts';
+import { forgetProcess, recordProcess } from './claim-processes.ts';
 import {
   isAwaited,
-  noteGone,
-  noteUnmeetable,
-  noteWaiting,
+  recordRemoval,
+  recordUnmeetable,
+  recordWaiting,
   UNMEETABLE,
 } from './dependency-failures.ts';
-import { endedToGo, trimmedAtOnce } from './ended-bounds.ts';
+import { nextToTrim, trimLimit } from './ended-bounds.ts';
 import {
   changedAt,
   changeQueue,
-  count,
+  incrementTotal,
   levelOf,
   type Limits,
   type QueueLevel,
   queueRow,
 } from './queues.ts';
 import { newRow } from './new-row.ts';
-import { isPassing, pass, PASSED_BY, type PassingBy } from './passing-by.ts';
+import {
+  hasExclusion,
+  recordExclusion,
+  TEMPORARY_EXCLUSIONS,
+  type TemporaryExclusion,
+} from './passing-by.ts';
 import { copyOf, type Draft, sharedJson } from './row-layout.ts';
 import { shapeIn } from './shape.ts';
 import type { Json } from './work-item.ts';
@@ -78,7 +83,7 @@ export type Facts =
       readonly status: Waiting | 'failed' | 'dead';
       /** The earliest time of the next attempt, or null if the item is not retried. */
       readonly not_before: number | null;
-    } & Partial<PassingBy>)
+    } & Partial<TemporaryExclusion>)
   | { readonly type: 'work_released'; readonly work_id: string; readonly token: number }
   | { readonly type: 'work_cancel_requested'; readonly work_id: string; readonly reason: string }
   | { readonly type: 'work_cancelled'; readonly work_id: string; readonly reason: string }
@@ -119,7 +124,7 @@ export type Facts =
     };
 
 /** Emits a fact about a queue or its items, followed by `queue_level_changed` if the queue's level changes. */
-export function tell(ruling: Ruling, queue: string, fact: Facts): void {
+export function emitWorkFact(ruling: RuleContext, queue: string, fact: Facts): void {
   ruling.emit<Facts>(fact);
   const row = queueRow(ruling.tables, queue);
   const level = levelOf(ruling.tables, row);
@@ -138,7 +143,7 @@ function put(tables: WritableTables, row: WorkRow, moment: Moment): void {
 function remove(tables: WritableTables, row: WorkRow, moment: Moment): void {
   tables.of(WORK).remove(row.work_id);
   if (row.status === 'pending') leaveOrder(tables, row, { rules: moment.rules, isClaimed: false });
-  noteGone(tables, row, moment);
+  recordRemoval(tables, row, moment);
 }
 
 /**
@@ -182,15 +187,15 @@ function settle(
   // An ended item needs no shape. A retry recomputes it.
   row.shape = '';
   put(tables, row, at.moment);
-  count(tables, row.queue, status);
-  if (status !== 'completed') noteUnmeetable(tables, row.work_id, at.moment);
+  incrementTotal(tables, row.queue, status);
+  if (status !== 'completed') recordUnmeetable(tables, row.work_id, at.moment);
   trim(tables, at.moment);
   return row;
 }
 
 function trim(tables: WritableTables, moment: Moment): void {
-  for (let left = trimmedAtOnce(tables, moment); left > 0; left--) {
-    const oldest = endedToGo(tables, moment);
+  for (let left = trimLimit(tables, moment); left > 0; left--) {
+    const oldest = nextToTrim(tables, moment);
     if (oldest === undefined) return;
     remove(tables, workRow(tables, oldest), moment);
   }
@@ -216,9 +221,9 @@ export const folds: FoldsOf<Facts> = {
   work_added: (tables, added, moment) => {
     const row = newRow(added, moment);
     put(tables, row, moment);
-    noteWaiting(tables, row, moment);
+    recordWaiting(tables, row, moment);
     for (const work_id of added.waiting_on) countDependent(tables, work_id);
-    count(tables, added.queue, 'added');
+    incrementTotal(tables, added.queue, 'added');
   },
   work_activated: (tables, { work_id }, moment) =>
     void change(tables, { work_id, moment }, { status: 'pending' }),
@@ -233,9 +238,9 @@ export const folds: FoldsOf<Facts> = {
     row.lease_ms = lease_ms;
     row.attempts += 1;
     put(tables, row, moment);
-    noteProcess(tables, { work_id, node_id, token }, moment);
-    serve(tables, row, { index: moment.index, place, rules: moment.rules });
-    count(tables, row.queue, 'claimed');
+    recordProcess(tables, { work_id, node_id, token }, moment);
+    recordTurn(tables, row, { index: moment.index, place, rules: moment.rules });
+    incrementTotal(tables, row.queue, 'claimed');
   },
   work_started: (tables, { work_id }, moment) =>
     void change(tables, { work_id, moment }, { status: 'running', started_at: moment.at }),
@@ -247,12 +252,13 @@ export const folds: FoldsOf<Facts> = {
     meetDependency(tables, work_id);
   },
   work_failed: (tables, { work_id, status, error, not_before, ...passing }, moment) => {
-    const excluded = isPassing(passing) && pass(tables, workRow(tables, work_id), passing);
+    const excluded =
+      hasExclusion(passing) && recordExclusion(tables, workRow(tables, work_id), passing);
     const columns = excluded === false ? {} : { excluded_nodes: excluded };
     settle(tables, { work_id, moment }, { status, error, not_before, ...columns });
   },
   work_readmitted: (tables, { work_id, node_ids }, moment) => {
-    tables.of(PASSED_BY).remove(work_id);
+    tables.of(TEMPORARY_EXCLUSIONS).remove(work_id);
     const row = tables.of(WORK).get(work_id);
     if (row === undefined || isEnd(row.status)) return;
     const excluded_nodes = row.excluded_nodes.filter((id) => !node_ids.includes(id));
@@ -268,7 +274,7 @@ export const folds: FoldsOf<Facts> = {
     void settle(tables, { work_id, moment }, { status: 'cancelled', error: reason }),
   work_expired: (tables, { work_id, status, reason }, moment) => {
     const { queue, error } = workRow(tables, work_id);
-    count(tables, queue, 'expired');
+    incrementTotal(tables, queue, 'expired');
     const why = status === 'cancelled' ? error : reason;
     settle(tables, { work_id, moment }, { status, error: why });
   },
@@ -277,7 +283,7 @@ export const folds: FoldsOf<Facts> = {
     const shape = shapeIn(moment, { ...before, excluded_nodes });
     const revived = { ...UNHELD, attempts: 0, ended_at: null, error: null, result: null };
     const row = change(tables, { work_id, moment }, { ...revived, excluded_nodes, shape, status });
-    noteWaiting(tables, row, moment);
+    recordWaiting(tables, row, moment);
   },
   work_dependency_failed: (tables, { work_id, dependency, status }, moment) => {
     const at = { work_id, moment };

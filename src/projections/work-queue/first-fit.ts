@@ -15,7 +15,7 @@
  * search.
  */
 import { assert } from '../../base/assert.ts';
-import { include, type LeastDemand, noDemand } from './least-demand.ts';
+import { mergeDemand, type LeastDemand, noDemand } from './least-demand.ts';
 
 /** The maximum number of entries in a leaf, or of children in a branch. */
 const NODE_MAX = 32;
@@ -34,13 +34,13 @@ export interface Search<Entry> {
 }
 
 /** A leaf or branch of the tree. All its entries sort after those of the preceding subtrees. */
-interface Part<Entry> {
+interface Subtree<Entry> {
   /** The lower bound of the subtree's sort keys, as used by its parent to route a key. */
   readonly from: number;
   readonly least: LeastDemand;
   readonly size: number;
   /** Inserts an entry. Returns the new right sibling if the subtree had to be split. */
-  put(entry: Entry, order: number, asked: LeastDemand): Part<Entry> | undefined;
+  put(entry: Entry, order: number, asked: LeastDemand): Subtree<Entry> | undefined;
   take(order: number): void;
   lower(order: number, asked: LeastDemand): void;
   /** Returns the first matching entry whose sort key is at least `from`. */
@@ -68,11 +68,11 @@ function cutAt(length: number, place: number): number {
 
 function leastOf(demands: Iterable<LeastDemand>): LeastDemand {
   const least = noDemand();
-  for (const demand of demands) include(least, demand);
+  for (const demand of demands) mergeDemand(least, demand);
   return least;
 }
 
-class Leaf<Entry> implements Part<Entry> {
+class Leaf<Entry> implements Subtree<Entry> {
   readonly from: number;
   readonly #ordering: Ordering<Entry>;
   readonly #entries: Entry[];
@@ -91,8 +91,8 @@ class Leaf<Entry> implements Part<Entry> {
     return this.#entries.length;
   }
 
-  put(entry: Entry, order: number, asked: LeastDemand): Part<Entry> | undefined {
-    include(this.least, asked);
+  put(entry: Entry, order: number, asked: LeastDemand): Subtree<Entry> | undefined {
+    mergeDemand(this.least, asked);
     const place = this.#placeOf(order) + 1;
     this.#entries.splice(place, 0, entry);
     return this.size > NODE_MAX ? this.#cut(cutAt(this.size, place)) : undefined;
@@ -106,7 +106,7 @@ class Leaf<Entry> implements Part<Entry> {
   }
 
   lower(_order: number, asked: LeastDemand): void {
-    include(this.least, asked);
+    mergeDemand(this.least, asked);
   }
 
   first(search: Search<Entry>, from: number): Entry | undefined {
@@ -133,7 +133,7 @@ class Leaf<Entry> implements Part<Entry> {
     return lastUpTo(this.size, order, (place) => this.#orderAt(place));
   }
 
-  #cut(place: number): Part<Entry> {
+  #cut(place: number): Subtree<Entry> {
     const from = this.#orderAt(place);
     const entries = this.#entries.splice(place);
     this.#isLoose = true;
@@ -143,16 +143,20 @@ class Leaf<Entry> implements Part<Entry> {
   }
 }
 
-function firstIn<Entry>(part: Part<Entry>, search: Search<Entry>, from: number): Entry | undefined {
+function firstIn<Entry>(
+  part: Subtree<Entry>,
+  search: Search<Entry>,
+  from: number,
+): Entry | undefined {
   return search.mayFind(part.least) ? part.first(search, from) : undefined;
 }
 
-class Branch<Entry> implements Part<Entry> {
+class Branch<Entry> implements Subtree<Entry> {
   readonly from: number;
-  readonly parts: Part<Entry>[];
+  readonly parts: Subtree<Entry>[];
   least: LeastDemand;
 
-  constructor(parts: Part<Entry>[]) {
+  constructor(parts: Subtree<Entry>[]) {
     this.parts = parts;
     this.from = this.#part(0).from;
     this.least = leastOf(parts.map(({ least }) => least));
@@ -162,8 +166,8 @@ class Branch<Entry> implements Part<Entry> {
     return this.parts.length;
   }
 
-  put(entry: Entry, order: number, asked: LeastDemand): Part<Entry> | undefined {
-    include(this.least, asked);
+  put(entry: Entry, order: number, asked: LeastDemand): Subtree<Entry> | undefined {
+    mergeDemand(this.least, asked);
     const place = this.#placeOf(order);
     const rest = this.#part(place).put(entry, order, asked);
     if (rest === undefined) return undefined;
@@ -180,7 +184,7 @@ class Branch<Entry> implements Part<Entry> {
   }
 
   lower(order: number, asked: LeastDemand): void {
-    include(this.least, asked);
+    mergeDemand(this.least, asked);
     this.#part(this.#placeOf(order)).lower(order, asked);
   }
 
@@ -194,8 +198,8 @@ class Branch<Entry> implements Part<Entry> {
     return undefined;
   }
 
-  #part(place: number): Part<Entry> {
-    return this.parts[place] as Part<Entry>;
+  #part(place: number): Subtree<Entry> {
+    return this.parts[place] as Subtree<Entry>;
   }
 
   /** Returns the position of the child for `order`. A key below all children belongs to the first child. */
@@ -207,9 +211,9 @@ class Branch<Entry> implements Part<Entry> {
   }
 }
 
-export class FirstFit<Entry> {
+export class FirstFitTree<Entry> {
   readonly #ordering: Ordering<Entry>;
-  #root: Part<Entry>;
+  #root: Subtree<Entry>;
 
   constructor(ordering: Ordering<Entry>) {
     this.#ordering = ordering;
@@ -233,7 +237,7 @@ export class FirstFit<Entry> {
   take(entry: Entry): void {
     this.#root.take(this.#ordering.orderOf(entry));
     while (this.#root instanceof Branch && this.#root.size === 1)
-      this.#root = this.#root.parts[0] as Part<Entry>;
+      this.#root = this.#root.parts[0] as Subtree<Entry>;
   }
 
   /** Updates the tree after the demand of one of its entries has decreased. */

@@ -11,15 +11,15 @@
  */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import { secondsUntil } from '../machine/grants.ts';
-import type { Decision, Moment, Ruling } from '../machine/projection.ts';
+import type { Decision, Moment, RuleContext } from '../machine/projection.ts';
 import { realTime } from '../machine/real-time.ts';
 import { isDrained } from '../nodes/node-table.ts';
-import { itemRefused } from './adding.ts';
+import { toItemRefusal } from './adding.ts';
 import { backoffMs } from './backoff.ts';
 import { deadlineOf } from './claiming.ts';
-import { activateRipe, waitersFor } from './dependencies.ts';
-import { type Facts, tell } from './facts.ts';
-import { passingBy } from './passing-by.ts';
+import { activateReady, waitersFor } from './dependencies.ts';
+import { type Facts, emitWorkFact } from './facts.ts';
+import { exclusionAfterFailure } from './passing-by.ts';
 import type { Json } from './work-item.ts';
 import {
   type HeldRow,
@@ -33,7 +33,7 @@ import {
 } from './work-table.ts';
 
 /** Identifies the claim that a caller presents. */
-interface Grip {
+interface ClaimRef {
   readonly work_id: string;
   readonly token: number | null;
 }
@@ -41,20 +41,20 @@ interface Grip {
 type Held = { readonly kind: 'held'; readonly row: HeldRow };
 
 /** Returns the item's row if the caller holds the item, otherwise a refusal. */
-function heldBy(ruling: Ruling, grip: Grip): Held | Refusal {
+function heldBy(ruling: RuleContext, grip: ClaimRef): Held | Refusal {
   const row = ruling.tables.of(WORK).get(grip.work_id);
   if (row === undefined)
     return refuse('not-found', `there is no work ${grip.work_id}`, { work_id: grip.work_id });
-  if (isEnded(row)) return illegal(row);
+  if (isEnded(row)) return refuseTransition(row);
   const holder = holderAt(row, ruling);
-  return holder === undefined ? lost(row) : compare(holder, grip);
+  return holder === undefined ? refuseLostClaim(row) : compare(holder, grip);
 }
 
-export function illegal({ work_id, status }: WorkRow): Refusal {
+export function refuseTransition({ work_id, status }: WorkRow): Refusal {
   return refuse('illegal-transition', `${work_id} is ${status}`, { status });
 }
 
-function lost(row: WorkRow): Refusal {
+function refuseLostClaim(row: WorkRow): Refusal {
   return isGranted(row)
     ? refuse('stale-token', `the claim of ${row.work_id} has expired`, {
         holder: row.claimed_by,
@@ -64,7 +64,7 @@ function lost(row: WorkRow): Refusal {
     : refuse('stale-token', `nobody holds ${row.work_id}`, { holder: null, token: null });
 }
 
-function compare(row: HeldRow, { token }: Grip): Held | Refusal {
+function compare(row: HeldRow, { token }: ClaimRef): Held | Refusal {
   const isMeant = token === null ? row.claim_count === 1 : token === row.token;
   if (isMeant) return { kind: 'held', row };
   return refuse('stale-token', `${row.claimed_by} holds ${row.work_id}`, {
@@ -73,36 +73,36 @@ function compare(row: HeldRow, { token }: Grip): Held | Refusal {
   });
 }
 
-export function startWork(ruling: Ruling, grip: Grip): Decision {
+export function startWork(ruling: RuleContext, grip: ClaimRef): Decision {
   const held = heldBy(ruling, grip);
   if (held.kind === 'refused') return held;
   const { work_id, token, queue, status, directive } = held.row;
-  if (status === 'running') return illegal(held.row);
+  if (status === 'running') return refuseTransition(held.row);
   if (directive === 'cancel')
     return refuse('illegal-transition', `${work_id} is to be cancelled`, { status, directive });
-  tell(ruling, queue, { type: 'work_started', work_id, token });
+  emitWorkFact(ruling, queue, { type: 'work_started', work_id, token });
   return undefined;
 }
 
 interface Extension {
-  readonly items: readonly (Grip & {
+  readonly items: readonly (ClaimRef & {
     /** The new lease length, or null to keep the current length. */
     readonly lease_seconds: number | null;
   })[];
 }
 
-export function extendWork(ruling: Ruling, { items }: Extension): Decision {
+export function extendWork(ruling: RuleContext, { items }: Extension): Decision {
   return { results: items.map((item) => extend(ruling, item)) };
 }
 
-function extend(ruling: Ruling, item: Extension['items'][number]): unknown {
+function extend(ruling: RuleContext, item: Extension['items'][number]): unknown {
   const held = heldBy(ruling, item);
-  if (held.kind === 'refused') return itemRefused(item.work_id, held);
+  if (held.kind === 'refused') return toItemRefusal(item.work_id, held);
   const { work_id, token, queue } = held.row;
   const directive = directiveFor(ruling, held.row);
   const lease_ms = item.lease_seconds === null ? held.row.lease_ms : item.lease_seconds * 1000;
   const deadline_at = deadlineOf(held.row, lease_ms, ruling);
-  tell(ruling, queue, { type: 'work_extended', work_id, token, lease_ms, deadline_at });
+  emitWorkFact(ruling, queue, { type: 'work_extended', work_id, token, lease_ms, deadline_at });
   const extended = { work_id, ok: true, deadline_at, directive };
   return ruling.rules < 2 ? extended : { ...extended, timeout_in: timeoutIn(held.row, ruling) };
 }
@@ -110,7 +110,7 @@ function extend(ruling: Ruling, item: Extension['items'][number]): unknown {
 /**
  * Returns the directive for the holder. A holder on a drained machine gets `drain`: finish the item and claim no more.
  */
-function directiveFor({ tables }: Ruling, { directive, claimed_by }: HeldRow): string {
+function directiveFor({ tables }: RuleContext, { directive, claimed_by }: HeldRow): string {
   return directive === 'none' && isDrained(tables, claimed_by) ? 'drain' : directive;
 }
 
@@ -120,13 +120,16 @@ function timeoutIn(row: HeldRow, { at }: Moment): number | null {
   return end === undefined ? null : secondsUntil(end, at);
 }
 
-export function completeWork(ruling: Ruling, grip: Grip & { readonly result: Json }): Decision {
+export function completeWork(
+  ruling: RuleContext,
+  grip: ClaimRef & { readonly result: Json },
+): Decision {
   const held = heldBy(ruling, grip);
   if (held.kind === 'refused') return held;
   const { work_id, token, queue } = held.row;
   const waiters = waitersFor(ruling.tables, work_id);
-  tell(ruling, queue, { type: 'work_completed', work_id, token, result: grip.result });
-  activateRipe(ruling, waiters);
+  emitWorkFact(ruling, queue, { type: 'work_completed', work_id, token, result: grip.result });
+  activateReady(ruling, waiters);
   return undefined;
 }
 
@@ -137,14 +140,18 @@ interface Failure {
   readonly delay_seconds: number | null;
 }
 
-export function failWork(ruling: Ruling, { work_id, token, ...failure }: Grip & Failure): Decision {
+export function failWork(
+  ruling: RuleContext,
+  { work_id, token, ...failure }: ClaimRef & Failure,
+): Decision {
   const held = heldBy(ruling, { work_id, token });
   if (held.kind === 'refused') return held;
   if (held.row.directive === 'cancel') return cancelHeld(ruling, held.row);
   const { error } = failure;
-  const leads = leadsTo(held.row, failure, ruling);
+  const leads = outcomeOfFailure(held.row, failure, ruling);
   // Rules version 1 does not exclude the node on which the attempt failed.
-  const passed = ruling.rules < 2 ? {} : passingBy(ruling.tables, held.row, leads.not_before);
+  const passed =
+    ruling.rules < 2 ? {} : exclusionAfterFailure(ruling.tables, held.row, leads.not_before);
   const { token: current } = held.row;
   const fact = {
     type: 'work_failed',
@@ -154,7 +161,7 @@ export function failWork(ruling: Ruling, { work_id, token, ...failure }: Grip & 
     ...leads,
     ...passed,
   } as const;
-  tell(ruling, held.row.queue, fact);
+  emitWorkFact(ruling, held.row.queue, fact);
   return undefined;
 }
 
@@ -169,10 +176,10 @@ function delayMs({ work_id, attempts }: HeldRow, delay_seconds: number | null): 
  * Returns the status after a failure: `failed` if not retryable, `dead` if no attempts are left, otherwise a waiting
  * status.
  */
-function leadsTo(
+function outcomeOfFailure(
   row: HeldRow,
   { retryable, delay_seconds }: Failure,
-  ruling: Ruling,
+  ruling: RuleContext,
 ): Pick<Failed, 'status' | 'not_before'> {
   if (!retryable) return { status: 'failed', not_before: null };
   if (row.attempts >= row.max_attempts) return { status: 'dead', not_before: null };
@@ -180,17 +187,17 @@ function leadsTo(
   return { status: waitingStatus({ ...row, not_before }, ruling), not_before };
 }
 
-export function releaseWork(ruling: Ruling, grip: Grip): Decision {
+export function releaseWork(ruling: RuleContext, grip: ClaimRef): Decision {
   const held = heldBy(ruling, grip);
   if (held.kind === 'refused') return held;
   const { work_id, token, queue, directive } = held.row;
   if (directive === 'cancel') return cancelHeld(ruling, held.row);
-  tell(ruling, queue, { type: 'work_released', work_id, token });
+  emitWorkFact(ruling, queue, { type: 'work_released', work_id, token });
   return undefined;
 }
 
 /** Cancels an item whose holder failed or released it after a cancellation was requested. */
-function cancelHeld(ruling: Ruling, { work_id, queue, error }: HeldRow): Decision {
-  tell(ruling, queue, { type: 'work_cancelled', work_id, reason: error ?? '' });
+function cancelHeld(ruling: RuleContext, { work_id, queue, error }: HeldRow): Decision {
+  emitWorkFact(ruling, queue, { type: 'work_cancelled', work_id, reason: error ?? '' });
   return undefined;
 }

@@ -12,7 +12,7 @@ const kept = new Map<string, Map<Part, string>>();
 let count = 0;
 
 /** Returns both parts joined by a space. */
-export function joined(first: string, second: Part): string {
+export function internKey(first: string, second: Part): string {
   return kept.get(first)?.get(second) ?? keep(first, second);
 }
 

@@ -28,9 +28,9 @@ import {
 } from '../tables/ordered-index.ts';
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { type Grouped, groupOf } from './pending-items.ts';
-import { type Claimer, type Demand, demandOf, fits, vetoOf, without } from './shape.ts';
-import { beginWaiting, type Place, restAfter, servedAt, type Turn, TURNS } from './turns.ts';
+import { type GroupFields, groupOf } from './pending-items.ts';
+import { type Claimer, type Demand, demandOf, fits, vetoOf, subtractDemand } from './shape.ts';
+import { beginWaiting, type ClaimPosition, markIdle, servedAt, type Turn, TURNS } from './turns.ts';
 import { WORK, type WorkRow, workRow } from './work-table.ts';
 
 interface LaneRow extends Omit<Turn, 'waits_since'> {
@@ -113,7 +113,7 @@ function earlier(one: LaneRow | undefined, other: LaneRow): LaneRow {
   return compareKeys(rankOf(one), rankOf(other)) < 0 ? one : other;
 }
 
-type LaneOf = Grouped & Pick<WorkRow, 'shape'>;
+type LaneOf = GroupFields & Pick<WorkRow, 'shape'>;
 type TurnOf = Pick<Turn, 'queue' | 'priority' | 'group_key'>;
 
 /** Adds an item that became pending to its lane. Updates the lane's row only if the item is the new head. */
@@ -137,7 +137,7 @@ export function leaveLane(
   else tables.of(LANES).put(laneOf(tables, turn, head));
 }
 
-function laneKey(group: Grouped, { shape }: Pick<LaneRow, 'shape'>): string {
+function laneKey(group: GroupFields, { shape }: Pick<LaneRow, 'shape'>): string {
   return `${groupOf(group)} ${shape}`;
 }
 
@@ -173,9 +173,9 @@ function headOf(tables: ReadonlyTables, lane: IndexKey): WorkRow | undefined {
 /**
  * Records a group's turn in all its lanes. If the turn is later evicted, a lane keeps the value until its head changes.
  */
-export function serveLanes(tables: WritableTables, row: LaneOf, at: Place): void {
+export function serveLanes(tables: WritableTables, row: LaneOf, at: ClaimPosition): void {
   const served = servedAt(at);
-  restAfter(tables, row, served);
+  markIdle(tables, row, served);
   const { queue, priority, group_key } = turnOf(row);
   const lanes = tables.of(LANES);
   // Copy the rows first, because an index must not change during iteration.
@@ -211,7 +211,7 @@ export function* itemsByLane(
     const next = nextOffer(tables, offers, free);
     if (next === undefined) return;
     yield workRow(tables, next.lane.work_id);
-    free = without(free, next.demand);
+    free = subtractDemand(free, next.demand);
   }
 }
 

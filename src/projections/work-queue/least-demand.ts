@@ -11,13 +11,13 @@
  * Names are hashed to the bits of a mask, and several names can share a bit. This allows false positives but no false
  * negatives.
  */
-import { gpusWanted } from '../placement/gpu-power.ts';
+import { acceptedGpuKeys } from '../placement/gpu-power.ts';
 import type { Claimer } from './shape.ts';
 import { gpuMilliOf } from './shape.ts';
 import type { WorkRow } from './work-table.ts';
 
 /** Greater than any amount that an item can require. */
-const MOST = 2 ** 31 - 1;
+const AMOUNT_MAX = 2 ** 31 - 1;
 const ALL_BITS = -1;
 /** The bit for items that accept any GPU model. */
 const ANY_MODEL = 1;
@@ -46,10 +46,10 @@ export interface LeastDemand {
 /** Returns the least demand of an empty set, which no claimer meets. */
 export function noDemand(): LeastDemand {
   return {
-    cpu_milli: MOST,
-    memory_mib: MOST,
-    gpu_milli: MOST,
-    gpu_power_milli: MOST,
+    cpu_milli: AMOUNT_MAX,
+    memory_mib: AMOUNT_MAX,
+    gpu_milli: AMOUNT_MAX,
+    gpu_power_milli: AMOUNT_MAX,
     work_types: 0,
     other_type_bits: 0,
     gpu_models: 0,
@@ -69,14 +69,14 @@ export function demandOfItem({ requires, work_type, excluded_nodes }: WorkRow): 
     gpu_models:
       requires.gpu_models.length === 0
         ? ANY_MODEL
-        : bitsOf(requires.gpu_models.flatMap(gpusWanted)),
+        : bitsOf(requires.gpu_models.flatMap(acceptedGpuKeys)),
     capabilities: bitsOf(requires.capabilities),
     excluded_nodes,
   };
 }
 
 /** Lowers `least` in place, so that it also covers the items of `other`. */
-export function include(least: LeastDemand, other: LeastDemand): void {
+export function mergeDemand(least: LeastDemand, other: LeastDemand): void {
   least.cpu_milli = Math.min(least.cpu_milli, other.cpu_milli);
   least.memory_mib = Math.min(least.memory_mib, other.memory_mib);
   least.gpu_milli = Math.min(least.gpu_milli, other.gpu_milli);
@@ -120,7 +120,7 @@ export function bitsOfClaimer({ work_types, gpu_names, capabilities }: Claimer):
 }
 
 /** Reports whether the claimer's masks are compatible with `least`. False positives are possible. */
-export function isFor(least: LeastDemand, claimer: ClaimerBits): boolean {
+export function matchesBits(least: LeastDemand, claimer: ClaimerBits): boolean {
   if ((least.work_types & claimer.work_types) === 0) return false;
   if ((least.other_type_bits & claimer.other_type_bits) === 0) return false;
   if ((least.gpu_models & claimer.gpu_models) === 0) return false;
@@ -134,14 +134,14 @@ function bitsOf(names: Iterable<string>, bit = bitOf): number {
 }
 
 function bitOf(name: string): number {
-  return 1 << (sumOf(name) & 31);
+  return 1 << (hashOf(name) & 31);
 }
 
 function otherBitOf(name: string): number {
-  return 1 << ((sumOf(name) >>> 5) & 31);
+  return 1 << ((hashOf(name) >>> 5) & 31);
 }
 
-function sumOf(name: string): number {
+function hashOf(name: string): number {
   let sum = 0;
   for (let at = 0; at < name.length; at++) sum = (sum * 33 + name.charCodeAt(at)) | 0;
   return sum;

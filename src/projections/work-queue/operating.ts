@@ -1,15 +1,15 @@
 /** Commands for operators and owners: cancel, retry and purge items, and pause, resume and limit queues. */
 import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Decision, ReadonlyTables, Ruling } from '../machine/projection.ts';
-import { refusalOfUniqueKey } from './adding.ts';
-import { tell } from './facts.ts';
-import { illegal } from './holding.ts';
-import { type Limits, queueRow, refusalToAdmit, refusalToOpen } from './queues.ts';
+import type { Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
+import { checkUniqueKey } from './adding.ts';
+import { emitWorkFact } from './facts.ts';
+import { refuseTransition } from './holding.ts';
+import { type Limits, queueRow, checkQueueCapacity, checkQueueCount } from './queues.ts';
 import { BATCH_MAX } from './work-item.ts';
 import {
   type HeldRow,
   holderAt,
-  inQueue,
+  queueStatusLabel,
   isEnded,
   type Status,
   waitingStatus,
@@ -18,7 +18,11 @@ import {
 } from './work-table.ts';
 
 /** Runs `rule` on an item's row, or returns `not-found` if the item does not exist. */
-function named(ruling: Ruling, work_id: string, rule: (row: WorkRow) => Decision): Decision {
+function withItem(
+  ruling: RuleContext,
+  work_id: string,
+  rule: (row: WorkRow) => Decision,
+): Decision {
   const row = ruling.tables.of(WORK).get(work_id);
   return row === undefined
     ? refuse('not-found', `there is no work ${work_id}`, { work_id })
@@ -33,24 +37,24 @@ interface Cancellation {
 /**
  * Cancels an item. A held item is only marked, and is cancelled when its holder fails or releases it or the claim ends.
  */
-export function cancelWork(ruling: Ruling, { work_id, reason }: Cancellation): Decision {
-  return named(ruling, work_id, (row) => {
-    if (isEnded(row)) return illegal(row);
+export function cancelWork(ruling: RuleContext, { work_id, reason }: Cancellation): Decision {
+  return withItem(ruling, work_id, (row) => {
+    if (isEnded(row)) return refuseTransition(row);
     const holder = holderAt(row, ruling);
     if (holder !== undefined) return askToCancel(ruling, holder, reason);
-    tell(ruling, row.queue, { type: 'work_cancelled', work_id, reason });
+    emitWorkFact(ruling, row.queue, { type: 'work_cancelled', work_id, reason });
     return undefined;
   });
 }
 
 /** Requests the cancellation of a held item. A repeated request has no effect and keeps the first reason. */
 function askToCancel(
-  ruling: Ruling,
+  ruling: RuleContext,
   { work_id, queue, directive }: HeldRow,
   reason: string,
 ): undefined {
   if (directive === 'cancel') return undefined;
-  tell(ruling, queue, { type: 'work_cancel_requested', work_id, reason });
+  emitWorkFact(ruling, queue, { type: 'work_cancel_requested', work_id, reason });
   return undefined;
 }
 
@@ -62,11 +66,11 @@ interface Retry {
   readonly excluded_nodes: readonly string[] | null;
 }
 
-export function retryWork(ruling: Ruling, { work_id, excluded_nodes }: Retry): Decision {
-  return named(ruling, work_id, (row) => {
-    const refusal = refusalToRevive(ruling.tables, row);
+export function retryWork(ruling: RuleContext, { work_id, excluded_nodes }: Retry): Decision {
+  return withItem(ruling, work_id, (row) => {
+    const refusal = checkRetry(ruling.tables, row);
     if (refusal !== undefined) return refusal;
-    tell(ruling, row.queue, {
+    emitWorkFact(ruling, row.queue, {
       type: 'work_retried',
       work_id,
       excluded_nodes: excluded_nodes ?? row.excluded_nodes,
@@ -77,9 +81,9 @@ export function retryWork(ruling: Ruling, { work_id, excluded_nodes }: Retry): D
 }
 
 /** Checks that an item can be retried. As for a new item, its unique key must be free and its queue must have room. */
-function refusalToRevive(tables: ReadonlyTables, row: WorkRow): Refusal | undefined {
-  if (!REVIVABLE.has(row.status)) return illegal(row);
-  return refusalOfUniqueKey(tables, row) ?? refusalToAdmit(tables, row.queue);
+function checkRetry(tables: ReadonlyTables, row: WorkRow): Refusal | undefined {
+  if (!REVIVABLE.has(row.status)) return refuseTransition(row);
+  return checkUniqueKey(tables, row) ?? checkQueueCapacity(tables, row.queue);
 }
 
 interface Purge {
@@ -88,15 +92,15 @@ interface Purge {
 }
 
 /** Purges up to `BATCH_MAX` items. The result has the number of items purged and the number remaining. */
-export function purgeWork(ruling: Ruling, { queue, statuses }: Purge): Decision {
+export function purgeWork(ruling: RuleContext, { queue, statuses }: Purge): Decision {
   const distinct = [...new Set(statuses)];
   const work_ids = distinct
     .flatMap((status) => firstIds(ruling.tables, status, queue))
     .slice(0, BATCH_MAX);
-  if (work_ids.length > 0) tell(ruling, queue, { type: 'work_purged', queue, work_ids });
+  if (work_ids.length > 0) emitWorkFact(ruling, queue, { type: 'work_purged', queue, work_ids });
   const work = ruling.tables.of(WORK);
   const remaining = distinct
-    .map((status) => work.count('queue_status', inQueue(queue, status)))
+    .map((status) => work.count('queue_status', queueStatusLabel(queue, status)))
     .reduce((sum, rows) => sum + rows, 0);
   return { results: [{ purged: work_ids.length, remaining }] };
 }
@@ -114,22 +118,23 @@ interface QueueName {
   readonly queue: string;
 }
 
-export function pauseQueue(ruling: Ruling, { queue }: QueueName): Decision {
+export function pauseQueue(ruling: RuleContext, { queue }: QueueName): Decision {
   if (queueRow(ruling.tables, queue).paused) return undefined;
-  const refusal = refusalToOpen(ruling.tables, queue);
+  const refusal = checkQueueCount(ruling.tables, queue);
   if (refusal !== undefined) return refusal;
-  tell(ruling, queue, { type: 'queue_paused', queue });
+  emitWorkFact(ruling, queue, { type: 'queue_paused', queue });
   return undefined;
 }
 
-export function resumeQueue(ruling: Ruling, { queue }: QueueName): Decision {
-  if (queueRow(ruling.tables, queue).paused) tell(ruling, queue, { type: 'queue_resumed', queue });
+export function resumeQueue(ruling: RuleContext, { queue }: QueueName): Decision {
+  if (queueRow(ruling.tables, queue).paused)
+    emitWorkFact(ruling, queue, { type: 'queue_resumed', queue });
   return undefined;
 }
 
-export function setQueue(ruling: Ruling, limits: QueueName & Limits): Decision {
-  const refusal = refusalToOpen(ruling.tables, limits.queue);
+export function setQueue(ruling: RuleContext, limits: QueueName & Limits): Decision {
+  const refusal = checkQueueCount(ruling.tables, limits.queue);
   if (refusal !== undefined) return refusal;
-  tell(ruling, limits.queue, { type: 'queue_set', ...limits });
+  emitWorkFact(ruling, limits.queue, { type: 'queue_set', ...limits });
   return undefined;
 }

@@ -11,25 +11,25 @@
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { type NodeRow, NODES, obstacleOf } from '../nodes/node-table.ts';
-import { claimerOf, mayHave } from './shape.ts';
+import { type NodeRow, NODES, unavailableReasonOf } from '../nodes/node-table.ts';
+import { claimerOf, canClaim } from './shape.ts';
 import { CLAIM_FILTER, type ClaimFilter } from '../placement/claim-filter.ts';
 import type { HeldRow, WorkRow } from './work-table.ts';
 
 const SINCE = 2;
 /** How long an exclusion lasts after the item becomes due again. */
-export const PASSED_BY_MS = 60_000;
+export const EXCLUSION_MS = 60_000;
 /** The maximum number of live machines to examine for one that can take the item. */
 const LOOKED_AT_MAX = 1000;
 
-interface PassedByRow {
+interface ExclusionRow {
   readonly work_id: string;
   readonly node_ids: readonly string[];
   readonly until: number;
 }
 
 /** The temporarily excluded machines of failed items. Has at most one row per item. */
-export const PASSED_BY: TableDefinition<PassedByRow> = {
+export const TEMPORARY_EXCLUSIONS: TableDefinition<ExclusionRow> = {
   name: 'passed_by_nodes',
   key: (row) => row.work_id,
   columns: ['work_id', 'node_ids', 'until'],
@@ -38,7 +38,7 @@ export const PASSED_BY: TableDefinition<PassedByRow> = {
 };
 
 /** The fields of `work_failed` that describe a temporary exclusion. */
-export interface PassingBy {
+export interface TemporaryExclusion {
   readonly passes_by: string;
   /** The end of the exclusion, in milliseconds since the epoch. */
   readonly passes_by_until: number;
@@ -50,15 +50,15 @@ export interface PassingBy {
  * Returns the exclusion for a failed attempt, or undefined if the item is not retried, its holder is not registered or
  * no other machine can take it.
  */
-export function passingBy(
+export function exclusionAfterFailure(
   tables: ReadonlyTables,
   row: HeldRow,
   not_before: number | null,
-): PassingBy | undefined {
+): TemporaryExclusion | undefined {
   if (not_before === null || !tables.of(NODES).has(row.claimed_by)) return undefined;
   const taker = takerOf(tables, row);
   if (taker === undefined) return undefined;
-  return { passes_by: row.claimed_by, passes_by_until: not_before + PASSED_BY_MS, taker };
+  return { passes_by: row.claimed_by, passes_by_until: not_before + EXCLUSION_MS, taker };
 }
 
 function takerOf(tables: ReadonlyTables, row: HeldRow): string | undefined {
@@ -73,10 +73,10 @@ function takerOf(tables: ReadonlyTables, row: HeldRow): string | undefined {
 
 function canTake(tables: ReadonlyTables, node: NodeRow, row: WorkRow): boolean {
   const { worker, cpu_milli, memory_mib } = node;
-  if (worker === null || obstacleOf(node) !== undefined) return false;
+  if (worker === null || unavailableReasonOf(node) !== undefined) return false;
   const resources = { cpu_milli, memory_mib };
   const filter = { ...ANYTHING, ...worker, gpu: gpusOf(node), resources };
-  return mayHave(claimerOf(tables, node.node_id, filter), row);
+  return canClaim(claimerOf(tables, node.node_id, filter), row);
 }
 
 function gpusOf({ gpu_model, gpu_count: count }: NodeRow): ClaimFilter['gpu'] {
@@ -85,31 +85,31 @@ function gpusOf({ gpu_model, gpu_count: count }: NodeRow): ClaimFilter['gpu'] {
 
 const ANYTHING = CLAIM_FILTER.parse({});
 
-export function isPassing(part: Partial<PassingBy>): part is PassingBy {
+export function hasExclusion(part: Partial<TemporaryExclusion>): part is TemporaryExclusion {
   return part.passes_by !== undefined;
 }
 
 /** Records a temporary exclusion and returns the item's new `excluded_nodes`. */
-export function pass(
+export function recordExclusion(
   tables: WritableTables,
   { work_id, excluded_nodes }: WorkRow,
-  { passes_by, passes_by_until: until }: PassingBy,
+  { passes_by, passes_by_until: until }: TemporaryExclusion,
 ): readonly string[] {
-  const before = tables.of(PASSED_BY).get(work_id)?.node_ids ?? [];
+  const before = tables.of(TEMPORARY_EXCLUSIONS).get(work_id)?.node_ids ?? [];
   // If an operator has excluded the node in the meantime, that exclusion stays permanent.
   if (excluded_nodes.includes(passes_by)) return excluded_nodes;
-  tables.of(PASSED_BY).put({ work_id, node_ids: [...before, passes_by], until });
+  tables.of(TEMPORARY_EXCLUSIONS).put({ work_id, node_ids: [...before, passes_by], until });
   return [...excluded_nodes, passes_by];
 }
 
 /** Returns up to `limit` items whose exclusions have expired, earliest first, and the next expiry time. */
-export function readmissions(
+export function expiredExclusions(
   tables: ReadonlyTables,
   { at }: Pick<Moment, 'at'>,
   limit: number,
 ): { readonly ids: readonly string[]; readonly next: number | undefined } {
   const ids: string[] = [];
-  for (const { work_id, until } of tables.of(PASSED_BY).select('by_end', [])) {
+  for (const { work_id, until } of tables.of(TEMPORARY_EXCLUSIONS).select('by_end', [])) {
     if (until > at || ids.length === limit) return { ids, next: until };
     ids.push(work_id);
   }

@@ -10,23 +10,23 @@
  * turns table supplies the order of the groups. A snapshot or a rollback restores rows in any order, so a group may
  * temporarily lack either.
  */
-import type { OwnIndex, Shared } from '../tables/row-index.ts';
-import { FirstFit, type Ordering } from './first-fit.ts';
-import { joined } from './joined-names.ts';
-import { demandOfItem, include, type LeastDemand, noDemand } from './least-demand.ts';
+import type { CustomIndex, SharedInstances } from '../tables/row-index.ts';
+import { FirstFitTree, type Ordering } from './first-fit.ts';
+import { internKey } from './joined-names.ts';
+import { demandOfItem, mergeDemand, type LeastDemand, noDemand } from './least-demand.ts';
 import type { WorkRow } from './work-table.ts';
 
 /** The arrival numbers reserved per entry. Must exceed the maximum batch size. */
-const PLACES_PER_ENTRY = 1024;
+const POSITIONS_PER_ENTRY = 1024;
 
 /** The target key for items that any node may claim. */
 export const ANY_NODE = '';
 
-export type Grouped = Pick<WorkRow, 'queue' | 'priority' | 'group_key'>;
+export type GroupFields = Pick<WorkRow, 'queue' | 'priority' | 'group_key'>;
 
 /** Returns the name of an item's group. Items without a group key form one group per queue and priority. */
-export function groupOf({ queue, priority, group_key }: Grouped): string {
-  return joined(joined(queue, priority), group_key ?? '');
+export function groupOf({ queue, priority, group_key }: GroupFields): string {
+  return internKey(internKey(queue, priority), group_key ?? '');
 }
 
 /** Returns an item's arrival number, which is unique and increases in order of arrival. */
@@ -34,22 +34,22 @@ export function arrivalOf({
   added_index,
   position,
 }: Pick<WorkRow, 'added_index' | 'position'>): number {
-  return added_index * PLACES_PER_ENTRY + position;
+  return added_index * POSITIONS_PER_ENTRY + position;
 }
 
-export type Items = FirstFit<WorkRow>;
+export type ItemTree = FirstFitTree<WorkRow>;
 
 export const BY_ARRIVAL: Ordering<WorkRow> = { orderOf: arrivalOf, demandOf: demandOfItem };
 
 export interface WaitingGroup {
   /** The group's items, by target node. */
-  readonly targets: Map<string, Items>;
+  readonly targets: Map<string, ItemTree>;
   /**
    * The least demand of all items since the group began to wait. It may be too low, which only causes a wasted search.
    */
   readonly least: LeastDemand;
   /** The priority level that contains the group, or undefined if the group is not in the turn order. */
-  priority: Priority | undefined;
+  priority: PriorityLevel | undefined;
   order: number;
 }
 
@@ -59,20 +59,20 @@ const BY_TURN: Ordering<WaitingGroup> = {
 };
 
 /** The groups that wait at one priority of a queue. */
-export interface Priority {
+export interface PriorityLevel {
   readonly priority: number;
-  readonly groups: FirstFit<WaitingGroup>;
+  readonly groups: FirstFitTree<WaitingGroup>;
 }
 
 function ifPending(row: WorkRow | undefined): WorkRow | undefined {
   return row?.status === 'pending' ? row : undefined;
 }
 
-export class PendingItems implements OwnIndex<WorkRow> {
+export class PendingItems implements CustomIndex<WorkRow> {
   /** The groups by name. Empty groups are removed, so there are no more groups than items. */
   readonly #groups = new Map<string, WaitingGroup>();
   /** The priority levels of each queue, highest first. Empty levels are removed. */
-  readonly #priorities = new Map<string, readonly Priority[]>();
+  readonly #priorities = new Map<string, readonly PriorityLevel[]>();
   #from: WorkRow | undefined;
   #to: WorkRow | undefined;
 
@@ -94,12 +94,12 @@ export class PendingItems implements OwnIndex<WorkRow> {
   }
 
   /** Returns the priority levels of a queue that have waiting groups, highest first. */
-  prioritiesOf(queue: string): readonly Priority[] {
+  prioritiesOf(queue: string): readonly PriorityLevel[] {
     return this.#priorities.get(queue) ?? [];
   }
 
   /** Inserts a group into the turn order of its priority, or moves it to a new position. */
-  place(grouped: Grouped, order: number): void {
+  place(grouped: GroupFields, order: number): void {
     const group = this.#group(groupOf(grouped));
     group.priority?.groups.take(group);
     group.priority ??= this.#priority(grouped);
@@ -108,7 +108,7 @@ export class PendingItems implements OwnIndex<WorkRow> {
   }
 
   /** Removes a group from the turn order. */
-  displace(grouped: Grouped): void {
+  removeFromOrder(grouped: GroupFields): void {
     const name = groupOf(grouped);
     const group = this.#group(name);
     group.priority?.groups.take(group);
@@ -119,11 +119,11 @@ export class PendingItems implements OwnIndex<WorkRow> {
     else this.#priorities.set(grouped.queue, left);
   }
 
-  #priority({ queue, priority }: Grouped): Priority {
+  #priority({ queue, priority }: GroupFields): PriorityLevel {
     const all = this.prioritiesOf(queue);
     const known = all.find((other) => other.priority === priority);
     if (known !== undefined) return known;
-    const added = { priority, groups: new FirstFit(BY_TURN) };
+    const added = { priority, groups: new FirstFitTree(BY_TURN) };
     this.#priorities.set(
       queue,
       [...all, added].sort((one, other) => other.priority - one.priority),
@@ -148,7 +148,7 @@ export class PendingItems implements OwnIndex<WorkRow> {
     const group = this.#group(groupOf(row));
     const items = itemsFor(group, row);
     items.put(row);
-    include(group.least, items.least);
+    mergeDemand(group.least, items.least);
     group.priority?.groups.lower(group);
   }
 
@@ -166,12 +166,12 @@ export class PendingItems implements OwnIndex<WorkRow> {
   }
 }
 
-function itemsFor({ targets }: WaitingGroup, { target_node }: WorkRow): Items {
+function itemsFor({ targets }: WaitingGroup, { target_node }: WorkRow): ItemTree {
   const target = target_node ?? ANY_NODE;
   let items = targets.get(target);
-  if (items === undefined) targets.set(target, (items = new FirstFit(BY_ARRIVAL)));
+  if (items === undefined) targets.set(target, (items = new FirstFitTree(BY_ARRIVAL)));
   return items;
 }
 
 /** The definition of this index on the work table. Pass it to `own` to get the instance. */
-export const PENDING = (shared: Shared): PendingItems => shared(PendingItems);
+export const PENDING = (shared: SharedInstances): PendingItems => shared(PendingItems);

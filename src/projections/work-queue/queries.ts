@@ -9,8 +9,8 @@ import {
   type PageRequest,
   type Selection,
 } from '../tables/page.ts';
-import { voidAt } from '../machine/grants.ts';
-import type { Reading, ReadonlyTables } from '../machine/projection.ts';
+import { grantExpiresAt } from '../machine/grants.ts';
+import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
 import type { Claim } from './claiming.ts';
 import {
   type QueueRow,
@@ -23,7 +23,7 @@ import {
 import type { Requirements } from './work-item.ts';
 import {
   holderAt,
-  inQueue,
+  queueStatusLabel,
   secondsLeft,
   type Status,
   STATUSES,
@@ -51,7 +51,7 @@ export interface WorkView extends Omit<
 /** Returns the view of an item, or undefined if the item does not exist. */
 export function workView(
   tables: ReadonlyTables,
-  moment: Reading,
+  moment: QueryMoment,
   work_id: string,
 ): WorkView | undefined {
   const row = tables.of(WORK).get(work_id);
@@ -65,7 +65,7 @@ export function workView(
  */
 export function stillHeld(
   tables: ReadonlyTables,
-  moment: Reading,
+  moment: QueryMoment,
   claims: readonly Claim[],
 ): readonly (WorkView & Pick<Claim, 'attempt'>)[] {
   return claims.flatMap(({ work_id, token, attempt }) => {
@@ -79,7 +79,7 @@ export function stillHeld(
  * Builds the view column by column. With rest and spread, V8 would create a dictionary, which is slow to build and
  * encode.
  */
-function viewOf(row: WorkRow, moment: Reading): WorkView {
+function viewOf(row: WorkRow, moment: QueryMoment): WorkView {
   const holder = holderAt(row, moment);
   const view: WorkView = {
     work_id: row.work_id,
@@ -107,7 +107,7 @@ function viewOf(row: WorkRow, moment: Reading): WorkView {
     claim_count: row.claim_count,
     claimed_at: row.claimed_at,
     started_at: row.started_at,
-    deadline_at: holder === undefined ? null : voidAt(holder, moment),
+    deadline_at: holder === undefined ? null : grantExpiresAt(holder, moment),
     lease_ms: row.lease_ms,
     directive: row.directive,
     ended_at: row.ended_at,
@@ -145,11 +145,11 @@ export interface WorkQuery extends PageRequest {
  */
 export function listWork(
   tables: ReadonlyTables,
-  moment: Reading,
+  moment: QueryMoment,
   query: WorkQuery,
 ): Page<WorkView> {
   const { rows, next } = pageOfRows(tables.of(WORK), selectionOf(query), query);
-  const asked = rows.filter((row) => isAsked(row, query));
+  const asked = rows.filter((row) => matchesQuery(row, query));
   return { rows: asked.map((row) => viewOf(row, moment)), next };
 }
 
@@ -160,7 +160,7 @@ function selectionOf({ status, queue, holder }: WorkQuery): Selection {
   return { index: 'by_status', lanes, prefix: queue === undefined ? [] : [queue] };
 }
 
-function isAsked(row: WorkRow, { status, queue }: WorkQuery): boolean {
+function matchesQuery(row: WorkRow, { status, queue }: WorkQuery): boolean {
   return isOneOf(status, row.status) && isOneOf(queue, row.queue);
 }
 
@@ -205,7 +205,9 @@ function viewOfQueue(tables: ReadonlyTables, row: QueueRow): QueueView {
     level,
     waiting: waitingIn(tables, queue),
     retry_after_seconds: level === 'reject' ? RETRY_AFTER_SECONDS : null,
-    by_status: perStatus((status) => tables.of(WORK).count('queue_status', inQueue(queue, status))),
+    by_status: perStatus((status) =>
+      tables.of(WORK).count('queue_status', queueStatusLabel(queue, status)),
+    ),
     totals: sumOfTotals([row]),
     changed_index,
   };

@@ -115,7 +115,7 @@ function copyOf(row: QueueRow): QueueRow {
 }
 
 /** Increments one of the queue's lifetime totals. */
-export function count(tables: WritableTables, queue: string, total: Total): void {
+export function incrementTotal(tables: WritableTables, queue: string, total: Total): void {
   const row: Counting = copyOf(queueRow(tables, queue));
   row[total] += 1;
   tables.of(QUEUES).put(row);
@@ -153,21 +153,21 @@ export function levelOf(tables: ReadonlyTables, row: QueueRow): QueueLevel {
 }
 
 /** Returns a refusal if the queue cannot accept another item. */
-export function refusalToAdmit(tables: ReadonlyTables, queue: string): Refusal | undefined {
+export function checkQueueCapacity(tables: ReadonlyTables, queue: string): Refusal | undefined {
   const { level, hard } = queueRow(tables, queue);
-  if (level === 'reject') return full(`queue ${queue} is full`, hard);
-  if (waitingInAll(tables) >= WAITING_MAX) return full('too much work waits', WAITING_MAX);
-  return refusalToOpen(tables, queue);
+  if (level === 'reject') return refuseFull(`queue ${queue} is full`, hard);
+  if (waitingInAll(tables) >= WAITING_MAX) return refuseFull('too much work waits', WAITING_MAX);
+  return checkQueueCount(tables, queue);
 }
 
 /** Returns a refusal if the queue does not exist and `QUEUES_MAX` is reached. */
-export function refusalToOpen(tables: ReadonlyTables, queue: string): Refusal | undefined {
+export function checkQueueCount(tables: ReadonlyTables, queue: string): Refusal | undefined {
   const queues = tables.of(QUEUES);
   const isRoom = queues.has(queue) || queues.size < QUEUES_MAX;
-  return isRoom ? undefined : full('too many queues', QUEUES_MAX);
+  return isRoom ? undefined : refuseFull('too many queues', QUEUES_MAX);
 }
 
-function full(detail: string, limit: number): Refusal {
+function refuseFull(detail: string, limit: number): Refusal {
   return refuse('backpressure', detail, { limit, retry_after_seconds: RETRY_AFTER_SECONDS });
 }
 

@@ -17,7 +17,7 @@ export function sharedNames(names: readonly string[]): readonly string[] {
 }
 
 /** Compacts a row decoded from a snapshot, which would otherwise take two thirds more memory. */
-export function compacted(read: WorkRow): WorkRow {
+export function compactRow(read: WorkRow): WorkRow {
   const row = copyOf(read);
   row.config = sharedJson(read.config);
   row.requires = sharedRequirements(read.requires);

@@ -10,7 +10,7 @@
  *  filter ──────────── claimerOf ───────────▶ Claimer ┘
  * ```
  */
-import { gpuNames, gpuPower, gpusWanted } from '../placement/gpu-power.ts';
+import { gpuKeys, gpuPower, acceptedGpuKeys } from '../placement/gpu-power.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import type { ClaimFilter } from '../placement/claim-filter.ts';
 import type { Requirements, WorkItem } from './work-item.ts';
@@ -53,7 +53,7 @@ export interface Claimer {
 /** The GPU model used to rank a machine without a GPU. */
 const NO_GPU = 'CPU';
 /** The free resources assumed for a claimer that reports none. */
-const NOTHING_SAID = { cpu_milli: 0, memory_mib: 0 } as const;
+const NO_RESOURCES = { cpu_milli: 0, memory_mib: 0 } as const;
 
 export function shapeOf(item: Shaped): string {
   const { requires } = item;
@@ -164,7 +164,7 @@ export function claimerOf(tables: ReadonlyTables, node_id: string, filter: Claim
     queues: canonical(filter.queues),
     work_types: work_types && new Set(work_types),
     capabilities: setOf(filter.capabilities),
-    gpu_names: gpuNames(tables, gpu_model),
+    gpu_names: gpuKeys(tables, gpu_model),
     gpu_power_milli: gpuPower(tables, gpu_model),
     free: freeIn(filter),
   };
@@ -178,7 +178,7 @@ function setOf(names: readonly string[]): ReadonlySet<string> {
 
 function freeIn({ gpu, resources }: ClaimFilter): Amounts {
   const { gpus, gpu_share_milli } = freeGpus(gpu);
-  const { cpu_milli, memory_mib } = resources ?? NOTHING_SAID;
+  const { cpu_milli, memory_mib } = resources ?? NO_RESOURCES;
   return { gpus, gpu_share_milli, cpu_milli, memory_mib };
 }
 
@@ -206,7 +206,7 @@ const VETOES = {
     !demand.capabilities.every((capability) => claimer.capabilities.has(capability)),
   'gpu-model': ({ gpu_models }, { gpu_names }) =>
     gpu_models.length > 0 &&
-    !gpu_models.some((name) => gpusWanted(name).some((key) => gpu_names.has(key))),
+    !gpu_models.some((name) => acceptedGpuKeys(name).some((key) => gpu_names.has(key))),
   'gpu-power': (demand, claimer) => claimer.gpu_power_milli < demand.gpu_power_milli,
 } as const satisfies Readonly<Record<string, Veto>>;
 
@@ -243,7 +243,7 @@ function fitsGpus(demand: FreeGpus, free: FreeGpus): boolean {
 }
 
 /** Subtracts a demand from the free resources. The demand must fit. */
-export function without(free: Amounts, demand: Amounts): Amounts {
+export function subtractDemand(free: Amounts, demand: Amounts): Amounts {
   const broken = demand.gpu_share_milli > free.gpu_share_milli ? 1 : 0;
   return {
     gpus: free.gpus - demand.gpus - broken,
@@ -258,7 +258,7 @@ export function without(free: Amounts, demand: Amounts): Amounts {
  * Reports whether the claimer is eligible for the item and has room for it. A claim may call this for thousands of
  * items.
  */
-export function mayHave(claimer: Claimer, row: Shaped): boolean {
+export function canClaim(claimer: Claimer, row: Shaped): boolean {
   const { free } = claimer;
   if (!fitsHost(row.requires, free) || !claimer.queues.includes(row.queue)) return false;
   const demand = demandOfRow(row);

@@ -12,9 +12,15 @@
  * `lanes.ts` maintains the order.
  */
 import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import type { OwnIndex } from '../tables/row-index.ts';
+import type { CustomIndex } from '../tables/row-index.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { arrivalOf, type Grouped, groupOf, PENDING, type PendingItems } from './pending-items.ts';
+import {
+  arrivalOf,
+  type GroupFields,
+  groupOf,
+  PENDING,
+  type PendingItems,
+} from './pending-items.ts';
 import { WORK, type WorkRow } from './work-table.ts';
 
 /**
@@ -62,7 +68,7 @@ function orderOf({ served, waits_since }: TurnInLine): number {
 }
 
 /** Keeps the groups in `PendingItems` sorted by turn. */
-class TurnOrder implements OwnIndex<Turn> {
+class TurnOrder implements CustomIndex<Turn> {
   readonly #pending: PendingItems;
   #before: Turn | undefined;
   #after: Turn | undefined;
@@ -78,17 +84,17 @@ class TurnOrder implements OwnIndex<Turn> {
 
   move(): void {
     if (isInLine(this.#after)) this.#pending.place(this.#after, orderOf(this.#after));
-    else if (isInLine(this.#before)) this.#pending.displace(this.#before);
+    else if (isInLine(this.#before)) this.#pending.removeFromOrder(this.#before);
   }
 }
 
 /** The index of a claim's entry, and the position of an item within that claim. */
-export interface Place {
+export interface ClaimPosition {
   readonly index: number;
   readonly place: number;
 }
 
-export function servedAt({ index, place }: Place): number {
+export function servedAt({ index, place }: ClaimPosition): number {
   return index * TURNS_PER_ENTRY + place;
 }
 
@@ -103,27 +109,27 @@ function stateOf(tables: ReadonlyTables, group: string): State {
 /** Marks the group of a newly pending item as waiting, unless it already is. */
 export function beginWaiting(
   tables: WritableTables,
-  row: Grouped & Pick<WorkRow, 'added_index' | 'position'>,
+  row: GroupFields & Pick<WorkRow, 'added_index' | 'position'>,
 ): void {
   const { served, waits_since } = stateOf(tables, groupOf(row));
   if (waits_since === null) put(tables, row, { served, waits_since: arrivalOf(row) });
 }
 
 /** Handles an item that stopped being pending without a claim. Marks its group as idle if no pending items remain. */
-export function endWaiting(tables: WritableTables, row: Grouped): void {
+export function endWaiting(tables: WritableTables, row: GroupFields): void {
   const group = groupOf(row);
   if (isWaiting(tables, group)) return;
   const { served } = stateOf(tables, group);
   if (served === 0) tables.of(TURNS).remove(group);
-  else restAfter(tables, row, served);
+  else markIdle(tables, row, served);
 }
 
 /** Records that a group has had its turn. */
-export function serveGroup(tables: WritableTables, row: Grouped, served: number): void {
+export function serveGroup(tables: WritableTables, row: GroupFields, served: number): void {
   const group = groupOf(row);
   if (isWaiting(tables, group))
     put(tables, row, { served, waits_since: stateOf(tables, group).waits_since });
-  else restAfter(tables, row, served);
+  else markIdle(tables, row, served);
 }
 
 function isWaiting(tables: ReadonlyTables, group: string): boolean {
@@ -131,7 +137,7 @@ function isWaiting(tables: ReadonlyTables, group: string): boolean {
 }
 
 /** Stores the last turn of an idle group, and evicts the oldest turn beyond `TURNS_MAX`. */
-export function restAfter(tables: WritableTables, row: Grouped, served: number): void {
+export function markIdle(tables: WritableTables, row: GroupFields, served: number): void {
   put(tables, row, { served, waits_since: null });
   const turns = tables.of(TURNS);
   const resting = turns.index('by_turn');
@@ -141,7 +147,7 @@ export function restAfter(tables: WritableTables, row: Grouped, served: number):
 
 function put(
   tables: WritableTables,
-  { queue, priority, group_key }: Grouped,
+  { queue, priority, group_key }: GroupFields,
   { served, waits_since }: State,
 ): void {
   tables.of(TURNS).put({ queue, priority, group_key: group_key ?? '', served, waits_since });

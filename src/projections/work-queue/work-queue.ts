@@ -37,7 +37,7 @@ import {
   retryWork,
   setQueue,
 } from './operating.ts';
-import { PASSED_BY } from './passing-by.ts';
+import { TEMPORARY_EXCLUSIONS } from './passing-by.ts';
 import { LIMITS, queueRow, QUEUES } from './queues.ts';
 import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import {
@@ -59,7 +59,7 @@ const LIMIT = z.int().min(0).max(1_000_000);
 const QUEUE = z.object({ queue: IDENTIFIER });
 const HELD = z.object({ work_id: IDENTIFIER, token: TOKEN });
 /** Like `HELD`, but the token may be omitted if the item was claimed only once. */
-const SAID_TO_BE_HELD = HELD.extend({ token: TOKEN.nullable().default(null) });
+const HELD_TOKEN_OPTIONAL = HELD.extend({ token: TOKEN.nullable().default(null) });
 /** The schema of `claim_work` under rules version 1. */
 const CLAIM_1 = z.object({
   node_id: IDENTIFIER,
@@ -80,7 +80,7 @@ function batchOf<Item extends z.ZodType>(item: Item) {
   return z.object({ items: z.array(item).min(1).max(BATCH_MAX) });
 }
 
-const asking = {
+const producerCommands = {
   add_work: command({
     summary: 'Add an item of work.',
     traffic: 'dispatch',
@@ -107,7 +107,7 @@ const asking = {
   }),
 };
 
-const holding = {
+const holderCommands = {
   claim_work: command({
     summary: 'Claim the best items that a filter allows, or one item by its id.',
     traffic: 'dispatch',
@@ -119,7 +119,7 @@ const holding = {
     summary: 'Mark a claimed item as running.',
     traffic: 'control',
     fenced: true,
-    schema: SAID_TO_BE_HELD,
+    schema: HELD_TOKEN_OPTIONAL,
     changed: workChanged,
     decide: startWork,
   }),
@@ -139,7 +139,7 @@ const holding = {
     summary: 'Complete a held item with its result.',
     traffic: 'control',
     fenced: true,
-    schema: SAID_TO_BE_HELD.extend({ result: JSON_OBJECT.default({}) }),
+    schema: HELD_TOKEN_OPTIONAL.extend({ result: JSON_OBJECT.default({}) }),
     changed: workChanged,
     decide: completeWork,
   }),
@@ -147,7 +147,7 @@ const holding = {
     summary: 'Report that an attempt failed. The item is tried again while it has attempts left.',
     traffic: 'control',
     fenced: true,
-    schema: SAID_TO_BE_HELD.extend({
+    schema: HELD_TOKEN_OPTIONAL.extend({
       error: TEXT.default(''),
       retryable: z.boolean().default(true),
       delay_seconds: z.int().min(0).max(DELAY_SECONDS_MAX).nullable().default(null),
@@ -165,7 +165,7 @@ const holding = {
   }),
 };
 
-const operating = {
+const operatorCommands = {
   retry_work: command({
     summary: 'Offer an item again that is dead, failed, timed out or cancelled.',
     role: 'operator',
@@ -260,8 +260,8 @@ const duties = {
 export const workQueue = projection<Facts>({
   name: 'work-queue',
   summary: 'Work items with priorities, dependencies, leases and retries, in bounded queues.',
-  tables: [WORK, QUEUES, LANES, TURNS, UNMEETABLE, FINISHED, PASSED_BY, CLAIM_PROCESSES],
-  commands: { ...asking, ...holding, ...operating, ...duties },
+  tables: [WORK, QUEUES, LANES, TURNS, UNMEETABLE, FINISHED, TEMPORARY_EXCLUSIONS, CLAIM_PROCESSES],
+  commands: { ...producerCommands, ...holderCommands, ...operatorCommands, ...duties },
   folds,
   due,
   migrations: { 2: turnLanesIntoGroups },

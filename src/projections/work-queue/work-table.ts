@@ -5,15 +5,15 @@
  * held. Use `holderAt`, which returns the same result before and after that command.
  */
 import { assert } from '../../base/assert.ts';
-import { isVoid, secondsUntil, voidAt } from '../machine/grants.ts';
+import { isGrantExpired, secondsUntil, grantExpiresAt } from '../machine/grants.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
-import { realTime, type RealTimeQuestion } from '../machine/real-time.ts';
+import { realTime, type RealTimeInput } from '../machine/real-time.ts';
 import { memoryOf } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { packEnded, unpackEnded } from './ended-row.ts';
-import { joined } from './joined-names.ts';
+import { internKey } from './joined-names.ts';
 import { PENDING } from './pending-items.ts';
-import { compacted } from './row-layout.ts';
+import { compactRow } from './row-layout.ts';
 import { type Json, NO_TIMEOUT, type OnDependencyFailure, type Requirements } from './work-item.ts';
 
 /** The statuses of an unclaimed item. A `scheduled` item waits for its `not_before` time or for a dependency. */
@@ -122,12 +122,12 @@ export function isEnded(row: WorkRow): boolean {
 
 /** Returns the row if its claim is valid at `moment`. Returns undefined for a void claim, even before `expire_work`. */
 export function holderAt(row: WorkRow, moment: Moment): HeldRow | undefined {
-  return isGranted(row) && !isVoid(row, moment) ? row : undefined;
+  return isGranted(row) && !isGrantExpired(row, moment) ? row : undefined;
 }
 
 /** Returns the whole seconds from `now` until the claim becomes void, at least 1. */
 export function secondsLeft(row: HeldRow, moment: Moment, now: number): number {
-  return secondsUntil(voidAt(row, moment), now);
+  return secondsUntil(grantExpiresAt(row, moment), now);
 }
 
 /** Returns the time at which the attempt times out regardless of extensions, or undefined if it has no timeout. */
@@ -144,26 +144,26 @@ function isUnblocked(row: WorkRow): boolean {
 }
 
 /** Reports whether a scheduled item is due to become pending. */
-export function isRipe(row: WorkRow, asked: RealTimeQuestion): boolean {
-  return isUnblocked(row) && ripeAt(row) <= realTime(asked);
+export function isReady(row: WorkRow, asked: RealTimeInput): boolean {
+  return isUnblocked(row) && readyAt(row) <= realTime(asked);
 }
 
 /** Returns the item's earliest start in wall-clock time. Callers supply `not_before`, so it is not in log time. */
-export function ripeAt(row: Pick<WorkRow, 'not_before'>): number {
+export function readyAt(row: Pick<WorkRow, 'not_before'>): number {
   return row.not_before ?? 0;
 }
 
 /** Returns `pending` if an unclaimed item can be claimed now, otherwise `scheduled`. */
 export function waitingStatus(
   row: Pick<WorkRow, 'not_before' | 'waiting_on'>,
-  asked: RealTimeQuestion,
+  asked: RealTimeInput,
 ): 'pending' | 'scheduled' {
-  return row.waiting_on.length === 0 && ripeAt(row) <= realTime(asked) ? 'pending' : 'scheduled';
+  return row.waiting_on.length === 0 && readyAt(row) <= realTime(asked) ? 'pending' : 'scheduled';
 }
 
 /** Returns the counter label for the items of a queue in one status. */
-export function inQueue(queue: string, status: Status): string {
-  return joined(queue, status);
+export function queueStatusLabel(queue: string, status: Status): string {
+  return internKey(queue, status);
 }
 
 export const WORK: TableDefinition<WorkRow> = {
@@ -228,9 +228,9 @@ export const WORK: TableDefinition<WorkRow> = {
               ]
             : undefined,
       },
-      ripening: { tuple: (row) => (isUnblocked(row) ? [ripeAt(row)] : undefined) },
+      ripening: { tuple: (row) => (isUnblocked(row) ? [readyAt(row)] : undefined) },
       ripening_in_queue: {
-        tuple: (row) => (isUnblocked(row) ? [row.queue, ripeAt(row)] : undefined),
+        tuple: (row) => (isUnblocked(row) ? [row.queue, readyAt(row)] : undefined),
       },
       by_dependency: (row) => row.waiting_on.map((work_id) => [work_id]),
       by_unique_key: {
@@ -255,16 +255,16 @@ export const WORK: TableDefinition<WorkRow> = {
   counters: {
     status: (row) => row.status,
     work_type: (row) => row.work_type,
-    queue_status: (row) => inQueue(row.queue, row.status),
+    queue_status: (row) => queueStatusLabel(row.queue, row.status),
     waiting: (row) => (isWaiting(row.status) ? row.queue : undefined),
   },
-  packing: { isAtRest: isEnded, pack: packEnded, unpack: unpackEnded },
-  compact: compacted,
+  packing: { shouldPack: isEnded, pack: packEnded, unpack: unpackEnded },
+  compact: compactRow,
   heavy: {
     columns: ['config', 'result', 'error', 'depends_on', 'excluded_nodes', 'shape'],
-    besides: ({ requires, waiting_on }) =>
+    extraBytes: ({ requires, waiting_on }) =>
       memoryOf(requires.capabilities) + memoryOf(requires.gpu_models) + memoryOf(waiting_on),
-    isOver: isEnded,
+    isEnded: isEnded,
   },
 };
 

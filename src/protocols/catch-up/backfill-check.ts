@@ -14,7 +14,7 @@
  */
 import { slice, type Chunk } from '../../log/store/block.ts';
 import type { Position } from '../../log/store/floor.ts';
-import { placeOf, readFrame } from '../../log/format/frame.ts';
+import { readStamp, readFrame } from '../../log/format/frame.ts';
 import {
   decodeOutcomePage,
   firstOfPage,
@@ -24,7 +24,7 @@ import {
 } from '../../log/format/outcome-page.ts';
 import { BadMessage, type Fields } from '../transport/fields.ts';
 
-export interface Past {
+export interface HistoryBatch {
   /** The frames, oldest first. No chunk spans more than one page. */
   readonly chunks: readonly Chunk[];
   /** The index and term of the entry before the first chunk. */
@@ -34,7 +34,7 @@ export interface Past {
 }
 
 /** An outcome page whose digest has been verified. */
-export interface KnownPage {
+export interface VerifiedPage {
   readonly page: number;
   readonly encoded: Buffer;
 }
@@ -45,16 +45,16 @@ export interface KnownPage {
  * @param floor the floor of the local log
  * @throws BadMessage if the frames are damaged, are not consecutive, or do not end at the floor
  */
-export function pastIn(answer: Fields, floor: Position): Past {
-  const [first, termBefore] = [answer.whole(), answer.whole()];
+export function parseHistoryBatch(answer: Fields, floor: Position): HistoryBatch {
+  const [first, termBefore] = [answer.uint(), answer.uint()];
   if (first > 1 && termBefore === 0) throw new BadMessage('history that begins after no entry');
   // Copy the bytes, so that the socket's buffer can be freed.
   const frames = Buffer.from(answer.bytes());
   assertLeadsTo(frames, first, floor);
   return {
-    chunks: byPage({ first, last: floor.index, frames }),
+    chunks: splitByPage({ first, last: floor.index, frames }),
     floor: { index: first - 1, term: termBefore },
-    pages: answer.manyBytes().map((page) => Buffer.from(page)),
+    pages: answer.bytesList().map((page) => Buffer.from(page)),
   };
 }
 
@@ -70,7 +70,11 @@ export function newestPageBelow(floor: number): number {
  * @param digest the previous digest stored in the page after `newest`
  * @throws BadMessage if a page is missing or does not match the digest in the next page
  */
-export function pagesOf(past: Past, newest: number, digest: Buffer): readonly KnownPage[] {
+export function verifyPages(
+  past: HistoryBatch,
+  newest: number,
+  digest: Buffer,
+): readonly VerifiedPage[] {
   const oldest = pageOf(past.floor.index + 1);
   if (past.pages.length !== Math.max(0, newest - oldest + 1))
     throw new BadMessage(`history with ${past.pages.length} outcome pages`);
@@ -89,7 +93,7 @@ function isPage(read: OutcomePage, page: number, digest: Buffer): boolean {
   return read.page === page && digest.equals(pageDigest(read.previousDigest, read.outcomes));
 }
 
-function byPage(chunk: Chunk): readonly Chunk[] {
+function splitByPage(chunk: Chunk): readonly Chunk[] {
   const chunks: Chunk[] = [];
   let rest = chunk;
   for (let last = lastOfPage(rest.first); last < chunk.last; last = lastOfPage(rest.first)) {
@@ -116,9 +120,9 @@ function lastOf(frames: Buffer, first: number): Position {
   let last: Position = { index: 0, term: 0 };
   for (let offset = 0, next = first; offset < frames.length; next += 1) {
     const read = readFrame(frames, offset);
-    if (read.kind !== 'frame' || placeOf(read.frame).index !== next)
+    if (read.kind !== 'frame' || readStamp(read.frame).index !== next)
       throw new BadMessage('history that has a damaged or misplaced entry');
-    last = placeOf(read.frame);
+    last = readStamp(read.frame);
     offset = read.next;
   }
   return last;

@@ -8,7 +8,7 @@ import {
   PAGE_ENTRIES,
   pageOf,
 } from '../../log/format/outcome-page.ts';
-import { alongWith } from './long-page.ts';
+import { inlinePage } from './long-page.ts';
 
 export const HISTORY_TOPIC = 'history';
 
@@ -18,7 +18,7 @@ const PART_BYTES_MAX = 256 * 1024;
  * Maximum bytes of a response with more than one part. Heartbeats queue behind a response, so on a slow link a large
  * response would make the sender look dead.
  */
-const ANSWER_BYTES_MAX = 256 * 1024;
+const RESPONSE_BYTES_MAX = 256 * 1024;
 /** No further part is added once a response has this many bytes. */
 const ENOUGH_BYTES = 128 * 1024;
 const PARTS_MAX = 8;
@@ -26,7 +26,7 @@ const PARTS_MAX = 8;
 const NONE = ['none'] as const;
 /** The response of a node that does not have the requested entries, or their outcome page, yet. */
 const LATER = ['later'] as const;
-type Word = typeof NONE | typeof LATER;
+type EmptyResponse = typeof NONE | typeof LATER;
 
 /** Consecutive entries of one page, ending at the requested index. */
 interface Part {
@@ -42,24 +42,28 @@ interface Part {
  *
  * @returns `["entries", first, term before, frames, outcome pages: newest first]` | `["none"]` | `["later"]`
  */
-export async function historyTo(log: Log, group: GroupId, to: number): Promise<readonly unknown[]> {
+export async function serveHistory(
+  log: Log,
+  group: GroupId,
+  to: number,
+): Promise<readonly unknown[]> {
   const newest = await partTo(log, group, to);
   if (!('first' in newest)) return newest;
   const parts = [newest];
-  for (let last = newest.first - 1; isOpen(parts); last = oldestOf(parts) - 1) {
+  for (let last = newest.first - 1; hasRoom(parts); last = oldestOf(parts) - 1) {
     const next = await partTo(log, group, last);
     if (!fits(next, parts)) break;
     parts.push(next);
   }
-  return answered(log, group, parts);
+  return buildResponse(log, group, parts);
 }
 
-function isOpen(parts: readonly Part[]): boolean {
+function hasRoom(parts: readonly Part[]): boolean {
   return parts.length < PARTS_MAX && bytesOf(parts) < ENOUGH_BYTES;
 }
 
-function fits(next: Part | Word, parts: readonly Part[]): next is Part {
-  return 'first' in next && bytesOf(parts) + next.bytes <= ANSWER_BYTES_MAX;
+function fits(next: Part | EmptyResponse, parts: readonly Part[]): next is Part {
+  return 'first' in next && bytesOf(parts) + next.bytes <= RESPONSE_BYTES_MAX;
 }
 
 /** Returns the lowest index in the parts. */
@@ -72,7 +76,7 @@ function bytesOf(parts: readonly Part[]): number {
 }
 
 /** @param parts adjacent parts, newest first */
-async function answered(
+async function buildResponse(
   log: Log,
   group: GroupId,
   parts: readonly Part[],
@@ -86,7 +90,7 @@ async function answered(
   return ['entries', first, before, Buffer.concat(frames), pages];
 }
 
-async function partTo(log: Log, group: GroupId, to: number): Promise<Part | Word> {
+async function partTo(log: Log, group: GroupId, to: number): Promise<Part | EmptyResponse> {
   const { first } = log.bounds(group);
   if (first > to) return NONE;
   const page = await outcomesTo(log, group, to);
@@ -114,15 +118,15 @@ async function outcomesTo(
 ): Promise<Buffer | 'unfinished' | undefined> {
   if (to % PAGE_ENTRIES !== 0) return undefined;
   const bytes = await log.outcomePage(group, pageOf(to));
-  return bytes !== undefined && isWhole(bytes) ? alongWith(bytes) : 'unfinished';
+  return bytes !== undefined && isCompletePage(bytes) ? inlinePage(bytes) : 'unfinished';
 }
 
-function isWhole(page: Buffer): boolean {
+function isCompletePage(page: Buffer): boolean {
   const read = decodeOutcomePage(page);
   return read.kind === 'page' && read.outcomes.length === PAGE_ENTRIES;
 }
 
-interface Stretch {
+interface IndexRange {
   readonly from: number;
   readonly to: number;
 }
@@ -134,7 +138,7 @@ interface Stretch {
 async function newestFrames(
   log: Log,
   group: GroupId,
-  { from, to }: Stretch,
+  { from, to }: IndexRange,
 ): Promise<readonly Buffer[] | undefined> {
   let newest: readonly Buffer[] = [];
   let next = from;

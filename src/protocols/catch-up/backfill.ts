@@ -35,20 +35,25 @@ import type { Fields } from '../transport/fields.ts';
 import type { Router } from '../transport/router.ts';
 import { HISTORY_TOPIC } from './backfill-server.ts';
 import { fetchLongPage } from './long-page.ts';
-import { newestPageBelow, pagesOf, type Past, pastIn } from './backfill-check.ts';
+import {
+  newestPageBelow,
+  verifyPages,
+  type HistoryBatch,
+  parseHistoryBatch,
+} from './backfill-check.ts';
 
 /**
  * Pause between two requests. It leaves most of the time to other work, and allows some tens of thousands of entries
  * per second.
  */
 const PAUSE_MS: Milliseconds = 10;
-const ANSWER_MS: Milliseconds = 5_000;
+const RESPONSE_TIMEOUT_MS: Milliseconds = 5_000;
 /** Delay before a retry after a peer could not respond. */
-const AGAIN_MS: Milliseconds = 1_000;
+const RETRY_MS: Milliseconds = 1_000;
 /** Delay before a retry after no peer had the entries. A peer may have obtained them in the meantime. */
-const REST_MS: Milliseconds = 10_000;
+const MISSING_RETRY_MS: Milliseconds = 10_000;
 
-export interface BackFillingOptions {
+export interface BackfillerOptions {
   readonly log: Log;
   readonly group: GroupId;
   readonly exchange: Pick<Router, 'ask'>;
@@ -69,22 +74,22 @@ export interface BackFillingOptions {
 /** The result of one fetch attempt. */
 type Result = Extract<HistoryStatus['state'], 'copying' | 'missing' | 'waiting'>;
 
-const RESTS_MS = { waiting: AGAIN_MS, missing: REST_MS } as const;
+const RETRY_DELAYS_MS = { waiting: RETRY_MS, missing: MISSING_RETRY_MS } as const;
 
-export class BackFilling {
-  readonly #options: BackFillingOptions;
+export class Backfiller {
+  readonly #options: BackfillerOptions;
   #last: Result = 'copying';
   #loop: Loop | undefined;
   #cancelRest: () => void = () => undefined;
   #stopped = false;
 
-  constructor(options: BackFillingOptions) {
+  constructor(options: BackfillerOptions) {
     this.#options = options;
   }
 
   /** Starts fetching if entries are missing and no fetch is running. */
-  look(): void {
-    if (!this.#isWanting || this.#isFetching) return;
+  fetchMissing(): void {
+    if (!this.#needsBackfill || this.#isFetching) return;
     this.#cancelRest();
     this.#loop = new Loop({
       name: `history ${this.#options.group.id}`,
@@ -114,7 +119,7 @@ export class BackFilling {
     return this.#loop !== undefined && this.#loop.status().status !== 'stopped';
   }
 
-  get #isWanting(): boolean {
+  get #needsBackfill(): boolean {
     return this.#floor > 0 && this.#options.keepsHistory && !this.#stopped;
   }
 
@@ -126,30 +131,30 @@ export class BackFilling {
     const to = this.#floor;
     // The log is complete, so stop the loop.
     if (to === 0) return void this.#loop?.stop();
-    const result = await this.#askAround(to);
-    this.#note(result, to);
-    if (result !== 'copying') this.#rest(RESTS_MS[result]);
+    const result = await this.#fetchFromPeers(to);
+    this.#recordResult(result, to);
+    if (result !== 'copying') this.#retryAfter(RETRY_DELAYS_MS[result]);
   }
 
   /**
    * Whether a request may be sent. Backfill is not urgent, so it pauses while the write queue or the disk is under
    * pressure, while a snapshot is being installed, and after `stop`.
    */
-  get #mayAsk(): boolean {
+  get #mayFetch(): boolean {
     const { log, host } = this.#options;
     return log.level() === 'none' && !host.isInstalling && !this.#stopped;
   }
 
   /** Stops the fetch loop and schedules a restart, so that only one timer is set during the delay. */
-  #rest(milliseconds: Milliseconds): void {
+  #retryAfter(milliseconds: Milliseconds): void {
     // The backfill may have been stopped during the request.
     if (!this.#isFetching) return;
     void this.#loop?.stop();
-    this.#cancelRest = this.#options.clock.after(milliseconds, () => this.look());
+    this.#cancelRest = this.#options.clock.after(milliseconds, () => this.fetchMissing());
   }
 
   /** Records the result. Reports an error once, when the state changes to `missing`. */
-  #note(result: Result, to: number): void {
+  #recordResult(result: Result, to: number): void {
     const { group, onError } = this.#options;
     const isNew = result !== this.#last;
     this.#last = result;
@@ -158,21 +163,21 @@ export class BackFilling {
   }
 
   /** Tries the peers in order, and stores the first response that has the entries ending at `to`. */
-  async #askAround(to: number): Promise<Result> {
+  async #fetchFromPeers(to: number): Promise<Result> {
     const results = new Set<Result>();
     for (const peer of this.#options.peers()) {
-      results.add(await this.#askOne(peer, to));
+      results.add(await this.#fetchFromPeer(peer, to));
       if (results.has('copying')) return 'copying';
     }
     return results.has('waiting') ? 'waiting' : 'missing';
   }
 
-  async #askOne(peer: string, to: number): Promise<Result> {
+  async #fetchFromPeer(peer: string, to: number): Promise<Result> {
     const { exchange, group, onError } = this.#options;
     const question = { group, topic: HISTORY_TOPIC, values: [to] };
-    if (!this.#mayAsk) return 'waiting';
+    if (!this.#mayFetch) return 'waiting';
     try {
-      return await this.#takeFrom(peer, await exchange.ask(peer, question, ANSWER_MS));
+      return await this.#takeFrom(peer, await exchange.ask(peer, question, RESPONSE_TIMEOUT_MS));
     } catch (error) {
       onError(error);
       return 'waiting';
@@ -191,18 +196,18 @@ export class BackFilling {
     const { log, group, digestBefore } = this.#options;
     const below = log.floor(group);
     const newest = newestPageBelow(below.index);
-    const past = await this.#withLongPages(peer, pastIn(answer, below), newest);
+    const past = await this.#withLongPages(peer, parseHistoryBatch(answer, below), newest);
     const digest = await digestBefore(newest + 1);
     if (this.#options.host.isInstalling) return;
     const { chunks, floor } = past;
     await log.prepend(group, {
       chunks,
       floor,
-      pages: pagesOf(past, newest, digest ?? Buffer.alloc(0)),
+      pages: verifyPages(past, newest, digest ?? Buffer.alloc(0)),
     });
   }
 
-  async #withLongPages(peer: string, past: Past, newest: number): Promise<Past> {
+  async #withLongPages(peer: string, past: HistoryBatch, newest: number): Promise<HistoryBatch> {
     const { exchange, group } = this.#options;
     const pages: Buffer[] = [];
     for (const [place, bytes] of past.pages.entries()) {

@@ -10,7 +10,7 @@
 import type { NodeLevel, NodeRow } from '../../projections/nodes/node-table.ts';
 
 /** The state of a node according to a detector. */
-export interface Opinion {
+export interface Assessment {
   readonly event: 'alive' | 'suspect' | 'dead' | 'left';
   /** The detection method that produced this assessment. */
   readonly source: 'http' | 'swim';
@@ -19,16 +19,16 @@ export interface Opinion {
   readonly observers: readonly string[];
 }
 
-export interface Detector {
+export interface FailureDetector {
   /** Called when this node becomes leader. Followers receive no heartbeats, so earlier silence must not count. */
-  led(): void;
+  onBecameLeader(): void;
   /** Called before each round of `assess` calls. */
   refresh?(): void;
   /**
    * Returns the detected state of a node, or undefined if there is not enough evidence to change the table.
    * @param now log time
    */
-  opinionOf(node: NodeRow, now: number): Opinion | undefined;
+  assess(node: NodeRow, now: number): Assessment | undefined;
   /**
    * Reports whether one process of a node has died while the node is still alive.
    * @param now log time

@@ -21,7 +21,7 @@ import { processOf } from '../../projections/work-queue/claim-processes.ts';
 import { WORK } from '../../projections/work-queue/work-table.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import type { Fields } from '../transport/fields.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 import { MembershipDuty, type MembershipGroup } from './membership-duty.ts';
 import { GossipDetector, type GossipView } from './gossip-detector.ts';
 import { Heartbeats } from './heartbeats.ts';
@@ -29,10 +29,10 @@ import { type Load, REPORT, type Report } from './report.ts';
 
 const HEARTBEAT_TOPIC = 'heartbeat';
 /** The interval at which the leader checks for nodes that have timed out. */
-const LOOK_MS: Milliseconds = 1_000;
+const CHECK_INTERVAL_MS: Milliseconds = 1_000;
 
 /** The result of submitting a heartbeat report. */
-export type Heard =
+export type HeartbeatResult =
   | { readonly kind: 'heard'; readonly is_drained: boolean }
   /** Another machine already uses the same node name. */
   | { readonly kind: 'taken'; readonly by: string }
@@ -58,7 +58,7 @@ export interface FleetOptions {
   readonly clock: Clock;
   readonly group: FleetGroup;
   /** Sends requests to other nodes. Undefined if this node runs standalone. */
-  readonly exchange: NodeQuestions | undefined;
+  readonly exchange: NodeRpc | undefined;
   readonly interval: Milliseconds;
   readonly peerTimeout: Milliseconds;
   /** The load, in percent, above which a node is overloaded. */
@@ -69,20 +69,22 @@ export interface FleetOptions {
 }
 
 /** The identifying fields in the facts of `extend_work` and `register_node`. */
-interface SignFact {
+interface ActivityFact {
   readonly work_id?: string;
   readonly node_id?: string;
 }
 
 /** The node and process from which an entry originated. */
-interface Sign {
+interface ActivitySource {
   readonly node_id: string;
   /** The process id, or undefined if the sender did not provide one. */
   readonly process?: number | undefined;
 }
 
 /** Maps each entry type that counts as a heartbeat to a function that finds its sender. */
-const SIGNS: Readonly<Record<string, (fact: SignFact, tables: ReadonlyTables) => Sign>> = {
+const ACTIVITY_SOURCES: Readonly<
+  Record<string, (fact: ActivityFact, tables: ReadonlyTables) => ActivitySource>
+> = {
   extend_work: ({ work_id = '' }, tables) => ({
     node_id: tables.of(WORK).get(work_id)?.claimed_by ?? '',
     process: processOf(tables, work_id),
@@ -109,11 +111,13 @@ export class Fleet {
     this.#loop = new Loop({
       name: 'membership',
       clock,
-      interval: LOOK_MS,
-      run: () => duty.look(),
+      interval: CHECK_INTERVAL_MS,
+      run: () => duty.reconcile(),
       onError: options.onError,
     });
-    exchange?.answer(HEARTBEAT_TOPIC, (_from, question) => Promise.resolve(this.#answer(question)));
+    exchange?.answer(HEARTBEAT_TOPIC, (_from, question) =>
+      Promise.resolve(this.#handleRequest(question)),
+    );
   }
 
   start(): void {
@@ -134,19 +138,21 @@ export class Fleet {
   }
 
   /** Records a node's report, or forwards it to the leader if this node is a follower. */
-  report(node_id: string, report: Report): Promise<Heard> {
+  report(node_id: string, report: Report): Promise<HeartbeatResult> {
     const { group } = this.#options;
     return group.isLeader
-      ? Promise.resolve(this.#hear(node_id, report))
+      ? Promise.resolve(this.#recordReport(node_id, report))
       : this.#forward(node_id, report);
   }
 
-  async #forward(node_id: string, report: Report): Promise<Heard> {
+  async #forward(node_id: string, report: Report): Promise<HeartbeatResult> {
     const { group, exchange } = this.#options;
     if (group.leader === undefined || exchange === undefined) return { kind: 'unheard' };
     try {
       const values = [node_id, JSON.stringify(report)];
-      return heardIn(await exchange.askNode({ nodeId: group.leader }, HEARTBEAT_TOPIC, values));
+      return decodeResult(
+        await exchange.askNode({ nodeId: group.leader }, HEARTBEAT_TOPIC, values),
+      );
     } catch {
       // The leader is unreachable or runs an older build. The sender will report again, possibly to another node.
       return { kind: 'unheard' };
@@ -160,18 +166,18 @@ export class Fleet {
 
   /** Counts an applied lease extension or registration as a heartbeat of the node that sent it. */
   note({ entry, outcome }: Pick<AppliedEntry, 'entry' | 'outcome'>): void {
-    const signOf = SIGNS[entry.type];
+    const signOf = ACTIVITY_SOURCES[entry.type];
     if (signOf === undefined || outcome.kind !== 'applied') return;
     const { tables } = this.#options.group.machine;
-    const signs = (outcome.facts as readonly SignFact[]).map((fact) => signOf(fact, tables));
+    const signs = (outcome.facts as readonly ActivityFact[]).map((fact) => signOf(fact, tables));
     const known = signs.filter(({ node_id }) => this.#rowOf(node_id) !== undefined);
-    for (const { node_id, process } of known) this.#heartbeats.seen(node_id, process);
+    for (const { node_id, process } of known) this.#heartbeats.recordActivity(node_id, process);
   }
 
-  #hear(node_id: string, report: Report): Heard {
+  #recordReport(node_id: string, report: Report): HeartbeatResult {
     const row = this.#rowOf(node_id);
     if (row === undefined) return { kind: 'unknown-node' };
-    const by = this.#heartbeats.heard(row, report);
+    const by = this.#heartbeats.recordReport(row, report);
     // Record a graceful shutdown immediately instead of at the next periodic check.
     if (report.leaves) this.#loop.poke();
     return by === undefined ? { kind: 'heard', is_drained: row.is_drained } : { kind: 'taken', by };
@@ -183,18 +189,18 @@ export class Fleet {
     return row?.reports === true ? row : undefined;
   }
 
-  #answer(question: Fields): readonly unknown[] {
+  #handleRequest(question: Fields): readonly unknown[] {
     const [node_id, text] = [question.text(), question.text()];
     if (!this.#options.group.isLeader) return ['unheard'];
     const report = REPORT.parse(JSON.parse(text));
-    const heard = this.#hear(node_id, report);
-    return ANSWERS[heard.kind](heard as never);
+    const heard = this.#recordReport(node_id, report);
+    return RESPONSE_ENCODERS[heard.kind](heard as never);
   }
 }
 
-const ANSWERS: {
-  readonly [Kind in Heard['kind']]: (
-    heard: Extract<Heard, { readonly kind: Kind }>,
+const RESPONSE_ENCODERS: {
+  readonly [Kind in HeartbeatResult['kind']]: (
+    heard: Extract<HeartbeatResult, { readonly kind: Kind }>,
   ) => readonly unknown[];
 } = {
   heard: ({ is_drained }) => ['heard', is_drained],
@@ -203,14 +209,14 @@ const ANSWERS: {
   unheard: () => ['unheard'],
 };
 
-const READERS: Readonly<Record<string, (answer: Fields) => Heard>> = {
+const RESPONSE_DECODERS: Readonly<Record<string, (answer: Fields) => HeartbeatResult>> = {
   heard: (answer) => ({ kind: 'heard', is_drained: answer.flag() }),
   taken: (answer) => ({ kind: 'taken', by: answer.text() }),
   'unknown-node': () => ({ kind: 'unknown-node' }),
 };
 
 /** Decodes the leader's response. An older release does not support the topic, and its response maps to `unheard`. */
-function heardIn(answer: Fields): Heard {
-  const read = READERS[answer.text()];
+function decodeResult(answer: Fields): HeartbeatResult {
+  const read = RESPONSE_DECODERS[answer.text()];
   return read === undefined ? { kind: 'unheard' } : read(answer);
 }

@@ -14,7 +14,7 @@
  */
 import type { Milliseconds } from '../../base/time.ts';
 import type { NodeLevel, NodeRow } from '../../projections/nodes/node-table.ts';
-import type { Detector, Opinion } from './detector.ts';
+import type { FailureDetector, Assessment } from './detector.ts';
 import { type Heartbeats, type HeartbeatsOptions, isFlapping } from './heartbeats.ts';
 import { isLiving } from '../swim/core/messages.ts';
 import type { MemberView } from '../swim/core/swim.ts';
@@ -38,7 +38,7 @@ export interface GossipDetectorOptions extends HeartbeatsOptions {
 }
 
 /** Picks one process to represent each node, preferring alive, then suspect, then the most recently dead or left. */
-export function byNode(members: readonly MemberView[]): ReadonlyMap<string, MemberView> {
+export function pickMemberPerNode(members: readonly MemberView[]): ReadonlyMap<string, MemberView> {
   const rank = { alive: 2, suspect: 1, dead: 0, left: 0 };
   const bestLast = members.toSorted(
     (one, other) => rank[one.state] - rank[other.state] || other.age_ms - one.age_ms,
@@ -46,7 +46,7 @@ export function byNode(members: readonly MemberView[]): ReadonlyMap<string, Memb
   return new Map(bestLast.map((member) => [member.node_id, member]));
 }
 
-export class GossipDetector implements Detector {
+export class GossipDetector implements FailureDetector {
   readonly #options: GossipDetectorOptions;
   #nodes: ReadonlyMap<string, MemberView> = new Map();
   #living = 0;
@@ -57,23 +57,23 @@ export class GossipDetector implements Detector {
     this.#options = options;
   }
 
-  led(): void {
-    this.#options.heartbeats.led();
+  onBecameLeader(): void {
+    this.#options.heartbeats.onBecameLeader();
     this.#watchesSince = this.#options.clock.monotonic();
   }
 
   refresh(): void {
     const { gossip, clock } = this.#options;
     if (this.#nodes.size === 0) this.#watchesSince = clock.monotonic();
-    this.#nodes = byNode(gossip.members() ?? []);
+    this.#nodes = pickMemberPerNode(gossip.members() ?? []);
     this.#living = [...this.#nodes.values()].filter(isLiving).length;
   }
 
-  opinionOf(row: NodeRow, now: number): Opinion | undefined {
-    const reported = this.#options.heartbeats.opinionOf(row, now);
+  assess(row: NodeRow, now: number): Assessment | undefined {
+    const reported = this.#options.heartbeats.assess(row, now);
     return this.#nodes.size === 0 || reported?.event === 'left'
       ? reported
-      : this.#byGossip(row, now);
+      : this.#assessByGossip(row, now);
   }
 
   isProcessGone(row: NodeRow, process: number, now: number): boolean {
@@ -84,38 +84,40 @@ export class GossipDetector implements Detector {
     return this.#options.heartbeats.levelOf(row);
   }
 
-  #byGossip(row: NodeRow, now: number): Opinion | undefined {
+  #assessByGossip(row: NodeRow, now: number): Assessment | undefined {
     const member = this.#nodes.get(row.node_id);
-    if (member === undefined) return this.#ofAbsent(row, Number.POSITIVE_INFINITY, now);
-    if (member.state === 'left') return this.#ofAbsent(row, member.age_ms, now);
-    return isLiving(member) ? this.#ofLiving(row, member, now) : this.#ofDead(row, member, now);
+    if (member === undefined) return this.#assessAbsent(row, Number.POSITIVE_INFINITY, now);
+    if (member.state === 'left') return this.#assessAbsent(row, member.age_ms, now);
+    return isLiving(member)
+      ? this.#assessLiving(row, member, now)
+      : this.#assessDead(row, member, now);
   }
 
-  #ofLiving(row: NodeRow, member: MemberView, now: number): Opinion | undefined {
+  #assessLiving(row: NodeRow, member: MemberView, now: number): Assessment | undefined {
     // A new leader's gossip view may not yet include a death or a leave that the previous leader logged.
     const isCurrent =
       this.#watched >= this.#options.peerTimeout || member.age_ms < now - row.state_since;
     return member.state === 'alive' && isCurrent
-      ? opinion('alive', row, { ...member, observers: [this.#options.nodeId] })
+      ? createAssessment('alive', row, { ...member, observers: [this.#options.nodeId] })
       : undefined;
   }
 
-  #ofDead(row: NodeRow, member: MemberView, now: number): Opinion | undefined {
+  #assessDead(row: NodeRow, member: MemberView, now: number): Assessment | undefined {
     const { heartbeats } = this.#options;
     // Require a second observer for a death, unless fewer than two nodes are alive.
-    if (member.observers.length < Math.min(2, this.#living)) return heartbeats.opinionOf(row, now);
+    if (member.observers.length < Math.min(2, this.#living)) return heartbeats.assess(row, now);
     const hasReportedSince = heartbeats.silenceOf(row.node_id) < member.age_ms;
     return hasReportedSince
-      ? this.#ofAbsent(row, member.age_ms, now)
+      ? this.#assessAbsent(row, member.age_ms, now)
       : this.#afterGrace(row, member, now);
   }
 
-  #afterGrace(row: NodeRow, member: MemberView, now: number): Opinion | undefined {
+  #afterGrace(row: NodeRow, member: MemberView, now: number): Assessment | undefined {
     const grace = isFlapping(row, now)
       ? this.#options.heartbeats.timeoutFor(row, now)
       : RESTART_GRACE_MS;
     return member.age_ms >= grace && this.#mayDeclare(row)
-      ? opinion('dead', row, member)
+      ? createAssessment('dead', row, member)
       : undefined;
   }
 
@@ -125,12 +127,12 @@ export class GossipDetector implements Detector {
     return !this.#countsHeartbeats || heartbeats.silenceOf(node_id) >= OVERDUE * interval;
   }
 
-  #ofAbsent(row: NodeRow, absence: Milliseconds, now: number): Opinion | undefined {
+  #assessAbsent(row: NodeRow, absence: Milliseconds, now: number): Assessment | undefined {
     const { heartbeats, nodeId } = this.#options;
-    if (this.#countsHeartbeats) return heartbeats.opinionOf(row, now);
+    if (this.#countsHeartbeats) return heartbeats.assess(row, now);
     const waited = Math.min(absence, this.#watched, now - row.state_since);
     return waited >= heartbeats.timeoutFor(row, now)
-      ? opinion('dead', row, { incarnation: 0, observers: [nodeId] })
+      ? createAssessment('dead', row, { incarnation: 0, observers: [nodeId] })
       : undefined;
   }
 
@@ -147,11 +149,11 @@ export class GossipDetector implements Detector {
   }
 }
 
-function opinion(
-  event: Opinion['event'],
+function createAssessment(
+  event: Assessment['event'],
   row: NodeRow,
   { incarnation, observers }: Pick<MemberView, 'incarnation' | 'observers'>,
-): Opinion {
+): Assessment {
   // Every process starts at incarnation 0, and the state machine ignores an incarnation below the stored one.
   return { event, source: 'swim', incarnation: Math.max(row.incarnation, incarnation), observers };
 }

@@ -16,9 +16,9 @@
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type NodeLevel, type NodeRow, NODES_MAX } from '../../projections/nodes/node-table.ts';
-import type { Detector, Opinion } from './detector.ts';
-import { LevelWatch } from './level-watch.ts';
-import { ProcessSigns } from './process-signs.ts';
+import type { FailureDetector, Assessment } from './detector.ts';
+import { LevelTracker } from './level-watch.ts';
+import { ProcessLiveness } from './process-signs.ts';
 import { type Load, loadScore, type Report } from './report.ts';
 
 const FLAPPING_MS: Milliseconds = 10 * 60_000;
@@ -39,24 +39,24 @@ interface Process {
   readonly last: Milliseconds;
 }
 
-interface Known {
+interface NodeHeartbeats {
   /** The time of the last heartbeat, including lease extensions and registrations. */
   at: Milliseconds;
   /** The state that the node last reported. */
   word: 'alive' | 'left';
   load: Load | undefined;
-  readonly level: LevelWatch;
+  readonly level: LevelTracker;
   /** The reporting processes, keyed by machine and process id, in the order of their first report. */
   readonly processes: Map<string, Process>;
-  readonly signs: ProcessSigns;
+  readonly signs: ProcessLiveness;
 }
 
 const UNHEARD = { at: Number.NEGATIVE_INFINITY, word: 'alive', load: undefined } as const;
 
-export class Heartbeats implements Detector {
+export class Heartbeats implements FailureDetector {
   readonly #options: HeartbeatsOptions;
   /** The heartbeat state by node id. Limited to the maximum number of registered nodes. */
-  readonly #known = new Map<string, Known>();
+  readonly #known = new Map<string, NodeHeartbeats>();
   #leadsSince: Milliseconds;
 
   constructor(options: HeartbeatsOptions) {
@@ -64,7 +64,7 @@ export class Heartbeats implements Detector {
     this.#leadsSince = options.clock.monotonic();
   }
 
-  led(): void {
+  onBecameLeader(): void {
     this.#leadsSince = this.#now;
   }
 
@@ -72,29 +72,29 @@ export class Heartbeats implements Detector {
    * Records a report from a registered node.
    * @returns the name of another machine that has used this node name for longer, if any
    */
-  heard(node: Pick<NodeRow, 'node_id' | 'cpu_milli'>, report: Report): string | undefined {
-    const known = this.#of(node.node_id);
+  recordReport(node: Pick<NodeRow, 'node_id' | 'cpu_milli'>, report: Report): string | undefined {
+    const known = this.#getOrCreate(node.node_id);
     if (known === undefined) return undefined;
     const { load, leaves, process } = report;
     if (leaves) return this.#leave(known, report);
-    this.#sign(known, process);
+    this.#touchProcess(known, process);
     known.at = this.#now;
     known.word = 'alive';
     known.load = load;
     const measured = { score: loadScore(load, node), disk_percent: load.disk_percent };
     known.level.note(measured, this.#options.loadMax, this.#now);
-    return this.#olderThan(known, report);
+    return this.#findNameConflict(known, report);
   }
 
   /**
    * Records activity other than a report, such as a lease extension.
    * @param process the id of the active process, if known
    */
-  seen(node_id: string, process?: number): void {
-    const known = this.#of(node_id);
+  recordActivity(node_id: string, process?: number): void {
+    const known = this.#getOrCreate(node_id);
     if (known === undefined) return;
     Object.assign(known, { at: this.#now, word: 'alive' });
-    if (process !== undefined) this.#sign(known, process);
+    if (process !== undefined) this.#touchProcess(known, process);
   }
 
   /** Returns the last reported load, or undefined if the node has timed out and the value is stale. */
@@ -103,7 +103,7 @@ export class Heartbeats implements Detector {
     return this.#isSilent(at) ? undefined : load;
   }
 
-  opinionOf(row: NodeRow, now: number): Opinion | undefined {
+  assess(row: NodeRow, now: number): Assessment | undefined {
     const event = this.#eventFor(row, now);
     if (event === undefined) return undefined;
     return {
@@ -142,29 +142,29 @@ export class Heartbeats implements Detector {
     return this.#options.clock.monotonic();
   }
 
-  #eventFor(row: NodeRow, now: number): Opinion['event'] | undefined {
+  #eventFor(row: NodeRow, now: number): Assessment['event'] | undefined {
     const { at, word } = this.#known.get(row.node_id) ?? UNHEARD;
     if (!this.#isSilent(at)) return word;
     const silence = this.#now - Math.max(at, this.#leadsSince);
     return silence >= this.timeoutFor(row, now) ? 'dead' : undefined;
   }
 
-  #of(node_id: string): Known | undefined {
+  #getOrCreate(node_id: string): NodeHeartbeats | undefined {
     const known = this.#known.get(node_id);
     if (known !== undefined) return known;
     if (this.#known.size >= NODES_MAX) this.#forgetSilent();
     if (this.#known.size >= NODES_MAX) return undefined;
-    const fresh: Known = {
+    const fresh: NodeHeartbeats = {
       ...UNHEARD,
-      level: new LevelWatch(),
+      level: new LevelTracker(),
       processes: new Map(),
-      signs: new ProcessSigns(),
+      signs: new ProcessLiveness(),
     };
     this.#known.set(node_id, fresh);
     return fresh;
   }
 
-  #sign({ signs }: Known, process: number): void {
+  #touchProcess({ signs }: NodeHeartbeats, process: number): void {
     signs.note(process, this.#now, this.#now - FLAPPING_FACTOR * this.#options.peerTimeout);
   }
 
@@ -175,7 +175,7 @@ export class Heartbeats implements Detector {
   }
 
   /** Removes the reporting process, and marks the node as left if no other process is still reporting. */
-  #leave(known: Known, report: Report): undefined {
+  #leave(known: NodeHeartbeats, report: Report): undefined {
     known.processes.delete(nameOf(report));
     known.signs.forget(report.process);
     const others = [...known.processes.values()];
@@ -183,7 +183,7 @@ export class Heartbeats implements Detector {
       Object.assign(known, { word: 'left', load: undefined });
   }
 
-  #olderThan({ processes }: Known, report: Report): string | undefined {
+  #findNameConflict({ processes }: NodeHeartbeats, report: Report): string | undefined {
     this.#note(processes, report);
     const [first = report] = processes.values();
     return first.machine === report.machine ? undefined : first.machine;

@@ -13,7 +13,7 @@ import {
   CLAIM_PROCESSES,
   type ClaimProcessRow,
 } from '../../projections/work-queue/claim-processes.ts';
-import type { Detector } from './detector.ts';
+import type { FailureDetector } from './detector.ts';
 
 /** The maximum number of node events per entry. Remaining events are proposed in the next run. */
 export const EVENTS_MAX = 1000;
@@ -30,7 +30,7 @@ export interface MembershipGroup {
 
 export interface MembershipDutyOptions {
   readonly group: MembershipGroup;
-  readonly detector: Detector;
+  readonly detector: FailureDetector;
   /** Proposes a command and resolves when the command has been applied or rejected. */
   readonly propose: (type: string, data: Readonly<Record<string, unknown>>) => Promise<unknown>;
 }
@@ -52,9 +52,9 @@ export class MembershipDuty {
   }
 
   /** Proposes entries for the differences between the detector and the tables. Does nothing on a follower. */
-  async look(): Promise<void> {
+  async reconcile(): Promise<void> {
     const { group, detector } = this.#options;
-    if (group.isLeader && !this.#led) detector.led();
+    if (group.isLeader && !this.#led) detector.onBecameLeader();
     this.#led = group.isLeader;
     if (!this.#led) return;
     const rows = [...group.machine.tables.of(NODES).rows()].filter(({ reports }) => reports);
@@ -71,8 +71,12 @@ export class MembershipDuty {
 
   #eventOf(row: NodeRow): Event | undefined {
     const { group, detector } = this.#options;
-    const opinion = detector.opinionOf(row, group.now());
-    if (opinion === undefined || opinion.event === row.state || isOver(row, opinion.event))
+    const opinion = detector.assess(row, group.now());
+    if (
+      opinion === undefined ||
+      opinion.event === row.state ||
+      isDeathAfterLeave(row, opinion.event)
+    )
       return undefined;
     return { node_id: row.node_id, ...opinion };
   }
@@ -110,6 +114,6 @@ export class MembershipDuty {
 }
 
 /** Reports whether the event would mark a node as dead after it has left. Such events are skipped. */
-function isOver({ state }: NodeRow, event: Event['event']): boolean {
+function isDeathAfterLeave({ state }: NodeRow, event: Event['event']): boolean {
   return state === 'left' && event === 'dead';
 }

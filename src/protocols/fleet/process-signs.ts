@@ -9,7 +9,7 @@ import type { Milliseconds } from '../../base/time.ts';
  */
 export const PROCESSES_MAX = 256;
 
-export class ProcessSigns {
+export class ProcessLiveness {
   readonly #last = new Map<number, Milliseconds>();
 
   /**

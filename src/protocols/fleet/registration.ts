@@ -21,7 +21,7 @@ export type Registration = Pick<
  * with the roles of both. The existing GPU fields are kept if the process reports no GPUs, as a voter does.
  * @param known the existing row for this node name, if any
  */
-export function together(own: Registration, known: NodeRow | undefined): Registration {
+export function mergeRegistration(own: Registration, known: NodeRow | undefined): Registration {
   if (known?.state !== 'alive') return own;
   const roles = [...new Set([...known.roles, ...own.roles])].sort();
   return { ...own, ...gpusOf(own.gpu_count > 0 ? own : known), ...restOf(own, known), roles };

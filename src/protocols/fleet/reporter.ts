@@ -9,7 +9,7 @@
  *
  * Agents, workers and voters all use this class. They differ only in how they reach the service.
  */
-import type { Heard } from './fleet.ts';
+import type { HeartbeatResult } from './fleet.ts';
 import type { Load, Report } from './report.ts';
 
 export interface ReporterOptions {
@@ -21,7 +21,7 @@ export interface ReporterOptions {
    * @throws if the service rejects the registration
    */
   readonly register: () => Promise<void>;
-  readonly report: (report: Report) => Promise<Heard>;
+  readonly report: (report: Report) => Promise<HeartbeatResult>;
 }
 
 export class Reporter {
@@ -32,21 +32,21 @@ export class Reporter {
     this.#options = options;
   }
 
-  async beat(): Promise<Heard> {
-    const heard = await this.#say({ leaves: false });
-    if (heard.kind === 'unknown-node') return this.#introduce();
+  async beat(): Promise<HeartbeatResult> {
+    const heard = await this.#sendReport({ leaves: false });
+    if (heard.kind === 'unknown-node') return this.#registerAndReport();
     if (heard.kind === 'heard' && !this.#isRegistered) await this.#register();
     return heard;
   }
 
   /** Reports a graceful shutdown of this process. Does nothing if the process never registered. */
   async leave(): Promise<void> {
-    if (this.#isRegistered) await this.#say({ leaves: true });
+    if (this.#isRegistered) await this.#sendReport({ leaves: true });
   }
 
-  async #introduce(): Promise<Heard> {
+  async #registerAndReport(): Promise<HeartbeatResult> {
     await this.#register();
-    return this.#say({ leaves: false });
+    return this.#sendReport({ leaves: false });
   }
 
   async #register(): Promise<void> {
@@ -54,7 +54,7 @@ export class Reporter {
     this.#isRegistered = true;
   }
 
-  async #say(part: Pick<Report, 'leaves'>): Promise<Heard> {
+  async #sendReport(part: Pick<Report, 'leaves'>): Promise<HeartbeatResult> {
     const { origin, load, report } = this.#options;
     return report({ ...origin, ...part, load: await load() });
   }

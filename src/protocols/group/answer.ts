@@ -4,7 +4,7 @@ import type { EngineRefusal } from '../engine.ts';
 
 export type ProposalRefusal = EngineRefusal | 'idempotency-in-flight';
 
-export type Answer =
+export type ProposalResponse =
   | {
       readonly kind: 'answered';
       readonly index: number;

@@ -58,7 +58,7 @@ export interface ComparedEngine extends Pick<Engine, 'digestOf' | 'whilePaused'>
   transfer(to: undefined, why: string): Promise<unknown>;
 }
 
-export interface ComparingOptions {
+export interface DigestCheckOptions {
   readonly name: string;
   readonly self: string;
   readonly clock: Clock;
@@ -78,7 +78,7 @@ export interface ComparingOptions {
 }
 
 /** This node's outcome for an entry differs from the majority's, even after a rebuild. */
-export class Divergence extends Error {
+export class DivergenceError extends Error {
   constructor(index: number) {
     super(
       `this node decides entry ${index} differently from a majority, even when it replays its log, so it stops; ` +
@@ -87,13 +87,13 @@ export class Divergence extends Error {
   }
 }
 
-interface Told {
+interface PeerDigest {
   readonly id: string;
   readonly digest: string;
 }
 
-export class Comparing {
-  readonly #options: ComparingOptions;
+export class DigestCheck {
+  readonly #options: DigestCheckOptions;
   readonly #loop: Loop;
   /** The applied index at the previous round, which the next round compares. */
   #due = 0;
@@ -112,7 +112,7 @@ export class Comparing {
    */
   beforeFault: () => Promise<void> = () => Promise.resolve();
 
-  constructor(options: ComparingOptions) {
+  constructor(options: DigestCheckOptions) {
     this.#options = options;
     const { name, clock, onError } = options;
     const run = (): Promise<void> => this.#round();
@@ -148,7 +148,7 @@ export class Comparing {
 
   async #compare(index: number): Promise<void> {
     const own = await this.#options.digestAt(index);
-    const told = await this.#tellingOf(this.#asked(), index);
+    const told = await this.#fetchDigests(this.#peersToCompare(), index);
     const others = told.filter(({ digest }) => digest !== own);
     if (others.length > 0) await this.#judgeAll(others, index);
     else if (told.length > 0) this.#agree(index);
@@ -164,7 +164,7 @@ export class Comparing {
    * Returns the peers to compare with. A follower uses the leader. The leader uses all voters, so that it detects its
    * own errors.
    */
-  #asked(): readonly string[] {
+  #peersToCompare(): readonly string[] {
     const { voters, leader_id: leader } = this.#options.engine().status();
     if (leader === this.#options.self) return this.#others(voters);
     return leader === undefined ? [] : [leader];
@@ -175,20 +175,20 @@ export class Comparing {
   }
 
   /** Fetches the peers' digests at an index, and skips peers that return none. */
-  async #tellingOf(ids: readonly string[], index: number): Promise<readonly Told[]> {
+  async #fetchDigests(ids: readonly string[], index: number): Promise<readonly PeerDigest[]> {
     const asked = ids.map(async (id) => ({
       id,
       digest: await this.#options.engine().digestOf(id, index),
     }));
     const answers = await Promise.all(asked);
-    return answers.filter((answer): answer is Told => answer.digest !== undefined);
+    return answers.filter((answer): answer is PeerDigest => answer.digest !== undefined);
   }
 
   /**
    * Judges each differing peer. Stops at the first verdict other than `right`, because the rebuild that follows changes
    * this node's digests.
    */
-  async #judgeAll(others: readonly Told[], index: number): Promise<void> {
+  async #judgeAll(others: readonly PeerDigest[], index: number): Promise<void> {
     for (const { id } of others) if ((await this.#judge(id, index)) !== 'right') return;
   }
 
@@ -196,9 +196,9 @@ export class Comparing {
     const index = await this.#firstDifference(other, differs);
     const verdict = await this.#verdict(index);
     const found = { index, verdict, other, at: this.#options.clock.now() };
-    this.say(found, WORDS[verdict](found));
+    this.report(found, MESSAGES[verdict](found));
     if (verdict === 'unknown') await this.#rebuildOnce(index);
-    if (verdict === 'wrong') await this.#mend(index);
+    if (verdict === 'wrong') await this.#repair(index);
     return verdict;
   }
 
@@ -229,7 +229,7 @@ export class Comparing {
   async #verdict(index: number): Promise<Verdict> {
     const { self, digestAt, engine } = this.#options;
     const { voters } = engine().status();
-    const told = await this.#tellingOf(this.#others(voters), index);
+    const told = await this.#fetchDigests(this.#others(voters), index);
     const own = await digestAt(index);
     const digests = told.map(({ digest }) => digest);
     const most = majorityOf(voters.includes(self) ? [...digests, own] : digests, voters.length);
@@ -238,7 +238,7 @@ export class Comparing {
   }
 
   /** Reports a divergence, unless the same message was already reported for that peer. */
-  say(found: FoundDivergence, words: string): void {
+  report(found: FoundDivergence, words: string): void {
     const { other } = found;
     if (this.#said.get(other) === words) return;
     this.#said.set(other, words);
@@ -251,7 +251,7 @@ export class Comparing {
    * Rebuilds the tables, and stops the node if they still diverge. A leader first transfers leadership, so that the
    * majority can continue in the meantime.
    */
-  async #mend(index: number): Promise<void> {
+  async #repair(index: number): Promise<void> {
     const { self, engine, onError, onFault } = this.#options;
     // If the transfer fails, this node rebuilds while it is still the leader.
     if (engine().status().leader_id === self)
@@ -259,7 +259,7 @@ export class Comparing {
     await this.#rebuildOnce(index);
     if ((await this.#verdict(index)) !== 'wrong') return;
     await this.beforeFault().catch(onError);
-    onFault(new Divergence(index));
+    onFault(new DivergenceError(index));
   }
 
   /** Rebuilds at most once per index, because another replay would give the same result. */
@@ -278,7 +278,7 @@ function majorityOf(digests: readonly string[], voters: number): string | undefi
   return digests.find((digest) => digests.filter((other) => other === digest).length >= quorum);
 }
 
-const WORDS: Readonly<Record<Verdict, (found: FoundDivergence) => string>> = {
+const MESSAGES: Readonly<Record<Verdict, (found: FoundDivergence) => string>> = {
   right: ({ index, other }) =>
     `${other} decided entry ${index} differently; a majority agrees with this node`,
   wrong: ({ index }) => `this node decided entry ${index} differently from a majority`,

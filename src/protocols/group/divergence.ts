@@ -8,13 +8,13 @@ import type { Clock } from '../../base/time.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
 import type { Engine } from '../engine.ts';
-import { Comparing } from './digest-check.ts';
+import { DigestCheck } from './digest-check.ts';
 import type { History } from './history.ts';
-import { Rebuilding } from './rebuild.ts';
-import { RootChecking } from './root-check.ts';
+import { Rebuilder } from './rebuild.ts';
+import { RootCheck } from './root-check.ts';
 import type { Snapshots } from './snapshots.ts';
 
-export interface AgreementOptions {
+export interface DivergenceChecksOptions {
   readonly log: Log;
   readonly id: GroupId;
   readonly clock: Clock;
@@ -32,16 +32,16 @@ export interface AgreementOptions {
   readonly onLoopError: (loop: string, error: unknown) => void;
 }
 
-export interface Agreement {
-  readonly comparing: Comparing;
-  readonly rootChecking: RootChecking;
+export interface DivergenceChecks {
+  readonly comparing: DigestCheck;
+  readonly rootChecking: RootCheck;
 }
 
-export function agreementOf(options: AgreementOptions): Agreement {
+export function createDivergenceChecks(options: DivergenceChecksOptions): DivergenceChecks {
   const { log, id, machine, history, snapshots, onDivergence, onLoopError } = options;
   const { restoring } = snapshots;
-  const rebuilding = new Rebuilding({ ...options, group: id, restoring });
-  const comparing = new Comparing({
+  const rebuilding = new Rebuilder({ ...options, group: id, restoring });
+  const comparing = new DigestCheck({
     ...options,
     name: `digests ${id.id}`,
     self: log.identity.nodeId,
@@ -53,6 +53,6 @@ export function agreementOf(options: AgreementOptions): Agreement {
     onError: (error) => onLoopError('digests', error),
   });
   const onError = (error: unknown): void => onLoopError('roots', error);
-  const rootChecking = new RootChecking({ ...options, rebuilding, restoring, comparing, onError });
+  const rootChecking = new RootCheck({ ...options, rebuilding, restoring, comparing, onError });
   return { comparing, rootChecking };
 }

@@ -18,7 +18,7 @@ const LOOK_MS = 10;
 /** The retry delay after a rejected proposal (backpressure, or no leader). */
 const RETRY_MS = 200;
 /** The retry delay after a rule throws. It is long because the error will probably recur and is logged each time. */
-const FAULT_MS = 5_000;
+const ERROR_RETRY_MS = 5_000;
 
 export interface DutiesOptions {
   readonly clock: Pick<Clock, 'monotonic' | 'after'>;
@@ -82,14 +82,14 @@ export class Duties {
     if (!this.#options.isLeader()) return;
     const now = this.#options.now();
     try {
-      this.#meet(this.#options.due(now), now);
+      this.#proposeOrWait(this.#options.due(now), now);
     } catch (error) {
       this.#options.onError(error);
-      this.#lookIn(FAULT_MS);
+      this.#lookIn(ERROR_RETRY_MS);
     }
   }
 
-  #meet({ duties, next_at }: Due, now: Milliseconds): void {
+  #proposeOrWait({ duties, next_at }: Due, now: Milliseconds): void {
     if (duties.length > 0) this.#state = { kind: 'proposing', round: this.#round(duties) };
     else if (next_at !== undefined) this.#lookIn(Math.max(LOOK_MS, next_at - now));
   }

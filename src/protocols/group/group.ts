@@ -21,7 +21,7 @@ import type { Traffic } from '../../log/format/traffic.ts';
 import type {
   Configuration,
   ConfigurationChange,
-  Departure,
+  StopReason,
   Engine,
   EngineReport,
   EngineSink,
@@ -29,10 +29,10 @@ import type {
   ReadPoint,
   StartEngine,
 } from '../engine.ts';
-import { type Agreement, agreementOf } from './divergence.ts';
-import type { Answer } from './answer.ts';
-import { Answering } from './proposals.ts';
-import type { Comparing } from './digest-check.ts';
+import { type DivergenceChecks, createDivergenceChecks } from './divergence.ts';
+import type { ProposalResponse } from './answer.ts';
+import { Proposer } from './proposals.ts';
+import type { DigestCheck } from './digest-check.ts';
 import { Duties } from './duties.ts';
 import { historyFrames, type NewHistory } from '../../projections/machine/histories.ts';
 import { History } from './history.ts';
@@ -46,7 +46,7 @@ import type { Retention } from '../../log/snapshots/retention.ts';
 import type { UndoLimits } from '../../projections/tables/undo-ring.ts';
 
 export type AppliedListener = (applied: AppliedEntry, frame: Buffer) => void;
-type LeapListener = (index: number) => void;
+type SnapshotListener = (index: number) => void;
 
 export class Group implements EngineSink {
   readonly id: GroupId;
@@ -58,10 +58,10 @@ export class Group implements EngineSink {
   readonly #options: GroupOptions;
   readonly #duties: Duties;
   readonly #snapshotLoop: Loop;
-  readonly #listeners = new Map<AppliedListener, LeapListener>();
-  readonly #answering: Answering;
+  readonly #listeners = new Map<AppliedListener, SnapshotListener>();
+  readonly #answering: Proposer;
   readonly #replayedPages: ReplayedPages;
-  readonly #agreement: Agreement;
+  readonly #agreement: DivergenceChecks;
   #engine: Engine | undefined;
   #fault: Error | undefined;
 
@@ -75,7 +75,7 @@ export class Group implements EngineSink {
     this.history = new History(log, id, this.machine);
     this.lineage = new Lineage({ ...options, machine: this.machine });
     const time = { clock, now: () => this.now() };
-    this.#answering = new Answering({
+    this.#answering = new Proposer({
       ...time,
       machine: this.machine,
       history: this.history,
@@ -89,7 +89,7 @@ export class Group implements EngineSink {
       now: () => this.now(),
       isHeapFull: () => this.memory.isHeapFull,
       configuration: (at) => this.#running().members(at),
-      agree: (root) => this.#agree(root),
+      agree: (root) => this.#proposeStateRoot(root),
       onError: (error) => options.onLoopError('snapshots', error),
     });
     this.#duties = new Duties({
@@ -99,7 +99,7 @@ export class Group implements EngineSink {
       propose: (duty) => this.#proposeDuty(duty),
       onError: (error) => options.onLoopError('duties', error),
     });
-    this.#agreement = this.#agreementWithOthers();
+    this.#agreement = this.#createDivergenceChecks();
     this.#snapshotLoop = new Loop({
       name: `snapshots ${id.id}`,
       clock,
@@ -119,7 +119,7 @@ export class Group implements EngineSink {
     return group;
   }
 
-  get comparing(): Comparing {
+  get digestCheck(): DigestCheck {
     return this.#agreement.comparing;
   }
 
@@ -150,7 +150,11 @@ export class Group implements EngineSink {
    * Proposes a command and resolves when it has been applied. The command's data must already be validated by its
    * schema. See `proposals.ts`.
    */
-  propose(command: Command, traffic: Traffic, timeout: Milliseconds = 0): Promise<Answer> {
+  propose(
+    command: Command,
+    traffic: Traffic,
+    timeout: Milliseconds = 0,
+  ): Promise<ProposalResponse> {
     return this.#answering.propose(command, traffic, timeout);
   }
 
@@ -194,7 +198,7 @@ export class Group implements EngineSink {
   }
 
   loops(): readonly LoopStatus[] {
-    return [this.#snapshotLoop.status(), this.comparing.status()];
+    return [this.#snapshotLoop.status(), this.digestCheck.status()];
   }
 
   get snapshotStatus(): SnapshotsStatus {
@@ -211,7 +215,7 @@ export class Group implements EngineSink {
    * entries that the snapshot replaces. Omit this if the listener detects gaps itself.
    * @returns a function that removes the listener.
    */
-  onApplied(listener: AppliedListener, leapt: LeapListener = () => undefined): () => void {
+  onApplied(listener: AppliedListener, leapt: SnapshotListener = () => undefined): () => void {
     this.#listeners.set(listener, leapt);
     return () => this.#listeners.delete(listener);
   }
@@ -224,19 +228,19 @@ export class Group implements EngineSink {
       // The state machine catches errors from rules (I11), so this is a required upgrade or a broken invariant.
       this.#endApplying(fault as Error);
     }
-    this.memory.changed(this.id.incarnation, this.machine);
+    this.memory.markChanged(this.id.incarnation, this.machine);
     this.#wakeLoops();
   }
 
   async install(index: number): Promise<Milliseconds> {
     await this.#agreement.rootChecking.abandon();
     await this.snapshots.install(index, () => new Machine(this.#options));
-    this.memory.changed(this.id.incarnation, this.machine);
+    this.memory.markChanged(this.id.incarnation, this.machine);
     for (const leapt of this.#listeners.values()) leapt(index);
     return this.machine.position.at;
   }
 
-  led(): void {
+  leaderChanged(): void {
     if (this.#engine !== undefined) this.#duties.poke();
   }
 
@@ -244,15 +248,15 @@ export class Group implements EngineSink {
    * Stops proposing, stops the engine, and writes the unfinished outcome page. Proposals in flight are awaited together
    * with the engine, because without a quorum they only settle when the engine stops. Idempotent.
    */
-  async stop(why?: Departure): Promise<void> {
+  async stop(why?: StopReason): Promise<void> {
     this.#answering.stop();
     this.snapshots.stop();
     const proposing = [this.#duties.stop(), this.#snapshotLoop.stop()];
-    await this.comparing.stop();
+    await this.digestCheck.stop();
     await this.#agreement.rootChecking.stop();
     await Promise.all([this.#engine?.stop(why), ...proposing]);
     this.#listeners.clear();
-    this.memory.stopped(this.id.incarnation, this.machine);
+    this.memory.markUnloaded(this.id.incarnation, this.machine);
     const page = this.machine.unfinishedPage();
     if (page !== undefined && !this.isReadOnly) this.#storePage(page);
   }
@@ -291,8 +295,8 @@ export class Group implements EngineSink {
     return engine;
   }
 
-  #agreementWithOthers(): Agreement {
-    return agreementOf({
+  #createDivergenceChecks(): DivergenceChecks {
+    return createDivergenceChecks({
       ...this.#options,
       machine: this.machine,
       fresh: () => new Machine(this.#options),
@@ -306,10 +310,10 @@ export class Group implements EngineSink {
 
   #serve(engine: Engine): void {
     this.#engine = engine;
-    this.memory.changed(this.id.incarnation, this.machine);
+    this.memory.markChanged(this.id.incarnation, this.machine);
     if (this.isReadOnly) return;
     this.#snapshotLoop.start();
-    this.comparing.start();
+    this.digestCheck.start();
     this.#duties.poke();
   }
 
@@ -326,11 +330,11 @@ export class Group implements EngineSink {
 
   #apply(frame: Buffer): void {
     const applied = this.machine.apply(decodeEntry(frame));
-    this.#answering.note(applied.entry.index, applied.outcome, frame.length);
+    this.#answering.cacheOutcome(applied.entry.index, applied.outcome, frame.length);
     if (applied.page !== undefined) this.#recordPage(applied.page);
     if (this.#engine !== undefined) this.#agreement.rootChecking.note(applied);
     this.snapshots.noteApplied(frame.length);
-    this.memory.replaced(this.id.incarnation, this.machine, applied.changes);
+    this.memory.trackUndo(this.id.incarnation, this.machine, applied.changes);
     // There are no listeners yet during the replay at startup.
     for (const listener of this.#listeners.keys()) listener(applied, frame);
   }
@@ -364,7 +368,7 @@ export class Group implements EngineSink {
     return answer.kind === 'answered';
   }
 
-  async #agree(root: Omit<StateRootRow, 'rules'>): Promise<void> {
+  async #proposeStateRoot(root: Omit<StateRootRow, 'rules'>): Promise<void> {
     if (!this.isLeader) return;
     const data = { ...root, rules: rulesInForce(this.machine.tables) };
     await this.propose({ type: 'state_root', data, actor: 'engine' }, 'control');

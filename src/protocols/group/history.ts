@@ -13,10 +13,13 @@ import {
   pageOf,
 } from '../../log/format/outcome-page.ts';
 import { indexOf, splitFrames } from '../../log/format/frame.ts';
-import type { RecordedPages } from '../../log/read/recorded-pages.ts';
+import type { OutcomePageReader } from '../../log/read/recorded-pages.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
-import { completed, lacksSomething } from '../../projections/machine/stored-outcome.ts';
+import {
+  restoreRepeatedFields,
+  needsCommandData,
+} from '../../projections/machine/stored-outcome.ts';
 
 /** One stored entry: the stamped frame and the encoded outcome. */
 export interface RecordedEntry {
@@ -106,18 +109,20 @@ export class History {
     if (page === pageOf(index + 1)) return Buffer.from(previous);
     if (page === 0) return GENESIS_DIGEST;
     await this.#log.flushOutcomes();
-    return wholePage(page - 1, await this.#log.outcomePage(this.#group, page - 1)).digest;
+    return decodeIntactPage(page - 1, await this.#log.outcomePage(this.#group, page - 1)).digest;
   }
 
   /**
    * Returns the complete outcome of an applied entry, including the fields that are stored only in the entry.
    * @throws Compacted if the entry was trimmed.
    */
-  async wholeOutcome(index: number): Promise<Outcome> {
+  async fullOutcome(index: number): Promise<Outcome> {
     const outcome = packr.unpack(await this.outcome(index)) as Outcome;
-    if (!lacksSomething(outcome)) return outcome;
+    if (!needsCommandData(outcome)) return outcome;
     const entry = await this.entry(index);
-    return entry === undefined ? outcome : completed(outcome, decodeEntry(entry.frame).data);
+    return entry === undefined
+      ? outcome
+      : restoreRepeatedFields(outcome, decodeEntry(entry.frame).data);
   }
 
   /**
@@ -135,12 +140,12 @@ export class History {
   }
 }
 
-type WholePage = Extract<OutcomePageRead, { readonly kind: 'page' }>;
+type IntactPage = Extract<OutcomePageRead, { readonly kind: 'page' }>;
 
 /** Reads recent outcomes from memory, and older outcomes page by page from the store. */
 class OutcomeReader {
   readonly #log: Log;
-  readonly #pages: RecordedPages;
+  readonly #pages: OutcomePageReader;
   readonly #machine: Machine;
   #page = -1;
   #outcomes: readonly Uint8Array[] = [];
@@ -177,7 +182,7 @@ class OutcomeReader {
 
   async #load(page: number): Promise<void> {
     const bytes = (await this.#pages.at(page)) ?? (await this.#afterFlush(page));
-    this.#outcomes = wholePage(page, bytes).outcomes;
+    this.#outcomes = decodeIntactPage(page, bytes).outcomes;
     this.#page = page;
   }
 
@@ -199,7 +204,7 @@ class OutcomeReader {
  * Decodes and verifies a page, so that a flipped bit is not mistaken for a different outcome.
  * @throws if the page is missing or damaged.
  */
-function wholePage(page: number, bytes: Buffer | undefined): WholePage {
+function decodeIntactPage(page: number, bytes: Buffer | undefined): IntactPage {
   if (bytes === undefined) throw new Error(`outcome page ${page} is not recorded`);
   const read = decodeOutcomePage(bytes);
   if (read.kind === 'page') return read;

@@ -14,7 +14,7 @@ const LOOK_MS: Milliseconds = 20;
 /** The maximum number of waiters. Further callers get the rejection immediately. */
 const WAITING_MAX = 10_000;
 
-interface Waiting {
+interface Waiter {
   /** The deadline, on the monotonic clock. */
   readonly until: Milliseconds;
   readonly go: (again: boolean) => void;
@@ -27,7 +27,7 @@ export interface LeaderWaitOptions {
 
 export class LeaderWait {
   readonly #options: LeaderWaitOptions;
-  #waiting: Waiting[] = [];
+  #waiting: Waiter[] = [];
   #cancel: () => void = () => undefined;
   #stopped = false;
 
@@ -41,7 +41,7 @@ export class LeaderWait {
    * @param until the deadline, on the monotonic clock.
    * @returns true if the caller should propose again.
    */
-  again(until: Milliseconds): Promise<boolean> {
+  wait(until: Milliseconds): Promise<boolean> {
     if (this.#stopped || this.#waiting.length >= WAITING_MAX) return Promise.resolve(false);
     if (this.#options.clock.monotonic() >= until) return Promise.resolve(false);
     return new Promise((go) => {
@@ -65,7 +65,7 @@ export class LeaderWait {
   #look(): void {
     const isLed = this.#options.isLed();
     const now = this.#options.clock.monotonic();
-    const isReady = ({ until }: Waiting): boolean => isLed || now >= until;
+    const isReady = ({ until }: Waiter): boolean => isLed || now >= until;
     const ready = this.#waiting.filter(isReady);
     this.#waiting = this.#waiting.filter((waiting) => !isReady(waiting));
     if (this.#waiting.length > 0) this.#lookSoon();

@@ -5,9 +5,9 @@ import {
   baseHistory,
   currentHistory,
   HISTORIES,
-  lastShared,
-  type Parting,
-  partingFrom,
+  lastSharedIndex,
+  type HistoryDivergence,
+  findHistoryDivergence,
 } from '../../projections/machine/histories.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 
@@ -44,14 +44,14 @@ export class Lineage {
     const { tables } = this.#options.machine;
     // This fast path runs for every stream frame, and most logs have only one history.
     if (tables.of(HISTORIES).size === 0) return Number.POSITIVE_INFINITY;
-    return lastShared(tables, history ?? '') ?? Number.POSITIVE_INFINITY;
+    return lastSharedIndex(tables, history ?? '') ?? Number.POSITIVE_INFINITY;
   }
 
   /** Returns where the cursor diverges from the entries applied so far, or undefined if the cursor is valid. */
-  partingFrom({ index, history }: Cursor): Parting | undefined {
+  partingFrom({ index, history }: Cursor): HistoryDivergence | undefined {
     const { machine, log, id } = this.#options;
     const { clusterId } = log.identity;
     if (history === undefined || clusterId === '') return undefined;
-    return partingFrom(machine.tables, baseHistory(clusterId, id), { index, history });
+    return findHistoryDivergence(machine.tables, baseHistory(clusterId, id), { index, history });
   }
 }

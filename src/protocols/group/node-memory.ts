@@ -21,9 +21,9 @@ import type { CommandRule } from '../../projections/machine/projection.ts';
 import { memoryOf } from '../../projections/tables/row-bytes.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import { KEYS, SESSION_WINDOW } from '../../projections/machine/sessions.ts';
-import { type Change, UNDO_LIMITS, weightOf } from '../../projections/tables/undo-ring.ts';
-import type { Answer } from './answer.ts';
-import { ByteBudget, inMib } from '../../base/byte-budget.ts';
+import { type Change, UNDO_LIMITS, undoBytesOf } from '../../projections/tables/undo-ring.ts';
+import type { ProposalResponse } from './answer.ts';
+import { ByteBudget, formatMib } from '../../base/byte-budget.ts';
 
 /**
  * Finished rows up to this size do not count against the limit. The rules of `main` delete finished rows beyond about
@@ -54,7 +54,7 @@ const SHORT_RESULT_BYTES = 256;
 const RETRY_AFTER_SECONDS = 5;
 
 /** Commands that add no rows and enlarge only finished rows. */
-export const ALWAYS_TAKEN: ReadonlySet<string> = new Set([
+export const ALWAYS_ACCEPTED: ReadonlySet<string> = new Set([
   'claim_work',
   'start_work',
   'extend_work',
@@ -130,7 +130,7 @@ function keepsLongResult({ data }: Command, machine: Machine): boolean {
 }
 
 function onlyFrees(command: Command, machine: Machine): boolean {
-  if (!ALWAYS_TAKEN.has(command.type)) return false;
+  if (!ALWAYS_ACCEPTED.has(command.type)) return false;
   return !addsRetryRow(command, machine) && !keepsLongResult(command, machine);
 }
 
@@ -142,7 +142,9 @@ function bytesWhileAwake(machine: Machine): number {
 
 function countedBytes(machine: Machine): number {
   if (!isMain(machine)) return rowBytes(machine) + KEY_TEXT_BYTES * machine.tables.of(KEYS).size;
-  const finished = machine.allTables().reduce((sum, { bytesOfOver }) => sum + bytesOfOver, 0);
+  const finished = machine
+    .allTables()
+    .reduce((sum, { endedBytes: bytesOfOver }) => sum + bytesOfOver, 0);
   const groups = GROUP_BYTES * liveCount(machine.tables);
   return rowBytes(machine) + groups - Math.min(finished, FINISHED_BYTES_FREE);
 }
@@ -214,7 +216,7 @@ export class NodeMemory {
     return (AWAKE_BYTES * this.#awake.size) / this.limit;
   }
 
-  changed(group: number, machine: Machine): void {
+  markChanged(group: number, machine: Machine): void {
     this.#changed.set(group, machine);
     this.#awake.add(group);
   }
@@ -223,10 +225,10 @@ export class NodeMemory {
    * Accounts for the undo data of applied changes. All groups except `main` share the budget of one undo ring, and
    * their rings are cleared when it is exceeded.
    */
-  replaced(group: number, machine: Machine, changes: readonly Change[]): void {
+  trackUndo(group: number, machine: Machine, changes: readonly Change[]): void {
     if (group === 0) return;
     this.#undoing.add(machine);
-    this.#undoBytes += weightOf(changes);
+    this.#undoBytes += undoBytesOf(changes);
     if (this.#undoBytes <= UNDO_LIMITS.bytes) return;
     for (const { undo } of this.#undoing) undo.clear();
     this.#undoing.clear();
@@ -234,20 +236,20 @@ export class NodeMemory {
   }
 
   /** Records that a group was unloaded. Its rows still count until the group has ended. */
-  stopped(group: number, machine: Machine): void {
+  markUnloaded(group: number, machine: Machine): void {
     this.#undoing.delete(machine);
     this.#awake.delete(group);
     this.#count(group, countedBytes(machine));
   }
 
-  ended(group: number): void {
+  markEnded(group: number): void {
     this.#count(group, 0);
     this.#counted.delete(group);
     this.#awake.delete(group);
   }
 
   /** Returns a backpressure rejection, or undefined if the command may be proposed. */
-  refusal(command: Command, machine: Machine, bytes: number): Answer | undefined {
+  refusal(command: Command, machine: Machine, bytes: number): ProposalResponse | undefined {
     const { type } = command;
     const rule = machine.command(type);
     if (rule?.origin !== 'client') return undefined;
@@ -273,26 +275,26 @@ export class NodeMemory {
     this.#changed.delete(group);
   }
 
-  #full(type: string): Answer {
+  #full(type: string): ProposalResponse {
     const used = this.used + this.commands.used;
     const heap = used < this.limit ? ', but its heap is almost full' : '';
     return {
       kind: 'refused',
       code: 'backpressure',
       detail:
-        `${type} is refused: the state on this node takes ${inMib(used)} of memory, and the limit is ${inMib(this.limit)}${heap}; ` +
+        `${type} is refused: the state on this node takes ${formatMib(used)} of memory, and the limit is ${formatMib(this.limit)}${heap}; ` +
         'complete or purge work, delete jobs or groups, close sessions, or start the node with a larger --max-old-space-size',
       limit_bytes: this.limit,
       retry_after_seconds: RETRY_AFTER_SECONDS,
     };
   }
 
-  #busy(type: string, bytes: number): Answer | undefined {
+  #busy(type: string, bytes: number): ProposalResponse | undefined {
     if (bytes <= SMALL_COMMAND_BYTES || !this.commands.isFull) return undefined;
     return {
       kind: 'refused',
       code: 'backpressure',
-      detail: `${type} is refused: the commands in progress on this node have reached their limit of ${inMib(this.commands.limit)} of memory; send fewer at once`,
+      detail: `${type} is refused: the commands in progress on this node have reached their limit of ${formatMib(this.commands.limit)} of memory; send fewer at once`,
       limit_bytes: this.commands.limit,
     };
   }

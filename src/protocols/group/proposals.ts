@@ -16,7 +16,7 @@ import {
   type Command,
   decodeEntry,
   encodeCommand,
-  type RetryMark,
+  type DedupKey,
 } from '../../log/format/command.ts';
 import { Compacted } from '../../log/format/fault.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -25,8 +25,8 @@ import { isUnknownSession } from '../../projections/machine/client-sessions.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import { type Outcome, refuse, type Replayed } from '../../projections/machine/outcome.ts';
 import { isKeysFull } from '../../projections/machine/sessions.ts';
-import type { Engine, EngineRefusal, Proposed, ReadPoint } from '../engine.ts';
-import type { Answer } from './answer.ts';
+import type { Engine, EngineRefusal, ProposalResult, ReadPoint } from '../engine.ts';
+import type { ProposalResponse } from './answer.ts';
 import type { History } from './history.ts';
 import { LeaderWait } from './leader-wait.ts';
 import { commandBytes, type NodeMemory } from './node-memory.ts';
@@ -56,7 +56,7 @@ function markOf({ once, actor = '' }: Command): string | undefined {
   return once === undefined ? undefined : textOf(once, actor);
 }
 
-function textOf(once: RetryMark, actor: string): string {
+function textOf(once: DedupKey, actor: string): string {
   if ('client' in once) return `${once.client}/${once.slot}/${once.seq}`;
   return 'session' in once ? `${once.session}/${once.seq}` : `${actor}\u0000${once.key}`;
 }
@@ -69,7 +69,7 @@ const RECENT = 2048;
 /** The size of the largest entry whose outcome is cached. */
 const RECENT_BYTES_EACH = 16 * 1024;
 
-export interface AnsweringOptions {
+export interface ProposerOptions {
   readonly machine: Machine;
   readonly history: History;
   readonly engine: () => Engine;
@@ -79,12 +79,12 @@ export interface AnsweringOptions {
   readonly memory: NodeMemory;
 }
 
-interface Decided {
+interface CachedOutcome {
   readonly index: number;
   readonly outcome: Outcome;
 }
 
-interface Asked {
+interface PendingProposal {
   readonly command: Command;
   readonly traffic: Traffic;
   /** The estimated memory of the command. */
@@ -93,20 +93,20 @@ interface Asked {
   readonly until: Milliseconds;
 }
 
-interface Place {
+interface EntryPosition {
   readonly index: number;
   readonly term: number;
 }
 
-export class Answering {
-  readonly #options: AnsweringOptions;
+export class Proposer {
+  readonly #options: ProposerOptions;
   readonly #inFlight = new InFlight();
   readonly #leader: LeaderWait;
   /**
    * Sessions that have a command undergoing a duplicate check. Later commands of the session wait, which preserves
    * their order.
    */
-  readonly #doubted = new Map<number, Promise<void>>();
+  readonly #blockedSessions = new Map<number, Promise<void>>();
   /** The number of proposals in flight. */
   #underWay = 0;
   #reads = 0;
@@ -114,9 +114,9 @@ export class Answering {
    * The outcome cache. It is allocated on first use, because a node may have thousands of groups without waiting
    * callers.
    */
-  #recent: (Decided | undefined)[] | undefined;
+  #recent: (CachedOutcome | undefined)[] | undefined;
 
-  constructor(options: AnsweringOptions) {
+  constructor(options: ProposerOptions) {
     this.#options = options;
     const isLed = (): boolean => options.engine().leader !== undefined;
     this.#leader = new LeaderWait({ clock: options.clock, isLed });
@@ -126,7 +126,7 @@ export class Answering {
    * Caches the outcome of an applied entry for a waiting caller. Skips large entries, and skips all entries while no
    * proposal is in flight, as on most followers.
    */
-  note(index: number, outcome: Outcome, bytes: number): void {
+  cacheOutcome(index: number, outcome: Outcome, bytes: number): void {
     if (this.#underWay === 0 || bytes > RECENT_BYTES_EACH) return;
     this.#recent ??= Array.from({ length: RECENT });
     this.#recent[index % RECENT] = { index, outcome };
@@ -138,7 +138,7 @@ export class Answering {
   }
 
   /** @param timeout how long to wait for the next leader. */
-  propose(command: Command, traffic: Traffic, timeout: Milliseconds): Promise<Answer> {
+  propose(command: Command, traffic: Traffic, timeout: Milliseconds): Promise<ProposalResponse> {
     const until = this.#options.clock.monotonic() + timeout;
     const asked = { command, traffic, until, bytes: commandBytes(command) };
     if (command.once === undefined) return this.#proposeOnce(asked);
@@ -158,7 +158,7 @@ export class Answering {
    * Proposes a fenced command, and retries it without its key if the key table is full. A holder must not lose its
    * grant because other callers have filled the table.
    */
-  async #proposeFenced(asked: Asked): Promise<Answer> {
+  async #proposeFenced(asked: PendingProposal): Promise<ProposalResponse> {
     const answer = await this.#proposeMarked(asked);
     if (answer.kind !== 'answered' || !isKeysFull(answer.outcome)) return answer;
     return this.#proposeOnce({ ...asked, command: { ...asked.command, once: undefined } });
@@ -173,7 +173,7 @@ export class Answering {
     this.#reads += 1;
     try {
       let point = await this.#options.engine().read();
-      while (isLeaderless(point) && (await this.#leader.again(until)))
+      while (isLeaderless(point) && (await this.#leader.wait(until)))
         point = await this.#options.engine().read();
       return point;
     } finally {
@@ -190,14 +190,14 @@ export class Answering {
    * Proposes a command that may be a retry. A duplicate gets the recorded outcome or `idempotency-in-flight`. A new
    * command is proposed synchronously, so that later commands cannot overtake it.
    */
-  #proposeMarked(asked: Asked): Promise<Answer> {
-    const doubt = this.#doubted.get(sessionOf(asked.command));
+  #proposeMarked(asked: PendingProposal): Promise<ProposalResponse> {
+    const doubt = this.#blockedSessions.get(sessionOf(asked.command));
     if (doubt !== undefined) return doubt.then(() => this.#proposeMarked(asked));
-    const known = this.#recognised(asked.command);
+    const known = this.#findDuplicate(asked.command);
     return known === undefined ? this.#proposeNew(asked) : this.#answerKnown(asked, known);
   }
 
-  async #proposeNew(asked: Asked): Promise<Answer> {
+  async #proposeNew(asked: PendingProposal): Promise<ProposalResponse> {
     const { command } = asked;
     if (!this.#inFlight.enter(command)) return { kind: 'refused', code: 'idempotency-in-flight' };
     try {
@@ -207,12 +207,12 @@ export class Answering {
     }
   }
 
-  async #answerKnown(asked: Asked, known: Outcome): Promise<Answer> {
-    const goOn = this.#doubt(sessionOf(asked.command));
+  async #answerKnown(asked: PendingProposal, known: Outcome): Promise<ProposalResponse> {
+    const goOn = this.#blockSession(sessionOf(asked.command));
     try {
-      const certain = await this.#certain(asked.command, known);
+      const certain = await this.#confirmDuplicate(asked.command, known);
       return certain === undefined
-        ? this.#proposeDoubted(asked)
+        ? this.#proposeUnconfirmed(asked)
         : this.#answerFrom(this.#options.machine.position, certain);
     } finally {
       // The command has been proposed or resolved, so later commands of the session may proceed.
@@ -224,19 +224,19 @@ export class Answering {
    * Proposes a command whose duplicate check was inconclusive. A slot mark may enter the log only after its session was
    * seen there, because builds before rules version 3 would misread it.
    */
-  #proposeDoubted(asked: Asked): Answer | Promise<Answer> {
+  #proposeUnconfirmed(asked: PendingProposal): ProposalResponse | Promise<ProposalResponse> {
     const { command } = asked;
-    const isUnconfirmed = 'client' in Object(command.once) && this.#recognised(command);
+    const isUnconfirmed = 'client' in Object(command.once) && this.#findDuplicate(command);
     return isUnconfirmed ? { kind: 'refused', code: 'no-leader' } : this.#proposeNew(asked);
   }
 
   /** Blocks the later commands of a session. Returns a function that unblocks them. */
-  #doubt(session: number): () => void {
+  #blockSession(session: number): () => void {
     let goOn: () => void = () => undefined;
     if (session !== NO_SESSION)
-      this.#doubted.set(session, new Promise((resolve) => (goOn = resolve)));
+      this.#blockedSessions.set(session, new Promise((resolve) => (goOn = resolve)));
     return () => {
-      this.#doubted.delete(session);
+      this.#blockedSessions.delete(session);
       goOn();
     };
   }
@@ -245,27 +245,27 @@ export class Answering {
    * Confirms the result of a duplicate check. A recorded outcome is final. A rejection, such as an unknown session, is
    * rechecked after a linearizable read, because this node may be lagging.
    */
-  async #certain(command: Command, known: Outcome): Promise<Outcome | undefined> {
+  async #confirmDuplicate(command: Command, known: Outcome): Promise<Outcome | undefined> {
     if (known.kind !== 'refused') return known;
     const { kind } = await this.#options.engine().read();
-    return kind === 'at' ? this.#recognised(command) : undefined;
+    return kind === 'at' ? this.#findDuplicate(command) : undefined;
   }
 
-  #recognised(command: Command): Outcome | undefined {
+  #findDuplicate(command: Command): Outcome | undefined {
     return this.#options.machine.recognise(command, this.#options.now());
   }
 
-  #proposeOnce(asked: Asked): Promise<Answer> {
+  #proposeOnce(asked: PendingProposal): Promise<ProposalResponse> {
     const { memory, machine } = this.#options;
     const refusal = memory.refusal(asked.command, machine, asked.bytes);
-    return refusal === undefined ? this.#proposeTaken(asked) : Promise.resolve(refusal);
+    return refusal === undefined ? this.#proposeAdmitted(asked) : Promise.resolve(refusal);
   }
 
   /**
    * Proposes a command that has passed the memory check. This is the hot path, so it adds only one promise to the
    * engine's.
    */
-  #proposeTaken(asked: Asked): Promise<Answer> {
+  #proposeAdmitted(asked: PendingProposal): Promise<ProposalResponse> {
     this.#underWay += 1;
     this.#options.memory.commands.take(asked.bytes);
     return this.#attempt(asked).then(
@@ -277,33 +277,38 @@ export class Answering {
     );
   }
 
-  #end({ bytes }: Asked): void {
+  #end({ bytes }: PendingProposal): void {
     this.#underWay -= 1;
     this.#options.memory.commands.release(bytes);
   }
 
-  #attempted(asked: Asked, proposed: Proposed): Answer | Promise<Answer> {
+  #attempted(
+    asked: PendingProposal,
+    proposed: ProposalResult,
+  ): ProposalResponse | Promise<ProposalResponse> {
     if (mayRepeat(asked.command, proposed)) return this.#attemptAgain(asked, proposed);
     this.#end(asked);
     return this.#answerTo(proposed);
   }
 
   /** Retries with each new leader until the deadline. */
-  async #attemptAgain(asked: Asked, first: Proposed): Promise<Answer> {
+  async #attemptAgain(asked: PendingProposal, first: ProposalResult): Promise<ProposalResponse> {
     let [previous, proposed] = [first, first];
     try {
-      while (mayRepeat(asked.command, proposed) && (await this.#leader.again(asked.until)))
-        [previous, proposed] = [proposed, following(proposed, await this.#attempt(asked))];
+      while (mayRepeat(asked.command, proposed) && (await this.#leader.wait(asked.until)))
+        [previous, proposed] = [proposed, combineAttempts(proposed, await this.#attempt(asked))];
     } finally {
       this.#end(asked);
     }
-    return settling(previous, await this.#answerTo(proposed));
+    return keepUnknownIfEvicted(previous, await this.#answerTo(proposed));
   }
 
-  #answerTo(proposed: Proposed): Answer | Promise<Answer> {
+  #answerTo(proposed: ProposalResult): ProposalResponse | Promise<ProposalResponse> {
     if (proposed.kind !== 'committed') return proposed;
-    const outcome = this.#taken(proposed.index);
-    return outcome === undefined ? this.#lookedUp(proposed) : this.#answerFrom(proposed, outcome);
+    const outcome = this.#takeCached(proposed.index);
+    return outcome === undefined
+      ? this.#readOutcome(proposed)
+      : this.#answerFrom(proposed, outcome);
   }
 
   /**
@@ -311,11 +316,11 @@ export class Answering {
    * leader's response arrived. Returns `unknown` if a fatal error stopped the group before it applied the committed
    * entry.
    */
-  async #lookedUp(place: Place): Promise<Answer> {
+  async #readOutcome(place: EntryPosition): Promise<ProposalResponse> {
     const { machine, history } = this.#options;
     if (machine.position.index < place.index) return { kind: 'unknown' };
     try {
-      const outcome = await history.wholeOutcome(place.index);
+      const outcome = await history.fullOutcome(place.index);
       return await this.#answerFrom(place, outcome);
     } catch {
       // An installed snapshot has replaced the entry, so only other nodes have its outcome.
@@ -327,7 +332,7 @@ export class Answering {
    * Removes an outcome from the cache and returns it. Each outcome is read once, and dropping it early keeps it in V8's
    * young generation.
    */
-  #taken(index: number): Outcome | undefined {
+  #takeCached(index: number): Outcome | undefined {
     const recent = this.#recent ?? [];
     const place = index % RECENT;
     const applied = recent[place];
@@ -337,7 +342,7 @@ export class Answering {
   }
 
   /** Encodes the command for each attempt, because the frame of an earlier attempt may already be in the log. */
-  #attempt({ command, traffic }: Asked): Promise<Proposed> {
+  #attempt({ command, traffic }: PendingProposal): Promise<ProposalResult> {
     try {
       return this.#options.engine().propose(encodeCommand(command), traffic);
     } catch (fault) {
@@ -345,7 +350,10 @@ export class Answering {
     }
   }
 
-  #answerFrom({ index, term }: Place, outcome: Outcome): Answer | Promise<Answer> {
+  #answerFrom(
+    { index, term }: EntryPosition,
+    outcome: Outcome,
+  ): ProposalResponse | Promise<ProposalResponse> {
     if (outcome.kind === 'replayed') return this.#firstAnswer(outcome, term);
     const answer = { kind: 'answered', index, term, outcome, replayed: false } as const;
     const first = firstUseOfKey(outcome);
@@ -356,17 +364,20 @@ export class Answering {
    * Attaches the data of the first attempt. A node generates missing ids for each attempt, so a rejection must report
    * the ids of the first one.
    */
-  async #withFirst(answer: Extract<Answer, { kind: 'answered' }>, index: number): Promise<Answer> {
+  async #withFirst(
+    answer: Extract<ProposalResponse, { kind: 'answered' }>,
+    index: number,
+  ): Promise<ProposalResponse> {
     const entry = await this.#options.history.entry(index).catch(() => undefined);
     return { ...answer, first: entry && decodeEntry(entry.frame).data };
   }
 
   /** Returns the original outcome of a duplicate command, or `idempotency-expired` if that outcome was trimmed. */
-  async #firstAnswer({ of: index }: Replayed, term: number): Promise<Answer> {
+  async #firstAnswer({ of: index }: Replayed, term: number): Promise<ProposalResponse> {
     const outcome = await this.#options.history
-      .wholeOutcome(index)
+      .fullOutcome(index)
       .then(firstOf, (error: unknown) => {
-        if (error instanceof Compacted) return gone(index);
+        if (error instanceof Compacted) return expiredOutcome(index);
         throw error;
       });
     const answer = { kind: 'answered', index, term, outcome, replayed: true } as const;
@@ -387,7 +398,7 @@ function firstOf(outcome: Outcome): First {
   return outcome as First;
 }
 
-function gone(index: number): First {
+function expiredOutcome(index: number): First {
   const detail = `the command was applied as entry ${index}, but this node no longer has its outcome`;
   return refuse('idempotency-expired', detail, { index });
 }
@@ -407,24 +418,27 @@ function firstUseOfKey(outcome: Outcome): number | undefined {
  * Keeps an earlier `unknown` result if the session was evicted between two attempts. The rejection does not show
  * whether the earlier attempt was applied.
  */
-function settling(previous: Proposed, answer: Answer): Answer {
+function keepUnknownIfEvicted(
+  previous: ProposalResult,
+  answer: ProposalResponse,
+): ProposalResponse {
   const isRefused = answer.kind === 'answered' && isUnknownSession(answer.outcome);
   return isRefused && previous.kind === 'unknown' ? previous : answer;
 }
 
 /** Reports whether the command can be sent to the next leader without being applied twice. */
-function mayRepeat({ once }: Command, proposed: Proposed): boolean {
+function mayRepeat({ once }: Command, proposed: ProposalResult): boolean {
   if (proposed.kind === 'unknown') return once !== undefined;
   return isLeaderless(proposed);
 }
 
-function isLeaderless(answer: Proposed | ReadPoint): boolean {
-  return answer.kind === 'refused' && NOBODY_LEADS.includes(answer.code);
+function isLeaderless(answer: ProposalResult | ReadPoint): boolean {
+  return answer.kind === 'refused' && NO_LEADER_CODES.includes(answer.code);
 }
 
-const NOBODY_LEADS: readonly EngineRefusal[] = ['not-leader', 'no-leader'];
+const NO_LEADER_CODES: readonly EngineRefusal[] = ['not-leader', 'no-leader'];
 
 /** Combines the results of two attempts. A rejection does not override an earlier `unknown`. */
-function following(before: Proposed, next: Proposed): Proposed {
+function combineAttempts(before: ProposalResult, next: ProposalResult): ProposalResult {
   return before.kind === 'unknown' && next.kind === 'refused' ? before : next;
 }

@@ -6,12 +6,12 @@ import type { Log } from '../../log/log.ts';
 import { splitFrames } from '../../log/format/frame.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
-import type { Restoring } from './restore.ts';
+import type { StateRestorer } from './restore.ts';
 
-export interface RebuildingOptions {
+export interface RebuilderOptions {
   readonly log: Log;
   readonly group: GroupId;
-  readonly restoring: Restoring;
+  readonly restoring: StateRestorer;
   /** The live state machine. */
   readonly machine: Machine;
   /** Creates an empty state machine. */
@@ -21,17 +21,17 @@ export interface RebuildingOptions {
 }
 
 /** The chunk size for a background replay. One chunk takes a few milliseconds. */
-const BESIDE_BYTES = 64 * 1024;
+const BACKGROUND_BYTES = 64 * 1024;
 /** The chunk size for a replay while the engine is paused. */
 const PAUSED_BYTES = 256 * 1024;
 
 /** The entries to replay: those after `from`, up to and including `to`. `from` is the index of a snapshot, or 0. */
-export interface Stretch {
+export interface ReplayRange {
   readonly from: number;
   readonly to: number;
 }
 
-interface Deciding {
+interface ReplayOptions {
   readonly to: number;
   /** The chunk size in bytes. */
   readonly bytes: number;
@@ -40,10 +40,10 @@ interface Deciding {
   readonly rest: () => Promise<boolean>;
 }
 
-export class Rebuilding {
-  readonly #options: RebuildingOptions;
+export class Rebuilder {
+  readonly #options: RebuilderOptions;
 
-  constructor(options: RebuildingOptions) {
+  constructor(options: RebuilderOptions) {
     this.#options = options;
   }
 
@@ -55,7 +55,7 @@ export class Rebuilding {
   async rebuild(below: number): Promise<void> {
     const { machine: ours, restoring, fresh, storePage } = this.#options;
     const machine = await restoring.below(below, fresh);
-    await this.#decide(machine, { ...this.#unhurried(ours), onPage: storePage });
+    await this.#applyLog(machine, { ...this.#catchUpOptions(ours), onPage: storePage });
     ours.adopt(machine);
   }
 
@@ -64,16 +64,19 @@ export class Rebuilding {
    * @param rest called after each chunk. Resolving with false cancels the replay.
    * @returns undefined if the replay was cancelled, the snapshot is damaged, or the log was trimmed in the meantime.
    */
-  async decidedAgain(
-    { from, to }: Stretch,
+  async replay(
+    { from, to }: ReplayRange,
     rest: () => Promise<boolean>,
   ): Promise<Machine | undefined> {
     const { restoring, fresh } = this.#options;
     const machine = await restoring.at(from, fresh);
     if (machine === undefined) return undefined;
-    await this.#decide(machine, { to, bytes: BESIDE_BYTES, onPage: () => undefined, rest }).catch(
-      passCompacted,
-    );
+    await this.#applyLog(machine, {
+      to,
+      bytes: BACKGROUND_BYTES,
+      onPage: () => undefined,
+      rest,
+    }).catch(ignoreCompacted);
     return machine.position.index === to ? machine : undefined;
   }
 
@@ -85,36 +88,36 @@ export class Rebuilding {
    */
   async replace(machine: Machine): Promise<boolean> {
     const { machine: ours } = this.#options;
-    await this.#decide(machine, { ...this.#unhurried(ours), onPage: () => undefined });
+    await this.#applyLog(machine, { ...this.#catchUpOptions(ours), onPage: () => undefined });
     if (machine.digest() !== ours.digest()) return false;
     ours.adopt(machine);
     return true;
   }
 
   /** Returns the options for an unthrottled replay up to the live state machine's position. */
-  #unhurried({ position }: Machine) {
+  #catchUpOptions({ position }: Machine) {
     const { yieldTurn } = this.#options;
     const rest = (): Promise<boolean> => yieldTurn().then(() => true);
     return { to: position.index, bytes: PAUSED_BYTES, rest };
   }
 
-  async #decide(machine: Machine, { to, bytes, onPage, rest }: Deciding): Promise<void> {
+  async #applyLog(machine: Machine, { to, bytes, onPage, rest }: ReplayOptions): Promise<void> {
     const { log, group } = this.#options;
     // Applied entries may still be in the write queue, and they can only be read from disk.
     await log.flush();
     for await (const { frames } of log.read(group, machine.position.index + 1, { to, bytes })) {
-      for (const page of pagesOf(machine, frames)) onPage(page);
+      for (const page of applyFrames(machine, frames)) onPage(page);
       if (!(await rest())) return;
     }
   }
 }
 
 /** Applies the frames and returns the outcome pages that they complete. */
-function pagesOf(machine: Machine, frames: Buffer): readonly FinishedPage[] {
+function applyFrames(machine: Machine, frames: Buffer): readonly FinishedPage[] {
   const applied = splitFrames(frames).map((frame) => machine.apply(decodeEntry(frame)));
   return applied.flatMap(({ page }) => page ?? []);
 }
 
-function passCompacted(error: unknown): void {
+function ignoreCompacted(error: unknown): void {
   if (!(error instanceof Compacted)) throw error;
 }

@@ -9,11 +9,11 @@
  * ```
  */
 import { decodeOutcomePage, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
-import type { RecordedPages } from '../../log/read/recorded-pages.ts';
+import type { OutcomePageReader } from '../../log/read/recorded-pages.ts';
 import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
 
 /** The recorded outcomes differ from those that this build computes, so the log does not match the rules. */
-export class OutcomeDivergence extends Error {
+export class OutcomeDivergenceError extends Error {
   constructor(page: number) {
     super(
       `the outcomes recorded for entries ${page * PAGE_ENTRIES + 1}–${(page + 1) * PAGE_ENTRIES} differ from ` +
@@ -23,7 +23,7 @@ export class OutcomeDivergence extends Error {
 }
 
 export class ReplayedPages {
-  readonly #recorded: RecordedPages;
+  readonly #recorded: OutcomePageReader;
   readonly #store: (page: FinishedPage) => void;
   /**
    * Pages that await comparison. They come from at most one log chunk, because `settle` runs before the next chunk is
@@ -31,7 +31,7 @@ export class ReplayedPages {
    */
   readonly #decided: FinishedPage[] = [];
 
-  constructor(recorded: RecordedPages, store: (page: FinishedPage) => void) {
+  constructor(recorded: OutcomePageReader, store: (page: FinishedPage) => void) {
     this.#recorded = recorded;
     this.#store = store;
   }
@@ -57,7 +57,7 @@ export class ReplayedPages {
   #compare(decided: FinishedPage, recorded: Buffer | undefined): void {
     if (recorded === undefined) return this.#store(decided);
     if (recorded.equals(decided.encoded)) return;
-    if (isWhole(recorded)) throw new OutcomeDivergence(decided.page);
+    if (isCompletePage(recorded)) throw new OutcomeDivergenceError(decided.page);
     this.#store(decided);
   }
 }
@@ -66,7 +66,7 @@ export class ReplayedPages {
  * Reports whether a page is complete and intact. An unfinished page from a clean shutdown, or a damaged page, does not
  * prove a divergence.
  */
-function isWhole(recorded: Buffer): boolean {
+function isCompletePage(recorded: Buffer): boolean {
   const read = decodeOutcomePage(recorded);
   return read.kind === 'page' && read.outcomes.length === PAGE_ENTRIES;
 }

@@ -10,7 +10,7 @@
  *
  * A snapshot is not checked in advance, because reading it verifies its checksum.
  */
-import { damaged, isDamage, LogFault } from '../../log/format/fault.ts';
+import { damageError, isDamage, LogError } from '../../log/format/fault.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import type { SnapshotInfo } from '../../log/snapshots/snapshot-file.ts';
@@ -23,7 +23,7 @@ import { restoreSnapshot } from '../../projections/machine/snapshot.ts';
  */
 const BASES_MAX = 3;
 
-export interface RestoringOptions {
+export interface StateRestorerOptions {
   readonly log: Log;
   readonly group: GroupId;
   /** Called with a message to log when a snapshot is damaged. */
@@ -35,10 +35,10 @@ export interface RestoredSnapshot extends SnapshotInfo {
   readonly machine: Machine;
 }
 
-export class Restoring {
-  readonly #options: RestoringOptions;
+export class StateRestorer {
+  readonly #options: StateRestorerOptions;
 
-  constructor(options: RestoringOptions) {
+  constructor(options: StateRestorerOptions) {
     this.#options = options;
   }
 
@@ -50,7 +50,7 @@ export class Restoring {
     const { log, group } = this.#options;
     const listed = await log.snapshots(group).settleHeld(log.floor(group).index);
     if (listed[0] !== undefined) this.#assertLogReaches(listed[0].index);
-    const restored = await this.#newestWhole(listed, fresh);
+    const restored = await this.#newestIntact(listed, fresh);
     this.#assertLogGoesOnFrom(restored?.index ?? 0);
     return restored;
   }
@@ -63,7 +63,7 @@ export class Restoring {
     const { log, group } = this.#options;
     const listed = await log.snapshots(group).list();
     const older = listed.filter(({ index }) => index < below);
-    return (await this.#newestWhole(older, fresh))?.machine ?? fresh();
+    return (await this.#newestIntact(older, fresh))?.machine ?? fresh();
   }
 
   /** Returns the indexes from which the log can be replayed up to `index`, newest first. 0 is the start of the log. */
@@ -96,26 +96,26 @@ export class Restoring {
    * Restores the newest intact snapshot in the list. A damaged snapshot can be skipped, because an older one with a
    * longer replay gives the same state.
    */
-  async #newestWhole(
+  async #newestIntact(
     newestFirst: readonly SnapshotInfo[],
     fresh: () => Machine,
   ): Promise<RestoredSnapshot | undefined> {
     const instead = [...newestFirst.slice(1).map(({ index }) => index), 0];
     for (const [place, snapshot] of newestFirst.entries()) {
       const machine = fresh();
-      if (await this.#isRestored(snapshot, machine, instead[place] as number))
+      if (await this.#tryRestore(snapshot, machine, instead[place] as number))
         return { ...snapshot, machine };
     }
     return undefined;
   }
 
-  async #isRestored(snapshot: SnapshotInfo, machine: Machine, instead: number): Promise<boolean> {
+  async #tryRestore(snapshot: SnapshotInfo, machine: Machine, instead: number): Promise<boolean> {
     const { log, group } = this.#options;
     try {
       await restoreSnapshot(machine, await log.snapshots(group).open(snapshot.index));
       return true;
     } catch (error) {
-      await this.#passOver(error, snapshot, instead);
+      await this.#skipDamaged(error, snapshot, instead);
       return false;
     }
   }
@@ -125,12 +125,12 @@ export class Restoring {
    * @param from the index to restore from instead.
    * @throws if the error is not damage, or if the log begins after `from`.
    */
-  async #passOver(error: unknown, { index }: SnapshotInfo, from: number): Promise<void> {
+  async #skipDamaged(error: unknown, { index }: SnapshotInfo, from: number): Promise<void> {
     if (!isDamage(error)) throw error;
     const { log, group, onError } = this.#options;
     const floor = log.floor(group).index;
     if (from < floor)
-      throw new LogFault(
+      throw new LogError(
         'damaged',
         `${error.message}, and no older snapshot can replace it, because the log begins after entry ${floor}`,
         { cause: error },
@@ -151,7 +151,7 @@ export class Restoring {
   #assertLogReaches(index: number): void {
     const { last } = this.#options.log.bounds(this.#options.group);
     if (last >= index) return;
-    throw damaged(
+    throw damageError(
       `the log of group ${this.#options.group.id} ends at entry ${last}, but there is a snapshot of entry ${index}: ` +
         'acknowledged entries are missing',
     );
@@ -167,7 +167,7 @@ export class Restoring {
     if (index >= floor) return;
     const instead =
       index === 0 ? 'there is no snapshot' : `the newest snapshot is of entry ${index}`;
-    throw new LogFault(
+    throw new LogError(
       'damaged',
       `the log of group ${group.id} begins after entry ${floor}, but ${instead}: the entries between them are missing`,
     );

@@ -28,31 +28,31 @@ import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import type { StateRootRow } from '../../projections/machine/rules.ts';
 import type { SnapshotRoots } from '../../projections/machine/snapshot.ts';
 import type { Engine } from '../engine.ts';
-import type { Comparing, Verdict } from './digest-check.ts';
-import type { Rebuilding } from './rebuild.ts';
-import type { Restoring } from './restore.ts';
+import type { DigestCheck, Verdict } from './digest-check.ts';
+import type { Rebuilder } from './rebuild.ts';
+import type { StateRestorer } from './restore.ts';
 import type { Snapshots } from './snapshots.ts';
 
 /** The ratio of sleep time to work time. */
 const REST_SHARE = 2;
 
-export interface RootCheckingOptions {
+export interface RootCheckOptions {
   readonly machine: Machine;
   readonly clock: Clock;
   readonly yieldTurn: () => Promise<void>;
   readonly engine: () => Pick<Engine, 'status' | 'whilePaused'>;
-  readonly rebuilding: Pick<Rebuilding, 'decidedAgain' | 'replace'>;
-  readonly restoring: Pick<Restoring, 'bases'>;
-  readonly snapshots: Pick<Snapshots, 'distrust' | 'replaceWrong'>;
-  readonly comparing: Pick<Comparing, 'say' | 'agreedRoot'>;
+  readonly rebuilding: Pick<Rebuilder, 'replay' | 'replace'>;
+  readonly restoring: Pick<StateRestorer, 'bases'>;
+  readonly snapshots: Pick<Snapshots, 'invalidate' | 'replaceWrong'>;
+  readonly comparing: Pick<DigestCheck, 'report' | 'agreedRoot'>;
   readonly onError: (error: unknown) => void;
 }
 
 type Roots = SnapshotRoots['roots'];
 type Encoding = Generator<unknown, SnapshotRoots>;
 
-export class RootChecking {
-  readonly #options: RootCheckingOptions;
+export class RootCheck {
+  readonly #options: RootCheckOptions;
   #current: Promise<void> | undefined;
   /**
    * True after an unexplained difference was reported. Replays are expensive, so none is run until the roots match
@@ -63,7 +63,7 @@ export class RootChecking {
   #isMending = false;
   #stopped = false;
 
-  constructor(options: RootCheckingOptions) {
+  constructor(options: RootCheckOptions) {
     this.#options = options;
   }
 
@@ -115,8 +115,8 @@ export class RootChecking {
     return !this.#stopped && this.#current === undefined;
   }
 
-  async #check(agreement: Agreement, encoding: Encoding): Promise<void> {
-    const own = await this.#hashed(encoding, agreement.tables);
+  async #check(agreement: ExpectedRoots, encoding: Encoding): Promise<void> {
+    const own = await this.#hash(encoding, agreement.tables);
     if (isDeepStrictEqual(own, agreement.agreed)) this.#agree(agreement.index);
     else if (own !== undefined && !this.#isUnknown) await this.#judge({ ...agreement, own });
   }
@@ -127,10 +127,10 @@ export class RootChecking {
   }
 
   async #judge(difference: Difference): Promise<void> {
-    let why = WORDS.trimmed;
-    for await (const again of this.#decidedAgain(difference)) {
-      if (isDeepStrictEqual(again.roots, difference.agreed)) return this.#mend(difference, again);
-      why = isDeepStrictEqual(again.roots, difference.own) ? WORDS.same : WORDS.others;
+    let why = MESSAGES.trimmed;
+    for await (const again of this.#replays(difference)) {
+      if (isDeepStrictEqual(again.roots, difference.agreed)) return this.#repair(difference, again);
+      why = isDeepStrictEqual(again.roots, difference.own) ? MESSAGES.same : MESSAGES.others;
     }
     this.#giveUp(difference, why);
   }
@@ -139,55 +139,55 @@ export class RootChecking {
    * Yields replays from the newest snapshot and then from older ones. Yields nothing if the log reaches back to no
    * snapshot.
    */
-  async *#decidedAgain(difference: Difference): AsyncGenerator<DecidedAgain> {
+  async *#replays(difference: Difference): AsyncGenerator<ReplayResult> {
     for (const from of await this.#options.restoring.bases(difference.index)) {
       if (this.#isOver(difference)) return;
-      const again = await this.#decidedFrom(from, difference);
+      const again = await this.#replayFrom(from, difference);
       if (again !== undefined) yield again;
     }
   }
 
-  async #decidedFrom(from: number, difference: Difference): Promise<DecidedAgain | undefined> {
+  async #replayFrom(from: number, difference: Difference): Promise<ReplayResult | undefined> {
     const { index: to, tables } = difference;
     const { rebuilding } = this.#options;
-    const machine = await rebuilding.decidedAgain({ from, to }, this.#pace(difference));
+    const machine = await rebuilding.replay({ from, to }, this.#pace(difference));
     if (machine === undefined) return undefined;
     // The replayed machine is exactly at the index, so `rootsAt` needs no undo ring and cannot return undefined.
-    const roots = await this.#hashed(rootsAt(machine, to) as Encoding, tables);
+    const roots = await this.#hash(rootsAt(machine, to) as Encoding, tables);
     return roots && { from, machine, roots };
   }
 
   #giveUp(difference: Difference, why: string): void {
     if (this.#isOver(difference)) return;
     this.#isUnknown = true;
-    this.#say(difference, 'unknown', why);
+    this.#report(difference, 'unknown', why);
   }
 
   /**
    * Adopts the replayed tables, and replaces the snapshots after the replay's starting point, which contain the wrong
    * tables.
    */
-  async #mend(difference: Difference, { from: above, machine }: DecidedAgain): Promise<void> {
+  async #repair(difference: Difference, { from: above, machine }: ReplayResult): Promise<void> {
     const { snapshots, engine } = this.#options;
     if (this.#isAbandoned) return;
     this.#isMending = true;
     let upTo: number | undefined;
     await engine().whilePaused(async () => {
-      if (!this.#isOver(difference)) upTo = await this.#replaced(difference, machine);
+      if (!this.#isOver(difference)) upTo = await this.#replaceTables(difference, machine);
     });
     if (upTo !== undefined) await snapshots.replaceWrong({ above, upTo });
   }
 
   /** Adopts the replayed tables and returns their index, or undefined on failure. */
-  async #replaced(difference: Difference, again: Machine): Promise<number | undefined> {
+  async #replaceTables(difference: Difference, again: Machine): Promise<number | undefined> {
     const { machine, snapshots } = this.#options;
-    const obstacle = await this.#obstacle(again);
+    const obstacle = await this.#tryAdopt(again);
     if (obstacle !== undefined) {
       this.#giveUp(difference, obstacle);
       return undefined;
     }
-    snapshots.distrust();
-    this.#say(difference, 'wrong', WORDS.wrong);
+    snapshots.invalidate();
+    this.#report(difference, 'wrong', MESSAGES.wrong);
     return machine.position.index;
   }
 
@@ -195,11 +195,11 @@ export class RootChecking {
    * Tries to adopt the replayed tables. Returns the reason for a failure, or undefined on success. Never throws, so the
    * node keeps running.
    */
-  async #obstacle(again: Machine): Promise<string | undefined> {
+  async #tryAdopt(again: Machine): Promise<string | undefined> {
     try {
-      return (await this.#options.rebuilding.replace(again)) ? undefined : WORDS.outcomes;
+      return (await this.#options.rebuilding.replace(again)) ? undefined : MESSAGES.outcomes;
     } catch (error) {
-      return error instanceof Compacted ? WORDS.trimmed : String(error);
+      return error instanceof Compacted ? MESSAGES.trimmed : String(error);
     }
   }
 
@@ -207,21 +207,21 @@ export class RootChecking {
    * Reports whether the check is obsolete: it was stopped, or the tables were replaced by an installed snapshot or a
    * rebuild.
    */
-  #isOver({ tables }: Pick<Agreement, 'tables'>): boolean {
+  #isOver({ tables }: Pick<ExpectedRoots, 'tables'>): boolean {
     return this.#stopped || this.#isAbandoned || this.#options.machine.tables !== tables;
   }
 
-  #say({ index, other, own, agreed }: Difference, verdict: Verdict, why: string): void {
+  #report({ index, other, own, agreed }: Difference, verdict: Verdict, why: string): void {
     const { comparing, clock } = this.#options;
     const names = Object.keys(agreed).filter((name) => own[name] !== agreed[name]);
-    comparing.say(
+    comparing.report(
       { index, verdict, other, at: clock.now() },
       `the tables ${names.join(', ')} at entry ${index} differ from those that ${other} recorded; ${why}`,
     );
   }
 
   /** Hashes the tables in slices. Returns undefined if the check becomes obsolete. */
-  async #hashed(encoding: Encoding, tables: ReadonlyTables): Promise<Roots | undefined> {
+  async #hash(encoding: Encoding, tables: ReadonlyTables): Promise<Roots | undefined> {
     const rest = this.#pace({ tables });
     do {
       const step = encoding.next();
@@ -234,7 +234,7 @@ export class RootChecking {
    * Returns a function that sleeps in proportion to the time worked since its last call, and then resolves with whether
    * to continue.
    */
-  #pace(agreement: Pick<Agreement, 'tables'>): () => Promise<boolean> {
+  #pace(agreement: Pick<ExpectedRoots, 'tables'>): () => Promise<boolean> {
     const { clock, yieldTurn } = this.#options;
     let began = clock.monotonic();
     return async () => {
@@ -258,25 +258,25 @@ function isAgreedRoot({ entry, outcome }: Pick<AppliedEntry, 'entry' | 'outcome'
 }
 
 /** The leader's table hashes at an index, and the local tables that must match them. */
-interface Agreement {
+interface ExpectedRoots {
   readonly index: number;
   readonly other: string;
   readonly agreed: Roots;
   readonly tables: ReadonlyTables;
 }
 
-interface Difference extends Agreement {
+interface Difference extends ExpectedRoots {
   readonly own: Roots;
 }
 
 /** A replayed state machine and its hashes. `from` is the index of the snapshot that the replay started from. */
-interface DecidedAgain {
+interface ReplayResult {
   readonly from: number;
   readonly machine: Machine;
   readonly roots: Roots;
 }
 
-const WORDS = {
+const MESSAGES = {
   wrong: 'a replay of the log confirms it, so this node rebuilds them',
   trimmed: 'the log was trimmed, so a replay cannot tell which are right',
   same: 'a replay gives the tables of this node again: the other node is wrong, or the builds differ',

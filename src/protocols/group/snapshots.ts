@@ -27,7 +27,7 @@ import {
   restoreSnapshot,
   type SnapshotRoots,
 } from '../../projections/machine/snapshot.ts';
-import { Restoring } from './restore.ts';
+import { StateRestorer } from './restore.ts';
 
 const MIB = 1024 * 1024;
 /** The minimum threshold, however small the snapshot is. */
@@ -83,13 +83,13 @@ export interface WrongSnapshots {
 }
 
 /** The roots of a finished snapshot. `by` is the generation of the tables that it was taken from. */
-interface Taken extends SnapshotRoots {
+interface FinishedSnapshot extends SnapshotRoots {
   readonly at_index: number;
   readonly by: number;
 }
 
 export class Snapshots {
-  readonly restoring: Restoring;
+  readonly restoring: StateRestorer;
   readonly #options: SnapshotsOptions;
   #taken = 0;
   #lastIndex = 0;
@@ -99,14 +99,14 @@ export class Snapshots {
   /** Serializes operations on the snapshot files. */
   #working: Promise<unknown> = Promise.resolve();
   /** The generation of the tables. Snapshots cut from an earlier generation are abandoned. */
-  #machines = 0;
+  #generation = 0;
   /** Accumulated sleep time that has not been slept yet. */
   #owed: Milliseconds = 0;
   #stopped = false;
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
-    this.restoring = new Restoring(options);
+    this.restoring = new StateRestorer(options);
   }
 
   get status(): SnapshotsStatus {
@@ -167,14 +167,14 @@ export class Snapshots {
   }
 
   /** Records that wrong tables were replaced, which abandons any snapshot being taken of them. */
-  distrust(): void {
-    this.#machines += 1;
+  invalidate(): void {
+    this.#generation += 1;
     this.#lastIndex = 0;
   }
 
   /** Takes a snapshot of the repaired tables, and then discards the snapshots of the wrong tables. */
   replaceWrong(wrong: WrongSnapshots): Promise<void> {
-    return this.#alone(async () => {
+    return this.#serialize(async () => {
       await this.#make().catch(this.#options.onError);
       await this.#discard(wrong);
     });
@@ -208,7 +208,7 @@ export class Snapshots {
    */
   async takeIfDue(): Promise<void> {
     if (this.#bytesSince < this.#threshold() * INTERVAL_SHARE)
-      await this.#alone(() => this.#trim(this.#lastIndex));
+      await this.#serialize(() => this.#trim(this.#lastIndex));
     else if (!this.#wouldFillDisk) await this.take();
   }
 
@@ -250,31 +250,31 @@ export class Snapshots {
   }
 
   async #take(): Promise<number> {
-    const by = this.#machines;
-    const taken = await this.#alone(() => this.#make());
+    const by = this.#generation;
+    const taken = await this.#serialize(() => this.#make());
     // If the snapshot was abandoned because its tables were replaced, take one of the new tables.
-    if (taken === undefined) return by === this.#machines ? this.#lastIndex : this.#take();
+    if (taken === undefined) return by === this.#generation ? this.#lastIndex : this.#take();
     const { by: _, ...root } = taken;
     await this.#options.agree(root);
-    await this.#alone(() => this.#tidy(taken));
+    await this.#serialize(() => this.#tidy(taken));
     return taken.at_index;
   }
 
-  #alone<Result>(work: () => Promise<Result>): Promise<Result> {
+  #serialize<Result>(work: () => Promise<Result>): Promise<Result> {
     const done = this.#working.then(work);
     this.#working = done.catch(() => undefined);
     return done;
   }
 
   /** Writes a snapshot. Returns undefined if the newest snapshot is already current, or if this one was abandoned. */
-  async #make(): Promise<Taken | undefined> {
-    const by = this.#machines;
+  async #make(): Promise<FinishedSnapshot | undefined> {
+    const by = this.#generation;
     const cut = cutSnapshot(this.#options.machine);
     const { index } = cut.position;
     if (await this.#isThere(index)) return undefined;
     this.#bytesSince = 0;
     const sealed = await this.#write(index, encodeSnapshot(cut, this.#identity(index)));
-    if (sealed === undefined || by !== this.#machines) return undefined;
+    if (sealed === undefined || by !== this.#generation) return undefined;
     this.#taken += 1;
     this.#lastIndex = index;
     return { ...sealed, at_index: index, by };
@@ -283,8 +283,8 @@ export class Snapshots {
   /**
    * Deletes old snapshots and trims the log, unless the new snapshot was taken of tables that have since been replaced.
    */
-  async #tidy({ at_index: index, by }: Taken): Promise<void> {
-    if (by !== this.#machines) return;
+  async #tidy({ at_index: index, by }: FinishedSnapshot): Promise<void> {
+    if (by !== this.#generation) return;
     const { log, group, historyBytes } = this.#options;
     await log.snapshots(group).keep({ newest: NEWEST_KEPT, historyBytes });
     await this.#trim(index);
@@ -326,13 +326,13 @@ export class Snapshots {
     writer: SnapshotWriter,
     slices: Generator<Buffer, SnapshotRoots>,
   ): Promise<SnapshotRoots | undefined> {
-    const by = this.#machines;
-    while (!this.#stopped && by === this.#machines) {
+    const by = this.#generation;
+    while (!this.#stopped && by === this.#generation) {
       const began = this.#options.clock.monotonic();
       const step = slices.next();
       if (step.done === true) return step.value;
       await writer.write(step.value);
-      await this.#rest(this.#options.clock.monotonic() - began);
+      await this.#throttle(this.#options.clock.monotonic() - began);
     }
     return undefined;
   }
@@ -344,7 +344,7 @@ export class Snapshots {
   }
 
   /** Throttles the snapshot, to leave most of the CPU time for requests. */
-  async #rest(spent: Milliseconds): Promise<void> {
+  async #throttle(spent: Milliseconds): Promise<void> {
     await this.#options.yieldTurn();
     this.#owed += spent * REST_SHARE;
     if (this.#owed < REST_MS) return;

@@ -7,22 +7,22 @@
  *  a claim holder is dead or has left ─── the group is loaded ───▶ release_node_claims, by its leader
  * ```
  */
-import { holdersIn } from '../../projections/groups/gone-holders.ts';
+import { openClaimHolders } from '../../projections/groups/gone-holders.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
 import { RULES, rulesInForce } from '../../projections/machine/rules.ts';
 import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
 import type { Group } from '../group/group.ts';
 import type { HostedGroup } from './hosted-group.ts';
 
-const NOBODY: ReadonlyMap<string, number> = new Map();
+const NO_HOLDERS: ReadonlyMap<string, number> = new Map();
 
 /** There is one instance per group. It is kept while the group is unloaded. */
-export class FollowingMain {
+export class MainFollower {
   readonly #main: Group;
   readonly #hosted: HostedGroup;
   readonly #onError: (error: unknown) => void;
   /** Maps each claim holder to the time since which it has held claims, as of the entry `#index`. */
-  #holders = NOBODY;
+  #holders = NO_HOLDERS;
   #index = 0;
   #isProposing = false;
 
@@ -67,8 +67,8 @@ export class FollowingMain {
   #noteHolders({ machine: { tables, position } }: Group): void {
     if (position.index === this.#index) return;
     this.#index = position.index;
-    const holders = sealOf(tables) === undefined ? holdersIn(tables) : NOBODY;
-    this.#holders = holders.size === 0 ? NOBODY : holders;
+    const holders = sealOf(tables) === undefined ? openClaimHolders(tables) : NO_HOLDERS;
+    this.#holders = holders.size === 0 ? NO_HOLDERS : holders;
   }
 
   #goneHolders(): readonly NodeRow[] {

@@ -11,13 +11,13 @@
  * Each round checks what `main` still lacks, so a lost command is proposed again in the next round.
  */
 import type { Log } from '../../log/log.ts';
-import { type Member, membersById, named } from '../../log/format/members.ts';
+import { type Member, membersById, pickMembers } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type GroupMember, GROUPS, liveGroup } from '../../projections/groups/group-table.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import {
-  isNews,
+  isNewSummary,
   jobCounts,
   SUMMARIES_MAX,
   type SummaryRow,
@@ -30,7 +30,7 @@ import { termAt } from './sealed-copy.ts';
 const FOUNDINGS_MAX = 100;
 
 /** How long a round waits for a proposal. A partitioned leader does not respond until it is reconnected. */
-const HEARD_MS: Milliseconds = 5_000;
+const PROPOSAL_TIMEOUT_MS: Milliseconds = 5_000;
 
 /** The data of a `found_group` command. */
 type Founding = Readonly<{ group: string; incarnation: number; members: readonly GroupMember[] }>;
@@ -46,7 +46,7 @@ export class GroupRegistration {
   readonly #options: RegistrationOptions;
   readonly #main: Group;
   /** Callbacks that end the wait for each proposal in flight. */
-  readonly #unheard = new Set<() => void>();
+  readonly #pendingWaits = new Set<() => void>();
   #stopped = false;
 
   constructor(options: RegistrationOptions) {
@@ -55,8 +55,8 @@ export class GroupRegistration {
   }
 
   /** Proposes `found_group` for created groups. Resolves when every proposal has finished or timed out. */
-  async foundings(): Promise<void> {
-    await Promise.all(this.#foundings().map((data) => this.#tell('found_group', data)));
+  async foundGroups(): Promise<void> {
+    await Promise.all(this.#foundings().map((data) => this.#propose('found_group', data)));
   }
 
   /**
@@ -69,10 +69,10 @@ export class GroupRegistration {
       .filter((group) => this.#hasNews(group))
       .slice(0, SUMMARIES_MAX)
       .map(summaryOf);
-    if (summaries.length > 0) await this.#tell('summarize_groups', { summaries });
+    if (summaries.length > 0) await this.#propose('summarize_groups', { summaries });
     // Record a seal only after the last summary, because the group has no leader to send that summary afterwards.
     const summarized = leading.filter((group) => !this.#hasNews(group));
-    await Promise.all(summarized.map((group) => this.#tellSeal(group)));
+    await Promise.all(summarized.map((group) => this.#proposeSeal(group)));
   }
 
   /** Reports whether `main` is up to date on a group. Until then the group must stay loaded. */
@@ -81,13 +81,13 @@ export class GroupRegistration {
   }
 
   #hasNews(group: Group): boolean {
-    return rulesInForce(this.#tables) >= 2 && isNews(this.#tables, summaryOf(group));
+    return rulesInForce(this.#tables) >= 2 && isNewSummary(this.#tables, summaryOf(group));
   }
 
   /** Stops proposing, and stops waiting for proposals in flight. */
   stop(): void {
     this.#stopped = true;
-    for (const end of this.#unheard) end();
+    for (const end of this.#pendingWaits) end();
   }
 
   get #tables(): ReadonlyTables {
@@ -109,11 +109,11 @@ export class GroupRegistration {
   #membersFor(voters: readonly string[]): readonly GroupMember[] | undefined {
     const known = this.#main.members();
     if (voters.length === 0) return known.voters.map(plain);
-    const members = named(membersById(known), voters);
+    const members = pickMembers(membersById(known), voters);
     return members.length === voters.length ? members.map(plain) : undefined;
   }
 
-  async #tellSeal(group: Group): Promise<void> {
+  async #proposeSeal(group: Group): Promise<void> {
     const seal = sealOf(group.machine.tables);
     const { id, incarnation } = group.id;
     if (seal === undefined || liveGroup(this.#tables, id) === undefined) return;
@@ -121,10 +121,12 @@ export class GroupRegistration {
     const root = await group.history.digestAt(index);
     const sealed = { group: id, incarnation, index, root };
     const rules = Math.max(rulesInForce(this.#tables), rulesInForce(group.machine.tables));
-    await (rules < 2 ? this.#tell('job_sealed', sealed) : this.#tellKept(group, sealed));
+    await (rules < 2
+      ? this.#propose('job_sealed', sealed)
+      : this.#proposeRetainedSeal(group, sealed));
   }
 
-  async #tellKept(group: Group, sealed: { readonly index: number }): Promise<void> {
+  async #proposeRetainedSeal(group: Group, sealed: { readonly index: number }): Promise<void> {
     const { log, sealedRetention: retention_ms } = this.#options;
     // Peers may have committed the seal before it reached this node's disk.
     await log.flush();
@@ -132,27 +134,27 @@ export class GroupRegistration {
     // An installed snapshot replaced the seal entry here. Transfer leadership, because the snapshot's sender has the
     // entry.
     if (term === undefined) void group.transfer(undefined).catch(() => undefined);
-    else await this.#tell('job_sealed', { ...sealed, kept: { term, retention_ms } });
+    else await this.#propose('job_sealed', { ...sealed, kept: { term, retention_ms } });
   }
 
-  async #tell(type: string, data: Readonly<Record<string, unknown>>): Promise<void> {
+  async #propose(type: string, data: Readonly<Record<string, unknown>>): Promise<void> {
     if (this.#stopped) return;
-    await this.#heard(this.#main.propose({ type, data, actor: 'engine' }, 'control'));
+    await this.#waitWithTimeout(this.#main.propose({ type, data, actor: 'engine' }, 'control'));
   }
 
   /**
    * Waits for a proposal, with a timeout. Without a quorum `main` never responds, which must not block shutdown or the
    * next round.
    */
-  #heard(answer: Promise<unknown>): Promise<void> {
+  #waitWithTimeout(answer: Promise<unknown>): Promise<void> {
     return new Promise((resolve, reject) => {
       const end = (): void => {
         cancel();
-        this.#unheard.delete(end);
+        this.#pendingWaits.delete(end);
         resolve();
       };
-      const cancel = this.#options.clock.after(HEARD_MS, end);
-      this.#unheard.add(end);
+      const cancel = this.#options.clock.after(PROPOSAL_TIMEOUT_MS, end);
+      this.#pendingWaits.add(end);
       answer.catch(reject).finally(end);
     });
   }

@@ -4,13 +4,13 @@
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { isIn } from '../../log/format/members.ts';
+import { includesMember } from '../../log/format/members.ts';
 import type { HostedGroup } from './hosted-group.ts';
 
 /** The number of rejoin requests per round. The remaining groups follow in later rounds. */
 const RETURNS_MAX = 100;
 
-export interface ReturnOptions {
+export interface GroupRejoinerOptions {
   readonly nodeId: string;
   readonly log: Log;
   /** Requests that the other members of a group replace this node's lost store with its new store. */
@@ -23,12 +23,12 @@ export interface SharedGroup {
   readonly others: readonly string[];
 }
 
-export class GroupReturns {
-  readonly #options: ReturnOptions;
+export class GroupRejoiner {
+  readonly #options: GroupRejoinerOptions;
   /** The offset in the list of groups at which the next round starts. */
   #from = 0;
 
-  constructor(options: ReturnOptions) {
+  constructor(options: GroupRejoinerOptions) {
     this.#options = options;
   }
 
@@ -36,10 +36,10 @@ export class GroupReturns {
   readonly isReturning = ({ group: { group }, others }: SharedGroup): boolean => {
     if (group === undefined || others.length === 0) return false;
     const { nodeId: id, log } = this.#options;
-    return !isIn(group.members().voters, { id, store: log.identity.storeId });
+    return !includesMember(group.members().voters, { id, store: log.identity.storeId });
   };
 
-  async ask(all: readonly SharedGroup[]): Promise<void> {
+  async request(all: readonly SharedGroup[]): Promise<void> {
     const some = [...all.slice(this.#from), ...all].slice(0, Math.min(all.length, RETURNS_MAX));
     // Rotate through the groups, so that leaderless groups cannot starve the others.
     this.#from = (this.#from + some.length) % Math.max(all.length, 1);

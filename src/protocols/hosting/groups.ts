@@ -24,21 +24,21 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import {
   type GroupRow,
   GROUPS,
-  isOver,
-  liveGroupNamed,
+  hasGroupEnded,
+  liveGroupByName,
 } from '../../projections/groups/group-table.ts';
 import { SEALED_LOGS, sealedLog } from '../../projections/groups/sealed-logs.ts';
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
-import type { GroupDirectory, NodeQuestions } from '../transport/router.ts';
+import type { GroupDirectory, NodeRpc } from '../transport/router.ts';
 import type { Group } from '../group/group.ts';
 import { HostedGroup } from './hosted-group.ts';
 import { ClockCorrections } from './clock-corrections.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { GroupRegistration } from './group-registration.ts';
 import { ConcurrencyLimit } from '../../base/concurrency-limit.ts';
-import { FollowingMain } from './following-main.ts';
-import { GroupReturns, type ReturnOptions, type SharedGroup } from './group-returns.ts';
+import { MainFollower } from './following-main.ts';
+import { GroupRejoiner, type GroupRejoinerOptions, type SharedGroup } from './group-returns.ts';
 import { SealedGroups } from './sealed-groups.ts';
 import { isClosed } from './sealed-log.ts';
 import type { NodeMemory } from '../group/node-memory.ts';
@@ -71,20 +71,20 @@ export const HOSTING_TIMES: HostingTimes = {
  * Returns the current idle timeout. Under memory pressure it is one round, which leaves time for the request that
  * loaded the group.
  */
-function restNow({ rest, round }: HostingTimes, memory: NodeMemory): Milliseconds {
+function currentIdleTimeout({ rest, round }: HostingTimes, memory: NodeMemory): Milliseconds {
   return memory.isCrowdedByGroups ? Math.min(rest, round) : rest;
 }
 
 /** The number of groups opened concurrently. Each one reads its log and then starts an election. */
 const OPENINGS_MAX = 4;
 
-export interface GroupsOptions extends ReturnOptions {
+export interface GroupsOptions extends GroupRejoinerOptions {
   readonly main: Group;
   readonly clock: Clock;
   readonly times?: HostingTimes;
   readonly exchange: GroupDirectory;
   /** The channel for copying sealed logs between nodes, or undefined for a standalone node. */
-  readonly questions: NodeQuestions | undefined;
+  readonly questions: NodeRpc | undefined;
   /** The retention period for the logs of groups whose seal this node reports. */
   readonly sealedRetention: Milliseconds;
   readonly yieldTurn: () => Promise<void>;
@@ -106,7 +106,7 @@ export interface HostingStatus {
 }
 
 interface Hosted extends SharedGroup {
-  readonly following: FollowingMain;
+  readonly following: MainFollower;
   /** Set once the group's engine is being stopped permanently. */
   ended?: Promise<void>;
   /** The monotonic time at which this node first saw the group's seal in `main`. */
@@ -124,17 +124,17 @@ export class Groups {
     OPENINGS_MAX,
     () => this.#options.main.memory.isFullOfGroups,
   );
-  readonly #telling: GroupRegistration;
+  readonly #registration: GroupRegistration;
   readonly #sealed: SealedGroups;
   readonly #clocks: ClockCorrections;
   /** Whether the tables of `main` are up to date. At startup they may be as old as its newest snapshot. */
   #main: 'old' | 'asked' | 'current' = 'old';
-  readonly #greeting: Loop;
+  readonly #newGroupsLoop: Loop;
   readonly #round: Loop;
   /** The names of groups whose rows in `main` have changed and are not processed yet. */
   readonly #changed = new Set<string>();
   readonly #unlisten: () => void;
-  readonly #returns: GroupReturns;
+  readonly #returns: GroupRejoiner;
   /**
    * The tables that were last reconciled. The reference is weak, so that they can be collected after an installed
    * snapshot replaces them.
@@ -147,8 +147,8 @@ export class Groups {
     this.#options = options;
     this.#times = times;
     this.#clocks = new ClockCorrections(onError);
-    this.#returns = new GroupReturns(options);
-    this.#telling = new GroupRegistration(options);
+    this.#returns = new GroupRejoiner(options);
+    this.#registration = new GroupRegistration(options);
     this.#sealed = new SealedGroups({
       ...options,
       rest: times.rest,
@@ -161,14 +161,18 @@ export class Groups {
       interval: times.round,
       onError: (error: unknown) => onError('main', error),
     };
-    this.#greeting = new Loop({ name: 'new groups', run: () => this.#greet(), ...scheduler });
-    this.#round = new Loop({ name: 'groups', run: () => this.#goRound(), ...scheduler });
+    this.#newGroupsLoop = new Loop({
+      name: 'new groups',
+      run: () => this.#hostNewGroups(),
+      ...scheduler,
+    });
+    this.#round = new Loop({ name: 'groups', run: () => this.#runRound(), ...scheduler });
     this.#unlisten = main.onApplied((applied) => this.#note(applied));
   }
 
   /** Starts hosting the groups that `main` assigns to this node. */
   start(): void {
-    for (const loop of [this.#greeting, this.#round]) loop.start().poke();
+    for (const loop of [this.#newGroupsLoop, this.#round]) loop.start().poke();
   }
 
   /** Returns the loaded groups. */
@@ -178,7 +182,7 @@ export class Groups {
 
   /** Returns a group if it is loaded. */
   inMemory(name: string): Group | undefined {
-    const row = liveGroupNamed(this.#tables, name);
+    const row = liveGroupByName(this.#tables, name);
     return row === undefined
       ? this.#sealed.inMemory(name)
       : this.#hosted.get(keyOf(row))?.group.group;
@@ -195,7 +199,7 @@ export class Groups {
    * without an incarnation selects the live group, or otherwise the most recently sealed one.
    */
   async group(name: string): Promise<Group | undefined> {
-    const row = liveGroupNamed(this.#tables, name);
+    const row = liveGroupByName(this.#tables, name);
     if (row === undefined) return this.#sealed.group(name);
     // The group may have been founded in this event-loop turn.
     this.#hostFounded(row);
@@ -215,7 +219,7 @@ export class Groups {
   }
 
   loops(): readonly LoopStatus[] {
-    const own = [this.#greeting.status(), this.#round.status()];
+    const own = [this.#newGroupsLoop.status(), this.#round.status()];
     return [...own, ...this.awake().flatMap((group) => group.loops())];
   }
 
@@ -227,9 +231,9 @@ export class Groups {
   /** Stops all groups and keeps their logs. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#telling.stop();
+    this.#registration.stop();
     this.#unlisten();
-    await Promise.all([this.#greeting.stop(), this.#round.stop(), this.#sealed.stop()]);
+    await Promise.all([this.#newGroupsLoop.stop(), this.#round.stop(), this.#sealed.stop()]);
     await Promise.all([...this.#hosted.values()].map(({ group }) => group.stop()));
     this.#hosted.clear();
   }
@@ -267,42 +271,42 @@ export class Groups {
     const changed = changes.filter(({ table }) => table.definition.name === GROUPS.name);
     if (changed.length === 0) return;
     for (const { key } of changed) this.#changed.add(key);
-    this.#greeting.poke();
+    this.#newGroupsLoop.poke();
   }
 
-  async #greet(): Promise<void> {
+  async #hostNewGroups(): Promise<void> {
     // Let the current batch finish applying, so that a group that it both creates and ends is never opened.
     await Promise.resolve();
-    this.#askMain();
+    this.#syncMain();
     for (const name of this.#changed) this.#hostFounded(this.#tables.of(GROUPS).get(name));
     this.#changed.clear();
-    await this.#telling.foundings();
+    await this.#registration.foundGroups();
   }
 
   #hostFounded(row: GroupRow | undefined): void {
     if (row?.state === 'founded' && this.#isOurs(row)) this.#host(row);
   }
 
-  async #goRound(): Promise<void> {
-    this.#askMain();
-    if (!this.#isSeen) await this.#followAgain();
+  async #runRound(): Promise<void> {
+    this.#syncMain();
+    if (!this.#isSeen) await this.#tryReconcile();
     this.#clocks.look([this.#options.main, ...this.awake()]);
     this.wakeDue(this.#options.main.now());
     const all = [...this.#hosted.values()];
     const returning = new Set(all.filter(this.#returns.isReturning));
-    const rest = restNow(this.#times, this.#options.main.memory);
+    const rest = currentIdleTimeout(this.#times, this.#options.main.memory);
     for (const hosted of all) if (!returning.has(hosted)) this.#visit(hosted, rest);
     this.#openings.resume();
     this.#sealed.look();
-    await this.#telling.report(this.awake());
-    await this.#returns.ask([...returning]);
+    await this.#registration.report(this.awake());
+    await this.#returns.request([...returning]);
   }
 
   /**
    * Starts a linearizable read of `main`, unless one has already succeeded. After that read, `main` has applied
    * everything that was committed before this node started.
    */
-  #askMain(): void {
+  #syncMain(): void {
     if (this.#main !== 'old') return;
     this.#main = 'asked';
     void this.#options.main.read().then(({ kind }) => {
@@ -317,16 +321,16 @@ export class Groups {
     const { group } = hosted.group;
     try {
       hosted.following.followNodes();
-      if (group && this.#telling.isReported(group)) hosted.group.restAfter(rest);
+      if (group && this.#registration.isReported(group)) hosted.group.unloadIfIdle(rest);
     } catch (error) {
       this.#options.onError(hosted.group.id.id, error);
     }
   }
 
   /** Reconciles with `main`. After an error, the next round tries again. */
-  async #followAgain(): Promise<void> {
+  async #tryReconcile(): Promise<void> {
     try {
-      await this.#follow();
+      await this.#reconcile();
     } catch (error) {
       this.#seen = undefined;
       throw error;
@@ -334,7 +338,7 @@ export class Groups {
   }
 
   /** Hosts the groups that `main` lists for this node, and removes the groups that have ended. */
-  async #follow(): Promise<void> {
+  async #reconcile(): Promise<void> {
     this.#seen = new WeakSet([this.#tables]);
     for (const row of this.rows()) this.#host(row);
     this.#sealed.changed();
@@ -366,7 +370,7 @@ export class Groups {
       onError,
     });
     const others = row.voters.filter((voter) => voter !== this.#options.nodeId);
-    const following = new FollowingMain(main, group, onError);
+    const following = new MainFollower(main, group, onError);
     this.#hosted.set(keyOf(id), { group, following, others, sealSeenAt: undefined });
     void group.wake('patient');
   }
@@ -394,7 +398,7 @@ export class Groups {
   /** Reports whether a group has ended. A group whose creation `main` has not applied yet has not ended. */
   #isGone(id: GroupId): boolean {
     const row = this.#tables.of(GROUPS).get(id.id);
-    if (row?.incarnation === id.incarnation) return isOver(row) && this.#isDone(row);
+    if (row?.incarnation === id.incarnation) return hasGroupEnded(row) && this.#isDone(row);
     return this.#options.main.machine.momentAt(0).token >= id.incarnation;
   }
 
@@ -415,7 +419,7 @@ export class Groups {
     if (hosted === undefined) return;
     await (hosted.ended ??= hosted.group.end());
     this.#hosted.delete(keyOf(id));
-    this.#options.main.memory.ended(id.incarnation);
+    this.#options.main.memory.markEnded(id.incarnation);
   }
 
   /** Removes a group completely, including its timers, its memory and its stored data. */
@@ -424,7 +428,7 @@ export class Groups {
     await Promise.all([hosted?.group.end(), this.#sealed.close(id)]);
     await this.#options.log.remove(id);
     this.#hosted.delete(keyOf(id));
-    this.#options.main.memory.ended(id.incarnation);
+    this.#options.main.memory.markEnded(id.incarnation);
   }
 }
 

@@ -17,7 +17,7 @@
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Departure } from '../engine.ts';
+import type { StopReason } from '../engine.ts';
 import { type GroupDirectory, type Participant, UNKNOWN_GROUP } from '../transport/router.ts';
 import type { Group } from '../group/group.ts';
 import type { ConcurrencyLimit, Urgency } from '../../base/concurrency-limit.ts';
@@ -42,7 +42,7 @@ export interface HostedGroupOptions {
 }
 
 /** The state that is kept for an unloaded group. */
-interface Remembered {
+interface UnloadedState {
   /** The last known leader. Losing the link to it loads the group. */
   readonly leader: string | undefined;
   /** The log time at which the next duty is due. */
@@ -53,7 +53,7 @@ interface Remembered {
   readonly notBefore: Milliseconds;
 }
 
-interface Asleep extends Remembered {
+interface Asleep extends UnloadedState {
   readonly kind: 'asleep';
   /** Unregisters the stub from the exchange. */
   readonly leave: () => void;
@@ -73,7 +73,7 @@ type State =
 const SOON_MS: Milliseconds = 60_000;
 
 const NEVER = Number.POSITIVE_INFINITY;
-const NOTHING: Remembered = { leader: undefined, dueAt: NEVER, applied: 0, notBefore: 0 };
+const NOTHING: UnloadedState = { leader: undefined, dueAt: NEVER, applied: 0, notBefore: 0 };
 
 export class HostedGroup {
   readonly id: GroupId;
@@ -125,10 +125,11 @@ export class HostedGroup {
   }
 
   /** Unloads the group if it has been idle for at least `idle`. */
-  restAfter(idle: Milliseconds): void {
+  unloadIfIdle(idle: Milliseconds): void {
     const { group } = this;
     if (group === undefined || this.#wasTouched(group)) return;
-    if (this.#options.clock.monotonic() - this.#touchedAt >= idle) this.#rest(group, dueIn(group));
+    if (this.#options.clock.monotonic() - this.#touchedAt >= idle)
+      this.#unload(group, dueIn(group));
   }
 
   /** Stops the group for the rest of this run. Its log stays on disk for the next start. Idempotent. */
@@ -159,10 +160,10 @@ export class HostedGroup {
 
   async #open(asleep: Asleep, urgency: Urgency): Promise<Group | undefined> {
     try {
-      return await this.#options.openings.take(this, urgency, () => this.#openNow());
+      return await this.#options.openings.run(this, urgency, () => this.#openNow());
     } catch (error) {
       this.#options.onError(error);
-      this.#fellAsleep(asleep);
+      this.#onOpenFailed(asleep);
       return undefined;
     } finally {
       asleep.leave();
@@ -174,7 +175,7 @@ export class HostedGroup {
     await this.#closed;
     if (this.#isOver()) return undefined;
     const group = await this.#options.open();
-    if (this.#isOver()) return this.#dismissed(group);
+    if (this.#isOver()) return this.#discard(group);
     this.#state = { kind: 'awake', group };
     return group;
   }
@@ -183,18 +184,18 @@ export class HostedGroup {
     return this.#state.kind === 'over';
   }
 
-  async #dismissed(group: Group): Promise<undefined> {
+  async #discard(group: Group): Promise<undefined> {
     await group.stop('resting');
     return undefined;
   }
 
-  #fellAsleep({ applied, leader }: Asleep): void {
+  #onOpenFailed({ applied, leader }: Asleep): void {
     if (this.#isOver()) return;
     const notBefore = this.#options.clock.monotonic() + REOPEN_MS;
     this.#state = this.#asleep({ applied, leader, notBefore, dueAt: 0 });
   }
 
-  #rest(group: Group, dueAt: Milliseconds): void {
+  #unload(group: Group, dueAt: Milliseconds): void {
     if (dueAt - group.now() < SOON_MS) return;
     const { leader } = group;
     // Register the stub before stopping the engine, so that no message is lost in between.
@@ -203,22 +204,22 @@ export class HostedGroup {
     this.#closed = group.stop('resting').catch(this.#options.onError);
   }
 
-  async #end(why: Departure): Promise<void> {
+  async #end(why: StopReason): Promise<void> {
     const state = this.#state;
     this.#state = { kind: 'over' };
     if (state.kind === 'asleep') state.leave();
-    if (state.kind === 'waking') await this.#passed(state.woken);
+    if (state.kind === 'waking') await this.#expedite(state.woken);
     if (state.kind === 'awake') this.#closed = state.group.stop(why).catch(this.#options.onError);
     await this.#closed;
   }
 
   /** Moves a stopped group to the front of the opening queue, so that the caller does not wait for other groups. */
-  #passed(woken: Promise<unknown>): Promise<unknown> {
+  #expedite(woken: Promise<unknown>): Promise<unknown> {
     this.#options.openings.prioritize(this);
     return woken;
   }
 
-  #asleep(remembered: Remembered): Asleep {
+  #asleep(remembered: UnloadedState): Asleep {
     const leave = this.#options.exchange.join(this.id, this.#stub(remembered.leader));
     return { kind: 'asleep', leave, ...remembered };
   }
@@ -228,16 +229,16 @@ export class HostedGroup {
     const stub: Participant = {
       receive: (message) => {
         if (this.kind === 'asleep')
-          void this.#wokenFrom(stub).then((woken) => woken?.receive(message));
+          void this.#loadParticipant(stub).then((woken) => woken?.receive(message));
         // A peer has the group open and may need this node's vote, so prioritize opening it.
         else void this.wake('urgent');
       },
       asked: async (from, topic, question) => {
-        const woken = await this.#wokenFrom(stub);
+        const woken = await this.#loadParticipant(stub);
         return woken === undefined ? [UNKNOWN_GROUP] : woken.asked(from, topic, question);
       },
       streamed: async (from, header, chunks) => {
-        const woken = await this.#wokenFrom(stub);
+        const woken = await this.#loadParticipant(stub);
         return woken === undefined ? [UNKNOWN_GROUP] : woken.streamed(from, header, chunks);
       },
       linkUp: () => undefined,
@@ -249,7 +250,7 @@ export class HostedGroup {
   }
 
   /** Loads the group and returns its engine's participant, or undefined if only the stub is registered. */
-  async #wokenFrom(stub: Participant): Promise<Participant | undefined> {
+  async #loadParticipant(stub: Participant): Promise<Participant | undefined> {
     await this.wake('urgent');
     const participant = this.#options.exchange.participant(this.id);
     return participant === stub ? undefined : participant;

@@ -15,7 +15,7 @@ import { CHUNK_BYTES } from '../../log/read/reader.ts';
 import type { SnapshotWriter } from '../../log/snapshots/snapshot-file.ts';
 import type { SealedLogRow } from '../../projections/groups/sealed-logs.ts';
 import type { Fields } from '../transport/fields.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 
 const LOG_TOPIC = 'sealed-log';
 const SNAPSHOT_TOPIC = 'sealed-snapshot';
@@ -23,7 +23,7 @@ const SNAPSHOT_TOPIC = 'sealed-snapshot';
 type Seal = Pick<SealedLogRow, 'sealed_index' | 'sealed_term'>;
 
 /** The peer did not respond or does not have the log. This is an expected condition, and the copy is retried later. */
-export class NoCopy extends Error {}
+export class CopyUnavailableError extends Error {}
 
 /** Reports whether the local log matches the committed log up to the seal. */
 export async function holdsSeal(log: Log, id: GroupId, seal: Seal): Promise<boolean> {
@@ -40,15 +40,15 @@ export async function termAt(log: Log, id: GroupId, index: number): Promise<numb
 }
 
 /** Registers the handlers that serve copies to other nodes. */
-export function serveCopies(questions: NodeQuestions, log: Log): void {
+export function serveCopies(questions: NodeRpc, log: Log): void {
   questions.answer(LOG_TOPIC, (_from, question) => logPart(log, question));
   questions.answer(SNAPSHOT_TOPIC, (_from, question) => snapshotPart(log, question));
 }
 
 async function logPart(log: Log, question: Fields): Promise<readonly unknown[]> {
-  const id = { id: question.text(), incarnation: question.whole() };
-  const seal = { sealed_index: question.whole(), sealed_term: question.whole() };
-  const from = question.whole();
+  const id = { id: question.text(), incarnation: question.uint() };
+  const seal = { sealed_index: question.uint(), sealed_term: question.uint() };
+  const from = question.uint();
   if (!(await holdsSeal(log, id, seal))) return ['missing'];
   if (from <= log.floor(id).index) return oldestSnapshot(log, id);
   for await (const { frames } of log.read(id, from, { to: seal.sealed_index, uncommitted: true }))
@@ -64,10 +64,10 @@ async function oldestSnapshot(log: Log, id: GroupId): Promise<readonly unknown[]
 }
 
 async function snapshotPart(log: Log, question: Fields): Promise<readonly unknown[]> {
-  const id = { id: question.text(), incarnation: question.whole() };
-  const reader = await log.snapshots(id).open(question.whole());
+  const id = { id: question.text(), incarnation: question.uint() };
+  const reader = await log.snapshots(id).open(question.uint());
   try {
-    return [reader.bytes, reader.digest, await reader.readAt(question.whole(), CHUNK_BYTES)];
+    return [reader.bytes, reader.digest, await reader.readAt(question.uint(), CHUNK_BYTES)];
   } finally {
     await reader.close();
   }
@@ -77,7 +77,7 @@ export interface CopyOptions {
   readonly log: Log;
   readonly id: GroupId;
   readonly seal: Seal;
-  readonly questions: NodeQuestions;
+  readonly questions: NodeRpc;
   readonly peer: string;
   /** Whether a snapshot is acceptable in place of entries that the peer has trimmed. */
   readonly takesSnapshot: boolean;
@@ -111,11 +111,11 @@ export class SealedCopy {
 
   async #ask(topic: string, values: readonly unknown[]): Promise<Fields> {
     const { questions, peer: nodeId, id, isWanted } = this.#options;
-    if (!isWanted()) throw new NoCopy('the copy is not needed any more');
+    if (!isWanted()) throw new CopyUnavailableError('the copy is not needed any more');
     return questions
       .askNode({ nodeId }, topic, [id.id, id.incarnation, ...values])
       .catch((cause: unknown) => {
-        throw new NoCopy(`${nodeId} does not answer`, { cause });
+        throw new CopyUnavailableError(`${nodeId} does not answer`, { cause });
       });
   }
 
@@ -124,8 +124,8 @@ export class SealedCopy {
     const { takesSnapshot, peer } = this.#options;
     const kind = answer.text();
     if (kind === 'frames') return this.#append(framesIn(answer, from), from);
-    if (kind === 'trimmed' && takesSnapshot) return this.#install(answer.whole(), answer.whole());
-    throw new NoCopy(`${peer} does not have entry ${from}`);
+    if (kind === 'trimmed' && takesSnapshot) return this.#install(answer.uint(), answer.uint());
+    throw new CopyUnavailableError(`${peer} does not have entry ${from}`);
   }
 
   /** Appends frames like a Raft follower. Keeps matching entries, and truncates the log at the first term conflict. */
@@ -149,7 +149,7 @@ export class SealedCopy {
       await writer.abandon();
       throw error;
     });
-    if (!(await writer.hold(digest))) throw new NoCopy('the snapshot is damaged');
+    if (!(await writer.hold(digest))) throw new CopyUnavailableError('the snapshot is damaged');
     await log.startAfter(id, { index, term });
     await snapshots.publish(index);
     return index + 1;
@@ -159,7 +159,7 @@ export class SealedCopy {
   async #fetch(index: number, writer: SnapshotWriter): Promise<Buffer> {
     for (let offset = 0; ; offset += CHUNK_BYTES) {
       const answer = await this.#ask(SNAPSHOT_TOPIC, [index, offset]);
-      const [bytes, digest] = [answer.whole(), Buffer.from(answer.bytes())] as const;
+      const [bytes, digest] = [answer.uint(), Buffer.from(answer.bytes())] as const;
       await writer.write(answer.bytes());
       if (offset + CHUNK_BYTES >= bytes) return digest;
     }
@@ -168,11 +168,11 @@ export class SealedCopy {
 
 function framesIn(answer: Fields, from: number): readonly Buffer[] {
   // Copy the frames, so that the socket's buffer can be freed.
-  const frames = answer.manyBytes().map((frame) => Buffer.from(frame));
+  const frames = answer.bytesList().map((frame) => Buffer.from(frame));
   const isWhole = frames.every((frame, place) => {
     const read = readFrame(frame, 0);
     return read.kind === 'frame' && read.next === frame.length && indexOf(frame) === from + place;
   });
-  if (frames.length === 0 || !isWhole) throw new NoCopy('the entries are damaged');
+  if (frames.length === 0 || !isWhole) throw new CopyUnavailableError('the entries are damaged');
   return frames;
 }

@@ -11,15 +11,15 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import {
   SEALED_LOGS,
   sealedLog,
-  sealedLogNamed,
+  sealedLogByName,
   type SealedLogRow,
 } from '../../projections/groups/sealed-logs.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 import { ConcurrencyLimit, type Urgency } from '../../base/concurrency-limit.ts';
 import type { Group } from '../group/group.ts';
 import { HostedGroup, NO_DIRECTORY } from './hosted-group.ts';
 import { rowBytes } from '../group/node-memory.ts';
-import { NoCopy, serveCopies } from './sealed-copy.ts';
+import { CopyUnavailableError, serveCopies } from './sealed-copy.ts';
 import { isComplete, openSealed } from './sealed-log.ts';
 
 /** The number of concurrent opens: one for background completion, and the rest for readers. */
@@ -36,7 +36,7 @@ export interface SealedGroupsOptions {
   readonly main: Group;
   readonly log: Log;
   readonly clock: Clock;
-  readonly questions: NodeQuestions | undefined;
+  readonly questions: NodeRpc | undefined;
   readonly yieldTurn: () => Promise<void>;
   /** How long a group stays in memory after its last reader. */
   readonly rest: Milliseconds;
@@ -68,13 +68,13 @@ export class SealedGroups {
   }
 
   inMemory(name: string): Group | undefined {
-    const row = sealedLogNamed(this.#options.main.machine.tables, name);
+    const row = sealedLogByName(this.#options.main.machine.tables, name);
     return row && this.#open.get(row.incarnation)?.group;
   }
 
   /** Returns a sealed group, or undefined if there is no such log or no reachable node has it. */
   async group(name: string): Promise<Group | undefined> {
-    const row = sealedLogNamed(this.#options.main.machine.tables, name);
+    const row = sealedLogByName(this.#options.main.machine.tables, name);
     return row && this.#wake(row, 'urgent');
   }
 
@@ -86,7 +86,7 @@ export class SealedGroups {
   /** Unloads idle groups and starts a completion pass if one is due. The host calls this in every round. */
   look(): void {
     const { clock, rest } = this.#options;
-    for (const hosted of this.#open.values()) this.#letGo(hosted, rest);
+    for (const hosted of this.#open.values()) this.#evictIfIdle(hosted, rest);
     if (this.#completing !== undefined || clock.monotonic() < this.#completeAt) return;
     this.#completeAt = Number.POSITIVE_INFINITY;
     this.#completing = this.#completeAll().finally(() => (this.#completing = undefined));
@@ -140,8 +140,8 @@ export class SealedGroups {
     }
   }
 
-  #letGo(hosted: HostedGroup, idle: Milliseconds): void {
-    hosted.restAfter(idle);
+  #evictIfIdle(hosted: HostedGroup, idle: Milliseconds): void {
+    hosted.unloadIfIdle(idle);
     if (hosted.kind === 'asleep') this.#open.delete(hosted.id.incarnation);
   }
 
@@ -149,12 +149,12 @@ export class SealedGroups {
     const { clock, release } = this.#options;
     const id = { id: row.id, incarnation: row.incarnation };
     const onError = (error: unknown): void => {
-      if (!(error instanceof NoCopy)) this.#options.onError(row.id, error);
+      if (!(error instanceof CopyUnavailableError)) this.#options.onError(row.id, error);
     };
     const isWanted = (): boolean => this.#isWanted(row);
     const open = async (): Promise<Group> => {
       await release(id);
-      if (!isWanted()) throw new NoCopy('the log was deleted meanwhile');
+      if (!isWanted()) throw new CopyUnavailableError('the log was deleted meanwhile');
       // Other groups may have been opened while this one was queued.
       this.#makeRoom();
       return openSealed({ ...this.#options, id, row, peers: this.#peers(), isWanted, onError });

@@ -16,9 +16,9 @@ import { decodeOutcomePage, firstOfPage } from '../../log/format/outcome-page.ts
 import type { Clock } from '../../base/time.ts';
 import type { SealedLogRow } from '../../projections/groups/sealed-logs.ts';
 import { projectionsOf } from '../../projections/registry.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 import { Group } from '../group/group.ts';
-import { holdsSeal, NoCopy, SealedCopy } from './sealed-copy.ts';
+import { holdsSeal, CopyUnavailableError, SealedCopy } from './sealed-copy.ts';
 import { NO_MEMBERS } from '../../log/format/members.ts';
 import { splitFrames } from '../../log/format/frame.ts';
 import type { ConfigurationChange, Engine, EngineStatus, StartEngine } from '../engine.ts';
@@ -43,7 +43,7 @@ export interface SealedLogOptions {
   readonly id: GroupId;
   readonly row: SealedLogRow;
   /** The channel for requests to peers, or undefined for a standalone node. */
-  readonly questions: NodeQuestions | undefined;
+  readonly questions: NodeRpc | undefined;
   readonly peers: readonly string[];
   readonly isWanted: () => boolean;
   readonly yieldTurn: () => Promise<void>;
@@ -53,10 +53,10 @@ export interface SealedLogOptions {
 /** @throws CopyUnavailableError if neither this node nor any reachable peer has the log. */
 export async function openSealed(options: SealedLogOptions): Promise<Group> {
   const { log, id, row } = options;
-  if (isComplete(log, row)) return verified(await replayed(options), row);
+  if (isComplete(log, row)) return verifyDigest(await openReadOnly(options), row);
   if (!isClosed(log, id)) await mark(options, CLOSED);
   await copyIfMissing(options);
-  const group = verified(await replayed(options), row);
+  const group = verifyDigest(await openReadOnly(options), row);
   await recordLastPage(log, group);
   await mark(options, SEALED);
   return group;
@@ -75,7 +75,8 @@ async function copyIfMissing(options: SealedLogOptions): Promise<void> {
   const copies = copiesOf(options);
   while (!(await holdsSeal(log, id, row))) {
     const copy = copies.shift();
-    if (copy === undefined) throw new NoCopy(`no node that answers has the log of ${id.id}`);
+    if (copy === undefined)
+      throw new CopyUnavailableError(`no node that answers has the log of ${id.id}`);
     await copy.run().catch(options.onError);
   }
 }
@@ -88,7 +89,14 @@ function copiesOf({ questions, peers, row: seal, ...options }: SealedLogOptions)
   );
 }
 
-function replayed({ log, clock, id, row, yieldTurn, onError }: SealedLogOptions): Promise<Group> {
+function openReadOnly({
+  log,
+  clock,
+  id,
+  row,
+  yieldTurn,
+  onError,
+}: SealedLogOptions): Promise<Group> {
   return Group.open({
     id,
     log,
@@ -110,7 +118,7 @@ function replayed({ log, clock, id, row, yieldTurn, onError }: SealedLogOptions)
  * Verifies the digest against the seal. A snapshot taken after the seal has a later digest, so it is covered only by
  * its own checksum.
  */
-function verified(group: Group, { id, sealed_index, sealed_root }: SealedLogRow): Group {
+function verifyDigest(group: Group, { id, sealed_index, sealed_root }: SealedLogRow): Group {
   const { machine } = group;
   if (machine.position.index > sealed_index || machine.digest() === sealed_root) return group;
   throw new Error(

@@ -8,12 +8,12 @@
  *
  * If neither side can reach the other at a known address, the operator must set the new address in PEERS.
  */
-import { isIn, type Member, type Members } from '../../log/format/members.ts';
+import { includesMember, type Member, type Members } from '../../log/format/members.ts';
 import type { ConfigurationChange, MemberEngine } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { PeerIdentity } from '../transport/network.ts';
-import type { NodeQuestions } from '../transport/router.ts';
-import { isOf } from './admitting.ts';
+import type { NodeRpc } from '../transport/router.ts';
+import { matchesPeer } from './admitting.ts';
 
 const MOVED_TOPIC = 'moved';
 /** The maximum number of addresses per member. The newest address is stored and tried first. */
@@ -21,12 +21,12 @@ const ADDRESSES_MAX = 4;
 
 type Verdict = readonly [kind: ConfigurationChange['kind'], reason: string];
 
-function refused(reason: string): Verdict {
+function refuse(reason: string): Verdict {
   return ['refused', reason];
 }
 
 export interface AddressUpdateOptions {
-  readonly exchange: NodeQuestions;
+  readonly exchange: NodeRpc;
   readonly engine: () => MemberEngine;
   readonly self: () => Member;
 }
@@ -36,7 +36,7 @@ export class AddressUpdate {
 
   constructor(options: AddressUpdateOptions) {
     this.#options = options;
-    options.exchange.answer(MOVED_TOPIC, (from, question) => this.#answer(from, question));
+    options.exchange.answer(MOVED_TOPIC, (from, question) => this.#handleRequest(from, question));
   }
 
   /** Sends this node's addresses to the leader if any of them is missing from the log. */
@@ -50,18 +50,18 @@ export class AddressUpdate {
     await exchange.askNode({ nodeId: leader }, MOVED_TOPIC, [asker]).catch(() => undefined);
   }
 
-  async #answer(from: PeerIdentity, question: Fields): Promise<Verdict> {
+  async #handleRequest(from: PeerIdentity, question: Fields): Promise<Verdict> {
     const [asker] = question.members().voters;
-    if (asker === undefined || !isOf(asker, from))
-      return refused('a node can only change its own address');
+    if (asker === undefined || !matchesPeer(asker, from))
+      return refuse('a node can only change its own address');
     return this.#options.engine().isLeader
       ? this.#relocate(asker)
-      : refused('this node does not lead');
+      : refuse('this node does not lead');
   }
 
   async #relocate(moved: Member): Promise<Verdict> {
-    const known = this.#known(moved);
-    if (known === undefined) return refused('the node is not a member');
+    const known = this.#findMember(moved);
+    if (known === undefined) return refuse('the node is not a member');
     const addresses = [...new Set([...moved.addresses, ...known.addresses])];
     const change = await this.#options
       .engine()
@@ -70,12 +70,12 @@ export class AddressUpdate {
   }
 
   #hasMoved(self: Member): boolean {
-    const known = this.#known(self);
+    const known = this.#findMember(self);
     return known !== undefined && !self.addresses.every((one) => known.addresses.includes(one));
   }
 
-  #known(who: Member): Member | undefined {
+  #findMember(who: Member): Member | undefined {
     const { voters, learners } = this.#options.engine().members();
-    return [...voters, ...learners].find((member) => isIn([member], who));
+    return [...voters, ...learners].find((member) => includesMember([member], who));
   }
 }

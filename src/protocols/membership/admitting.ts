@@ -17,7 +17,12 @@
  * `main` admits any node whose id is not in use. Any other group admits only a node that already belongs to the group,
  * and only with the store that `main` records for that node.
  */
-import { isIn, type Member, type Members, membersById } from '../../log/format/members.ts';
+import {
+  includesMember,
+  type Member,
+  type Members,
+  membersById,
+} from '../../log/format/members.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import type { MemberEngine } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
@@ -26,12 +31,12 @@ import type { PeerIdentity } from '../transport/network.ts';
 /** The node-level topic for joining `main`. */
 export const JOIN_TOPIC = 'join';
 /** The group-level topic for rejoining a group other than `main`. */
-export const RETURN_TOPIC = 'return';
+export const REJOIN_TOPIC = 'return';
 
 /** A store that responded within this time is alive. A second store with its node id is misconfigured or a copy. */
 const ALIVE_MS: Milliseconds = 5_000;
 
-export interface AdmittingOptions {
+export interface JoinHandlerOptions {
   readonly engine: MemberEngine;
   readonly clusterId: () => string;
   /** Returns the reason to reject a store that is not yet a member, or undefined to admit it. */
@@ -44,18 +49,18 @@ type Verdict = readonly [
 ];
 
 /** A follower's response without a leader address, which makes the sender retry shortly. */
-const ASK_AGAIN: Verdict = ['leader', ''];
+const RETRY: Verdict = ['leader', ''];
 
-export class Admitting {
-  readonly #options: AdmittingOptions;
+export class JoinHandler {
+  readonly #options: JoinHandlerOptions;
 
-  constructor(options: AdmittingOptions) {
+  constructor(options: JoinHandlerOptions) {
     this.#options = options;
   }
 
-  async answer(from: PeerIdentity, question: Fields): Promise<Verdict> {
+  async handle(from: PeerIdentity, question: Fields): Promise<Verdict> {
     const [candidate] = question.members().voters;
-    if (candidate === undefined || !isOf(candidate, from))
+    if (candidate === undefined || !matchesPeer(candidate, from))
       return ['refused', 'a node can only ask to join itself'];
     const wasIn = question.flag();
     const { role, leader_id } = this.#options.engine.status();
@@ -65,27 +70,27 @@ export class Admitting {
   }
 
   #admit(candidate: Member, wasIn: boolean): Verdict | Promise<Verdict> {
-    const known = this.#known(candidate);
+    const known = this.#respondToMember(candidate);
     if (known !== undefined) return known;
-    return wasIn ? this.#removed(candidate) : this.#takeIn(candidate);
+    return wasIn ? this.#confirmRemoved(candidate) : this.#addLearner(candidate);
   }
 
   /**
    * Confirms leadership with a read before responding `removed`. A deposed leader lacks the members that its successor
    * added.
    */
-  async #removed(candidate: Member): Promise<Verdict> {
+  async #confirmRemoved(candidate: Member): Promise<Verdict> {
     const { kind } = await this.#options.engine.read();
-    if (kind !== 'at') return ASK_AGAIN;
-    return this.#known(candidate) ?? this.#ifCommitted(['removed', '']);
+    if (kind !== 'at') return RETRY;
+    return this.#respondToMember(candidate) ?? this.#ifCommitted(['removed', '']);
   }
 
   /** Returns the response for an existing voter or learner, or undefined if the candidate is not a member. */
-  #known(candidate: Member): Verdict | Promise<Verdict> | undefined {
+  #respondToMember(candidate: Member): Verdict | Promise<Verdict> | undefined {
     const { engine, clusterId } = this.#options;
     const { voters, learners } = engine.members();
-    if (isIn(voters, candidate)) return ['voter', clusterId()];
-    return isIn(learners, candidate) ? this.#promote(candidate) : undefined;
+    if (includesMember(voters, candidate)) return ['voter', clusterId()];
+    return includesMember(learners, candidate) ? this.#promote(candidate) : undefined;
   }
 
   /**
@@ -103,10 +108,10 @@ export class Admitting {
    * leader could revert an uncommitted configuration.
    */
   #ifCommitted(verdict: Verdict): Verdict {
-    return this.#options.engine.areMembersCommitted() ? verdict : ASK_AGAIN;
+    return this.#options.engine.areMembersCommitted() ? verdict : RETRY;
   }
 
-  async #takeIn(candidate: Member): Promise<Verdict> {
+  async #addLearner(candidate: Member): Promise<Verdict> {
     const { engine, clusterId, objection } = this.#options;
     const reason = objection(candidate);
     if (reason !== undefined) return ['refused', reason];
@@ -121,7 +126,7 @@ export class Admitting {
 }
 
 /** The admission check for `main`. Returns a rejection reason if another store with this node id responded recently. */
-export function objectionToAlive(
+export function checkIdNotInUse(
   engine: Pick<MemberEngine, 'silenceOf'>,
   { id }: Member,
 ): string | undefined {
@@ -134,7 +139,7 @@ export function objectionToAlive(
  * The admission check for other groups. Returns a rejection reason if the node does not belong to the group, or if
  * `main` records a different store for the node.
  */
-export function objectionToStranger(
+export function checkGroupMember(
   belonging: ReadonlySet<string>,
   main: Members,
   { id, store }: Member,
@@ -145,6 +150,6 @@ export function objectionToStranger(
 }
 
 /** Reports whether the member has the same node id and store id as the authenticated peer. */
-export function isOf({ id, store }: Member, { nodeId, storeId }: PeerIdentity): boolean {
+export function matchesPeer({ id, store }: Member, { nodeId, storeId }: PeerIdentity): boolean {
   return id === nodeId && store === storeId;
 }

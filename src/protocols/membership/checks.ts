@@ -13,7 +13,7 @@
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { Loop } from '../../base/loop.ts';
 
-const LOOK_MS: Milliseconds = 1_000;
+const CHECK_INTERVAL_MS: Milliseconds = 1_000;
 
 export interface Check {
   look(): Promise<void>;
@@ -22,16 +22,21 @@ export interface Check {
 /**
  * Creates one loop for all checks. The checks run concurrently, so waiting for a dead node does not block the others.
  */
-export function loopOf(checks: readonly Check[], clock: Clock): Loop {
+export function createCheckLoop(checks: readonly Check[], clock: Clock): Loop {
   // The loop name appears in the `/status` response.
-  return new Loop({ name: 'standing', clock, interval: LOOK_MS, run: () => lookAll(checks) });
+  return new Loop({
+    name: 'standing',
+    clock,
+    interval: CHECK_INTERVAL_MS,
+    run: () => runChecks(checks),
+  });
 }
 
 /**
  * Runs all checks concurrently.
  * @throws the first error, after all checks have finished
  */
-async function lookAll(checks: readonly Check[]): Promise<void> {
+async function runChecks(checks: readonly Check[]): Promise<void> {
   const results = await Promise.allSettled(checks.map((check) => check.look()));
   const failed = results.find((result) => result.status === 'rejected');
   if (failed !== undefined) throw failed.reason;

@@ -15,24 +15,24 @@ import { membersById } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MemberEngine } from '../engine.ts';
 import type { PeerIdentity } from '../transport/network.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 
 const CONFIRM_TOPIC = 'confirm';
 const PAUSE_MS: Milliseconds = 250;
 
-export interface Confirmer {
+export interface ConfirmHandlerOptions {
   readonly engine: Pick<MemberEngine, 'members' | 'read'>;
   readonly clusterId: () => string;
 }
 
 /** Registers the handler for `confirm` requests. */
-export function answerConfirm(exchange: NodeQuestions, confirmer: Confirmer): void {
+export function registerConfirmHandler(exchange: NodeRpc, confirmer: ConfirmHandlerOptions): void {
   exchange.answer(CONFIRM_TOPIC, (from) => confirm(from, confirmer));
 }
 
 async function confirm(
   { nodeId }: PeerIdentity,
-  { engine, clusterId }: Confirmer,
+  { engine, clusterId }: ConfirmHandlerOptions,
 ): Promise<readonly [string, string]> {
   if (!membersById(engine.members()).has(nodeId))
     return ['refused', `${nodeId} is not a member of this cluster`];
@@ -41,8 +41,8 @@ async function confirm(
   return ['refused', `without ${nodeId} there is no majority (${read.code})`];
 }
 
-export interface AskingToConfirm {
-  readonly exchange: NodeQuestions;
+export interface ConfirmRequestOptions {
+  readonly exchange: NodeRpc;
   readonly addresses: readonly string[];
   readonly clock: Clock;
   /** The total time after which retries stop. */
@@ -54,7 +54,7 @@ export type Confirmation =
   | { readonly kind: 'refused'; readonly reason: string };
 
 /** Sends `confirm` to all addresses, and retries until one node confirms or the timeout expires. */
-export async function askToConfirm(asking: AskingToConfirm): Promise<Confirmation> {
+export async function requestConfirmation(asking: ConfirmRequestOptions): Promise<Confirmation> {
   const { clock, timeout } = asking;
   const until = clock.monotonic() + timeout;
   let last = await askAll(asking);
@@ -67,14 +67,14 @@ export async function askToConfirm(asking: AskingToConfirm): Promise<Confirmatio
 
 const SILENCE: Confirmation = { kind: 'refused', reason: 'no other node answers' };
 
-async function askAll({ exchange, addresses }: AskingToConfirm): Promise<Confirmation> {
+async function askAll({ exchange, addresses }: ConfirmRequestOptions): Promise<Confirmation> {
   const answers = await Promise.all(addresses.map((address) => askOne(exchange, address)));
   const heard = answers.filter((answer) => answer !== undefined);
   return heard.find(({ kind }) => kind === 'confirmed') ?? heard[0] ?? SILENCE;
 }
 
 /** Returns undefined if the node does not respond, or runs an older build that does not support the request. */
-async function askOne(exchange: NodeQuestions, address: string): Promise<Confirmation | undefined> {
+async function askOne(exchange: NodeRpc, address: string): Promise<Confirmation | undefined> {
   try {
     const answer = await exchange.askNode({ address }, CONFIRM_TOPIC, []);
     const [verdict, detail] = [answer.text(), answer.text()];

@@ -18,7 +18,7 @@ import type { Router } from '../transport/router.ts';
 
 export const HELD_TOPIC = 'history-held';
 
-const ANSWER_MS: Milliseconds = 1_000;
+const REQUEST_TIMEOUT_MS: Milliseconds = 1_000;
 /** A node that responded to this leader within this time is alive, even if the history request to it failed. */
 const HEARD_MS: Milliseconds = 5_000;
 
@@ -40,14 +40,14 @@ export interface HistoryHoldersOptions {
 }
 
 /** The entries that a node holds, from `missing + 1` to `last`. A node that trims its log counts as holding none. */
-interface Holding {
+interface HeldRange {
   readonly id: string;
   readonly missing: number;
   readonly last: number;
 }
 
 /** The held ranges by node id. Nodes that did not respond are absent. */
-type Holdings = ReadonlyMap<string, Holding>;
+type HeldRanges = ReadonlyMap<string, HeldRange>;
 
 const NOTHING = { missing: Number.POSITIVE_INFINITY, last: 0 } as const;
 
@@ -59,30 +59,30 @@ export class HistoryHolders {
   }
 
   /** Returns this node's response to a `history-held` request. */
-  answer(): readonly unknown[] {
+  respond(): readonly unknown[] {
     const { missing, last } = this.#own();
     return missing === NOTHING.missing ? ['trimmed'] : ['held', missing, last];
   }
 
   /** Returns a user-facing reason not to remove the `leaving` nodes yet, or undefined if no entry would be lost. */
-  async objectionTo(
+  async checkRemoval(
     leaving: readonly string[],
     staying: readonly string[],
   ): Promise<string | undefined> {
-    if (leaving.length === 0 || this.#isWholeAmong(staying)) return undefined;
+    if (leaving.length === 0 || this.#staysWithFullHistory(staying)) return undefined;
     const [going, left] = await Promise.all([this.#holdings(leaving), this.#holdings(staying)]);
     const silent = leaving.find((id) => !going.has(id) && this.#isHeard(id));
-    return silent === undefined ? this.#compared(going, left) : unanswered(silent);
+    return silent === undefined ? this.#compare(going, left) : formatNoResponse(silent);
   }
 
-  async #compared(going: Holdings, left: Holdings): Promise<string | undefined> {
+  async #compare(going: HeldRanges, left: HeldRanges): Promise<string | undefined> {
     const best = [...going.values()].reduce(fuller, { id: '', ...NOTHING });
     const least = leastMissing([...left.values()], await this.#options.newestSnapshot());
-    return best.missing < least ? objection(best, least) : undefined;
+    return best.missing < least ? formatHistoryLoss(best, least) : undefined;
   }
 
   /** Reports whether this node stays and has the complete history. In this common case no requests are needed. */
-  #isWholeAmong(staying: readonly string[]): boolean {
+  #staysWithFullHistory(staying: readonly string[]): boolean {
     const { nodeId, status } = this.#options;
     return staying.includes(nodeId) && status().state === 'whole';
   }
@@ -92,33 +92,33 @@ export class HistoryHolders {
     return silence !== undefined && silence < HEARD_MS;
   }
 
-  async #holdings(ids: readonly string[]): Promise<Holdings> {
+  async #holdings(ids: readonly string[]): Promise<HeldRanges> {
     const held = await Promise.all(ids.map((id) => this.#holding(id)));
     return new Map(held.flatMap((holding) => (holding ? [[holding.id, holding]] : [])));
   }
 
-  #holding(id: string): Promise<Holding | undefined> {
+  #holding(id: string): Promise<HeldRange | undefined> {
     const { nodeId, exchange, group } = this.#options;
     if (id === nodeId) return Promise.resolve(this.#own());
     const question = { group, topic: HELD_TOPIC, values: [] };
-    return exchange.ask(id, question, ANSWER_MS).then(
-      (answer) => ({ id, ...heldIn(answer) }),
+    return exchange.ask(id, question, REQUEST_TIMEOUT_MS).then(
+      (answer) => ({ id, ...decodeHeldRange(answer) }),
       () => undefined,
     );
   }
 
-  #own(): Holding {
+  #own(): HeldRange {
     const { nodeId: id, last, status } = this.#options;
     const { state, missing } = status();
     return { id, ...(state === 'trimmed' ? NOTHING : { missing, last: last() }) };
   }
 }
 
-function heldIn(answer: Fields): Omit<Holding, 'id'> {
-  return answer.text() === 'held' ? { missing: answer.whole(), last: answer.whole() } : NOTHING;
+function decodeHeldRange(answer: Fields): Omit<HeldRange, 'id'> {
+  return answer.text() === 'held' ? { missing: answer.uint(), last: answer.uint() } : NOTHING;
 }
 
-function fuller(one: Holding, other: Holding): Holding {
+function fuller(one: HeldRange, other: HeldRange): HeldRange {
   return other.missing < one.missing ? other : one;
 }
 
@@ -126,18 +126,18 @@ function fuller(one: Holding, other: Holding): Holding {
  * Returns the smallest number of missing entries among the remaining nodes, or infinity if no node qualifies.
  * @param snapshot a node behind this index is ignored, because it may be sent the snapshot and lose all earlier entries
  */
-function leastMissing(staying: readonly Holding[], snapshot: number): number {
+function leastMissing(staying: readonly HeldRange[], snapshot: number): number {
   const known = staying.filter(({ missing }) => missing !== NOTHING.missing);
   const bar = Math.max(snapshot, ...known.map(({ missing }) => missing));
   const kept = known.filter(({ last }) => last >= bar);
   return Math.min(NOTHING.missing, ...kept.map(({ missing }) => missing));
 }
 
-function unanswered(id: string): string {
+function formatNoResponse(id: string): string {
   return `${id} answered a moment ago, but did not report which entries it has: try again, or stop it first`;
 }
 
-function objection({ id, missing }: Holding, least: number): string {
+function formatHistoryLoss({ id, missing }: HeldRange, least: number): string {
   const entries =
     least === NOTHING.missing
       ? `the entries from ${missing + 1} on`

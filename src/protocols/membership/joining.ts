@@ -23,18 +23,23 @@
  * any number of voters may found the cluster, in any order.
  */
 import { createHash } from 'node:crypto';
-import { isIn, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
+import { includesMember, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type MemberEngine, VOTERS_MAX } from '../engine.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
-import type { NodeOrAddress, NodeQuestions } from '../transport/router.ts';
-import { Admitting, JOIN_TOPIC, objectionToAlive } from './admitting.ts';
-import { answerConfirm } from './confirming.ts';
-import { askStoreState, HELLO_TOPIC, type MemberState, type StoreState } from './store-state.ts';
+import type { NodeOrAddress, NodeRpc } from '../transport/router.ts';
+import { JoinHandler, JOIN_TOPIC, checkIdNotInUse } from './admitting.ts';
+import { registerConfirmHandler } from './confirming.ts';
+import {
+  requestStoreState,
+  HELLO_TOPIC,
+  type MemberState,
+  type StoreState,
+} from './store-state.ts';
 
 const ATTEMPT_MS: Milliseconds = 250;
 
-export interface JoiningOptions {
+export interface ClusterJoinerOptions {
   readonly self: Member;
   /** The voters of a new cluster, with their addresses. This node need not be one of them. */
   readonly voters: readonly Omit<Member, 'store'>[];
@@ -49,7 +54,7 @@ export interface JoiningOptions {
    */
   readonly mustJoin: (members: Members) => Promise<void>;
   readonly engine: MemberEngine;
-  readonly exchange: NodeQuestions;
+  readonly exchange: NodeRpc;
   readonly clock: Clock;
   /** Returns the id of this store's cluster, or an empty string if the store has none yet. */
   readonly clusterId: () => string;
@@ -68,8 +73,8 @@ export interface JoiningOptions {
 
 type Goal = 'member' | 'reached';
 
-export class Joining {
-  readonly #options: JoiningOptions;
+export class ClusterJoiner {
+  readonly #options: ClusterJoinerOptions;
   readonly #loop: Loop;
   #wantsVote: boolean;
   #goal: Goal;
@@ -79,7 +84,7 @@ export class Joining {
   /** Whether a node outside the configured voters has reported an existing cluster. */
   #wasFound = false;
 
-  constructor(options: JoiningOptions) {
+  constructor(options: ClusterJoinerOptions) {
     this.#options = options;
     const { engine, exchange, clock, voters, self } = options;
     this.#wantsVote = voters.some(({ id }) => id === self.id);
@@ -87,11 +92,10 @@ export class Joining {
     const hasToJoin = engine.members() === NO_MEMBERS || options.isJoining();
     this.#goal = hasToJoin ? 'member' : 'reached';
     exchange.answer(HELLO_TOPIC, () => Promise.resolve(this.#hello()));
-    const objection = (candidate: Member): string | undefined =>
-      objectionToAlive(engine, candidate);
-    const admitting = new Admitting({ ...options, objection });
-    exchange.answer(JOIN_TOPIC, (from, question) => admitting.answer(from, question));
-    answerConfirm(exchange, options);
+    const objection = (candidate: Member): string | undefined => checkIdNotInUse(engine, candidate);
+    const admitting = new JoinHandler({ ...options, objection });
+    exchange.answer(JOIN_TOPIC, (from, question) => admitting.handle(from, question));
+    registerConfirmHandler(exchange, options);
     this.#loop = new Loop({
       name: 'joining',
       clock,
@@ -119,12 +123,12 @@ export class Joining {
     const { voters, learners } = engine.members();
     const wanted = this.#wantsVote ? voters : [...voters, ...learners];
     // The next leader may revert an uncommitted configuration, and would then stop replicating to this node.
-    if (!isIn(wanted, self) || !engine.areMembersCommitted()) return this.#continue();
-    await this.#arrive();
+    if (!includesMember(wanted, self) || !engine.areMembersCommitted()) return this.#continue();
+    await this.#finish();
   }
 
   /** Records that joining is complete and stops the loop. Afterwards the log alone determines membership. */
-  async #arrive(): Promise<void> {
+  async #finish(): Promise<void> {
     await this.#options.arrived();
     this.#goal = 'reached';
     void this.#loop.stop();
@@ -148,7 +152,7 @@ export class Joining {
     return this.#options.join.length === 0 && this.#otherVoters().length === 0;
   }
 
-  #otherVoters(): JoiningOptions['voters'] {
+  #otherVoters(): ClusterJoinerOptions['voters'] {
     const { self, voters } = this.#options;
     return voters.filter(({ id }) => id !== self.id);
   }
@@ -164,13 +168,13 @@ export class Joining {
    * store.
    */
   async #foundOrFollow(): Promise<void> {
-    const ask = (id: string): Promise<StoreState> => askStoreState(this.#options.exchange, id);
+    const ask = (id: string): Promise<StoreState> => requestStoreState(this.#options.exchange, id);
     const [ofVoters, ofCallers] = await Promise.all([
       Promise.all(this.#otherVoters().map(({ id }) => ask(id))),
       Promise.all(this.#callers().map(ask)),
     ]);
     const founded = ofVoters.find(isMember);
-    if (founded !== undefined) return this.#takePart(founded);
+    if (founded !== undefined) return this.#adoptCluster(founded);
     const existing = ofCallers.find(isMember);
     if (existing !== undefined) return this.#rejoin(existing);
     return this.#mustListen(ofCallers) ? this.#listen() : this.#foundWith(ofVoters);
@@ -188,11 +192,11 @@ export class Joining {
 
   async #rejoin(existing: MemberState): Promise<void> {
     const { self, mustJoin } = this.#options;
-    if (!isIn(existing.members.voters, self)) {
+    if (!includesMember(existing.members.voters, self)) {
       this.#wasFound = true;
       await mustJoin(existing.members);
     }
-    await this.#takePart(existing);
+    await this.#adoptCluster(existing);
   }
 
   async #foundWith(states: readonly StoreState[]): Promise<void> {
@@ -210,17 +214,17 @@ export class Joining {
   async #found(others: readonly Member[]): Promise<void> {
     const { self, engine, belong } = this.#options;
     const voters = [self, ...others].sort((one, other) => (one.id < other.id ? -1 : 1));
-    if (voters.length > VOTERS_MAX) return this.#report(tooMany(voters));
+    if (voters.length > VOTERS_MAX) return this.#report(formatTooManyVoters(voters));
     const clusterId = clusterIdOf(voters);
     this.#report(`founding cluster ${clusterId} of ${names(voters)}`);
     await belong(clusterId);
     await engine.found({ voters, outgoing: [], learners: [] });
   }
 
-  async #takePart({ clusterId, members }: MemberState): Promise<void> {
+  async #adoptCluster({ clusterId, members }: MemberState): Promise<void> {
     const { self, engine, belong } = this.#options;
     await belong(clusterId);
-    if (isIn(members.voters, self)) await engine.found(members);
+    if (includesMember(members.voters, self)) await engine.found(members);
     else await this.#askToJoin();
   }
 
@@ -242,7 +246,7 @@ export class Joining {
       return Promise.resolve();
     },
     // A removed node receives nothing from the leader, so the removal check will detect and report the removal.
-    removed: () => this.#arrive(),
+    removed: () => this.#finish(),
   };
 
   /**
@@ -259,26 +263,26 @@ export class Joining {
   }
 
   /** Tries each target in turn. Returns the leader's response, or the last response if the leader was not reached. */
-  async #askAll(targets: readonly NodeOrAddress[]): Promise<Answer> {
-    let last: Answer = ['nobody', 'answered: no address is known'];
+  async #askAll(targets: readonly NodeOrAddress[]): Promise<JoinResponse> {
+    let last: JoinResponse = ['nobody', 'answered: no address is known'];
     for (const target of targets) {
       last = await this.#askLeaderThrough(target);
-      if (isOfLeader(last)) return last;
+      if (isFromLeader(last)) return last;
     }
     return last;
   }
 
   /** Sends a join request to the target, and follows a redirect to the leader if the target is a follower. */
-  async #askLeaderThrough(target: NodeOrAddress): Promise<Answer> {
+  async #askLeaderThrough(target: NodeOrAddress): Promise<JoinResponse> {
     let answer = await this.#askOne(target);
-    for (const address of leaderIn(answer)) {
+    for (const address of leaderAddressesOf(answer)) {
       answer = await this.#askOne({ address });
-      if (isOfLeader(answer)) break;
+      if (isFromLeader(answer)) break;
     }
     return answer;
   }
 
-  async #askOne(target: NodeOrAddress): Promise<Answer> {
+  async #askOne(target: NodeOrAddress): Promise<JoinResponse> {
     const { exchange, self } = this.#options;
     const members = { voters: [self], outgoing: [], learners: [] };
     try {
@@ -297,19 +301,19 @@ export class Joining {
   }
 }
 
-type Answer = readonly [verdict: string, detail: string];
+type JoinResponse = readonly [verdict: string, detail: string];
 
 /** Reports whether the response is a decision by the leader, as opposed to a redirect or a failed request. */
-function isOfLeader([verdict]: Answer): boolean {
+function isFromLeader([verdict]: JoinResponse): boolean {
   return verdict !== 'leader' && verdict !== 'nobody';
 }
 
 /** Returns the leader's addresses from a follower's redirect, or an empty list for any other response. */
-function leaderIn([verdict, detail]: Answer): readonly string[] {
+function leaderAddressesOf([verdict, detail]: JoinResponse): readonly string[] {
   return verdict === 'leader' ? detail.split(' ').filter((address) => address !== '') : [];
 }
 
-function tooMany({ length }: readonly unknown[]): string {
+function formatTooManyVoters({ length }: readonly unknown[]): string {
   return `the cluster would have ${length} voters, but at most ${VOTERS_MAX} are allowed: name the voters in P2P_VOTERS`;
 }
 

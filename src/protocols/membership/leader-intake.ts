@@ -7,7 +7,7 @@
  *   response  ["leading", the rules version that is due, whether the disk is full] | ["following"]
  */
 import type { Fields } from '../transport/fields.ts';
-import { type NodeQuestions, NOT_UNDERSTOOD, UNKNOWN_GROUP } from '../transport/router.ts';
+import { type NodeRpc, NOT_UNDERSTOOD, UNKNOWN_GROUP } from '../transport/router.ts';
 
 const INTAKE_TOPIC = 'intake';
 const REQUEST = [INTAKE_TOPIC, 0] as const;
@@ -23,7 +23,7 @@ const OLDER_RELEASE: Intake = { rulesDue: 1, isDiskFull: false };
 
 export interface LeaderIntakeOptions {
   readonly nodeId: string;
-  readonly exchange: NodeQuestions;
+  readonly exchange: NodeRpc;
   readonly leader: () => string | undefined;
   readonly own: () => Promise<Intake>;
 }
@@ -64,6 +64,6 @@ export class LeaderIntake {
 
 function decodeIntake(response: Fields): Intake | undefined {
   const kind = response.text();
-  if (kind === 'leading') return { rulesDue: response.whole(), isDiskFull: response.flag() };
+  if (kind === 'leading') return { rulesDue: response.uint(), isDiskFull: response.flag() };
   return [UNKNOWN_GROUP, NOT_UNDERSTOOD].includes(kind) ? OLDER_RELEASE : undefined;
 }

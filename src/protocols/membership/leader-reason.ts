@@ -6,7 +6,7 @@
  *   response  [term, reason, wall-clock time of the election]   term is 0 if the node has not campaigned since startup
  */
 import type { ElectionReport } from '../engine.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 
 const ELECTION_TOPIC = 'election';
 /** The length at which a received reason is truncated. All valid reasons are shorter. */
@@ -15,7 +15,7 @@ const NEVER = [0, '', 0] as const;
 
 export interface LeaderReasonOptions {
   readonly nodeId: string;
-  readonly exchange: NodeQuestions;
+  readonly exchange: NodeRpc;
   readonly leadership: () => { readonly term: number; readonly leader_id: string | undefined };
   /** Returns the last election that this node started. */
   readonly own: () => Omit<ElectionReport, 'node_id'> | null;
@@ -27,7 +27,7 @@ export class LeaderReason {
 
   constructor(options: LeaderReasonOptions) {
     this.#options = options;
-    options.exchange.answer(ELECTION_TOPIC, () => Promise.resolve(this.#answer()));
+    options.exchange.answer(ELECTION_TOPIC, () => Promise.resolve(this.#respond()));
   }
 
   /** The most recent election started by the leader or by this node. If the terms are equal, the leader's is used. */
@@ -54,7 +54,7 @@ export class LeaderReason {
   async #ask(nodeId: string): Promise<void> {
     try {
       const answer = await this.#options.exchange.askNode({ nodeId }, ELECTION_TOPIC, []);
-      const [term, reason, at] = [answer.whole(), answer.text(), answer.whole()];
+      const [term, reason, at] = [answer.uint(), answer.text(), answer.uint()];
       const why = reason.slice(0, REASON_CHARACTERS_MAX);
       if (term > 0) this.#heard = { term, why, at, node_id: nodeId };
     } catch {
@@ -62,7 +62,7 @@ export class LeaderReason {
     }
   }
 
-  #answer(): readonly unknown[] {
+  #respond(): readonly unknown[] {
     const known = this.#options.own();
     return known === null ? NEVER : [known.term, known.why, Math.round(known.at)];
   }

@@ -21,20 +21,20 @@
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { ClockReport } from '../engine.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 
 const CLOCK_TOPIC = 'clock';
-const LOOK_MS: Milliseconds = 2_000;
+const SAMPLE_INTERVAL_MS: Milliseconds = 2_000;
 /** The maximum round-trip time of a sample. Slower samples are too imprecise and are discarded. */
-const ANSWER_MS_MAX: Milliseconds = 1_000;
+const ROUND_TRIP_MS_MAX: Milliseconds = 1_000;
 /** A clock that differs from the median by more than this is considered skewed. */
-const OFF_MS: Milliseconds = 2_000;
+const SKEW_MS_MAX: Milliseconds = 2_000;
 /** A node with a skewed clock picks its election timeout above this fraction of the timeout range. */
 const LAST_TENTH = 0.9;
 
 export interface PeerClocksOptions {
   readonly clock: Clock;
-  readonly exchange: NodeQuestions;
+  readonly exchange: NodeRpc;
   /** Returns the ids of the other voters. */
   readonly peers: () => readonly string[];
   /** Called when the local clock becomes skewed or becomes correct again. */
@@ -57,8 +57,8 @@ export class PeerClocks implements Clock {
     this.#loop = new Loop({
       name: 'peer-clocks',
       clock,
-      interval: LOOK_MS,
-      run: () => this.#look(),
+      interval: SAMPLE_INTERVAL_MS,
+      run: () => this.#measure(),
     });
   }
 
@@ -101,7 +101,7 @@ export class PeerClocks implements Clock {
    * position is near the end of the range so that other nodes campaign first. It stays random, because two skewed nodes
    * would otherwise keep campaigning at the same time.
    */
-  draw(random: number): number {
+  electionJitter(random: number): number {
     return this.isOff ? LAST_TENTH + random * (1 - LAST_TENTH) : random;
   }
 
@@ -117,7 +117,7 @@ export class PeerClocks implements Clock {
     return this.#options.clock.after(...timer);
   }
 
-  async #look(): Promise<void> {
+  async #measure(): Promise<void> {
     const known = this.#offsets;
     const peers = this.#options.peers();
     const heard = await Promise.all(peers.map((peer) => this.#offsetOf(peer)));
@@ -132,9 +132,9 @@ export class PeerClocks implements Clock {
     const { clock, exchange } = this.#options;
     const [asked, wall] = [clock.monotonic(), clock.now()];
     try {
-      const theirs = (await exchange.askNode({ nodeId: peer }, CLOCK_TOPIC, [])).whole();
+      const theirs = (await exchange.askNode({ nodeId: peer }, CLOCK_TOPIC, [])).uint();
       const took = clock.monotonic() - asked;
-      return took > ANSWER_MS_MAX ? undefined : theirs - Math.round(wall + took / 2);
+      return took > ROUND_TRIP_MS_MAX ? undefined : theirs - Math.round(wall + took / 2);
     } catch {
       // The peer is unreachable or too old to support the request. The caller keeps the previous offset.
       return undefined;
@@ -149,7 +149,7 @@ function isKnown(entry: readonly [string, Milliseconds | undefined]): entry is O
 }
 
 function isFar(offset: Milliseconds): boolean {
-  return Math.abs(offset) > OFF_MS;
+  return Math.abs(offset) > SKEW_MS_MAX;
 }
 
 /** Returns the median. For an even count, returns the middle value that is closer to zero. */

@@ -9,12 +9,17 @@
  * A peer considers only committed configurations, and reports a removal only if it is at least as up to date as the
  * sender. A lagging peer may not yet have the entry that admitted the sender.
  */
-import { isIn, type Member, type Members, type MembersAt } from '../../log/format/members.ts';
+import {
+  includesMember,
+  type Member,
+  type Members,
+  type MembersAt,
+} from '../../log/format/members.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import type { Removal } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { PeerIdentity } from '../transport/network.ts';
-import type { NodeOrAddress, NodeQuestions } from '../transport/router.ts';
+import type { NodeOrAddress, NodeRpc } from '../transport/router.ts';
 
 /** The topic name is part of the wire protocol and must not change. */
 const REMOVAL_TOPIC = 'standing';
@@ -23,7 +28,7 @@ const SILENT_MS: Milliseconds = 2_000;
 
 export interface RemovalCheckOptions {
   readonly self: Pick<Member, 'id' | 'store'>;
-  readonly exchange: NodeQuestions;
+  readonly exchange: NodeRpc;
   /** Returns the configurations in the local log, in ascending index order. */
   readonly members: () => readonly MembersAt[];
   /**
@@ -45,7 +50,7 @@ export class RemovalCheck {
   constructor(options: RemovalCheckOptions) {
     this.#options = options;
     options.exchange.answer(REMOVAL_TOPIC, (from, question) =>
-      Promise.resolve(this.#answer(from, question)),
+      Promise.resolve(this.#respond(from, question)),
     );
   }
 
@@ -92,14 +97,14 @@ export class RemovalCheck {
     try {
       const question = [newest.index];
       const answer = await this.#options.exchange.askNode(other, REMOVAL_TOPIC, question);
-      return answer.text() === 'removed' ? { index: answer.whole() } : undefined;
+      return answer.text() === 'removed' ? { index: answer.uint() } : undefined;
     } catch {
       return undefined;
     }
   }
 
-  #answer({ nodeId: id, storeId: store }: PeerIdentity, question: Fields): readonly unknown[] {
-    const known = question.whole();
+  #respond({ nodeId: id, storeId: store }: PeerIdentity, question: Fields): readonly unknown[] {
+    const known = question.uint();
     const { members, commit } = this.#options;
     const committed = members().filter(({ index }) => index <= commit());
     const isBehind = committed.every(({ index }) => index < known);
@@ -113,7 +118,9 @@ function removalOf(
   who: Pick<Member, 'id' | 'store'>,
   committed: readonly MembersAt[],
 ): MembersAt | undefined {
-  const last = committed.findLastIndex(({ configuration }) => isIn(allOf(configuration), who));
+  const last = committed.findLastIndex(({ configuration }) =>
+    includesMember(allOf(configuration), who),
+  );
   return committed[last + 1];
 }
 

@@ -14,12 +14,12 @@ import type { GroupId } from '../../log/format/group.ts';
 import type { Member } from '../../log/format/members.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { NOT_UNDERSTOOD, type Router, UNKNOWN_GROUP } from '../transport/router.ts';
-import { RETURN_TOPIC } from './admitting.ts';
+import { REJOIN_TOPIC } from './admitting.ts';
 
 /** The request timeout, which includes the time that the peer needs to wake the group. */
-const ANSWER_MS: Milliseconds = 2_000;
+const REQUEST_TIMEOUT_MS: Milliseconds = 2_000;
 
-export interface ReturningOptions {
+export interface RejoinOptions {
   readonly exchange: Pick<Router, 'ask'>;
   readonly self: Member;
   readonly group: GroupId;
@@ -28,14 +28,14 @@ export interface ReturningOptions {
 }
 
 /** The leader's response, or the last response if the leader was not reached. */
-export interface ReturningAnswer {
+export interface RejoinResponse {
   readonly from: string;
   readonly verdict: string;
   readonly detail: string;
 }
 
-export async function askToReturn(options: ReturningOptions): Promise<ReturningAnswer> {
-  let last: ReturningAnswer = { from: 'nobody', verdict: 'silence', detail: '' };
+export async function requestRejoin(options: RejoinOptions): Promise<RejoinResponse> {
+  let last: RejoinResponse = { from: 'nobody', verdict: 'silence', detail: '' };
   for (const other of options.others) {
     last = await askOne(other, options).catch(() => last);
     if (!KEEP_ASKING.includes(last.verdict)) return last;
@@ -49,10 +49,14 @@ const KEEP_ASKING = ['leader', 'silence', ...WITHOUT_DETAIL];
 
 async function askOne(
   from: string,
-  { exchange, self, group }: ReturningOptions,
-): Promise<ReturningAnswer> {
+  { exchange, self, group }: RejoinOptions,
+): Promise<RejoinResponse> {
   const values = [{ voters: [self], outgoing: [], learners: [] }, false];
-  const answer = await exchange.ask(from, { group, topic: RETURN_TOPIC, values }, ANSWER_MS);
+  const answer = await exchange.ask(
+    from,
+    { group, topic: REJOIN_TOPIC, values },
+    REQUEST_TIMEOUT_MS,
+  );
   const verdict = answer.text();
   return { from, verdict, detail: WITHOUT_DETAIL.includes(verdict) ? '' : answer.text() };
 }

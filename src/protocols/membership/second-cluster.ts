@@ -17,12 +17,17 @@
  *   directory. This prevents a leftover node of a lost cluster from stopping the restored cluster.
  */
 import type { Identity } from '../../log/store/identity.ts';
-import { isIn, type Member, type Members, membersById } from '../../log/format/members.ts';
+import {
+  includesMember,
+  type Member,
+  type Members,
+  membersById,
+} from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MemberEngine } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { LinkStatus, PeerIdentity } from '../transport/network.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 import type { Check } from './checks.ts';
 
 export const CLAIM_TOPIC = 'claim';
@@ -33,7 +38,7 @@ const SILENT_MS: Milliseconds = 1_000;
 const PAUSE_MS_MIN: Milliseconds = 500;
 const PAUSE_MS_MAX: Milliseconds = 4_000;
 
-export interface Claim {
+export interface ClusterClaim {
   readonly from: PeerIdentity;
   readonly clusterId: string;
   readonly members: Members;
@@ -46,7 +51,7 @@ export interface SecondClusterOptions {
   /** The CLUSTER_ID setting. If it is set, claims from other clusters are ignored. */
   readonly configuredClusterId: string | undefined;
   readonly engine: () => Pick<MemberEngine, 'members' | 'read' | 'silenceOf'>;
-  readonly exchange: NodeQuestions;
+  readonly exchange: NodeRpc;
   readonly clock: Clock;
   readonly links: () => readonly LinkStatus[];
   /**
@@ -55,7 +60,7 @@ export interface SecondClusterOptions {
    */
   readonly sendClaim: (addresses: readonly string[], values: readonly unknown[]) => Promise<void>;
   /** Called when this node must stop serving. */
-  readonly onConflict: (claim: Claim) => Promise<void>;
+  readonly onConflict: (claim: ClusterClaim) => Promise<void>;
 }
 
 export class SecondClusterCheck implements Check {
@@ -105,13 +110,13 @@ export class SecondClusterCheck implements Check {
     return Number(this.#options.engine().silenceOf(node_id)) >= SILENT_MS;
   }
 
-  #mustYield(claim: Claim): boolean {
+  #mustYield(claim: ClusterClaim): boolean {
     const { identity, engine, configuredClusterId = claim.clusterId } = this.#options;
     const [own, members] = [identity(), allOf(engine().members())];
     const conditions = [
       configuredClusterId === claim.clusterId,
       beganCluster(own, members),
-      !isIn(members, { id: claim.from.nodeId, store: claim.from.storeId }),
+      !includesMember(members, { id: claim.from.nodeId, store: claim.from.storeId }),
       listsOtherStore(claim, own),
       claim.createdAt < own.createdAt,
       claim.hasQuorum || isLoneFounder(own, members),
@@ -120,14 +125,14 @@ export class SecondClusterCheck implements Check {
   }
 }
 
-function decodeClaim(from: PeerIdentity, request: Fields): Claim {
+function decodeClaim(from: PeerIdentity, request: Fields): ClusterClaim {
   const [clusterId, members] = [request.text(), request.members()];
-  return { from, clusterId, members, createdAt: request.whole(), hasQuorum: request.flag() };
+  return { from, clusterId, members, createdAt: request.uint(), hasQuorum: request.flag() };
 }
 
 function beganCluster(own: Identity, members: readonly Member[]): boolean {
   const hasJoined = own.isTaken === true || own.isJoining === true;
-  return !hasJoined && isIn(members, { id: own.nodeId, store: own.storeId });
+  return !hasJoined && includesMember(members, { id: own.nodeId, store: own.storeId });
 }
 
 /**
@@ -138,7 +143,7 @@ function isLoneFounder(own: Identity, members: readonly Member[]): boolean {
   return own.isJoining === false && members.length === 1;
 }
 
-function listsOtherStore({ members }: Claim, own: Identity): boolean {
+function listsOtherStore({ members }: ClusterClaim, own: Identity): boolean {
   const namesakes = allOf(members).filter(({ id }) => id === own.nodeId);
   return namesakes.length > 0 && namesakes.every(({ store }) => store !== own.storeId);
 }

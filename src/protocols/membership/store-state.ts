@@ -8,7 +8,7 @@
  */
 import type { Members } from '../../log/format/members.ts';
 import type { Fields } from '../transport/fields.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 
 export const HELLO_TOPIC = 'hello';
 
@@ -24,7 +24,7 @@ export type StoreState =
   | { readonly kind: 'listening' }
   | { readonly kind: 'unreachable' };
 
-export async function askStoreState(exchange: NodeQuestions, nodeId: string): Promise<StoreState> {
+export async function requestStoreState(exchange: NodeRpc, nodeId: string): Promise<StoreState> {
   try {
     return decodeState(await exchange.askNode({ nodeId }, HELLO_TOPIC, []));
   } catch {

@@ -18,7 +18,7 @@ export interface VoterConfig {
   readonly matches: boolean;
 }
 
-export function voterConfig(
+export function compareVoters(
   saidInAnyOrder: readonly string[],
   committedInAnyOrder: readonly string[],
 ): VoterConfig {

@@ -20,9 +20,9 @@ import type { Entry } from './core/entry.ts';
  * Maximum entries delivered before yielding to the event loop. A batch takes a few milliseconds, which is less than a
  * heartbeat interval even on a busy machine.
  */
-const AT_ONCE = 250;
+const BATCH_ENTRIES = 250;
 
-export interface ApplyingOptions {
+export interface ApplierOptions {
   readonly log: Log;
   readonly group: GroupId;
   readonly sink: EngineSink;
@@ -37,8 +37,8 @@ export interface ApplyingOptions {
   readonly yieldTurn: () => Promise<void>;
 }
 
-export class Applying {
-  readonly #options: ApplyingOptions;
+export class Applier {
+  readonly #options: ApplierOptions;
   #applied: number;
   #committed: number;
   #busy: Promise<void> | undefined;
@@ -46,7 +46,7 @@ export class Applying {
   #waiting = 0;
   #stopped = false;
 
-  constructor(options: ApplyingOptions) {
+  constructor(options: ApplierOptions) {
     this.#options = options;
     this.#applied = options.applied;
     this.#committed = options.applied;
@@ -95,20 +95,20 @@ export class Applying {
   #pump(): void {
     if (!this.#isFree || this.#applied >= this.#committed) return;
     if (this.#options.entry(this.#applied + 1) === undefined)
-      void this.#occupy(this.#fromDisk().catch((error: unknown) => this.#unread(error)));
+      void this.#occupy(this.#fromDisk().catch((error: unknown) => this.#handleReadError(error)));
     else this.#occupyIfMore(this.#fromMemory());
   }
 
   /** Delivers one batch from memory. Returns whether committed entries remain. */
   #fromMemory(): boolean {
     const frames: Buffer[] = [];
-    const end = Math.min(this.#committed, this.#applied + AT_ONCE);
+    const end = Math.min(this.#committed, this.#applied + BATCH_ENTRIES);
     for (let index = this.#applied + 1; index <= end; index++) {
       const entry = this.#options.entry(index);
       if (entry === undefined) break;
       frames.push(entry.frame as Buffer);
     }
-    this.#handOver(frames);
+    this.#deliver(frames);
     return this.#applied < this.#committed;
   }
 
@@ -120,7 +120,7 @@ export class Applying {
     const { log, group, yieldTurn } = this.#options;
     for await (const chunk of log.read(group, this.#applied + 1, { to: this.#committed })) {
       if (this.#stopped) return;
-      this.#handOver(splitFrames(chunk.frames));
+      this.#deliver(splitFrames(chunk.frames));
       await yieldTurn();
     }
   }
@@ -129,7 +129,7 @@ export class Applying {
    * Rethrows a read error, except for `Compacted` while a pause is pending. In that case a snapshot waits to be
    * installed, and has already replaced the entries being read.
    */
-  #unread(error: unknown): void {
+  #handleReadError(error: unknown): void {
     if (!(error instanceof Compacted) || this.#waiting === 0) throw error;
   }
 
@@ -140,7 +140,7 @@ export class Applying {
     this.#options.onApplied(index);
   }
 
-  #handOver(frames: Buffer[]): void {
+  #deliver(frames: Buffer[]): void {
     this.#options.sink.committed(frames);
     this.#applied += frames.length;
     this.#options.onApplied(this.#applied);

@@ -3,12 +3,12 @@ import type { ChangeRefusal, ConfigurationChange } from '../engine.ts';
 import type { Refusal } from './core/input.ts';
 import type { Settlement } from './pending-requests.ts';
 
-interface Words {
+interface RefusalText {
   readonly code: ChangeRefusal;
   readonly reason: string;
 }
 
-const WORDS: Readonly<Record<Refusal, Words>> = {
+const REFUSAL_TEXTS: Readonly<Record<Refusal, RefusalText>> = {
   not_leader: { code: 'no-leader', reason: 'the leader has changed; try again' },
   no_leader: { code: 'no-leader', reason: 'there is no leader at the moment; try again' },
   transferring: {
@@ -42,20 +42,20 @@ const WORDS: Readonly<Record<Refusal, Words>> = {
   },
 };
 
-const IN_DOUBT: Words = {
+const IN_DOUBT: RefusalText = {
   code: 'unknown',
   reason: 'it may have been done; check GET /v1/raft before you repeat it',
 };
 
-export function refusedFor(reason: Refusal): ConfigurationChange {
-  return { kind: 'refused', ...WORDS[reason] };
+export function refuseChange(reason: Refusal): ConfigurationChange {
+  return { kind: 'refused', ...REFUSAL_TEXTS[reason] };
 }
 
 /** Converts the settlement of a membership change or leadership transfer to the engine's result type. */
-export function changeOf(settlement: Settlement): ConfigurationChange {
+export function toChangeResult(settlement: Settlement): ConfigurationChange {
   if (settlement.kind === 'applied') return { kind: 'changed', index: settlement.index };
   return {
     kind: 'refused',
-    ...(settlement.kind === 'refused' ? WORDS[settlement.reason] : IN_DOUBT),
+    ...(settlement.kind === 'refused' ? REFUSAL_TEXTS[settlement.reason] : IN_DOUBT),
   };
 }

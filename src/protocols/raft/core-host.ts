@@ -16,17 +16,17 @@ import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { type Members, type MembersAt, NO_MEMBERS } from '../../log/format/members.ts';
 import type { Clock } from '../../base/time.ts';
-import type { Departure, EngineSink } from '../engine.ts';
+import type { StopReason, EngineSink } from '../engine.ts';
 import type { LogTime } from '../log-time.ts';
-import { Applying } from './applying.ts';
+import { Applier } from './applying.ts';
 import type { RaftCore } from './core/core.ts';
-import type { Effects, Fetch, Input, Settled, Trace, Write } from './core/input.ts';
+import type { Effects, Fetch, Input, RequestResult, Trace, Write } from './core/input.ts';
 import type { CoreStatus } from './core/status.ts';
 import type { Exchange } from './exchange.ts';
-import { Fetching } from './fetching.ts';
-import { hardStateIn } from './restoring.ts';
+import { EntryFetcher } from './fetching.ts';
+import { readHardState } from './restoring.ts';
 import { TickHealth, type TickReport } from './tick-health.ts';
-import { Writing } from './writing.ts';
+import { Persister } from './writing.ts';
 
 export interface CoreHostOptions {
   readonly core: RaftCore;
@@ -41,7 +41,7 @@ export interface CoreHostOptions {
   readonly yieldTurn: () => Promise<void>;
   /** Whether this node keeps its entire log. */
   readonly keepsHistory: boolean;
-  readonly onSettled: (settled: Settled) => void;
+  readonly onSettled: (settled: RequestResult) => void;
   readonly onApplied: (index: number) => void;
   /** Called after a snapshot has replaced the log. */
   readonly onInstalled: () => void;
@@ -59,9 +59,9 @@ const NOBODY: MembersAt = { index: 0, configuration: NO_MEMBERS };
 export class CoreHost {
   readonly #options: CoreHostOptions;
   readonly #core: RaftCore;
-  readonly #writing: Writing;
-  readonly #applying: Applying;
-  readonly #fetching: Fetching;
+  readonly #writing: Persister;
+  readonly #applying: Applier;
+  readonly #fetching: EntryFetcher;
   readonly #ticks = new TickHealth();
   #installing = 0;
   /** The last log floor that was reported to the core. */
@@ -76,13 +76,13 @@ export class CoreHost {
     const { core, log, group, time } = options;
     this.#options = options;
     this.#core = core;
-    this.#writing = new Writing({ log, group, time, hard: hardStateIn(log, group) });
-    this.#applying = new Applying({
+    this.#writing = new Persister({ log, group, time, hard: readHardState(log, group) });
+    this.#applying = new Applier({
       ...options,
       entry: (index) => core.entry(index),
       onApplied: (index) => this.#noteApplied(index),
     });
-    this.#fetching = new Fetching({ ...options, step: (input) => this.step(input) });
+    this.#fetching = new EntryFetcher({ ...options, step: (input) => this.step(input) });
   }
 
   /** The configurations recorded in the hard state, oldest first. */
@@ -107,8 +107,8 @@ export class CoreHost {
     return this.#core.leader;
   }
 
-  get isAtRest(): boolean {
-    return this.#core.isAtRest;
+  get canUnload(): boolean {
+    return this.#core.canUnload;
   }
 
   status(): CoreStatus {
@@ -159,8 +159,8 @@ export class CoreHost {
    * Persists the commit index for the next start, unless the group has ended, and flushes the log. Errors are ignored,
    * because the commit index can be learned from peers and a disk failure has already been reported.
    */
-  async keep(why: Departure): Promise<void> {
-    if (why !== 'ended') await this.#writing.remember(this.applied).catch(() => undefined);
+  async saveCommitIndex(why: StopReason): Promise<void> {
+    if (why !== 'ended') await this.#writing.saveCommitIndex(this.applied).catch(() => undefined);
     await this.#options.log.flush().catch(() => undefined);
   }
 
@@ -172,7 +172,7 @@ export class CoreHost {
     for (const write of effects.writes) this.#write(write, effects.commit);
     if (effects.writes.length > 0) this.#options.log.flushNow();
     this.#options.exchange.send(this.#options.group, effects.send);
-    this.#tell(effects);
+    this.#dispatchEffects(effects);
     this.#commit(effects);
     this.#sleepUntil(effects.next_wake);
   };
@@ -193,7 +193,7 @@ export class CoreHost {
     void before.then(apply, () => undefined);
   }
 
-  #tell({ settled, fetch, need_snapshot, trace }: Effects): void {
+  #dispatchEffects({ settled, fetch, need_snapshot, trace }: Effects): void {
     for (const one of settled) this.#options.onSettled(one);
     for (const wanted of fetch) this.#fetch(wanted);
     for (const { peer, at_least } of need_snapshot) this.#options.onSnapshotNeeded(peer, at_least);
@@ -272,7 +272,7 @@ export class CoreHost {
     const { clock, exchange } = this.#options;
     this.#cancelWake = exchange.scheduler.after(Math.max(0, at - clock.monotonic()), (late) => {
       this.#wakeAt = undefined;
-      this.#ticks.woken(late);
+      this.#ticks.recordWake(late);
       this.step({ kind: 'wake' });
     });
   }

@@ -28,7 +28,7 @@ export interface ExchangeOptions extends RouterOptions {
 }
 
 /** Maximum heartbeats per message. A larger batch is split. */
-const GATHERED_MAX = 1_000;
+const BATCH_MESSAGES_MAX = 1_000;
 
 export class Exchange extends Router<Message> {
   readonly #nodeId: string;
@@ -40,7 +40,7 @@ export class Exchange extends Router<Message> {
   constructor(options: ExchangeOptions) {
     super(options);
     this.#nodeId = options.nodeId;
-    this.scheduler = new TickScheduler({ ...options, onTurned: () => this.#leave() });
+    this.scheduler = new TickScheduler({ ...options, onTurned: () => this.#endTurn() });
   }
 
   send(group: GroupId, messages: readonly Message[]): void {
@@ -56,7 +56,7 @@ export class Exchange extends Router<Message> {
       for (const { group, message } of decodeMessages(bytes, link))
         this.participant(group)?.receive(message);
     } catch (error) {
-      this.noise(from, error);
+      this.reportPeerError(from, error);
     }
   }
 
@@ -67,7 +67,7 @@ export class Exchange extends Router<Message> {
     else beats.push(beat);
   }
 
-  #leave(): void {
+  #endTurn(): void {
     this.#sendGathered();
     this.flush();
   }
@@ -77,8 +77,8 @@ export class Exchange extends Router<Message> {
     if (gathered.size === 0) return;
     this.#gathered = new Map();
     for (const [to, beats] of gathered)
-      for (let from = 0; from < beats.length; from += GATHERED_MAX)
-        this.network.send(to, encodeMessages(beats.slice(from, from + GATHERED_MAX)));
+      for (let from = 0; from < beats.length; from += BATCH_MESSAGES_MAX)
+        this.network.send(to, encodeMessages(beats.slice(from, from + BATCH_MESSAGES_MAX)));
   }
 }
 

@@ -10,7 +10,7 @@ import type { Entry } from './core/entry.ts';
 import type { Fetch, Input } from './core/input.ts';
 import { entryOf } from './frames.ts';
 
-export interface FetchingOptions {
+export interface EntryFetcherOptions {
   readonly log: Log;
   readonly group: GroupId;
   /** Whether this node keeps its entire log. */
@@ -21,11 +21,11 @@ export interface FetchingOptions {
   readonly onFault: (fault: Error) => void;
 }
 
-export class Fetching {
-  readonly #options: FetchingOptions;
+export class EntryFetcher {
+  readonly #options: EntryFetcherOptions;
   readonly #underWay = new Set<Promise<void>>();
 
-  constructor(options: FetchingOptions) {
+  constructor(options: EntryFetcherOptions) {
     this.#options = options;
   }
 

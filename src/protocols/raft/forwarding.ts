@@ -16,12 +16,12 @@ import {
   CHANGE_REFUSALS,
   type ConfigurationChange,
   type EngineRefusal,
-  type Proposed,
+  type ProposalResult,
 } from '../engine.ts';
 import type { WantedMembers } from './core/input.ts';
 import { BadMessage, type Fields } from '../transport/fields.ts';
 import { NotSent } from '../transport/network.ts';
-import { type QuestionHandler, type Router, UNKNOWN_GROUP } from '../transport/router.ts';
+import { type RequestHandler, type Router, UNKNOWN_GROUP } from '../transport/router.ts';
 
 /** Timeout of a forwarded request. It is longer than any caller waits. A dropped link fails the request sooner. */
 const FORWARD_MS: Milliseconds = 30_000;
@@ -37,38 +37,38 @@ const REFUSALS = [
   'shutting-down',
 ] as const satisfies readonly EngineRefusal[];
 
-export interface ForwardingOptions {
+export interface ForwarderOptions {
   readonly exchange: Pick<Router, 'ask'>;
   readonly group: GroupId;
   /** This callback and the following ones run the request on this node, and never forward it. */
-  readonly propose: (frame: Buffer, traffic: Traffic) => Promise<Proposed>;
+  readonly propose: (frame: Buffer, traffic: Traffic) => Promise<ProposalResult>;
   readonly change: (wanted: WantedMembers) => Promise<ConfigurationChange>;
   readonly transfer: (to: string | undefined) => Promise<ConfigurationChange>;
   readonly digestAt: (index: number) => Promise<string>;
 }
 
 /** The result of a proposal that reached no leader, and so was not appended. */
-const NOBODY: Proposed = { kind: 'refused', code: 'no-leader' };
+const NO_LEADER: ProposalResult = { kind: 'refused', code: 'no-leader' };
 
-export class Forwarding {
-  readonly #options: ForwardingOptions;
+export class Forwarder {
+  readonly #options: ForwarderOptions;
 
-  constructor(options: ForwardingOptions) {
+  constructor(options: ForwarderOptions) {
     this.#options = options;
   }
 
   /**
    * Forwards a proposal. Returns `unknown` if it was sent but got no response, because the leader may have appended it.
    */
-  async forward(leader: string, frame: Buffer, traffic: Traffic): Promise<Proposed> {
+  async forward(leader: string, frame: Buffer, traffic: Traffic): Promise<ProposalResult> {
     const { exchange, group } = this.#options;
     const values = [traffic, frame];
     try {
-      return proposedIn(
+      return parseProposalResult(
         await exchange.ask(leader, { group, topic: 'forward', values }, FORWARD_MS),
       );
     } catch (error) {
-      return error instanceof NotSent ? NOBODY : { kind: 'unknown' };
+      return error instanceof NotSent ? NO_LEADER : { kind: 'unknown' };
     }
   }
 
@@ -85,16 +85,16 @@ export class Forwarding {
     const { exchange, group } = this.#options;
     try {
       const question = { group, topic: 'digest', values: [index] };
-      return digestIn((await exchange.ask(id, question, DIGEST_MS)).text());
+      return parseDigest((await exchange.ask(id, question, DIGEST_MS)).text());
     } catch {
       return undefined;
     }
   }
 
   /** Handlers for requests from other nodes, by topic. */
-  readonly topics: Readonly<Record<string, QuestionHandler>> = {
+  readonly topics: Readonly<Record<string, RequestHandler>> = {
     forward: (_from, question) => this.#answer(question),
-    digest: async (_from, question) => [await this.#options.digestAt(question.whole())],
+    digest: async (_from, question) => [await this.#options.digestAt(question.uint())],
     change: async (_from, question) => changeValues(await this.#options.change(question.members())),
     transfer: async (_from, question) =>
       changeValues(await this.#options.transfer(question.text() || undefined)),
@@ -107,7 +107,7 @@ export class Forwarding {
   ): Promise<ConfigurationChange> {
     const { exchange, group } = this.#options;
     try {
-      return changeIn(await exchange.ask(leader, { group, topic, values }, FORWARD_MS));
+      return parseChangeResult(await exchange.ask(leader, { group, topic, values }, FORWARD_MS));
     } catch {
       return {
         kind: 'refused',
@@ -130,11 +130,11 @@ export class Forwarding {
  * Returns the text if it is a digest. An empty text means that the peer cannot compute the digest, and any other text
  * means that the peer does not have the group.
  */
-function digestIn(word: string): string | undefined {
+function parseDigest(word: string): string | undefined {
   return /^[0-9a-f]{64}$/.test(word) ? word : undefined;
 }
 
-function valuesOf(proposed: Proposed): readonly unknown[] {
+function valuesOf(proposed: ProposalResult): readonly unknown[] {
   switch (proposed.kind) {
     case 'committed':
       return ['committed', proposed.index, proposed.term];
@@ -151,24 +151,23 @@ function changeValues(change: ConfigurationChange): readonly unknown[] {
     : ['refused', change.code, change.reason];
 }
 
-function changeIn(answer: Fields): ConfigurationChange {
+function parseChangeResult(answer: Fields): ConfigurationChange {
   const kind = answer.text();
-  if (kind === 'changed') return { kind, index: answer.whole() };
+  if (kind === 'changed') return { kind, index: answer.uint() };
   return { kind: 'refused', code: oneOf(CHANGE_REFUSALS, answer.text()), reason: answer.text() };
 }
 
-function proposedIn(answer: Fields): Proposed {
+function parseProposalResult(answer: Fields): ProposalResult {
   const kind = answer.text();
-  if (kind === 'committed')
-    return { kind: 'committed', index: answer.whole(), term: answer.whole() };
+  if (kind === 'committed') return { kind: 'committed', index: answer.uint(), term: answer.uint() };
   if (kind === 'refused') return refusedWith(oneOf(REFUSALS, answer.text()));
-  if (kind === UNKNOWN_GROUP) return NOBODY;
+  if (kind === UNKNOWN_GROUP) return NO_LEADER;
   return { kind: 'unknown' };
 }
 
 /** Builds a refusal. `not-leader` becomes `no-leader`, because this node has not learned the new leader yet. */
-function refusedWith(code: EngineRefusal): Proposed {
-  return code === 'not-leader' ? NOBODY : { kind: 'refused', code };
+function refusedWith(code: EngineRefusal): ProposalResult {
+  return code === 'not-leader' ? NO_LEADER : { kind: 'refused', code };
 }
 
 function oneOf<Value extends string>(values: readonly Value[], text: string): Value {

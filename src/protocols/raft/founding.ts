@@ -3,11 +3,11 @@
  * the same configuration. A store that replaced a lost one is not among them, and instead requests admission from the
  * group's leader (`membership/rejoin.ts`).
  */
-import { isIn, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
-import { Admitting, RETURN_TOPIC, objectionToStranger } from '../membership/admitting.ts';
+import { includesMember, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
+import { JoinHandler, REJOIN_TOPIC, checkGroupMember } from '../membership/admitting.ts';
 import { RaftEngine, type RaftOptions } from './raft-engine.ts';
 
-export interface FoundedOptions extends RaftOptions {
+export interface FoundedEngineOptions extends RaftOptions {
   /**
    * The initial members, used by a store that has no configuration for the group yet. The group keeps these node ids.
    */
@@ -16,22 +16,22 @@ export interface FoundedOptions extends RaftOptions {
   readonly membersOfMain: () => Members;
 }
 
-export async function startFounded(options: FoundedOptions): Promise<RaftEngine> {
+export async function startFoundedEngine(options: FoundedEngineOptions): Promise<RaftEngine> {
   const { log, voters, membersOfMain } = options;
   const engine = await RaftEngine.start(options);
   // A restored group has one member until the other nodes recorded in `main` return with their new stores.
   const belonging = new Set(voters.map(({ id }) => id));
-  const admitting = new Admitting({
+  const admitting = new JoinHandler({
     engine,
     clusterId: () => log.identity.clusterId,
-    objection: (candidate) => objectionToStranger(belonging, membersOfMain(), candidate),
+    objection: (candidate) => checkGroupMember(belonging, membersOfMain(), candidate),
   });
-  engine.answer(RETURN_TOPIC, (from, question) => admitting.answer(from, question));
+  engine.answer(REJOIN_TOPIC, (from, question) => admitting.handle(from, question));
   if (isFounder(engine, options)) await engine.found({ voters, outgoing: [], learners: [] });
   return engine;
 }
 
-function isFounder(engine: RaftEngine, { nodeId: id, log, voters }: FoundedOptions): boolean {
+function isFounder(engine: RaftEngine, { nodeId: id, log, voters }: FoundedEngineOptions): boolean {
   const self = { id, store: log.identity.storeId, addresses: [] };
-  return engine.members() === NO_MEMBERS && isIn(voters, self);
+  return engine.members() === NO_MEMBERS && includesMember(voters, self);
 }

@@ -31,7 +31,7 @@ const MARK = encodeCommand(membersCommand(NO_MEMBERS)).subarray(
  *
  * @throws BadMessage if a configuration entry has no valid members
  */
-export function membersIn(frame: Buffer): Members | undefined {
+export function decodeMembers(frame: Buffer): Members | undefined {
   if (!isMarked(frame)) return undefined;
   const { data } = decodeEntry(frame);
   if (!isMembers(data)) throw new BadMessage('an entry that changes the members names none');
@@ -49,19 +49,19 @@ function isMarked(frame: Buffer): boolean {
 export function entryOf(frame: Buffer): Entry {
   const term = termOf(frame);
   const index = indexOf(frame);
-  const configuration = membersIn(frame);
+  const configuration = decodeMembers(frame);
   return configuration === undefined
     ? { term, index, frame }
     : { term, index, frame, configuration };
 }
 
 /** Reports whether a frame has been stamped with its index and term. An unstamped frame has term 0. */
-export function isSealed(frame: Buffer): boolean {
+export function isStamped(frame: Buffer): boolean {
   return termOf(frame) > 0;
 }
 
 /** Creates the frame maker for the entries that the core of `nodeId` appends itself. */
-export function frameMaker(nodeId: string, opening: TermOpening = () => []): FrameMaker {
+export function createFrameMaker(nodeId: string, opening: TermOpening = () => []): FrameMaker {
   return {
     opening,
     noOp: () => encodeCommand({ type: 'no_op', data: { leader_id: nodeId } }),

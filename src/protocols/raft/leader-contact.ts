@@ -19,7 +19,7 @@ export interface LeaderContactReport {
   readonly asked_at: Milliseconds | null;
 }
 
-type Became = Extract<Trace, { readonly kind: 'became' }>;
+type RoleChange = Extract<Trace, { readonly kind: 'became' }>;
 
 const ASKS_FOR_VOTES: Readonly<Record<Role, boolean>> = {
   follower: false,
@@ -28,7 +28,7 @@ const ASKS_FOR_VOTES: Readonly<Record<Role, boolean>> = {
   leader: false,
 };
 
-interface Word {
+interface CommitNotice {
   readonly commit: number;
   readonly term: number;
   readonly at: Milliseconds;
@@ -55,7 +55,7 @@ export class LeaderContact {
   #leads = false;
   #applied: number;
   /** The oldest message from a leader whose commit index is not applied yet. */
-  #word: Word | undefined;
+  #word: CommitNotice | undefined;
   /** The index that a new leader must apply before its state is up to date. */
   #owed = 0;
 
@@ -68,29 +68,29 @@ export class LeaderContact {
   }
 
   /** Records a role change. `last` is the last index of the local log. */
-  became({ role, why }: Became, last: number): void {
+  recordRole({ role, why }: RoleChange, last: number): void {
     const at = this.#clock.now();
     this.#since = at;
     this.#why = why;
     if (ASKS_FOR_VOTES[role]) this.#asked = at;
     // A leader may notice the loss of its quorum late, so assume that the last contact was a quorum timeout ago.
-    if (this.leadsWithAll) this.#heard = this.#clock.monotonic() - this.#unheard;
+    if (this.isCaughtUpLeader) this.#heard = this.#clock.monotonic() - this.#unheard;
     this.#leads = role === 'leader';
     this.#owed = last;
   }
 
   /** Whether this node is the leader and has applied all entries that were committed before its term. */
-  get leadsWithAll(): boolean {
+  get isCaughtUpLeader(): boolean {
     return this.#leads && this.#applied >= this.#owed;
   }
 
   /** Records a message from the leader of `term` with its commit index. */
-  heard(commit: number, term: number): void {
+  recordMessage(commit: number, term: number): void {
     this.#word ??= { commit, term, at: this.#clock.monotonic() };
-    this.applied(this.#applied);
+    this.recordApplied(this.#applied);
   }
 
-  applied(index: number): void {
+  recordApplied(index: number): void {
     this.#applied = index;
     const word = this.#word;
     if (word === undefined || word.commit > index) return;
@@ -132,7 +132,9 @@ export function leadershipAge(
 /**
  * Returns a function that formats a peer's progress for reports. `lag` is null if the peer has not responded recently.
  */
-export function progressFor({ last }: Pick<CoreStatus, 'last'>): (peer: PeerStatus) => object {
+export function createPeerFormatter({
+  last,
+}: Pick<CoreStatus, 'last'>): (peer: PeerStatus) => object {
   return ({ last_contact, ...peer }) => ({
     ...peer,
     lag: peer.recent_active ? last.index - peer.match : null,

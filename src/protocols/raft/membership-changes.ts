@@ -5,19 +5,25 @@
  * An operator can name only existing members, so a misspelled id cannot make the quorum harder to reach.
  */
 import type { Clock } from '../../base/time.ts';
-import { isIn, type Member, type Members, membersById, named } from '../../log/format/members.ts';
-import type { Configuration, ConfigurationChange, Departure } from '../engine.ts';
-import { changeOf, refusedFor } from './change-refusals.ts';
+import {
+  includesMember,
+  type Member,
+  type Members,
+  membersById,
+  pickMembers,
+} from '../../log/format/members.ts';
+import type { Configuration, ConfigurationChange, StopReason } from '../engine.ts';
+import { toChangeResult, refuseChange } from './change-refusals.ts';
 import type { Timing, WantedMembers } from './core/input.ts';
 import type { CoreHost } from './core-host.ts';
-import type { Forwarding } from './forwarding.ts';
+import type { Forwarder } from './forwarding.ts';
 import type { PendingRequests } from './pending-requests.ts';
 
 export interface MembershipChangesOptions {
   readonly nodeId: string;
   readonly host: CoreHost;
   readonly pending: PendingRequests;
-  readonly forwarding: () => Forwarding;
+  readonly forwarding: () => Forwarder;
   readonly members: () => Members;
   readonly clock: Clock;
   /** Returns a human-readable reason why the `leaving` nodes must not be removed, or undefined if they may be. */
@@ -37,7 +43,7 @@ export class MembershipChanges {
   }
 
   change(configuration: Configuration): Promise<ConfigurationChange> {
-    return this.#named(configuration, (wanted) => this.#change(wanted));
+    return this.#resolveIds(configuration, (wanted) => this.#change(wanted));
   }
 
   /**
@@ -46,7 +52,7 @@ export class MembershipChanges {
    */
   changeFor({ voters, learners }: WantedMembers): Promise<ConfigurationChange> {
     const names = { voters: voters.map(idOf), learners: learners.map(idOf) };
-    return this.#named(names, (wanted) => this.changeHere(wanted));
+    return this.#resolveIds(names, (wanted) => this.changeHere(wanted));
   }
 
   /** Adds a store as a learner. If its node id is a member with another store, that store is lost and is replaced. */
@@ -65,7 +71,7 @@ export class MembershipChanges {
    */
   relocate(moved: Member): Promise<ConfigurationChange> {
     const { voters, learners } = this.#options.members();
-    const located = (member: Member): Member => (isIn([member], moved) ? moved : member);
+    const located = (member: Member): Member => (includesMember([member], moved) ? moved : member);
     return this.changeHere({ voters: voters.map(located), learners: learners.map(located) });
   }
 
@@ -95,14 +101,14 @@ export class MembershipChanges {
    * Resolves node ids to members and calls `change`. Rejects ids that are not members, since new nodes join through
    * `admit`.
    */
-  async #named(
+  async #resolveIds(
     { voters, learners }: Configuration,
     change: (wanted: WantedMembers) => Promise<ConfigurationChange>,
   ): Promise<ConfigurationChange> {
     const known = membersById(this.#options.members());
     const unknown = [...voters, ...learners].find((id) => !known.has(id));
     if (unknown === undefined)
-      return change({ voters: named(known, voters), learners: named(known, learners) });
+      return change({ voters: pickMembers(known, voters), learners: pickMembers(known, learners) });
     const reason = `${unknown} is not a member; start it with --join first`;
     return { kind: 'refused', code: 'unknown-member', reason };
   }
@@ -111,7 +117,7 @@ export class MembershipChanges {
     const { host, pending } = this.#options;
     const refused = await this.#refusalOf(wanted);
     if (refused !== undefined) return refused;
-    const { id, settled } = pending.enter(changeOf);
+    const { id, settled } = pending.register(toChangeResult);
     host.step({ kind: 'change', id, wanted });
     return settled;
   }
@@ -119,13 +125,13 @@ export class MembershipChanges {
   /** @param why the reason that is sent to the next leader. Default: "it was asked to". */
   transferHere(to: string | undefined, why?: string): Promise<ConfigurationChange> {
     const { host, pending } = this.#options;
-    const { id, settled } = pending.enter(changeOf);
+    const { id, settled } = pending.register(toChangeResult);
     host.step({ kind: 'transfer', id, to, ...(why === undefined ? {} : { why }) });
     return settled;
   }
 
   /** Reports whether this node is shutting down as the leader of other voters. */
-  mustHandOver(why: Departure): boolean {
+  mustHandOver(why: StopReason): boolean {
     const { host, nodeId, members } = this.#options;
     return why === 'leaving' && members().voters.length > 1 && host.leader === nodeId;
   }
@@ -149,7 +155,7 @@ export class MembershipChanges {
     const before = this.#membersSince;
     const reason = await this.#objectionTo(wanted);
     if (reason !== undefined) return { kind: 'refused', code: 'history-held', reason };
-    return this.#membersSince === before ? undefined : refusedFor('change_pending');
+    return this.#membersSince === before ? undefined : refuseChange('change_pending');
   }
 
   /** The index of the current configuration entry. */

@@ -4,26 +4,26 @@
  * (`membership/history-holders.ts`).
  */
 import type { HistoryStatus } from '../engine.ts';
-import { BackFilling, type BackFillingOptions } from '../catch-up/backfill.ts';
+import { Backfiller, type BackfillerOptions } from '../catch-up/backfill.ts';
 import type { CoreHost } from './core-host.ts';
-import type { QuestionHandler } from '../transport/router.ts';
+import type { RequestHandler } from '../transport/router.ts';
 import { HELD_TOPIC, HistoryHolders } from '../membership/history-holders.ts';
-import { HISTORY_TOPIC, historyTo } from '../catch-up/backfill-server.ts';
-import { PAGE_TOPIC, sliceOfPage } from '../catch-up/long-page.ts';
+import { HISTORY_TOPIC, serveHistory } from '../catch-up/backfill-server.ts';
+import { PAGE_TOPIC, servePageSlice } from '../catch-up/long-page.ts';
 
-export interface PeerHistoryOptions extends BackFillingOptions {
+export interface PeerHistoryOptions extends BackfillerOptions {
   readonly nodeId: string;
   readonly host: Pick<CoreHost, 'isInstalling' | 'status'>;
 }
 
 export class PeerHistory {
   readonly #options: PeerHistoryOptions;
-  readonly #backFilling: BackFilling;
+  readonly #backFilling: Backfiller;
   readonly #holders: HistoryHolders;
 
   constructor(options: PeerHistoryOptions) {
     this.#options = options;
-    this.#backFilling = new BackFilling(options);
+    this.#backFilling = new Backfiller(options);
     this.#holders = new HistoryHolders({
       ...options,
       status: () => this.status(),
@@ -34,8 +34,8 @@ export class PeerHistory {
   }
 
   /** Starts fetching if entries are missing and no fetch is running. */
-  look(): void {
-    this.#backFilling.look();
+  fetchMissing(): void {
+    this.#backFilling.fetchMissing();
   }
 
   status(): HistoryStatus {
@@ -47,7 +47,7 @@ export class PeerHistory {
    * be lost.
    */
   objectionTo(leaving: readonly string[], staying: readonly string[]): Promise<string | undefined> {
-    return this.#holders.objectionTo(leaving, staying);
+    return this.#holders.checkRemoval(leaving, staying);
   }
 
   stop(): Promise<void> {
@@ -61,11 +61,11 @@ export class PeerHistory {
   }
 
   /** Handlers for requests from other nodes, by topic. */
-  readonly topics: Readonly<Record<string, QuestionHandler>> = {
+  readonly topics: Readonly<Record<string, RequestHandler>> = {
     [HISTORY_TOPIC]: (_from, question) =>
-      historyTo(this.#options.log, this.#options.group, question.whole()),
+      serveHistory(this.#options.log, this.#options.group, question.uint()),
     [PAGE_TOPIC]: (_from, question) =>
-      sliceOfPage(this.#options.log, this.#options.group, question),
-    [HELD_TOPIC]: () => Promise.resolve(this.#holders.answer()),
+      servePageSlice(this.#options.log, this.#options.group, question),
+    [HELD_TOPIC]: () => Promise.resolve(this.#holders.respond()),
   };
 }

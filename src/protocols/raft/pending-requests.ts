@@ -5,8 +5,8 @@
  * This class has no limit of its own, because requests are limited where they are accepted. `end` settles all remaining
  * requests.
  */
-import type { EngineRefusal, Proposed, ReadPoint } from '../engine.ts';
-import type { Refusal, Settled } from './core/input.ts';
+import type { EngineRefusal, ProposalResult, ReadPoint } from '../engine.ts';
+import type { Refusal, RequestResult } from './core/input.ts';
 import { Waiters } from '../../base/waiters.ts';
 
 export type Settlement =
@@ -19,12 +19,12 @@ export type Settlement =
     }
   | { readonly kind: 'unknown' };
 
-type Answer = (settlement: Settlement) => void;
+type SettlementCallback = (settlement: Settlement) => void;
 
 interface Parked {
   readonly index: number;
   readonly term: number;
-  readonly answer: Answer;
+  readonly answer: SettlementCallback;
 }
 
 /** Maps the core's refusal reasons to the engine's refusal codes. */
@@ -41,7 +41,7 @@ const CODES: Readonly<Record<Refusal, EngineRefusal>> = {
 };
 
 export class PendingRequests {
-  readonly #waiting = new Waiters<Answer>();
+  readonly #waiting = new Waiters<SettlementCallback>();
   /** Requests that are committed and wait to be applied, in index order. */
   #parked: Parked[] = [];
   #applied: number;
@@ -63,7 +63,7 @@ export class PendingRequests {
    * @param as converts the settlement to the caller's result
    * @returns the id to pass to the core, and the promise of the result
    */
-  enter<Told>(as: (settlement: Settlement) => Told): {
+  register<Told>(as: (settlement: Settlement) => Told): {
     readonly id: number;
     readonly settled: Promise<Told>;
   } {
@@ -76,9 +76,9 @@ export class PendingRequests {
     return { id, settled };
   }
 
-  settle(settled: Settled): void {
+  settle(settled: RequestResult): void {
     const answer = this.#waiting.take(settled.id);
-    if (answer !== undefined) this.#tell(answer, settled);
+    if (answer !== undefined) this.#resolve(answer, settled);
   }
 
   /** Resolves the requests that waited for an index up to `index` to be applied. */
@@ -113,23 +113,23 @@ export class PendingRequests {
     else this.#parked.push(parked);
   }
 
-  #tell(answer: Answer, settled: Settled): void {
+  #resolve(answer: SettlementCallback, settled: RequestResult): void {
     if (isEnded(settled)) return answer(outcomeOf(settled));
     const { index, term } = placeOf(settled);
     this.#park({ index, term, answer });
   }
 }
 
-type Ended = Extract<Settled, { kind: 'superseded' | 'unknown' | 'refused' }>;
-type Granted = Exclude<Settled, Ended>;
+type Ended = Extract<RequestResult, { kind: 'superseded' | 'unknown' | 'refused' }>;
+type Granted = Exclude<RequestResult, Ended>;
 
 function answerApplied({ index, term, answer }: Parked): void {
   answer({ kind: 'applied', index, term });
 }
 
-const ENDED: readonly Settled['kind'][] = ['superseded', 'unknown', 'refused'];
+const ENDED: readonly RequestResult['kind'][] = ['superseded', 'unknown', 'refused'];
 
-function isEnded(settled: Settled): settled is Ended {
+function isEnded(settled: RequestResult): settled is Ended {
   return ENDED.includes(settled.kind);
 }
 
@@ -151,7 +151,7 @@ function refusal(reason: Refusal, leader: string | undefined): Settlement {
   return leader === undefined ? refused : { ...refused, leader_id: leader };
 }
 
-export function proposedOf(settlement: Settlement): Proposed {
+export function toProposalResult(settlement: Settlement): ProposalResult {
   if (settlement.kind === 'unknown') return { kind: 'unknown' };
   if (settlement.kind === 'applied')
     return { kind: 'committed', index: settlement.index, term: settlement.term };
@@ -159,13 +159,13 @@ export function proposedOf(settlement: Settlement): Proposed {
   return leader_id === undefined ? { kind: 'refused', code } : { kind: 'refused', code, leader_id };
 }
 
-export function readPointOf(settlement: Settlement): ReadPoint {
+export function toReadPoint(settlement: Settlement): ReadPoint {
   if (settlement.kind === 'applied') return { kind: 'at', index: settlement.index };
   return settlement.kind === 'refused' ? settlement : { kind: 'refused', code: 'no-leader' };
 }
 
 /** Returns a promise that is already resolved with a refusal. */
-export function refusing(
+export function refuseNow(
   code: EngineRefusal,
 ): Promise<{ readonly kind: 'refused'; readonly code: EngineRefusal }> {
   return Promise.resolve({ kind: 'refused', code });

@@ -19,14 +19,14 @@ import type { Traffic } from '../../log/format/traffic.ts';
 import type {
   Configuration,
   ConfigurationChange,
-  Departure,
+  StopReason,
   MemberEngine,
   EngineRefusal,
   EngineReport,
   EngineRole,
   EngineSink,
   EngineStatus,
-  Proposed,
+  ProposalResult,
   ReadPoint,
 } from '../engine.ts';
 import { LogTime } from '../log-time.ts';
@@ -36,16 +36,16 @@ import type { Bounds, Input, Role, Timing, Trace } from './core/input.ts';
 import type { Message } from './core/messages.ts';
 import type { CoreStatus } from './core/status.ts';
 import type { Exchange } from './exchange.ts';
-import { Forwarding } from './forwarding.ts';
-import { frameMaker } from './frames.ts';
+import { Forwarder } from './forwarding.ts';
+import { createFrameMaker } from './frames.ts';
 import { MembershipChanges } from './membership-changes.ts';
-import { answerOf, type QuestionHandler } from '../transport/router.ts';
+import { handlerOf, type RequestHandler } from '../transport/router.ts';
 import { PeerHistory } from './peer-history.ts';
-import { LeaderContact, leadershipAge, progressFor } from './leader-contact.ts';
-import { lastStamp, restoredFrom } from './restoring.ts';
-import { proposedOf, readPointOf, refusing, PendingRequests } from './pending-requests.ts';
-import { SnapshotReceiving } from './snapshot-receiving.ts';
-import { SnapshotSending } from './snapshot-sending.ts';
+import { LeaderContact, leadershipAge, createPeerFormatter } from './leader-contact.ts';
+import { lastStamp, readRestoredState } from './restoring.ts';
+import { toProposalResult, toReadPoint, refuseNow, PendingRequests } from './pending-requests.ts';
+import { SnapshotReceiver } from './snapshot-receiving.ts';
+import { SnapshotSender } from './snapshot-sending.ts';
 
 export interface RaftOptions {
   readonly log: Log;
@@ -69,7 +69,7 @@ export interface RaftOptions {
   readonly digestBefore: (page: number) => Promise<Buffer | undefined>;
   /** Whether this node keeps its entire log, and therefore fetches the entries before an installed snapshot. */
   readonly keepsHistory: boolean;
-  readonly opening?: Parameters<typeof frameMaker>[1];
+  readonly opening?: Parameters<typeof createFrameMaker>[1];
   readonly onTrace: (trace: Trace) => void;
   /** Called on an error in an operation that will be retried. */
   readonly onError: (error: unknown) => void;
@@ -88,17 +88,17 @@ export class RaftEngine implements MemberEngine {
   readonly #options: RaftOptions;
   readonly #host: CoreHost;
   readonly #pending: PendingRequests;
-  readonly #forwarding: Forwarding;
+  readonly #forwarding: Forwarder;
   /** Carries out membership changes and leadership transfers. */
   readonly membershipChanges: MembershipChanges;
-  readonly #sending: SnapshotSending;
-  readonly #receiving: SnapshotReceiving;
+  readonly #sending: SnapshotSender;
+  readonly #receiving: SnapshotReceiver;
   readonly #history: PeerHistory;
   readonly #time: LogTime;
   readonly #contact: LeaderContact;
   readonly #leave: () => void;
   /** Handlers for requests from other nodes, by topic. */
-  readonly #topics: Map<string, QuestionHandler>;
+  readonly #topics: Map<string, RequestHandler>;
   #stopped = false;
 
   private constructor(options: RaftOptions, core: RaftCore) {
@@ -115,8 +115,8 @@ export class RaftEngine implements MemberEngine {
       onApplied: (index) => this.#noteApplied(index),
       onSnapshotNeeded: (peer, atLeast) => this.#sending.send(peer, atLeast),
       hasNoSnapshot: (peer) => this.#sending.cannotReach(peer),
-      onTrace: (trace) => this.#note(trace),
-      onInstalled: () => this.#history.look(),
+      onTrace: (trace) => this.#onTrace(trace),
+      onInstalled: () => this.#history.fetchMissing(),
     });
     this.membershipChanges = new MembershipChanges({
       ...options,
@@ -127,10 +127,10 @@ export class RaftEngine implements MemberEngine {
       objectionTo: (leaving, staying) => this.#history.objectionTo(leaving, staying),
     });
     const step = (input: Input): void => this.#host.step(input);
-    this.#receiving = new SnapshotReceiving({ ...options, step, host: this.#host });
-    this.#sending = new SnapshotSending({ ...options, step, host: this.#host });
+    this.#receiving = new SnapshotReceiver({ ...options, step, host: this.#host });
+    this.#sending = new SnapshotSender({ ...options, step, host: this.#host });
     this.#history = new PeerHistory({ ...options, host: this.#host, peers: () => this.#others() });
-    this.#forwarding = new Forwarding({
+    this.#forwarding = new Forwarder({
       ...options,
       propose: (frame, traffic) => this.#proposeHere(frame, traffic),
       change: (wanted) => this.membershipChanges.changeFor(wanted),
@@ -148,43 +148,43 @@ export class RaftEngine implements MemberEngine {
   #join(): () => void {
     return this.#options.exchange.join(this.#options.group, {
       receive: (message) => this.#receive(message),
-      asked: (from, topic, question) => answerOf(this.#topics, topic)(from, question),
+      asked: (from, topic, question) => handlerOf(this.#topics, topic)(from, question),
       streamed: (from, header, chunks) => this.#receiving.receive(from, header, chunks),
-      linkUp: (peer) => this.#met(peer),
-      linkDown: (peer) => this.#lost(peer),
+      linkUp: (peer) => this.#onLinkUp(peer),
+      linkDown: (peer) => this.#onLinkDown(peer),
     });
   }
 
   /** Starts the engine from the state on disk. */
   static async start(options: RaftOptions): Promise<RaftEngine> {
     const { log, group, nodeId: id, clock, applied } = options;
-    const restored = await restoredFrom(log, group, applied);
+    const restored = await readRestoredState(log, group, applied);
     const store = log.identity.storeId;
     const core = new RaftCore(
-      { ...options, id, store, frames: frameMaker(id, options.opening), restored },
+      { ...options, id, store, frames: createFrameMaker(id, options.opening), restored },
       clock.monotonic(),
     );
     // Unapplied entries have timestamps too, so log time must resume from the last entry on disk.
     const appliedAt = Math.max(options.appliedAt, await lastStamp(log, group));
     const engine = new RaftEngine({ ...options, appliedAt }, core);
     engine.#host.step({ kind: 'wake' });
-    engine.#history.look();
+    engine.#history.fetchMissing();
     return engine;
   }
 
-  propose(frame: Buffer, traffic: Traffic): Promise<Proposed> {
+  propose(frame: Buffer, traffic: Traffic): Promise<ProposalResult> {
     const refused = this.#refusal(frame);
-    if (refused !== undefined) return refusing(refused);
+    if (refused !== undefined) return refuseNow(refused);
     const { leader } = this.#host;
-    if (leader === undefined) return refusing('no-leader');
+    if (leader === undefined) return refuseNow('no-leader');
     return leader === this.#options.nodeId
       ? this.#proposeHere(frame, traffic)
       : this.#proposeThere(leader, frame, traffic);
   }
 
   read(): Promise<ReadPoint> {
-    if (this.#stopped) return refusing('shutting-down');
-    const { id, settled } = this.#pending.enter(readPointOf);
+    if (this.#stopped) return refuseNow('shutting-down');
+    const { id, settled } = this.#pending.register(toReadPoint);
     this.#host.step({ kind: 'read', id });
     return settled;
   }
@@ -199,7 +199,7 @@ export class RaftEngine implements MemberEngine {
   }
 
   /** Registers the handler for requests on a topic from other nodes. */
-  answer(topic: string, handler: QuestionHandler): void {
+  answer(topic: string, handler: RequestHandler): void {
     this.#topics.set(topic, handler);
   }
 
@@ -251,7 +251,13 @@ export class RaftEngine implements MemberEngine {
     const { election, peers, ...core } = this.#host.status();
     const last_election = election === undefined ? null : { ...election, at: asked_at };
     const { ticks } = this.#host;
-    return { ...core, ...contact, last_election, ticks, peers: peers.map(progressFor(core)) };
+    return {
+      ...core,
+      ...contact,
+      last_election,
+      ticks,
+      peers: peers.map(createPeerFormatter(core)),
+    };
   }
 
   /** Returns the time since a peer last responded to this leader, or undefined if that is unknown. */
@@ -276,11 +282,11 @@ export class RaftEngine implements MemberEngine {
   }
 
   isQuiet(): boolean {
-    if (!this.#host.isAtRest || !this.#pending.isEmpty) return false;
+    if (!this.#host.canUnload || !this.#pending.isEmpty) return false;
     return this.#history.status().state !== 'copying';
   }
 
-  async stop(why: Departure = 'leaving'): Promise<void> {
+  async stop(why: StopReason = 'leaving'): Promise<void> {
     if (this.#stopped) return;
     if (this.membershipChanges.mustHandOver(why)) await this.membershipChanges.handOver();
     this.#stopped = true;
@@ -291,7 +297,7 @@ export class RaftEngine implements MemberEngine {
     await this.#host.stop();
     // Settle pending requests before the final write, because the disk may hang.
     this.#pending.end();
-    await this.#host.keep(why);
+    await this.#host.saveCommitIndex(why);
   }
 
   /** Returns the ids of the other members. The leader is first, because it is the most likely to respond. */
@@ -307,10 +313,10 @@ export class RaftEngine implements MemberEngine {
     return index <= this.#host.applied ? this.#options.digestAt(index).catch(() => '') : '';
   }
 
-  #proposeHere(frame: Buffer, traffic: Traffic): Promise<Proposed> {
+  #proposeHere(frame: Buffer, traffic: Traffic): Promise<ProposalResult> {
     if (!this.#options.log.admits(this.#options.group, traffic, frame.length))
-      return refusing('backpressure');
-    const { id, settled } = this.#pending.enter(proposedOf);
+      return refuseNow('backpressure');
+    const { id, settled } = this.#pending.register(toProposalResult);
     this.#host.step({
       kind: 'propose',
       proposals: [{ id, frame, isControl: traffic === 'control' }],
@@ -318,8 +324,8 @@ export class RaftEngine implements MemberEngine {
     return settled;
   }
 
-  async #proposeThere(leader: string, frame: Buffer, traffic: Traffic): Promise<Proposed> {
-    return this.#applied(await this.#forwarding.forward(leader, frame, traffic));
+  async #proposeThere(leader: string, frame: Buffer, traffic: Traffic): Promise<ProposalResult> {
+    return this.#waitUntilApplied(await this.#forwarding.forward(leader, frame, traffic));
   }
 
   #refusal(frame: Buffer): EngineRefusal | undefined {
@@ -331,10 +337,10 @@ export class RaftEngine implements MemberEngine {
    * Waits until a forwarded proposal that committed is also applied locally, because its outcome is read from this
    * node.
    */
-  async #applied(proposed: Proposed): Promise<Proposed> {
+  async #waitUntilApplied(proposed: ProposalResult): Promise<ProposalResult> {
     if (proposed.kind !== 'committed' || proposed.index <= this.#host.applied) return proposed;
     this.#host.step({ kind: 'told_committed', place: proposed });
-    return proposedOf(await this.#pending.whenApplied(proposed.index, proposed.term));
+    return toProposalResult(await this.#pending.whenApplied(proposed.index, proposed.term));
   }
 
   #roleOf(role: Role, learners: Members['learners']): EngineRole {
@@ -345,34 +351,34 @@ export class RaftEngine implements MemberEngine {
   #receive(message: Message): void {
     this.#host.step({ kind: 'message', message });
     const isLeaders = message.kind === 'append_entries' && message.from === this.#host.leader;
-    if (isLeaders) this.#contact.heard(message.commit, message.term);
+    if (isLeaders) this.#contact.recordMessage(message.commit, message.term);
   }
 
   #noteApplied(index: number): void {
-    this.#contact.applied(index);
+    this.#contact.recordApplied(index);
     this.#pending.applied(index);
   }
 
   #age({ peers, configuration }: CoreStatus): Milliseconds {
-    const { leadsWithAll, silence } = this.#contact;
+    const { isCaughtUpLeader: leadsWithAll, silence } = this.#contact;
     return leadsWithAll ? leadershipAge(peers, configuration.voters) : silence;
   }
 
-  #met(peer: string): void {
+  #onLinkUp(peer: string): void {
     this.#sending.linkUp(peer);
     this.#host.step({ kind: 'suspect', peer, dead: false });
   }
 
-  #lost(peer: string): void {
+  #onLinkDown(peer: string): void {
     this.#host.step({ kind: 'unreachable', peer });
     // A reset connection means that the peer or the route to it failed. The leader changes only if a quorum agrees.
     this.#host.step({ kind: 'suspect', peer, dead: true });
   }
 
-  #note(trace: Trace): void {
+  #onTrace(trace: Trace): void {
     this.#options.onTrace(trace);
     if (trace.kind !== 'became') return;
-    this.#contact.became(trace, this.#host.status().last.index);
-    this.#options.sink.led();
+    this.#contact.recordRole(trace, this.#host.status().last.index);
+    this.#options.sink.leaderChanged();
   }
 }

@@ -4,13 +4,13 @@
  * The start of each term is found by binary search, with one block read per step. A log has few terms, so startup stays
  * cheap for any log length.
  */
-import { stampOf, termOf } from '../../log/format/frame.ts';
+import { timestampOf, termOf } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { HardState } from '../../log/store/hard-state.ts';
 import type { Log } from '../../log/log.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import type { Place } from './core/entry.ts';
-import type { Restored } from './core/input.ts';
+import type { EntryId } from './core/entry.ts';
+import type { RestoredState } from './core/input.ts';
 
 /**
  * Maximum number of terms to look up, unless more are needed to reach the known commit index. Earlier entries are
@@ -25,17 +25,21 @@ const NEW_MEMBER: HardState = { term: 0, vote: '', commit: 0, members: [] };
  * to the hard state one batch before its entry, so a crash between the two leaves it without an entry. The first
  * configuration is committed, and is always kept.
  */
-export function hardStateIn(log: Log, group: GroupId): HardState {
+export function readHardState(log: Log, group: GroupId): HardState {
   const hard = log.hardState(group) ?? NEW_MEMBER;
   const { last } = log.bounds(group);
   return { ...hard, members: hard.members.filter(({ index }, at) => at === 0 || index <= last) };
 }
 
 /** @param applied the index that the state machine has already applied from a snapshot and the log */
-export async function restoredFrom(log: Log, group: GroupId, applied: number): Promise<Restored> {
+export async function readRestoredState(
+  log: Log,
+  group: GroupId,
+  applied: number,
+): Promise<RestoredState> {
   const { first, last, lastTerm } = log.bounds(group);
   const floor = log.floor(group);
-  const { members, ...hard } = hardStateIn(log, group);
+  const { members, ...hard } = readHardState(log, group);
   const committed = Math.max(applied, Math.min(hard.commit, last));
   const terms = await termsOf(log, group, { term: lastTerm, index: last }, committed);
   const [oldest] = terms;
@@ -54,16 +58,21 @@ export async function restoredFrom(log: Log, group: GroupId, applied: number): P
 /** Returns the timestamp of the last entry on disk, applied or not, or 0 if the log is empty. */
 export async function lastStamp(log: Log, group: GroupId): Promise<Milliseconds> {
   const frame = await log.frame(group, log.bounds(group).last);
-  return frame === undefined ? 0 : stampOf(frame);
+  return frame === undefined ? 0 : timestampOf(frame);
 }
 
 /**
  * Returns the first entry of each term above the floor, in ascending order. The search goes backwards, and stops after
  * `TERMS_MAX` terms once it has passed the commit index.
  */
-async function termsOf(log: Log, group: GroupId, last: Place, committed: number): Promise<Place[]> {
+async function termsOf(
+  log: Log,
+  group: GroupId,
+  last: EntryId,
+  committed: number,
+): Promise<EntryId[]> {
   const { first } = log.bounds(group);
-  const terms: Place[] = [];
+  const terms: EntryId[] = [];
   let end = last;
   const isEnough = (): boolean => terms.length >= TERMS_MAX && end.index < committed;
   while (end.index >= first && !isEnough()) {

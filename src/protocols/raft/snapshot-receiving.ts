@@ -8,12 +8,12 @@ import type { Log } from '../../log/log.ts';
 import type { SnapshotWriter } from '../../log/snapshots/snapshot-file.ts';
 import type { PeerIdentity } from '../transport/network.ts';
 import type { Input } from './core/input.ts';
-import type { SnapshotPlace } from './core/messages.ts';
+import type { SnapshotMetadata } from './core/messages.ts';
 import type { CoreStatus } from './core/status.ts';
 import type { Fields } from '../transport/fields.ts';
-import type { QuestionHandler } from '../transport/router.ts';
+import type { RequestHandler } from '../transport/router.ts';
 
-export interface SnapshotReceivingOptions {
+export interface SnapshotReceiverOptions {
   readonly log: Log;
   readonly group: GroupId;
   readonly nodeId: string;
@@ -35,23 +35,23 @@ export const OFFER_TOPIC = 'snapshot_offer';
 /** The response that makes the sender offer the snapshot again. */
 const AGAIN = ['begin again'] as const;
 
-export class SnapshotReceiving {
-  readonly #options: SnapshotReceivingOptions;
+export class SnapshotReceiver {
+  readonly #options: SnapshotReceiverOptions;
   #incoming: Incoming | undefined;
   #isBusy = false;
 
-  constructor(options: SnapshotReceivingOptions) {
+  constructor(options: SnapshotReceiverOptions) {
     this.#options = options;
   }
 
   /** Handlers for requests from other nodes, by topic. */
-  readonly topics: Readonly<Record<string, QuestionHandler>> = {
-    [OFFER_TOPIC]: (_from, offer) => this.offered(offer),
+  readonly topics: Readonly<Record<string, RequestHandler>> = {
+    [OFFER_TOPIC]: (_from, offer) => this.handleOffer(offer),
   };
 
   /** Handles a snapshot offer. Responds with the byte offset from which the leader should send. */
-  offered(offer: Fields): Promise<readonly unknown[]> {
-    return this.#alone(() => this.#begin(offer));
+  handleOffer(offer: Fields): Promise<readonly unknown[]> {
+    return this.#exclusively(() => this.#begin(offer));
   }
 
   /** Receives the content of a snapshot, and passes the snapshot to the core once it is complete. */
@@ -60,13 +60,13 @@ export class SnapshotReceiving {
     header: Fields,
     chunks: AsyncIterable<Buffer>,
   ): Promise<readonly unknown[]> {
-    return this.#alone(() => this.#receive(from, header, chunks));
+    return this.#exclusively(() => this.#receive(from, header, chunks));
   }
 
   /**
    * Runs one offer or transfer at a time, because they share one file. A concurrent request gets the response `AGAIN`.
    */
-  async #alone(work: () => Promise<readonly unknown[]>): Promise<readonly unknown[]> {
+  async #exclusively(work: () => Promise<readonly unknown[]>): Promise<readonly unknown[]> {
     if (this.#isBusy) return AGAIN;
     this.#isBusy = true;
     try {
@@ -77,7 +77,7 @@ export class SnapshotReceiving {
   }
 
   async #begin(offer: Fields): Promise<readonly unknown[]> {
-    const [index, digest] = [offer.whole(), Buffer.from(offer.bytes())];
+    const [index, digest] = [offer.uint(), Buffer.from(offer.bytes())];
     const known = this.#incoming;
     if (known !== undefined && isSame(known, index, digest)) return ['from', known.writer.bytes];
     await this.stop();
@@ -92,9 +92,9 @@ export class SnapshotReceiving {
     header: Fields,
     chunks: AsyncIterable<Buffer>,
   ): Promise<readonly unknown[]> {
-    const [term, offset] = [header.whole(), header.whole()];
-    const place = { term: header.whole(), index: header.whole() };
-    const snapshot: SnapshotPlace = { ...place, configuration: header.members() };
+    const [term, offset] = [header.uint(), header.uint()];
+    const place = { term: header.uint(), index: header.uint() };
+    const snapshot: SnapshotMetadata = { ...place, configuration: header.members() };
     const incoming = this.#incoming;
     if (incoming === undefined || !fits(incoming, place.index, offset)) return AGAIN;
     if (!(await this.#take(incoming, chunks))) return AGAIN;

@@ -13,30 +13,30 @@
  *  header  [group, incarnation, leader's term, offset, term, index, members]
  * ```
  */
-import { isAbsence } from '../../log/store/directory.ts';
+import { isNotFound } from '../../log/store/directory.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { isDamage, type LogFault } from '../../log/format/fault.ts';
+import { isDamage, type LogError } from '../../log/format/fault.ts';
 import type { SnapshotReader, SnapshotStore } from '../../log/snapshots/snapshot-file.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { readManifest, type SnapshotManifest } from '../../projections/machine/snapshot.ts';
 import type { Input } from './core/input.ts';
-import { Undialled } from '../transport/network.ts';
+import { DialFailed } from '../transport/network.ts';
 import { OFFER_TOPIC } from './snapshot-receiving.ts';
-import { isMembers, isWhole } from '../transport/fields.ts';
+import { isMembers, isUint } from '../transport/fields.ts';
 import type { Router } from '../transport/router.ts';
 
 const OFFER_MS: Milliseconds = 5_000;
 /** Delay before a retry, so that an unreachable or rejecting peer is not retried on every heartbeat. */
-const REST_MS: Milliseconds = 1_000;
+const RETRY_MS: Milliseconds = 1_000;
 /** Time for which a snapshot that was verified as intact is not verified again, even if peers reject it. */
-const EXAMINED_MS: Milliseconds = 10 * 60_000;
+const VERIFY_INTERVAL_MS: Milliseconds = 10 * 60_000;
 /** Bytes read from the file at a time, which is also the most unsent data held in memory. */
 const CHUNK_BYTES = 256 * 1024;
 
 const NOTHING = { index: 0, at: 0 };
 
-export interface SnapshotSendingOptions {
+export interface SnapshotSenderOptions {
   readonly log: Log;
   readonly group: GroupId;
   readonly exchange: Pick<Router, 'ask' | 'stream'>;
@@ -59,8 +59,8 @@ interface Sent {
   readonly term: number;
 }
 
-export class SnapshotSending {
-  readonly #options: SnapshotSendingOptions;
+export class SnapshotSender {
+  readonly #options: SnapshotSenderOptions;
   /**
    * Peers with a transfer in progress or waiting for a retry. Each has at most one, so the group's size bounds the set.
    */
@@ -75,7 +75,7 @@ export class SnapshotSending {
   #examining: Promise<void> | undefined;
   #stopped = false;
 
-  constructor(options: SnapshotSendingOptions) {
+  constructor(options: SnapshotSenderOptions) {
     this.#options = options;
   }
 
@@ -89,7 +89,7 @@ export class SnapshotSending {
     const { term } = this.#options.host.status();
     void this.#send(peer, { atLeast, term })
       .catch((error: unknown) => this.#failed(peer, error))
-      .then((index) => (index === undefined ? this.#rest(peer) : this.#sent(peer, index)));
+      .then((index) => (index === undefined ? this.#retryLater(peer) : this.#sent(peer, index)));
   }
 
   /** Reports whether a snapshot cannot be sent to the peer, because dialling the separate connection failed. */
@@ -109,7 +109,7 @@ export class SnapshotSending {
   }
 
   #failed(peer: string, error: unknown): undefined {
-    if (error instanceof Undialled) this.#undialled.add(peer);
+    if (error instanceof DialFailed) this.#undialled.add(peer);
     if (!this.#stopped) this.#options.onError(error);
     return undefined;
   }
@@ -119,14 +119,14 @@ export class SnapshotSending {
     this.#options.step({ kind: 'snapshot_sent', peer, index, ok: true });
   }
 
-  #rest(peer: string): void {
+  #retryLater(peer: string): void {
     if (this.#stopped) return;
     const again = (): void => {
       this.#resting.delete(peer);
       this.#peers.delete(peer);
       this.#options.step({ kind: 'snapshot_sent', peer, index: 0, ok: false });
     };
-    this.#resting.set(peer, this.#options.clock.after(REST_MS, again));
+    this.#resting.set(peer, this.#options.clock.after(RETRY_MS, again));
   }
 
   /**
@@ -135,9 +135,11 @@ export class SnapshotSending {
    */
   async #send(peer: string, { atLeast, term }: Wanted): Promise<number | undefined> {
     const index = await this.#indexOf(atLeast);
-    const sent = this.#isTaken(peer, index, term).catch((error: unknown) => this.#unread(error));
+    const sent = this.#transfer(peer, index, term).catch((error: unknown) =>
+      this.#handleReadError(error),
+    );
     if (await sent) return index;
-    if (!this.#stopped) await this.#examined(index);
+    if (!this.#stopped) await this.#verifyIfDue(index);
     return undefined;
   }
 
@@ -145,13 +147,13 @@ export class SnapshotSending {
    * Clears the last verification result after a damage error, so that the snapshot is verified again. Rethrows other
    * errors.
    */
-  #unread(error: unknown): false {
+  #handleReadError(error: unknown): false {
     if (!isDamage(error)) throw error;
     this.#whole = NOTHING;
     return false;
   }
 
-  async #isTaken(peer: string, index: number, term: number): Promise<boolean> {
+  async #transfer(peer: string, index: number, term: number): Promise<boolean> {
     const { log, group } = this.#options;
     const reader = await log.snapshots(group).open(index);
     try {
@@ -166,18 +168,18 @@ export class SnapshotSending {
    * Verifies the snapshot unless it was verified recently. Verification reads and hashes the entire file, and a peer
    * may reject a snapshot for other reasons.
    */
-  #examined(index: number): Promise<void> {
+  #verifyIfDue(index: number): Promise<void> {
     const { index: whole, at } = this.#whole;
-    if (index === whole && this.#options.clock.monotonic() - at < EXAMINED_MS)
+    if (index === whole && this.#options.clock.monotonic() - at < VERIFY_INTERVAL_MS)
       return Promise.resolve();
-    this.#examining ??= this.#examine(index).finally(() => {
+    this.#examining ??= this.#verify(index).finally(() => {
       this.#examining = undefined;
     });
     return this.#examining;
   }
 
   /** Verifies the snapshot and replaces it if it is damaged. Followers would otherwise reject it forever. */
-  async #examine(index: number): Promise<void> {
+  async #verify(index: number): Promise<void> {
     const { log, group, clock, onError } = this.#options;
     const damage = await damageOf(log.snapshots(group), index);
     if (damage === undefined) {
@@ -211,7 +213,7 @@ export class SnapshotSending {
     const { exchange, group } = this.#options;
     const question = { group, topic: OFFER_TOPIC, values: [index, reader.digest] };
     const answer = await exchange.ask(peer, question, OFFER_MS);
-    return answer.text() === 'from' ? answer.whole() : 0;
+    return answer.text() === 'from' ? answer.uint() : 0;
   }
 
   async #stream(
@@ -250,11 +252,11 @@ async function manifestOf(reader: SnapshotReader): Promise<SnapshotManifest | un
 function isUsable(manifest: SnapshotManifest | undefined): manifest is SnapshotManifest {
   const { position, configuration } = Object(manifest) as Partial<SnapshotManifest>;
   const { term } = Object(position) as Partial<SnapshotManifest['position']>;
-  return isWhole(term) && isMembers(configuration);
+  return isUint(term) && isMembers(configuration);
 }
 
 /** Reads the entire snapshot. Returns the damage error, or undefined if the snapshot is intact or no longer exists. */
-async function damageOf(snapshots: SnapshotStore, index: number): Promise<LogFault | undefined> {
+async function damageOf(snapshots: SnapshotStore, index: number): Promise<LogError | undefined> {
   try {
     for await (const slice of await snapshots.open(index)) void slice;
     return undefined;
@@ -264,8 +266,8 @@ async function damageOf(snapshots: SnapshotStore, index: number): Promise<LogFau
 }
 
 /** Returns a damage error unchanged, and undefined if the file no longer exists. Rethrows other errors. */
-function damageIn(error: unknown): LogFault | undefined {
+function damageIn(error: unknown): LogError | undefined {
   if (isDamage(error)) return error;
-  if (isAbsence(error)) return undefined;
+  if (isNotFound(error)) return undefined;
   throw error;
 }

@@ -22,7 +22,7 @@ export class TickHealth {
   #most = 0;
 
   /** Records a wake-up that came `lateness` milliseconds after its tick. */
-  woken(lateness: Milliseconds): void {
+  recordWake(lateness: Milliseconds): void {
     this.#wakes += 1;
     if (lateness >= LATE_MS) this.#late += 1;
     this.#last = Math.max(0, lateness);

@@ -10,7 +10,7 @@
 import type { Milliseconds } from '../../base/time.ts';
 import type { Bounds, Timing } from './core/input.ts';
 
-export interface Pace {
+export interface TimingSettings {
   readonly tickMs: Milliseconds;
   readonly heartbeatMs: Milliseconds;
   /** Minimum time without a message from the leader before a follower starts an election. */
@@ -33,7 +33,7 @@ const NEWS_MS: Milliseconds = 10;
 const QUORUM_TIMEOUT_MS: Milliseconds = 1_500;
 
 /** Returns the Raft timing for `main`, which never quiesces and is never unloaded. */
-export function timingOf({ tickMs, heartbeatMs, electionMs }: Pace): Timing {
+export function timingOf({ tickMs, heartbeatMs, electionMs }: TimingSettings): Timing {
   return {
     heartbeat: heartbeatMs,
     election: { least: electionMs, most: electionMs * 2 },
@@ -49,7 +49,9 @@ export function timingOf({ tickMs, heartbeatMs, electionMs }: Pace): Timing {
 }
 
 /** The timing override for groups other than `main`, which quiesce when idle. */
-export const RESTING: Pick<Timing, 'quiesce_after'> = { quiesce_after: QUIESCE_AFTER_BEATS };
+export const QUIESCING_TIMING: Pick<Timing, 'quiesce_after'> = {
+  quiesce_after: QUIESCE_AFTER_BEATS,
+};
 
 // Limits on the bytes of a group that wait in memory or are in flight to another node.
 

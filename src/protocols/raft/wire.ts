@@ -23,7 +23,7 @@
 import { packr } from '../../log/format/command.ts';
 import { readFrame } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
-import type { Entry, Place } from './core/entry.ts';
+import type { Entry, EntryId } from './core/entry.ts';
 import type { Message } from './core/messages.ts';
 import { entryOf } from './frames.ts';
 import { BadMessage, Fields } from '../transport/fields.ts';
@@ -50,10 +50,10 @@ const CODECS: { readonly [K in Kind]: Codec<K> } = {
     read: (fields, envelope) => ({
       ...envelope,
       kind: 'request_vote',
-      question: fields.whole(),
+      question: fields.uint(),
       pre: fields.flag(),
       transfer: fields.flag(),
-      last: place(fields),
+      last: readEntryId(fields),
     }),
   },
   request_vote_response: {
@@ -68,7 +68,7 @@ const CODECS: { readonly [K in Kind]: Codec<K> } = {
       ...envelope,
       kind: 'request_vote_response',
       asker: fields.text(),
-      question: fields.whole(),
+      question: fields.uint(),
       pre: fields.flag(),
       granted: fields.flag(),
       stale_member: fields.flag(),
@@ -82,12 +82,12 @@ const CODECS: { readonly [K in Kind]: Codec<K> } = {
       round,
       quiesce,
       eased,
-      joined(entries),
+      joinFrames(entries),
     ],
     // The fields are listed explicitly here and in the response, because adding fields to a spread object costs more
     // than the rest of a heartbeat.
     read: (fields, { from, store, to, term }) => {
-      const previous = place(fields);
+      const previous = readEntryId(fields);
       return {
         kind: 'append_entries',
         from,
@@ -95,11 +95,11 @@ const CODECS: { readonly [K in Kind]: Codec<K> } = {
         to,
         term,
         previous,
-        commit: fields.whole(),
-        round: fields.whole(),
+        commit: fields.uint(),
+        round: fields.uint(),
         quiesce: fields.flag(),
         eased: fields.flag(),
-        entries: entriesIn(fields.bytes(), previous),
+        entries: decodeEntries(fields.bytes(), previous),
       };
     },
   },
@@ -110,11 +110,11 @@ const CODECS: { readonly [K in Kind]: Codec<K> } = {
         : [message.round, false, message.previous, message.conflict.term, message.conflict.index],
     read: (fields, { from, store, to, term }) => {
       const kind = 'append_entries_response';
-      const round = fields.whole();
+      const round = fields.uint();
       if (fields.flag())
-        return { kind, from, store, to, term, round, success: true, match: fields.whole() };
-      const previous = fields.whole();
-      const conflict = place(fields);
+        return { kind, from, store, to, term, round, success: true, match: fields.uint() };
+      const previous = fields.uint();
+      const conflict = readEntryId(fields);
       return { kind, from, store, to, term, round, success: false, previous, conflict };
     },
   },
@@ -123,7 +123,7 @@ const CODECS: { readonly [K in Kind]: Codec<K> } = {
     read: (fields, envelope) => ({
       ...envelope,
       kind: 'install_snapshot',
-      snapshot: { ...place(fields), configuration: fields.members() },
+      snapshot: { ...readEntryId(fields), configuration: fields.members() },
     }),
   },
   timeout_now: {
@@ -132,14 +132,14 @@ const CODECS: { readonly [K in Kind]: Codec<K> } = {
   },
   read_index: {
     write: ({ round }) => [round],
-    read: (fields, envelope) => ({ kind: 'read_index', round: fields.whole(), ...envelope }),
+    read: (fields, envelope) => ({ kind: 'read_index', round: fields.uint(), ...envelope }),
   },
   read_index_response: {
     write: ({ round, index }) => [round, index ?? null],
     read: (fields, envelope) => ({
       kind: 'read_index_response',
-      round: fields.whole(),
-      index: fields.wholeOrNothing(),
+      round: fields.uint(),
+      index: fields.optionalUint(),
       ...envelope,
     }),
   },
@@ -179,9 +179,9 @@ export function decodeMessages(
   link: Omit<Envelope, 'term'>,
 ): readonly GroupMessage[] {
   const fields = Fields.of(bytes);
-  const number = fields.whole();
-  if (number !== SEVERAL) return [messageIn(number, fields, link)];
-  return fields.rest().map((each) => messageIn(each.whole(), each, link));
+  const number = fields.uint();
+  if (number !== SEVERAL) return [decodeMessage(number, fields, link)];
+  return fields.rest().map((each) => decodeMessage(each.uint(), each, link));
 }
 
 function valuesOf({ group: { id, incarnation }, message }: GroupMessage): readonly unknown[] {
@@ -191,38 +191,38 @@ function valuesOf({ group: { id, incarnation }, message }: GroupMessage): readon
   return [number, id, incarnation, message.term, ...write(message)];
 }
 
-function messageIn(number: number, fields: Fields, link: Omit<Envelope, 'term'>): GroupMessage {
+function decodeMessage(number: number, fields: Fields, link: Omit<Envelope, 'term'>): GroupMessage {
   const kind = KINDS[number];
   if (kind === undefined) throw new BadMessage('a message of an unknown kind');
-  const group = { id: fields.text(), incarnation: fields.whole() };
+  const group = { id: fields.text(), incarnation: fields.uint() };
   const { from, store, to } = link;
-  const envelope = { from, store, to, term: fields.whole() };
+  const envelope = { from, store, to, term: fields.uint() };
   return { group, message: CODECS[kind].read(fields, envelope) };
 }
 
-function place(fields: Fields): Place {
-  return { term: fields.whole(), index: fields.whole() };
+function readEntryId(fields: Fields): EntryId {
+  return { term: fields.uint(), index: fields.uint() };
 }
 
-function joined(entries: readonly Entry[]): Buffer {
+function joinFrames(entries: readonly Entry[]): Buffer {
   return Buffer.concat(entries.map(({ frame }) => frame));
 }
 
 /** Decodes the frames, and checks that they are intact and follow `previous` consecutively. */
-function entriesIn(frames: Buffer, previous: Place): Entry[] {
+function decodeEntries(frames: Buffer, previous: EntryId): Entry[] {
   const entries: Entry[] = [];
   let last = previous;
   for (let offset = 0; offset < frames.length;) {
     const read = readFrame(frames, offset);
     if (read.kind !== 'frame') throw new BadMessage('a damaged frame');
-    last = following(last, entryOf(read.frame));
+    last = assertFollows(last, entryOf(read.frame));
     entries.push(last as Entry);
     offset = read.next;
   }
   return entries;
 }
 
-function following(before: Place, entry: Entry): Entry {
+function assertFollows(before: EntryId, entry: Entry): Entry {
   if (entry.index === before.index + 1 && entry.term >= before.term) return entry;
   throw new BadMessage('entries that do not follow each other');
 }

@@ -9,7 +9,7 @@
  * without reading the log. If a snapshot or a truncation removes configurations, the same write updates the hard state.
  * With two writes, a crash between them would leave configurations that are not in the log.
  */
-import { sealFrame, stampOf } from '../../log/format/frame.ts';
+import { stampFrame, timestampOf } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { HardState } from '../../log/store/hard-state.ts';
 import type { Log } from '../../log/log.ts';
@@ -17,22 +17,22 @@ import type { Members, MembersAt } from '../../log/format/members.ts';
 import type { LogTime } from '../log-time.ts';
 import type { Entry } from './core/entry.ts';
 import type { Write } from './core/input.ts';
-import { isSealed } from './frames.ts';
+import { isStamped } from './frames.ts';
 
-export interface WritingOptions {
+export interface PersisterOptions {
   readonly log: Log;
   readonly group: GroupId;
   readonly time: LogTime;
   readonly hard: HardState;
 }
 
-export class Writing {
-  readonly #options: WritingOptions;
+export class Persister {
+  readonly #options: PersisterOptions;
   #hard: HardState;
   /** Resolves when all writes issued so far are durable. */
   #durable: Promise<void> = Promise.resolve();
 
-  constructor(options: WritingOptions) {
+  constructor(options: PersisterOptions) {
     this.#options = options;
     this.#hard = options.hard;
   }
@@ -60,7 +60,7 @@ export class Writing {
    * Stores the commit index, so that the next start can apply entries without waiting for a leader. Resolves when it is
    * durable.
    */
-  remember(commit: number): Promise<void> {
+  saveCommitIndex(commit: number): Promise<void> {
     if (commit <= this.#hard.commit) return this.#durable;
     this.#hard = { ...this.#hard, commit };
     this.#durable = this.#options.log.saveHardState(this.#options.group, this.#hard);
@@ -78,7 +78,7 @@ export class Writing {
   #replaceLog(write: Write): void {
     const { snapshot, truncate_from } = write;
     const { log, group } = this.#options;
-    const state = this.#takeBackMembers(write);
+    const state = this.#rollBackMembers(write);
     if (snapshot !== undefined) {
       const { index, term } = snapshot;
       this.#durable = log.startAfter(group, { index, term }, state);
@@ -90,7 +90,7 @@ export class Writing {
    * Drops the configurations that the write's snapshot or truncation removes. Returns the new hard state, or undefined
    * if nothing changed.
    */
-  #takeBackMembers(write: Write): HardState | undefined {
+  #rollBackMembers(write: Write): HardState | undefined {
     const members = keptMembers(this.#hard.members, write);
     if (members === this.#hard.members) return undefined;
     this.#hard = { ...this.#hard, members };
@@ -111,22 +111,22 @@ export class Writing {
   #append(entries: readonly Entry[]): void {
     const { log, group, time } = this.#options;
     const frames = entries.map(({ frame }) => frame as Buffer);
-    const unsealed = frames.findIndex((frame) => !isSealed(frame));
+    const unsealed = frames.findIndex((frame) => !isStamped(frame));
     const own = unsealed === -1 ? frames.length : unsealed;
-    if (own > 0) time.resume(stampOf(frames[own - 1] as Buffer));
-    seal(entries.slice(own), time);
+    if (own > 0) time.resume(timestampOf(frames[own - 1] as Buffer));
+    stampEntries(entries.slice(own), time);
     // These entries passed admission control when they were proposed, here or on the leader.
     this.#durable = log.appendAll(group, frames, 'control');
   }
 }
 
 /** Stamps the unstamped frames. All entries appended in one turn get the same timestamp. */
-function seal(entries: readonly Entry[], time: LogTime): void {
+function stampEntries(entries: readonly Entry[], time: LogTime): void {
   const last = entries.at(-1);
   if (last === undefined) return;
   const at = time.stamp(last.term);
   for (const { index, term, frame } of entries)
-    if (!isSealed(frame as Buffer)) sealFrame(frame as Buffer, { index, term, at });
+    if (!isStamped(frame as Buffer)) stampFrame(frame as Buffer, { index, term, at });
 }
 
 /** Returns the configurations plus those in the write's entries. Returns the same array if the entries contain none. */

@@ -14,9 +14,9 @@ import { encodeCommand } from '../../log/format/command.ts';
 import {
   COMMAND_BYTES_MAX,
   FRAME_HEADER_BYTES,
-  sealFrame,
+  stampFrame,
   splitFrames,
-  stampOf,
+  timestampOf,
 } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
@@ -29,7 +29,7 @@ import type {
   EngineReport,
   EngineSink,
   EngineStatus,
-  Proposed,
+  ProposalResult,
   ReadPoint,
   TermOpening,
 } from '../engine.ts';
@@ -59,7 +59,7 @@ export interface SoloOptions {
 interface Round {
   readonly durable: Promise<void>;
   readonly frames: Buffer[];
-  readonly answers: ((proposed: Proposed) => void)[];
+  readonly answers: ((proposed: ProposalResult) => void)[];
   last: number;
 }
 
@@ -125,10 +125,10 @@ export class SoloEngine implements Engine {
       throw new Error(`the first entry of term ${this.#term} was not written`);
   }
 
-  propose(frame: Buffer, traffic: Traffic): Promise<Proposed> {
+  propose(frame: Buffer, traffic: Traffic): Promise<ProposalResult> {
     const refusal = this.#refusal(frame, traffic);
     if (refusal !== undefined) return Promise.resolve({ kind: 'refused', code: refusal });
-    const index = this.#place(frame);
+    const index = this.#stamp(frame);
     const { log, group } = this.#options;
     if (this.#round?.frames.length === FIRST_BATCH_ENTRIES) log.splitBatch();
     const round = this.#roundOf(log.append(group, frame, traffic));
@@ -228,9 +228,9 @@ export class SoloEngine implements Engine {
   }
 
   /** Stamps the frame with the next index, the current term and the log time. Returns the index. */
-  #place(frame: Buffer): number {
+  #stamp(frame: Buffer): number {
     this.#last += 1;
-    sealFrame(frame, { term: this.#term, index: this.#last, at: this.#time.now() });
+    stampFrame(frame, { term: this.#term, index: this.#last, at: this.#time.now() });
     return this.#last;
   }
 
@@ -266,7 +266,7 @@ export class SoloEngine implements Engine {
       const frames = splitFrames(chunk.frames);
       sink.committed(frames);
       this.#committed = chunk.last;
-      this.#time.resume(stampOf(frames.at(-1) as Buffer));
+      this.#time.resume(timestampOf(frames.at(-1) as Buffer));
       await yieldTurn();
     }
   }

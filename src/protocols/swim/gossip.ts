@@ -10,12 +10,24 @@
  */
 import type { Clock } from '../../base/time.ts';
 import { DATAGRAM_BYTES_MAX, decode, encode } from './core/codec.ts';
-import { type Claim, type Message, NOBODY, type Peer, RELAY_PATH } from './core/messages.ts';
-import type { Sending } from './core/outbox.ts';
+import {
+  type MemberClaim,
+  type Message,
+  NO_MEMBER,
+  type Peer,
+  RELAY_PATH,
+} from './core/messages.ts';
+import type { OutgoingMessage } from './core/outbox.ts';
 import { type Effects, type MemberView, Swim, type SwimOptions } from './core/swim.ts';
 import type { GossipNetwork, RelayLink } from './network.ts';
 import { Downlinks, type Relays, Uplink } from './relay.ts';
-import { DROP_REASONS, type DropReason, type Opened, ReplayWindow, Seal } from './seal.ts';
+import {
+  DROP_REASONS,
+  type DropReason,
+  type DecryptedPacket,
+  ReplayWindow,
+  PacketCipher,
+} from './seal.ts';
 
 /** The minimum interval between `onRejected` calls. */
 const REJECTION_PAUSE_MS = 60_000;
@@ -23,9 +35,9 @@ const KEEP_ALIVE: Message = { kind: 'ping', seq: 0, path: 0, retry: false, claim
 
 export interface GossipListener {
   /** Called when a member is added or changes state. */
-  onEvent(member: Claim): void;
+  onEvent(member: MemberClaim): void;
   /** Called when a member cannot be added because the member list is full. */
-  onRejected(member: Claim): void;
+  onRejected(member: MemberClaim): void;
   /** Called when the node at `url` becomes the relay of the local member. */
   onRelay(url: string): void;
 }
@@ -46,7 +58,7 @@ export class Gossip {
   readonly bytes = { sent: 0, received: 0 };
   readonly #options: GossipOptions;
   readonly #core: Swim;
-  readonly #seal: Seal;
+  readonly #cipher: PacketCipher;
   readonly #replays = new ReplayWindow();
   readonly #downlinks = new Downlinks();
   readonly #uplink: Uplink;
@@ -58,7 +70,7 @@ export class Gossip {
   constructor(options: GossipOptions) {
     this.#options = options;
     this.#core = new Swim(options, this.#now);
-    this.#seal = new Seal(options.id, Math.floor(options.random() * 2 ** 47));
+    this.#cipher = new PacketCipher(options.id, Math.floor(options.random() * 2 ** 47));
     this.#uplink = new Uplink(options.relays, (packet) => this.#fromUplink(packet));
     this.useKeys(options.keys);
     options.network.listen({
@@ -70,7 +82,7 @@ export class Gossip {
     this.#tick();
   }
 
-  get self(): Claim {
+  get self(): MemberClaim {
     return this.#core.self;
   }
 
@@ -88,12 +100,12 @@ export class Gossip {
   }
 
   useKeys(keys: readonly string[]): void {
-    this.#seal.useKeys(keys);
+    this.#cipher.useKeys(keys);
   }
 
-  introduce(seed: Claim): void {
+  introduce(seed: MemberClaim): void {
     // A member without an address joins through its relay instead.
-    if (this.self.addresses.length > 0) this.#carryOut(this.#core.introduce(seed, this.#now));
+    if (this.self.addresses.length > 0) this.#applyEffects(this.#core.introduce(seed, this.#now));
   }
 
   /** Accepts an incoming link and becomes the relay of the member that dialled it. */
@@ -104,14 +116,17 @@ export class Gossip {
       () => this.#downlinks.close(link),
     );
     this.#downlinks.add(link);
-    for (const packet of this.#seal.close(NOBODY, encode({ kind: 'gossip', claims: [this.self] })))
+    for (const packet of this.#cipher.encrypt(
+      NO_MEMBER,
+      encode({ kind: 'gossip', claims: [this.self] }),
+    ))
       link.send(packet);
   }
 
   /** Announces that this member is leaving, then stops the timers and closes all links and sockets. */
   async stop(): Promise<void> {
     if (this.#isStopped) return;
-    this.#carryOut(this.#core.leave(this.#now));
+    this.#applyEffects(this.#core.leave(this.#now));
     this.#isStopped = true;
     this.#timer.cancel();
     this.#cancelTick();
@@ -125,7 +140,7 @@ export class Gossip {
   }
 
   #fromNetwork(packet: Buffer, path: string): void {
-    const opened = this.#open(packet);
+    const opened = this.#decrypt(packet);
     if (opened === undefined) return;
     const link = this.#downlinks.of(opened.to);
     if (link === undefined) this.#receive(opened, path);
@@ -133,71 +148,71 @@ export class Gossip {
   }
 
   #fromDownlink(packet: Buffer, link: RelayLink): void {
-    const opened = this.#open(packet);
+    const opened = this.#decrypt(packet);
     if (opened === undefined) return;
     if (opened.to !== this.self.id) return this.#forward(packet, opened, link);
-    this.#downlinks.heard(link, opened.from);
+    this.#downlinks.recordPacket(link, opened.from);
     this.#receive(opened, RELAY_PATH);
   }
 
-  #forward(packet: Buffer, { from, to }: Opened, link: RelayLink): void {
+  #forward(packet: Buffer, { from, to }: DecryptedPacket, link: RelayLink): void {
     if (this.#downlinks.of(from) !== link) return this.#drop('misaddressed');
     if (packet.length > DATAGRAM_BYTES_MAX) return this.#drop('too_large');
     for (const path of this.#core.pathsTo(to)) this.#transmit({ id: to, path }, [packet], false);
   }
 
   #fromUplink(packet: Buffer): void {
-    const opened = this.#open(packet);
+    const opened = this.#decrypt(packet);
     if (opened === undefined) return;
-    this.#uplink.heard();
-    if (opened.to === NOBODY) this.#greeted(opened);
+    this.#uplink.recordPacket();
+    if (opened.to === NO_MEMBER) this.#handleRelayGreeting(opened);
     else this.#receive(opened, RELAY_PATH);
   }
 
-  #greeted(opened: Opened): void {
+  #handleRelayGreeting(opened: DecryptedPacket): void {
     const relay = decode(opened.message)?.claims[0];
     // All nodes may share one relay list, so a node can dial itself. That link times out and the next relay is dialled.
     if (relay === undefined || relay.id === this.self.id) return;
     this.#options.listener.onRelay(this.#uplink.url);
-    this.#carryOut(this.#core.relayBy(relay, this.#now));
+    this.#applyEffects(this.#core.relayBy(relay, this.#now));
   }
 
-  #open(packet: Buffer): Opened | undefined {
+  #decrypt(packet: Buffer): DecryptedPacket | undefined {
     if (this.#isStopped) return undefined;
     this.bytes.received += packet.length;
-    const opened = this.#seal.open(packet);
+    const opened = this.#cipher.decrypt(packet);
     if (typeof opened === 'string') return this.#drop(opened);
     return this.#replays.isFirst(opened) ? opened : this.#drop('replayed');
   }
 
-  #receive(opened: Opened, path: string): void {
+  #receive(opened: DecryptedPacket, path: string): void {
     if (opened.to !== this.self.id) return this.#drop('misaddressed');
     const message = decode(opened.message);
     if (message === undefined) return this.#drop('malformed');
-    if (message.kind === 'ping') this.#uplink.reached();
-    this.#carryOut(this.#core.receive(message, { id: opened.from, path }, this.#now));
+    if (message.kind === 'ping') this.#uplink.recordPing();
+    this.#applyEffects(this.#core.receive(message, { id: opened.from, path }, this.#now));
   }
 
   #drop(reason: DropReason): undefined {
     this.dropped[reason] += 1;
   }
 
-  #carryOut({ send, events, rejected, wake_at }: Effects): void {
+  #applyEffects({ send, events, rejected, wake_at }: Effects): void {
     if (this.#isStopped) return;
     for (const sending of send) this.#send(sending);
     this.#wakeAt(wake_at);
     for (const event of events) this.#options.listener.onEvent(event);
-    this.#tellRejected(rejected);
+    this.#reportRejected(rejected);
   }
 
-  #tellRejected([member]: readonly Claim[]): void {
+  #reportRejected([member]: readonly MemberClaim[]): void {
     if (member === undefined || this.#now - this.#rejectedAt < REJECTION_PAUSE_MS) return;
     this.#rejectedAt = this.#now;
     this.#options.listener.onRejected(member);
   }
 
-  #send({ to, message, stream }: Sending): void {
-    this.#transmit(to, this.#seal.close(to.id, encode(message)), stream);
+  #send({ to, message, stream }: OutgoingMessage): void {
+    this.#transmit(to, this.#cipher.encrypt(to.id, encode(message)), stream);
   }
 
   #transmit(to: Peer, packets: readonly Buffer[], stream: boolean): void {
@@ -222,7 +237,7 @@ export class Gossip {
 
   #wake(): void {
     this.#timer.at = Number.NaN;
-    this.#carryOut(this.#core.wake(this.#now));
+    this.#applyEffects(this.#core.wake(this.#now));
   }
 
   /** Sends a keep-alive to the relay and advances the timeouts of the relay links. Runs once per probe interval. */
@@ -230,7 +245,7 @@ export class Gossip {
     const { clock, timing } = this.#options;
     const { via } = this.self;
     this.#cancelTick = clock.after(timing.interval_ms, () => this.#tick());
-    if (via !== NOBODY)
+    if (via !== NO_MEMBER)
       this.#send({ to: { id: via, path: RELAY_PATH }, message: KEEP_ALIVE, stream: false });
     this.#uplink.tick();
     this.#downlinks.tick();

@@ -3,9 +3,9 @@
  * response. Cluster nodes request a seed from each other.
  */
 import { z } from 'zod';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 import { CLAIM } from './core/codec.ts';
-import type { Claim } from './core/messages.ts';
+import type { MemberClaim } from './core/messages.ts';
 
 /** The request has no fields. The response is the node's own claim as JSON, or `null`. */
 const SEED_TOPIC = 'gossip-seed';
@@ -27,17 +27,17 @@ export const INVITATION = z.object({
 });
 export type Invitation = z.output<typeof INVITATION>;
 
-export function answerWithSeed(exchange: NodeQuestions, self: () => Claim | undefined): void {
+export function registerSeedHandler(exchange: NodeRpc, self: () => MemberClaim | undefined): void {
   exchange.answer(SEED_TOPIC, () => Promise.resolve([JSON.stringify(self() ?? null)]));
 }
 
 /**
  * Requests a node's own claim. Returns undefined if the node is unreachable, does not gossip or runs an older build.
  */
-export async function askForSeed(
-  exchange: NodeQuestions,
+export async function requestSeed(
+  exchange: NodeRpc,
   nodeId: string,
-): Promise<Claim | undefined> {
+): Promise<MemberClaim | undefined> {
   try {
     const answer = await exchange.askNode({ nodeId }, SEED_TOPIC, []);
     return CLAIM.parse(JSON.parse(answer.text()));

@@ -43,7 +43,7 @@ export class Downlinks {
   /**
    * Records an authenticated, non-replayed packet from `member`. The first such packet binds the link to that member.
    */
-  heard(link: RelayLink, member: MemberId): void {
+  recordPacket(link: RelayLink, member: MemberId): void {
     const state = this.#links.get(link);
     if (state === undefined) return;
     state.silence = 0;
@@ -98,12 +98,12 @@ export class Uplink {
   }
 
   /** Records an incoming ping, which postpones dialling a relay if none has been dialled yet. */
-  reached(): void {
+  recordPing(): void {
     if (this.#turn === 0 && !this.#relays.always) this.#left = UNREACHED.later;
   }
 
   /** Records an authenticated packet on the link, which resets the idle timeout. */
-  heard(): void {
+  recordPacket(): void {
     this.#left = UPLINK_SILENCE;
   }
 

@@ -38,7 +38,7 @@ export const DROP_REASONS = [
 ] as const;
 export type DropReason = (typeof DROP_REASONS)[number];
 
-export interface Opened {
+export interface DecryptedPacket {
   readonly from: MemberId;
   readonly to: MemberId;
   readonly counter: number;
@@ -46,13 +46,13 @@ export interface Opened {
 }
 
 /** Derives the gossip key from the cluster secret and returns it in base64. */
-export function gossipKey(secret: string, clusterId: string): string {
+export function deriveGossipKey(secret: string, clusterId: string): string {
   return Buffer.from(hkdfSync('sha256', secret, clusterId, 'quorate gossip', 32)).toString(
     'base64',
   );
 }
 
-export class Seal {
+export class PacketCipher {
   readonly #id: MemberId;
   #keys: ReadonlyMap<number, Buffer> = new Map();
   #counter: number;
@@ -71,7 +71,7 @@ export class Seal {
   }
 
   /** Encrypts the message once per key, because during secret rotation the receiver may have either key. */
-  close(to: MemberId, message: Uint8Array): readonly Buffer[] {
+  encrypt(to: MemberId, message: Uint8Array): readonly Buffer[] {
     this.#counter += 1;
     return [...this.#keys].map(([keyId, key]) => {
       const header = Buffer.allocUnsafe(AT.message);
@@ -85,11 +85,11 @@ export class Seal {
     });
   }
 
-  open(packet: Buffer): Opened | DropReason {
+  decrypt(packet: Buffer): DecryptedPacket | DropReason {
     if (!hasMagic(packet)) return 'stranger';
     if (packet.length < AT.message + TAG_BYTES) return 'damaged';
     const key = this.#keys.get(packet.readUInt32BE(AT.key));
-    return key === undefined ? 'other_cluster' : opened(packet, key);
+    return key === undefined ? 'other_cluster' : decryptPacket(packet, key);
   }
 }
 
@@ -101,7 +101,7 @@ function nonceOf(packet: Buffer): Buffer {
   return packet.subarray(AT.sender, AT.receiver);
 }
 
-function opened(packet: Buffer, key: Buffer): Opened | 'damaged' {
+function decryptPacket(packet: Buffer, key: Buffer): DecryptedPacket | 'damaged' {
   const decipher = createDecipheriv(CIPHER, key, nonceOf(packet));
   decipher.setAAD(packet.subarray(0, AT.message)).setAuthTag(packet.subarray(-TAG_BYTES));
   const number = (at: number): number => packet.readUIntBE(at, NUMBER_BYTES);
@@ -128,7 +128,7 @@ export class ReplayWindow {
   /** The recent counters of each sender, in ascending order. Counters up to and including the first are rejected. */
   readonly #counters = new Map<MemberId, number[]>();
 
-  isFirst({ from, counter }: Opened): boolean {
+  isFirst({ from, counter }: DecryptedPacket): boolean {
     const seen = this.#of(from);
     const below = seen.findLastIndex((each) => each <= counter);
     if (below < 0 || seen[below] === counter) return false;

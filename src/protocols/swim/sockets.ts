@@ -16,7 +16,7 @@ import {
   type Socket,
 } from 'node:net';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { endpoint, parseAddress } from '../transport/address.ts';
+import { formatEndpoint, parseAddress } from '../transport/address.ts';
 import { DATAGRAM_BYTES_MAX, STREAM_BYTES_MAX } from './core/codec.ts';
 import type { GossipNetwork, Receiver } from './network.ts';
 
@@ -29,7 +29,7 @@ const CONNECTION_MS: Milliseconds = 5_000;
 const QUEUED_DATAGRAMS_MAX = 4096;
 const LENGTH_BYTES = 4;
 
-interface Place {
+interface HostPort {
   readonly host: string;
   readonly port: number;
 }
@@ -58,7 +58,7 @@ export class GossipSockets implements GossipNetwork {
   }
 
   /** @throws the system error if the port cannot be bound for both TCP and UDP */
-  static async open({ host, port }: Place, clock: Clock): Promise<GossipSockets> {
+  static async open({ host, port }: HostPort, clock: Clock): Promise<GossipSockets> {
     const server = createServer().listen(port, host);
     await once(server, 'listening');
     const bound = server.address() as AddressInfo;
@@ -77,21 +77,21 @@ export class GossipSockets implements GossipNetwork {
     this.#receiver = receiver;
     this.#udp.on('message', (packet, { address, port }) => {
       if (packet.length > DATAGRAM_BYTES_MAX) receiver.tooLarge();
-      else receiver.packet(packet, endpoint(address.replace(/^::ffff:/, ''), port));
+      else receiver.packet(packet, formatEndpoint(address.replace(/^::ffff:/, ''), port));
     });
   }
 
   send(path: string, packets: readonly Buffer[]): void {
-    const place = placeOf(path);
-    if (place === undefined) return this.#answer(path, packets);
+    const place = parseHostPort(path);
+    if (place === undefined) return this.#reply(path, packets);
     if (this.#udp.getSendQueueCount() > QUEUED_DATAGRAMS_MAX) return;
     for (const packet of packets)
       this.#udp.send(packet, place.port, this.#mapped(place.host), ignore);
   }
 
   stream(path: string, packets: readonly Buffer[]): void {
-    const place = placeOf(path);
-    if (place === undefined) return this.#answer(path, packets);
+    const place = parseHostPort(path);
+    if (place === undefined) return this.#reply(path, packets);
     if (this.#dialled >= CONNECTIONS_MAX) return;
     this.#dialled += 1;
     const socket = connect(place.port, place.host).on('close', () => (this.#dialled -= 1));
@@ -100,7 +100,7 @@ export class GossipSockets implements GossipNetwork {
     });
     this.#serve(socket);
     // Half-close the connection. The peer responds as it reads, and then closes its side.
-    socket.end(framed(packets));
+    socket.end(framePackets(packets));
   }
 
   async close(): Promise<void> {
@@ -115,10 +115,10 @@ export class GossipSockets implements GossipNetwork {
     return this.#isV6 && isIPv4(host) ? `::ffff:${host}` : host;
   }
 
-  #answer(name: string, packets: readonly Buffer[]): void {
+  #reply(name: string, packets: readonly Buffer[]): void {
     const socket = this.#connections.get(name);
     if (socket?.writable === true && socket.writableLength < STREAM_BYTES_MAX)
-      socket.write(framed(packets));
+      socket.write(framePackets(packets));
   }
 
   #serve(socket: Socket): void {
@@ -181,7 +181,7 @@ export class PacketReader {
   }
 }
 
-export function framed(packets: readonly Buffer[]): Buffer {
+export function framePackets(packets: readonly Buffer[]): Buffer {
   return Buffer.concat(
     packets.flatMap((packet) => {
       const length = Buffer.alloc(LENGTH_BYTES);
@@ -191,7 +191,7 @@ export function framed(packets: readonly Buffer[]): Buffer {
   );
 }
 
-function placeOf(path: string): Place | undefined {
+function parseHostPort(path: string): HostPort | undefined {
   const target = parseAddress(path);
   return target?.kind === 'tcp' && isIP(target.host) !== 0 ? target : undefined;
 }

@@ -46,7 +46,7 @@ export function isLoopback(host: string): boolean {
 }
 
 /** Formats a connection's remote end as `host:port` for messages. The host is undefined once the socket is closed. */
-export function endpoint(host: string | undefined, port: number | undefined): string {
+export function formatEndpoint(host: string | undefined, port: number | undefined): string {
   if (host === undefined) return 'somewhere';
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -4,7 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
-import type { Objection, Refusal } from './handshake.ts';
+import type { HelloCheck, Refusal } from './handshake.ts';
 import type { Hello } from './hello.ts';
 import type { PeerIdentity } from './network.ts';
 
@@ -14,11 +14,11 @@ export interface Origin {
   readonly address: string;
   /** Whether the remote end is a loopback address. */
   readonly isLocal: boolean;
-  readonly proof: Proof;
+  readonly proof: TlsStatus;
 }
 
 /** The result of verifying the peer's TLS certificate. */
-export type Proof =
+export type TlsStatus =
   | { readonly kind: 'none' }
   | { readonly kind: 'certificate'; readonly certificate: PeerCertificate }
   | { readonly kind: 'untrusted'; readonly reason: string };
@@ -28,7 +28,7 @@ export type Proof =
  * send an untrusted peer the reason for its rejection. Nodes never resume TLS sessions, so a resumed session is treated
  * as untrusted.
  */
-export function proofOf(stream: Duplex): Proof {
+export function tlsStatusOf(stream: Duplex): TlsStatus {
   if (!(stream instanceof TLSSocket)) return { kind: 'none' };
   if (stream.authorized && !stream.isSessionReused())
     return { kind: 'certificate', certificate: stream.getPeerCertificate() };
@@ -36,26 +36,26 @@ export function proofOf(stream: Duplex): Proof {
 }
 
 /** Messages for certificate errors other than an unknown signer, by error code. */
-const FAULTS: Readonly<Record<string, string>> = {
+const CERTIFICATE_ERRORS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'the certificate or its authority has expired: renew it',
   CERT_NOT_YET_VALID: 'it is not valid yet according to the clock of the refusing node',
 };
 const NOT_SIGNED = "the authority of this node's cluster has not signed it";
 
 /** Rejects a peer with an untrusted certificate, and a non-loopback peer if neither a secret nor TLS is in use. */
-export function stranger(origin: Origin, secret: string | undefined): Refusal | undefined {
+export function checkOrigin(origin: Origin, secret: string | undefined): Refusal | undefined {
   const { proof } = origin;
-  if (proof.kind === 'untrusted') return untrusted(proof.reason);
-  return proof.kind === 'none' && secret === undefined ? fromElsewhere(origin) : undefined;
+  if (proof.kind === 'untrusted') return refuseCertificate(proof.reason);
+  return proof.kind === 'none' && secret === undefined ? checkLoopback(origin) : undefined;
 }
 
-function untrusted(reason: string): Refusal {
-  const fault = FAULTS[reason] ?? NOT_SIGNED;
+function refuseCertificate(reason: string): Refusal {
+  const fault = CERTIFICATE_ERRORS[reason] ?? NOT_SIGNED;
   return { code: 'wrong-certificate', detail: `${fault} (${reason})` };
 }
 
 /** Rejects a non-loopback peer. Without a secret or a certificate, only the local machine is trusted. */
-function fromElsewhere(origin: Origin): Refusal | undefined {
+function checkLoopback(origin: Origin): Refusal | undefined {
   if (origin.isLocal) return undefined;
   return {
     code: 'secret-needed',
@@ -64,13 +64,17 @@ function fromElsewhere(origin: Origin): Refusal | undefined {
 }
 
 /** Returns the check that a peer's hello must pass before the proofs are exchanged. */
-export function objections(own: Hello, origin: Origin, expected: string | undefined): Objection {
-  const rules: readonly Objection[] = [
-    (peer) => differentVersion(own, peer),
-    (peer) => ownName(own, peer),
-    (peer) => unexpected(peer, expected),
-    (peer) => differentCluster(own.identity, peer.identity),
-    (peer) => otherName(peer, origin.proof),
+export function createHelloCheck(
+  own: Hello,
+  origin: Origin,
+  expected: string | undefined,
+): HelloCheck {
+  const rules: readonly HelloCheck[] = [
+    (peer) => checkVersion(own, peer),
+    (peer) => checkNotSelf(own, peer),
+    (peer) => checkExpectedNode(peer, expected),
+    (peer) => checkCluster(own.identity, peer.identity),
+    (peer) => checkCertificateName(peer, origin.proof),
   ];
   return (peer) => {
     const objecting = rules.find((rule) => rule(peer) !== undefined);
@@ -78,7 +82,7 @@ export function objections(own: Hello, origin: Origin, expected: string | undefi
   };
 }
 
-function differentVersion(own: Hello, peer: Hello): Refusal | undefined {
+function checkVersion(own: Hello, peer: Hello): Refusal | undefined {
   if (peer.version >= own.least && own.version >= peer.least) return undefined;
   const [ours, theirs] = [own, peer].map(({ version, least }) => `${least} to ${version}`);
   return {
@@ -87,7 +91,7 @@ function differentVersion(own: Hello, peer: Hello): Refusal | undefined {
   };
 }
 
-function ownName(own: Hello, peer: Hello): Refusal | undefined {
+function checkNotSelf(own: Hello, peer: Hello): Refusal | undefined {
   const { nodeId } = own.identity;
   if (peer.identity.nodeId !== nodeId) return undefined;
   const whose = own.instance.equals(peer.instance) ? 'the node itself' : 'another with its name';
@@ -97,7 +101,7 @@ function ownName(own: Hello, peer: Hello): Refusal | undefined {
   };
 }
 
-function unexpected(peer: Hello, expected: string | undefined): Refusal | undefined {
+function checkExpectedNode(peer: Hello, expected: string | undefined): Refusal | undefined {
   const { nodeId } = peer.identity;
   if (expected === undefined || expected === nodeId) return undefined;
   return { code: 'wrong-node', detail: `node ${nodeId} answers at an address of node ${expected}` };
@@ -106,7 +110,7 @@ function unexpected(peer: Hello, expected: string | undefined): Refusal | undefi
 /**
  * Rejects a peer from another cluster. A store without a cluster id may connect to any cluster, so that it can join.
  */
-export function differentCluster(own: PeerIdentity, peer: PeerIdentity): Refusal | undefined {
+export function checkCluster(own: PeerIdentity, peer: PeerIdentity): Refusal | undefined {
   const [one, other] = [own.clusterId, peer.clusterId];
   if (one === other || one === undefined || other === undefined) return undefined;
   return {
@@ -116,7 +120,7 @@ export function differentCluster(own: PeerIdentity, peer: PeerIdentity): Refusal
 }
 
 /** Rejects a peer whose certificate was not issued for its node id. */
-function otherName(peer: Hello, proof: Proof): Refusal | undefined {
+function checkCertificateName(peer: Hello, proof: TlsStatus): Refusal | undefined {
   if (proof.kind !== 'certificate') return undefined;
   const { nodeId } = peer.identity;
   const fault = checkServerIdentity(nodeId, proof.certificate);

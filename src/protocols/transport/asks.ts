@@ -2,7 +2,7 @@
  * Tracks the outstanding requests on one connection. Each request settles exactly once, at the latest on disconnect.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { AskTimeout, LinkLost, NotSent, PeerRefused } from './network.ts';
+import { RequestTimeout, LinkLost, NotSent, PeerRefused } from './network.ts';
 
 /** The maximum number of outstanding requests. Additional requests fail immediately. */
 export const PENDING_MAX = 16_384;
@@ -15,7 +15,7 @@ interface Pending {
   readonly cancel: () => void;
 }
 
-export class Asks {
+export class PendingRequests {
   readonly #clock: Clock;
   readonly #pending = new Map<number, Pending>();
   #last = 0;
@@ -45,21 +45,21 @@ export class Asks {
   }
 
   /** Resolves the request with this id. A response to a request that is no longer pending is dropped. */
-  answered(id: number, answer: Buffer): void {
+  resolve(id: number, answer: Buffer): void {
     this.#settle(id)?.resolve(answer);
   }
 
-  refused(id: number, reason: string): void {
+  reject(id: number, reason: string): void {
     this.#fail(id, new PeerRefused(reason));
   }
 
   /** Rejects all pending requests with `LinkLost`. */
-  lost(reason: string): void {
+  rejectAll(reason: string): void {
     for (const id of this.#pending.keys()) this.#fail(id, new LinkLost(reason));
   }
 
   #wait(id: number, within: Milliseconds): Promise<Buffer> {
-    const late = (): void => this.#fail(id, new AskTimeout(`no answer within ${within} ms`));
+    const late = (): void => this.#fail(id, new RequestTimeout(`no answer within ${within} ms`));
     return new Promise((resolve, reject) => {
       this.#pending.set(id, { resolve, reject, cancel: this.#clock.after(within, late) });
     });

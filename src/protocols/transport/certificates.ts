@@ -6,7 +6,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { Complaints } from './complaints.ts';
+import { ErrorThrottle } from './complaints.ts';
 
 /** TLS credentials in PEM format. Only peer certificates signed by `ca` are accepted. */
 export interface TlsIdentity {
@@ -29,24 +29,24 @@ export interface CertificatesOptions {
   readonly tell: (error: Error) => void;
 }
 
-const LOOK_MS: Milliseconds = 60_000;
+const RELOAD_INTERVAL_MS: Milliseconds = 60_000;
 const DAY_MS: Milliseconds = 86_400_000;
 /** How long before a certificate expires the daily warnings start. */
 const WARNING_MS: Milliseconds = 14 * DAY_MS;
 
 export class Certificates {
   readonly #options: CertificatesOptions;
-  readonly #warnings: Complaints;
+  readonly #warnings: ErrorThrottle;
   #current: TlsIdentity;
   #follow: (renewed: TlsIdentity) => void = () => undefined;
   /** The error from the last reload, if it failed. */
-  #fault: string | undefined;
+  #lastError: string | undefined;
   #cancel: () => void = () => undefined;
   #isStopped = false;
 
   private constructor(options: CertificatesOptions, current: TlsIdentity) {
     this.#options = options;
-    this.#warnings = new Complaints(options.clock, options.tell, DAY_MS);
+    this.#warnings = new ErrorThrottle(options.clock, options.tell, DAY_MS);
     this.#current = current;
   }
 
@@ -62,7 +62,7 @@ export class Certificates {
   /** Starts the periodic reload. `follow` is called with the new credentials whenever they change. */
   watch(follow: (renewed: TlsIdentity) => void): void {
     this.#follow = follow;
-    this.#lookSoon();
+    this.#scheduleReload();
   }
 
   stop(): void {
@@ -70,32 +70,32 @@ export class Certificates {
     this.#cancel();
   }
 
-  #lookSoon(): void {
+  #scheduleReload(): void {
     this.#warn('CLUSTER_TLS_CERT', this.#current.cert);
     this.#warn('CLUSTER_TLS_CA', this.#current.ca);
-    this.#cancel = this.#options.clock.after(LOOK_MS, () => void this.#look());
+    this.#cancel = this.#options.clock.after(RELOAD_INTERVAL_MS, () => void this.#reload());
   }
 
-  async #look(): Promise<void> {
+  async #reload(): Promise<void> {
     try {
       this.#take(await this.#options.source.read());
     } catch (error) {
-      this.#keepOut((error as Error).message);
+      this.#reportReloadError((error as Error).message);
     }
-    if (!this.#isStopped) this.#lookSoon();
+    if (!this.#isStopped) this.#scheduleReload();
   }
 
   #take(read: TlsIdentity): void {
-    this.#fault = undefined;
+    this.#lastError = undefined;
     if (this.#isStopped || isDeepStrictEqual(read, this.#current)) return;
     this.#follow(read);
     this.#current = read;
     this.#options.source.renewed(validTo(read.cert).toISOString());
   }
 
-  #keepOut(fault: string): void {
-    if (fault === this.#fault) return;
-    this.#fault = fault;
+  #reportReloadError(fault: string): void {
+    if (fault === this.#lastError) return;
+    this.#lastError = fault;
     const line = `the certificate in use stays, because the files cannot be used: ${fault}`;
     this.#options.tell(new Error(line));
   }
@@ -103,7 +103,7 @@ export class Certificates {
   #warn(setting: string, pem: string): void {
     const end = validTo(pem);
     if (end.getTime() - this.#options.clock.now() > WARNING_MS) return;
-    this.#warnings.complain(
+    this.#warnings.report(
       setting,
       `${setting} is valid until ${end.toISOString()}, and other nodes refuse it after that: replace its file and that of its key with renewed ones; no restart is needed`,
     );

@@ -13,8 +13,8 @@
  * buffered socket data is read before any peer times out.
  */
 import type { Duplex } from 'node:stream';
-import { FRAME_BYTES_MAX, FrameFault, type FrameReader, type Frame, frameOf } from './frames.ts';
-import type { Introduced } from './connection-handshake.ts';
+import { FRAME_BYTES_MAX, FrameError, type FrameReader, type Frame, frameOf } from './frames.ts';
+import type { PeerConnection } from './connection-handshake.ts';
 import { Outbox } from './outbox.ts';
 import type { Milliseconds } from '../../base/time.ts';
 
@@ -25,50 +25,50 @@ const PING_BEATS = 2;
 /** The number of idle beats after which the connection is closed (5 s). */
 export const SILENT_BEATS = 10;
 /** The timeout of `isAlive` in beats (1 to 1.5 s). It applies when another process connects with the peer's node id. */
-const CLAIMED_BEATS = 3;
+const LIVENESS_BEATS = 3;
 
 const KIND = { ping: 0, pong: 1, bye: 2 } as const;
 /** The first frame kind available to the channel's handler. */
 export const USER_KIND = 3;
 
 /** The reason why a channel closed. */
-export type Ending =
+export type CloseReason =
   /** Another connection between the same two nodes supersedes this one. */
   { readonly kind: 'replaced' } | { readonly kind: 'lost'; readonly reason: string };
 
 const REPLACED_REASON = 'replaced';
 
 /** A pending `isAlive` check. */
-interface Question {
+interface LivenessCheck {
   readonly answer: Promise<boolean>;
   readonly resolve: (isAlive: boolean) => void;
   /** The idle beat count at which the check fails. */
   readonly lastBeat: number;
 }
 
-export interface ChannelUser {
+export interface ChannelHandler {
   /**
    * Handles a frame. The body is a view into the read buffer, so copy it before retaining it for long.
    * @throws FrameError to close the connection
    */
   frame(kind: number, body: Buffer): void;
   /** Called once when the channel closes, and never synchronously from `open`. */
-  over(ending: Ending): void;
+  over(ending: CloseReason): void;
 }
 
 export class Channel {
   readonly #stream: Duplex;
   readonly #reader: FrameReader;
-  readonly #user: ChannelUser;
+  readonly #user: ChannelHandler;
   readonly #farewell: (stream: Duplex, frame: Frame) => void;
   readonly outbox: Outbox;
   #quietBeats = 0;
-  #question: Question | undefined;
+  #livenessCheck: LivenessCheck | undefined;
   #state: 'new' | 'open' | 'over' = 'new';
 
   constructor(
-    met: Introduced,
-    user: ChannelUser,
+    met: PeerConnection,
+    user: ChannelHandler,
     farewell: (stream: Duplex, frame: Frame) => void,
   ) {
     this.#stream = met.stream;
@@ -100,39 +100,40 @@ export class Channel {
   beat(): void {
     if (!this.#isListening) return;
     this.#quietBeats += 1;
-    this.#doubt();
-    if (this.#quietBeats > SILENT_BEATS) return this.cut(`silent for ${SILENT_BEATS * BEAT_MS} ms`);
+    this.#expireLivenessCheck();
+    if (this.#quietBeats > SILENT_BEATS)
+      return this.destroy(`silent for ${SILENT_BEATS * BEAT_MS} ms`);
     if (this.#quietBeats > PING_BEATS) this.ping();
   }
 
   /** Sends a ping immediately. */
   ping(): void {
-    this.outbox.insist(frameOf(KIND.ping));
+    this.outbox.offerControl(frameOf(KIND.ping));
   }
 
   /** Pings the peer and reports whether any data arrives in time. Concurrent callers share one check. */
   async isAlive(): Promise<boolean> {
     if (this.#state === 'over') return false;
-    this.#question ??= this.#ask();
-    return await this.#question.answer;
+    this.#livenessCheck ??= this.#startLivenessCheck();
+    return await this.#livenessCheck.answer;
   }
 
-  #ask(): Question {
+  #startLivenessCheck(): LivenessCheck {
     this.ping();
     let resolve = (_isAlive: boolean): void => undefined;
     const answer = new Promise<boolean>((settle) => {
       resolve = settle;
     });
-    return { answer, resolve, lastBeat: this.#quietBeats + CLAIMED_BEATS };
+    return { answer, resolve, lastBeat: this.#quietBeats + LIVENESS_BEATS };
   }
 
-  #doubt(): void {
-    if (this.#quietBeats === this.#question?.lastBeat) this.#answer(false);
+  #expireLivenessCheck(): void {
+    if (this.#quietBeats === this.#livenessCheck?.lastBeat) this.#settleLivenessCheck(false);
   }
 
-  #answer(isAlive: boolean): void {
-    this.#question?.resolve(isAlive);
-    this.#question = undefined;
+  #settleLivenessCheck(isAlive: boolean): void {
+    this.#livenessCheck?.resolve(isAlive);
+    this.#livenessCheck = undefined;
   }
 
   get #isListening(): boolean {
@@ -153,8 +154,8 @@ export class Channel {
   }
 
   /** Destroys the connection immediately and notifies the handler. */
-  cut(reason: string): void {
-    if (!this.#leave()) return;
+  destroy(reason: string): void {
+    if (!this.#markClosed()) return;
     this.#stream.destroy();
     this.#user.over({ kind: 'lost', reason });
   }
@@ -162,7 +163,7 @@ export class Channel {
   /** Flushes as many queued frames as the socket accepts, sends `last` and closes. Does not call `over`. */
   finish(last: Frame): void {
     this.outbox.flush();
-    if (this.#leave()) this.#farewell(this.#stream, last);
+    if (this.#markClosed()) this.#farewell(this.#stream, last);
   }
 
   /** Closes gracefully. The peer's `over` callback receives the reason. */
@@ -184,21 +185,21 @@ export class Channel {
 
   readonly #data = (bytes: Buffer): void => {
     this.#quietBeats = 0;
-    this.#answer(true);
+    this.#settleLivenessCheck(true);
     this.#reader.push(bytes);
     this.#frames();
   };
 
-  readonly #ended = (): void => this.cut('the connection was closed');
+  readonly #ended = (): void => this.destroy('the connection was closed');
 
-  readonly #failed = (error: Error): void => this.cut(error.message);
+  readonly #failed = (error: Error): void => this.destroy(error.message);
 
   #frames(): void {
     try {
       for (let next = this.#next(); next !== undefined; next = this.#next()) this.#frame(next);
     } catch (error) {
-      if (!(error instanceof FrameFault)) throw error;
-      this.cut(error.message);
+      if (!(error instanceof FrameError)) throw error;
+      this.destroy(error.message);
     }
   }
 
@@ -209,12 +210,12 @@ export class Channel {
   #frame(payload: Buffer): void {
     const kind = payload.readUInt8(0);
     if (kind >= USER_KIND) return this.#user.frame(kind, payload.subarray(1));
-    if (kind === KIND.ping) this.outbox.insist(frameOf(KIND.pong));
+    if (kind === KIND.ping) this.outbox.offerControl(frameOf(KIND.pong));
     if (kind === KIND.bye) this.#bye(payload.toString('utf8', 1));
   }
 
   #bye(reason: string): void {
-    if (!this.#leave()) return;
+    if (!this.#markClosed()) return;
     this.#stream.destroy();
     this.#user.over(
       reason === REPLACED_REASON
@@ -224,10 +225,10 @@ export class Channel {
   }
 
   /** Marks the channel as closed and detaches its listeners. Returns false if the channel was already closed. */
-  #leave(): boolean {
+  #markClosed(): boolean {
     if (this.#state === 'over') return false;
     this.#state = 'over';
-    this.#answer(false);
+    this.#settleLivenessCheck(false);
     this.outbox.close();
     const stream = this.#stream;
     stream.off('data', this.#data);

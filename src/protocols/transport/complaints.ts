@@ -6,7 +6,7 @@ export const REPEAT_MS: Milliseconds = 60_000;
 /** The maximum number of tracked errors. On overflow the oldest is evicted and may be reported again. */
 const REMEMBERED_MAX = 256;
 
-export class Complaints {
+export class ErrorThrottle {
   readonly #clock: Clock;
   readonly #tell: (error: Error) => void;
   readonly #repeat: Milliseconds;
@@ -22,7 +22,7 @@ export class Complaints {
    * Reports `line` unless an error with the same key was reported recently.
    * @param about the deduplication key, which should not depend on data sent by the peer
    */
-  complain(about: string, line: string): void {
+  report(about: string, line: string): void {
     const now = this.#clock.monotonic();
     const before = this.#said.get(about);
     if (before !== undefined && now - before < this.#repeat) return;

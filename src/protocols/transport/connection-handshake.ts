@@ -1,7 +1,7 @@
 /** Runs the node-to-node handshake over a stream. The caller enforces the timeout by destroying the stream. */
 import type { Duplex } from 'node:stream';
-import { type Origin, stranger } from './admission.ts';
-import { type Frame, FrameFault, FrameReader, pack } from './frames.ts';
+import { type Origin, checkOrigin } from './admission.ts';
+import { type Frame, FrameError, FrameReader, pack } from './frames.ts';
 import {
   Handshake,
   HANDSHAKE_BYTES_MAX,
@@ -16,7 +16,7 @@ import type { Hello } from './hello.ts';
 export const HANDSHAKE_MS_MAX = 3_000;
 
 /** A connection that has completed the handshake. The stream stays paused until its new owner resumes it. */
-export interface Introduced {
+export interface PeerConnection {
   readonly stream: Duplex;
   /** The frame reader, which may already hold frames that followed the handshake. */
   readonly reader: FrameReader;
@@ -53,17 +53,17 @@ export interface ConnectionHandshakeOptions extends HandshakeOptions {
  * Performs the handshake on a stream. On failure the stream is closed or closing.
  * @throws HandshakeRefused, or the error that closed the stream
  */
-export function shakeHandsOn(
+export function performHandshake(
   stream: Duplex,
   options: ConnectionHandshakeOptions,
-): Promise<Introduced> {
+): Promise<PeerConnection> {
   return new Promise((resolve, reject) => {
     new ConnectionHandshake(stream, options, { resolve, reject }).begin();
   });
 }
 
 interface Outcome {
-  readonly resolve: (met: Introduced) => void;
+  readonly resolve: (met: PeerConnection) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -88,42 +88,42 @@ class ConnectionHandshake {
     stream.on('end', this.#ended);
     stream.on('error', this.#failed);
     stream.on('close', this.#ended);
-    const refusal = stranger(this.#options.origin, this.#options.secret);
+    const refusal = checkOrigin(this.#options.origin, this.#options.secret);
     if (refusal === undefined) this.#write([this.#handshake.begin()]);
     else this.#follow(this.#handshake.refuse(refusal));
   }
 
   readonly #data = (bytes: Buffer): void => {
     this.#reader.push(bytes);
-    this.#hear();
+    this.#readFrames();
   };
 
   readonly #ended = (): void => this.#failed(new Error('the connection was closed'));
 
   readonly #failed = (error: Error): void => {
-    this.#leave();
+    this.#detach();
     this.#stream.destroy();
     this.#outcome.reject(error);
   };
 
-  #hear(): void {
+  #readFrames(): void {
     try {
       for (let step = this.#next(); step !== undefined; step = this.#next()) this.#follow(step);
     } catch (error) {
-      if (!(error instanceof FrameFault)) throw error;
+      if (!(error instanceof FrameError)) throw error;
       this.#failed(new HandshakeRefused('foreign', FOREIGN));
     }
   }
 
   #next(): Step | undefined {
     const payload = this.#state === 'listening' ? this.#reader.next() : undefined;
-    return payload === undefined ? undefined : this.#handshake.hear(payload);
+    return payload === undefined ? undefined : this.#handshake.receive(payload);
   }
 
   #follow(step: Step): void {
     if (step.kind === 'on') return this.#write(step.send);
     if (step.kind === 'proved') return this.#decide(step.send, step.peer);
-    if (step.kind === 'known') return this.#known(step.send, step.peer);
+    if (step.kind === 'known') return this.#complete(step.send, step.peer);
     this.#refused(step);
   }
 
@@ -143,12 +143,12 @@ class ConnectionHandshake {
     this.#stream.resume();
     if (refusal !== undefined) return this.#follow(this.#handshake.refuse(refusal));
     this.#write(send);
-    this.#hear();
+    this.#readFrames();
   }
 
-  #known(send: readonly Frame[], peer: Hello): void {
+  #complete(send: readonly Frame[], peer: Hello): void {
     const { origin, own, side } = this.#options;
-    this.#leave();
+    this.#detach();
     this.#stream.pause();
     this.#write(send);
     const dialledBy = (side === 'dialler' ? own : peer).identity.nodeId;
@@ -161,7 +161,7 @@ class ConnectionHandshake {
     if (step.kind === 'garbage') return this.#failed(new HandshakeRefused('foreign', FOREIGN));
     if (step.kind === 'refused-there')
       return this.#failed(new HandshakeRefused(step.kind, `refused there, ${step.reason}`));
-    this.#leave();
+    this.#detach();
     this.#options.farewell(this.#stream, step.send);
     this.#outcome.reject(new HandshakeRefused(step.code, `refused here, ${step.reason}`));
   }
@@ -170,7 +170,7 @@ class ConnectionHandshake {
     for (const bytes of pack(frames)) this.#stream.write(bytes);
   }
 
-  #leave(): void {
+  #detach(): void {
     this.#state = 'over';
     this.#stream.off('data', this.#data);
     this.#stream.off('end', this.#ended);

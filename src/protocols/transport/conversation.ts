@@ -11,11 +11,11 @@
  */
 import type { Duplex } from 'node:stream';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { differentCluster } from './admission.ts';
-import { Asks } from './asks.ts';
-import { Channel, type Ending, USER_KIND } from './channel.ts';
-import { assertFits, type Frame, FrameFault, frameOf, frameWithId } from './frames.ts';
-import type { Introduced } from './connection-handshake.ts';
+import { checkCluster } from './admission.ts';
+import { PendingRequests } from './asks.ts';
+import { Channel, type CloseReason, USER_KIND } from './channel.ts';
+import { assertFits, type Frame, FrameError, frameOf, frameWithId } from './frames.ts';
+import type { PeerConnection } from './connection-handshake.ts';
 import type { PeerIdentity } from './network.ts';
 
 const KIND = {
@@ -27,23 +27,23 @@ const KIND = {
 } as const;
 
 /** The maximum number of concurrent requests from one peer. Additional requests are rejected immediately. */
-const ANSWERING_MAX = 16_384;
+const INCOMING_REQUESTS_MAX = 16_384;
 const ID_BYTES = 4;
 
-export interface ConversationOptions {
+export interface RpcChannelOptions {
   readonly clock: Clock;
   readonly own: () => PeerIdentity;
   readonly farewell: (stream: Duplex, frame: Frame) => void;
   readonly onError: (error: unknown) => void;
   readonly message: (from: PeerIdentity, message: Buffer) => void;
   readonly question: (from: PeerIdentity, question: Buffer) => Promise<Uint8Array>;
-  readonly over: (ending: Ending) => void;
+  readonly over: (ending: CloseReason) => void;
 }
 
-export class Conversation {
-  readonly #options: ConversationOptions;
+export class RpcChannel {
+  readonly #options: RpcChannelOptions;
   readonly #channel: Channel;
-  readonly #asks: Asks;
+  readonly #asks: PendingRequests;
   readonly #rules: ReadonlyMap<number, (body: Buffer) => void>;
   #peer: PeerIdentity;
   /** The cluster id last sent to the peer. */
@@ -51,22 +51,22 @@ export class Conversation {
   #answering = 0;
   #dropped = 0;
 
-  constructor(met: Introduced, options: ConversationOptions) {
+  constructor(met: PeerConnection, options: RpcChannelOptions) {
     this.#options = options;
     this.#peer = met.peer.identity;
     this.#told = met.told;
-    this.#asks = new Asks(options.clock);
+    this.#asks = new PendingRequests(options.clock);
     const user = {
       frame: (kind: number, body: Buffer) => this.#frame(kind, body),
-      over: (ending: Ending) => this.#over(ending),
+      over: (ending: CloseReason) => this.#over(ending),
     };
     this.#channel = new Channel(met, user, options.farewell);
     this.#rules = new Map([
       [KIND.message, (body) => options.message(this.#peer, body)],
-      [KIND.question, (body) => this.#question(idOf(body), body.subarray(ID_BYTES))],
-      [KIND.answer, (body) => this.#asks.answered(idOf(body), body.subarray(ID_BYTES))],
-      [KIND.refusal, (body) => this.#asks.refused(idOf(body), body.toString('utf8', ID_BYTES))],
-      [KIND.cluster, (body) => this.#learn(body.toString())],
+      [KIND.question, (body) => this.#handleRequest(idOf(body), body.subarray(ID_BYTES))],
+      [KIND.answer, (body) => this.#asks.resolve(idOf(body), body.subarray(ID_BYTES))],
+      [KIND.refusal, (body) => this.#asks.reject(idOf(body), body.toString('utf8', ID_BYTES))],
+      [KIND.cluster, (body) => this.#receiveClusterId(body.toString())],
     ]);
   }
 
@@ -88,7 +88,7 @@ export class Conversation {
   }
 
   beat(): void {
-    this.#tellCluster();
+    this.#sendClusterId();
     this.#channel.beat();
   }
 
@@ -131,28 +131,31 @@ export class Conversation {
   /** Sends the reason to the peer, closes the channel and rejects all pending requests. */
   close(reason: string): void {
     this.#channel.bye(reason);
-    this.#asks.lost(reason);
+    this.#asks.rejectAll(reason);
   }
 
   /** Closes the channel because another connection between the two nodes supersedes it. */
   replaced(): void {
     this.#channel.replaced();
-    this.#asks.lost('another connection took its place');
+    this.#asks.rejectAll('another connection took its place');
   }
 
   #frame(kind: number, body: Buffer): void {
     const rule = this.#rules.get(kind);
-    if (rule === undefined) throw new FrameFault(`a frame of unknown kind ${kind}`);
+    if (rule === undefined) throw new FrameError(`a frame of unknown kind ${kind}`);
     rule(body);
   }
 
-  #question(id: number, question: Buffer): void {
-    if (this.#answering >= ANSWERING_MAX)
-      return this.#refuse(id, `${ANSWERING_MAX} questions of this node are being answered already`);
+  #handleRequest(id: number, question: Buffer): void {
+    if (this.#answering >= INCOMING_REQUESTS_MAX)
+      return this.#refuse(
+        id,
+        `${INCOMING_REQUESTS_MAX} questions of this node are being answered already`,
+      );
     this.#answering += 1;
     this.#options
       .question(this.#peer, question)
-      .then((answer) => this.#answer(id, answer))
+      .then((answer) => this.#respond(id, answer))
       .catch((error: unknown) => this.#failed(id, error))
       .finally(() => {
         this.#answering -= 1;
@@ -164,7 +167,7 @@ export class Conversation {
    * Sends a response. If the send queue is full, sends a refusal instead so that the caller need not wait for a
    * timeout.
    */
-  #answer(id: number, answer: Uint8Array): void {
+  #respond(id: number, answer: Uint8Array): void {
     assertFits(answer);
     if (this.#channel.isOver) return;
     if (!this.#channel.outbox.offer(frameWithId(KIND.answer, id, answer)))
@@ -178,32 +181,32 @@ export class Conversation {
 
   #refuse(id: number, reason: string): void {
     if (this.#channel.isOver) return;
-    this.#channel.outbox.insist(frameWithId(KIND.refusal, id, Buffer.from(reason)));
+    this.#channel.outbox.offerControl(frameWithId(KIND.refusal, id, Buffer.from(reason)));
   }
 
-  #tellCluster(): void {
+  #sendClusterId(): void {
     const { clusterId } = this.#options.own();
     if (clusterId === this.#told || clusterId === undefined) return;
     this.#told = clusterId;
-    this.#channel.outbox.insist(frameOf(KIND.cluster, Buffer.from(clusterId)));
+    this.#channel.outbox.offerControl(frameOf(KIND.cluster, Buffer.from(clusterId)));
   }
 
-  #learn(clusterId: string): void {
+  #receiveClusterId(clusterId: string): void {
     const peer = { ...this.#peer, clusterId };
-    const refusal = differentCluster(this.#options.own(), peer);
-    if (refusal !== undefined) throw new FrameFault(`${refusal.code}: ${refusal.detail}`);
+    const refusal = checkCluster(this.#options.own(), peer);
+    if (refusal !== undefined) throw new FrameError(`${refusal.code}: ${refusal.detail}`);
     this.#peer = peer;
   }
 
-  #over(ending: Ending): void {
+  #over(ending: CloseReason): void {
     const reason = ending.kind === 'lost' ? ending.reason : 'another connection took its place';
     // Reject the pending requests first, before the `over` callback starts a replacement connection.
-    this.#asks.lost(reason);
+    this.#asks.rejectAll(reason);
     this.#options.over(ending);
   }
 }
 
 function idOf(body: Buffer): number {
-  if (body.length < ID_BYTES) throw new FrameFault('a question or answer without its number');
+  if (body.length < ID_BYTES) throw new FrameError('a question or answer without its number');
   return body.readUInt32BE(0);
 }

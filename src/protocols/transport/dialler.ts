@@ -5,34 +5,34 @@ import type { Duplex } from 'node:stream';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { isLoopback, parseAddress, type Target } from './address.ts';
-import { objections, type Origin, proofOf } from './admission.ts';
+import { createHelloCheck, type Origin, tlsStatusOf } from './admission.ts';
 import { MultiAddressDial } from './multi-address-dial.ts';
 import type { Certificates } from './certificates.ts';
 import type { Hello, Purpose } from './hello.ts';
 import {
-  shakeHandsOn,
-  type Introduced,
+  performHandshake,
+  type PeerConnection,
   HANDSHAKE_MS_MAX,
   HandshakeRefused,
 } from './connection-handshake.ts';
-import type { Names, Route } from './names.ts';
-import { AskTimeout, LinkLost } from './network.ts';
-import type { Sockets } from './sockets.ts';
+import type { HostResolver, Route } from './names.ts';
+import { RequestTimeout, LinkLost } from './network.ts';
+import type { SocketRegistry } from './sockets.ts';
 import { type Websocket, WebsocketStream } from './websocket-stream.ts';
 
 /**
  * Defers certificate verification to the handshake. `tlsStatusOf` checks that the certificate is trusted, and its name
  * is compared with the node id in the hello, because a node is identified by its id and not by its address.
  */
-const JUDGED_LATER = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
+const DEFER_VERIFICATION = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
 
 /** Opens a websocket, using `route` to resolve the host. */
 export type DialWebsocket = (url: string, route: Route) => Websocket;
 
 export interface DiallerOptions {
-  readonly sockets: Sockets;
+  readonly sockets: SocketRegistry;
   readonly clock: Clock;
-  readonly names: Names;
+  readonly names: HostResolver;
   readonly secret: string | undefined;
   /** The previous secret during rotation. It is tried if the peer rejects the current secret. */
   readonly formerSecret: string | undefined;
@@ -43,14 +43,14 @@ export interface DiallerOptions {
   readonly hello: (purpose: Purpose) => Hello;
 }
 
-export interface Call {
+export interface DialOptions {
   readonly purpose: Purpose;
   /** The node id that the peer must have, or undefined to accept any node. */
   readonly expected: string | undefined;
 }
 
 /** A connection attempt to one address. The signal cancels it. */
-interface Dial extends Call {
+interface Dial extends DialOptions {
   readonly address: string;
   readonly target: Target;
   readonly signal: AbortSignal;
@@ -67,8 +67,8 @@ export class Dialler {
     this.#options = options;
   }
 
-  approach(addresses: readonly string[], call: Call): MultiAddressDial {
-    const attempt = (address: string, signal: AbortSignal): Promise<Introduced> =>
+  approach(addresses: readonly string[], call: DialOptions): MultiAddressDial {
+    const attempt = (address: string, signal: AbortSignal): Promise<PeerConnection> =>
       this.#attempt(address, call, signal);
     return new MultiAddressDial(addresses, attempt, this.#options.clock);
   }
@@ -78,11 +78,15 @@ export class Dialler {
    * @throws LinkLost if every address fails or the dialler is stopped
    * @throws RequestTimeout if `within` expires
    */
-  async reach(addresses: readonly string[], call: Call, within: Milliseconds): Promise<Introduced> {
+  async reach(
+    addresses: readonly string[],
+    call: DialOptions,
+    within: Milliseconds,
+  ): Promise<PeerConnection> {
     if (this.#stopped !== undefined) throw new LinkLost(this.#stopped);
     const approach = this.approach(addresses, call);
     this.#approaches.add(approach);
-    const late = new AskTimeout(`no answer within ${within} ms`);
+    const late = new RequestTimeout(`no answer within ${within} ms`);
     const cancel = this.#options.clock.after(within, () => approach.abort(late));
     try {
       return await approach.met;
@@ -101,7 +105,7 @@ export class Dialler {
     this.#options.names.stop();
   }
 
-  async #attempt(address: string, call: Call, signal: AbortSignal): Promise<Introduced> {
+  async #attempt(address: string, call: DialOptions, signal: AbortSignal): Promise<PeerConnection> {
     const dial = { ...call, address, target: targetOf(address), signal };
     const { secret, formerSecret } = this.#options;
     try {
@@ -112,7 +116,7 @@ export class Dialler {
     }
   }
 
-  async #dial(dial: Dial, secret: string | undefined): Promise<Introduced> {
+  async #dial(dial: Dial, secret: string | undefined): Promise<PeerConnection> {
     const { target, signal } = dial;
     const { sockets, clock, names } = this.#options;
     const route = await names.routeTo(target.host);
@@ -125,7 +129,7 @@ export class Dialler {
     signal.addEventListener('abort', cut);
     try {
       await once(stream, stream instanceof TLSSocket ? 'secureConnect' : 'connect');
-      return await this.#meet(stream, dial, secret);
+      return await this.#handshake(stream, dial, secret);
     } finally {
       cancel();
       signal.removeEventListener('abort', cut);
@@ -138,7 +142,7 @@ export class Dialler {
     const { certificates } = this.#options;
     const where = { host, port, ...route };
     if (certificates === undefined) return connectTcp({ ...where, noDelay: true });
-    return connectTls({ ...where, ...certificates.current, ...JUDGED_LATER }).setNoDelay();
+    return connectTls({ ...where, ...certificates.current, ...DEFER_VERIFICATION }).setNoDelay();
   }
 
   #openWebsocket(url: string, route: Route): Duplex {
@@ -147,16 +151,16 @@ export class Dialler {
     return new WebsocketStream(websocket(url, route));
   }
 
-  #meet(stream: Duplex, dial: Dial, secret: string | undefined): Promise<Introduced> {
+  #handshake(stream: Duplex, dial: Dial, secret: string | undefined): Promise<PeerConnection> {
     const { sockets, hello } = this.#options;
     const own = hello(dial.purpose);
     const origin = originOf(dial, stream);
-    return shakeHandsOn(stream, {
+    return performHandshake(stream, {
       side: 'dialler',
       own,
       secret,
       origin,
-      onHello: objections(own, origin, dial.expected),
+      onHello: createHelloCheck(own, origin, dial.expected),
       onProof: async () => undefined,
       farewell: sockets.farewell,
     });
@@ -178,12 +182,12 @@ function isOtherSecret(error: unknown): boolean {
 
 function originOf({ address, target }: Dial, stream: Duplex): Origin {
   // A host name can resolve to any address, so use the socket's remote address if it is available.
-  const host = stream instanceof Socket ? placeOf(stream) : target.host;
-  return { address, isLocal: isLoopback(host), proof: proofOf(stream) };
+  const host = stream instanceof Socket ? remoteAddressOf(stream) : target.host;
+  return { address, isLocal: isLoopback(host), proof: tlsStatusOf(stream) };
 }
 
 /** @throws if the peer reset the connection immediately, which leaves the socket without a remote address */
-function placeOf({ remoteAddress }: Socket): string {
+function remoteAddressOf({ remoteAddress }: Socket): string {
   if (remoteAddress === undefined) throw new Error('the connection was reset at once');
   return remoteAddress;
 }

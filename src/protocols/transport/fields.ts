@@ -25,16 +25,16 @@ export class Fields {
 
   /** @throws BadMessage if the bytes are not a single MessagePack array */
   static of(bytes: Buffer): Fields {
-    return Fields.#from(unpacked(bytes));
+    return Fields.#from(unpackMessage(bytes));
   }
 
   /** Reads an integer from 0 to 2^53 - 1. */
-  whole(): number {
-    return this.#take(isWhole, 'a whole number');
+  uint(): number {
+    return this.#take(isUint, 'a whole number');
   }
 
-  wholeOrNothing(): number | undefined {
-    return this.#take(isWholeOrNothing, 'a whole number or nothing') ?? undefined;
+  optionalUint(): number | undefined {
+    return this.#take(isOptionalUint, 'a whole number or nothing') ?? undefined;
   }
 
   flag(): boolean {
@@ -50,8 +50,8 @@ export class Fields {
   }
 
   /** Reads a list of buffers. */
-  manyBytes(): readonly Buffer[] {
-    return this.#take(isManyBytes, 'a list of bytes');
+  bytesList(): readonly Buffer[] {
+    return this.#take(isBytesList, 'a list of bytes');
   }
 
   members(): Members {
@@ -79,7 +79,7 @@ export class Fields {
   }
 }
 
-function unpacked(bytes: Buffer): unknown {
+function unpackMessage(bytes: Buffer): unknown {
   try {
     return packr.unpack(bytes);
   } catch (error) {
@@ -87,12 +87,12 @@ function unpacked(bytes: Buffer): unknown {
   }
 }
 
-export function isWhole(value: unknown): value is number {
+export function isUint(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-function isWholeOrNothing(value: unknown): value is number | null {
-  return value === null || isWhole(value);
+function isOptionalUint(value: unknown): value is number | null {
+  return value === null || isUint(value);
 }
 
 function isFlag(value: unknown): value is boolean {
@@ -107,7 +107,7 @@ function isBytes(value: unknown): value is Buffer {
   return Buffer.isBuffer(value);
 }
 
-function isManyBytes(value: unknown): value is Buffer[] {
+function isBytesList(value: unknown): value is Buffer[] {
   return Array.isArray(value) && value.every(isBytes);
 }
 

@@ -77,7 +77,7 @@ export function pack(frames: readonly Frame[]): Uint8Array[] {
 }
 
 /** The peer sent a malformed or unexpected frame. */
-export class FrameFault extends Error {}
+export class FrameError extends Error {}
 
 interface Partial {
   readonly payload: Buffer;
@@ -118,7 +118,7 @@ export class FrameReader {
   #length(): number {
     const length = this.#bytes.readUInt32BE(this.#at);
     if (length === 0 || length > this.limit)
-      throw new FrameFault(`a frame of ${length} bytes; 1 to ${this.limit} are allowed here`);
+      throw new FrameError(`a frame of ${length} bytes; 1 to ${this.limit} are allowed here`);
     this.#at += LENGTH_BYTES;
     return length;
   }

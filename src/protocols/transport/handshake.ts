@@ -57,7 +57,7 @@ export interface Refusal {
 }
 
 /** Checks a peer's hello. Returns a refusal, or undefined to accept the peer. */
-export type Objection = (peer: Hello) => Refusal | undefined;
+export type HelloCheck = (peer: Hello) => Refusal | undefined;
 
 export interface HandshakeOptions {
   readonly side: Side;
@@ -66,7 +66,7 @@ export interface HandshakeOptions {
   /** The previous secret during rotation. A dialler that proves this secret is also accepted. */
   readonly formerSecret?: string | undefined;
   /** Called when the peer's hello arrives, before the peer is authenticated. */
-  readonly onHello: Objection;
+  readonly onHello: HelloCheck;
 }
 
 export type Step =
@@ -85,15 +85,15 @@ export type Step =
   /** The peer sent an invalid or out-of-order frame. No reply is sent. */
   | { readonly kind: 'garbage' };
 
-interface Heard {
+interface ReceivedHello {
   readonly hello: Hello;
   readonly bytes: Buffer;
 }
 
 type State =
   | { readonly kind: 'hello' }
-  | { readonly kind: 'proof'; readonly heard: Heard }
-  | { readonly kind: 'welcome'; readonly heard: Heard }
+  | { readonly kind: 'proof'; readonly heard: ReceivedHello }
+  | { readonly kind: 'welcome'; readonly heard: ReceivedHello }
   | { readonly kind: 'over' };
 
 const GARBAGE: Step = { kind: 'garbage' };
@@ -130,23 +130,23 @@ export class Handshake {
   }
 
   /** Processes the next payload. Never throws, even on malformed input. */
-  hear(payload: Buffer): Step {
+  receive(payload: Buffer): Step {
     const body = payload.subarray(1);
     if (this.#state.kind === 'over') return GARBAGE;
     if (payload[0] === KIND.refusal) return this.#refusedThere(body);
-    return payload[0] === EXPECTED[this.#state.kind] ? this.#expected(body) : this.#nonsense();
+    return payload[0] === EXPECTED[this.#state.kind] ? this.#expected(body) : this.#rejectGarbage();
   }
 
   #expected(body: Buffer): Step {
     const state = this.#state;
     if (state.kind === 'proof') return this.#proof(state.heard, body);
-    if (state.kind === 'welcome') return this.#known(state.heard, []);
+    if (state.kind === 'welcome') return this.#complete(state.heard, []);
     return this.#hello(body);
   }
 
   #hello(bytes: Buffer): Step {
     const hello = decodeHello(bytes);
-    if (hello === undefined) return this.#nonsense();
+    if (hello === undefined) return this.#rejectGarbage();
     const refusal = this.#options.onHello(hello);
     if (refusal !== undefined) return this.refuse(refusal);
     const heard = { hello, bytes };
@@ -154,23 +154,23 @@ export class Handshake {
     return { kind: 'on', send: this.#options.side === 'dialler' ? [this.#prove(heard)] : [] };
   }
 
-  #proof(heard: Heard, proof: Buffer): Step {
+  #proof(heard: ReceivedHello, proof: Buffer): Step {
     if (!this.#isProved(heard, proof))
       return this.refuse({ code: 'wrong-secret', detail: 'the secrets of the two nodes differ' });
-    if (this.#options.side === 'dialler') return this.#known(heard, [frameOf(KIND.welcome)]);
+    if (this.#options.side === 'dialler') return this.#complete(heard, [frameOf(KIND.welcome)]);
     this.#state = { kind: 'welcome', heard };
     return { kind: 'proved', send: [this.#prove(heard)], peer: heard.hello };
   }
 
-  #isProved(heard: Heard, proof: Buffer): boolean {
+  #isProved(heard: ReceivedHello, proof: Buffer): boolean {
     const { side, formerSecret } = this.#options;
-    if (isSame(proof, this.#sum(heard, OTHER_SIDE[side]))) return true;
+    if (isSame(proof, this.#hmac(heard, OTHER_SIDE[side]))) return true;
     if (formerSecret === undefined) return false;
     this.#secret = formerSecret;
-    return isSame(proof, this.#sum(heard, OTHER_SIDE[side]));
+    return isSame(proof, this.#hmac(heard, OTHER_SIDE[side]));
   }
 
-  #known(heard: Heard, send: readonly Frame[]): Step {
+  #complete(heard: ReceivedHello, send: readonly Frame[]): Step {
     this.#state = { kind: 'over' };
     return { kind: 'known', send, peer: heard.hello };
   }
@@ -180,16 +180,16 @@ export class Handshake {
     return { kind: 'refused-there', reason: printable(body.subarray(0, REFUSAL_BYTES_MAX)) };
   }
 
-  #nonsense(): Step {
+  #rejectGarbage(): Step {
     this.#state = { kind: 'over' };
     return GARBAGE;
   }
 
-  #prove(heard: Heard): Frame {
-    return frameOf(KIND.proof, this.#sum(heard, this.#options.side));
+  #prove(heard: ReceivedHello): Frame {
+    return frameOf(KIND.proof, this.#hmac(heard, this.#options.side));
   }
 
-  #sum(heard: Heard, prover: Side): Buffer {
+  #hmac(heard: ReceivedHello, prover: Side): Buffer {
     const { side } = this.#options;
     const hellos = side === 'dialler' ? [this.#own, heard.bytes] : [heard.bytes, this.#own];
     const sum = createHmac('sha256', this.#secret ?? '').update(`quorate ${prover} 1\0`);

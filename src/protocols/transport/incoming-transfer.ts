@@ -1,9 +1,9 @@
 /** The receiving end of a transfer. `transfer.ts` describes the protocol. */
 import type { Duplex } from 'node:stream';
 import { Deque } from '../../base/deque.ts';
-import { Channel, type Ending } from './channel.ts';
-import { type Frame, FrameFault, frameOf } from './frames.ts';
-import type { Introduced } from './connection-handshake.ts';
+import { Channel, type CloseReason } from './channel.ts';
+import { type Frame, FrameError, frameOf } from './frames.ts';
+import type { PeerConnection } from './connection-handshake.ts';
 import { LinkLost, type PeerIdentity } from './network.ts';
 import { TRANSFER_KIND as KIND } from './transfer.ts';
 
@@ -44,12 +44,12 @@ export class IncomingTransfer {
   #progress: Progress = { kind: 'header' };
   #wake: () => void = () => undefined;
 
-  constructor(met: Introduced, options: IncomingOptions) {
+  constructor(met: PeerConnection, options: IncomingOptions) {
     this.#options = options;
     this.#from = met.peer.identity;
     const user = {
       frame: (kind: number, body: Buffer) => this.#frame(kind, body),
-      over: (ending: Ending) => this.#broken(ending),
+      over: (ending: CloseReason) => this.#broken(ending),
     };
     this.#channel = new Channel(met, user, options.farewell);
     this.#channel.open();
@@ -62,13 +62,13 @@ export class IncomingTransfer {
   }
 
   close(reason: string): void {
-    this.#channel.cut(reason);
+    this.#channel.destroy(reason);
   }
 
   #frame(kind: number, body: Buffer): void {
-    if (kind === KIND.abandoned) return this.#channel.cut(`abandoned: ${body.toString()}`);
+    if (kind === KIND.abandoned) return this.#channel.destroy(`abandoned: ${body.toString()}`);
     if (!EXPECTED[this.#progress.kind].includes(kind))
-      throw new FrameFault(`a frame of kind ${kind} out of its place in a transfer`);
+      throw new FrameError(`a frame of kind ${kind} out of its place in a transfer`);
     if (kind === KIND.header) this.#begin(body);
     else this.#next(kind, body);
   }
@@ -133,7 +133,7 @@ export class IncomingTransfer {
     this.#options.over();
   }
 
-  #broken(ending: Ending): void {
+  #broken(ending: CloseReason): void {
     const reason = ending.kind === 'lost' ? ending.reason : ending.kind;
     if (this.#progress.kind !== 'complete') this.#progress = { kind: 'broken', reason };
     this.#wake();

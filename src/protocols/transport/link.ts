@@ -19,11 +19,11 @@
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MultiAddressDial } from './multi-address-dial.ts';
 import { backoff } from './backoff.ts';
-import type { Ending } from './channel.ts';
-import { Conversation, type ConversationOptions } from './conversation.ts';
+import type { CloseReason } from './channel.ts';
+import { RpcChannel, type RpcChannelOptions } from './conversation.ts';
 import type { Refusal } from './handshake.ts';
 import type { Hello } from './hello.ts';
-import { type Introduced, HANDSHAKE_MS_MAX } from './connection-handshake.ts';
+import { type PeerConnection, HANDSHAKE_MS_MAX } from './connection-handshake.ts';
 import { type LinkStatus, NotSent, type PeerIdentity } from './network.ts';
 
 /** The dial delay of the node with the larger id. It makes simultaneous connections rare. */
@@ -37,7 +37,7 @@ export interface LinkOptions {
   readonly clock: Clock;
   readonly random: () => number;
   readonly approach: (addresses: readonly string[]) => MultiAddressDial;
-  readonly conversation: Omit<ConversationOptions, 'over'>;
+  readonly conversation: Omit<RpcChannelOptions, 'over'>;
   readonly up: (peer: PeerIdentity) => void;
   readonly down: (reason: string) => void;
   readonly complain: (line: string) => void;
@@ -45,19 +45,19 @@ export interface LinkOptions {
 
 interface Up {
   readonly kind: 'up';
-  readonly conversation: Conversation;
-  readonly met: Introduced;
+  readonly conversation: RpcChannel;
+  readonly met: PeerConnection;
   readonly since: Milliseconds;
 }
 
 /** The address and send queue statistics of the current connection. */
-interface Presence {
+interface ConnectionStats {
   readonly address: string | undefined;
   readonly queued: number;
   readonly dropped: number;
 }
 
-const NOBODY: Presence = { address: undefined, queued: 0, dropped: 0 };
+const NO_CONNECTION: ConnectionStats = { address: undefined, queued: 0, dropped: 0 };
 
 type State =
   | { readonly kind: 'resting' }
@@ -102,7 +102,7 @@ export class Link {
    * Sets the peer's addresses. An empty list keeps the link but waits for the peer to dial. Undefined releases the
    * link, which closes immediately if this node dialled it and otherwise stays open until the peer closes it.
    */
-  want(addresses: readonly string[] | undefined): void {
+  setAddresses(addresses: readonly string[] | undefined): void {
     this.#addresses = addresses;
     if (addresses === undefined) this.#release('this node no longer needs the link');
     else this.#dialAgain();
@@ -110,7 +110,7 @@ export class Link {
 
   #release(reason: string): void {
     const state = this.#state;
-    if (state.kind !== 'up') return this.#rest();
+    if (state.kind !== 'up') return this.#stopDialling();
     if (state.met.dialledBy === this.#options.own) this.close(reason);
   }
 
@@ -118,7 +118,7 @@ export class Link {
   close(reason: string): void {
     this.#addresses = undefined;
     const state = this.#state;
-    this.#rest();
+    this.#stopDialling();
     if (state.kind === 'up') state.conversation.close(reason);
     this.#announceDown(reason);
   }
@@ -142,7 +142,7 @@ export class Link {
   }
 
   /** Returns a refusal if the hello comes from a different process while the connected process still responds. */
-  async objection({ instance }: Hello): Promise<Refusal | undefined> {
+  async checkDuplicateId({ instance }: Hello): Promise<Refusal | undefined> {
     const state = this.#state;
     if (state.kind !== 'up' || state.met.peer.instance.equals(instance)) return undefined;
     if (!(await state.conversation.isAlive())) return undefined;
@@ -152,7 +152,7 @@ export class Link {
   }
 
   /** Attaches a new connection, dialled by either side, and resolves any conflict with the current connection. */
-  join(met: Introduced): void {
+  attach(met: PeerConnection): void {
     const state = this.#state;
     if (state.kind !== 'up') return this.#adopt(met);
     if (!this.#isCrossing(state.met, met)) return this.#succeed(state, met);
@@ -162,7 +162,7 @@ export class Link {
 
   status(): LinkStatus {
     const state = this.#state;
-    const { address, queued, dropped } = state.kind === 'up' ? presenceOf(state) : NOBODY;
+    const { address, queued, dropped } = state.kind === 'up' ? statsOf(state) : NO_CONNECTION;
     return {
       node_id: this.#options.peerId,
       address,
@@ -196,23 +196,23 @@ export class Link {
     const approach = this.#options.approach(this.addresses);
     this.#state = { kind: 'connecting', approach };
     approach.met.then(
-      (met) => this.#reached(approach, met),
-      (error: Error) => this.#unreached(approach, error),
+      (met) => this.#dialSucceeded(approach, met),
+      (error: Error) => this.#dialFailed(approach, error),
     );
   }
 
-  #reached(approach: MultiAddressDial, met: Introduced): void {
-    if (this.#isBy(approach)) this.join(met);
+  #dialSucceeded(approach: MultiAddressDial, met: PeerConnection): void {
+    if (this.#isCurrentDial(approach)) this.attach(met);
     else met.stream.destroy();
   }
 
   /** Reports whether `approach` is still the link's current dial. */
-  #isBy(approach: MultiAddressDial): boolean {
+  #isCurrentDial(approach: MultiAddressDial): boolean {
     return this.#state.kind === 'connecting' && this.#state.approach === approach;
   }
 
-  #unreached(approach: MultiAddressDial, error: Error): void {
-    if (!this.#isBy(approach)) return;
+  #dialFailed(approach: MultiAddressDial, error: Error): void {
+    if (!this.#isCurrentDial(approach)) return;
     this.#failures += 1;
     this.#lastError = error.message;
     this.#options.complain(`no link to node ${this.#options.peerId}: ${error.message}`);
@@ -220,7 +220,7 @@ export class Link {
   }
 
   /** Cancels any scheduled or running dial and enters the `resting` state. */
-  #rest(): void {
+  #stopDialling(): void {
     if (this.#state.kind === 'waiting') this.#state.cancel();
     if (this.#state.kind === 'connecting')
       this.#state.approach.abort(new Error('no longer needed'));
@@ -230,30 +230,30 @@ export class Link {
   // Attaching connections.
 
   /** Reports whether the two connections result from the same two processes dialling each other simultaneously. */
-  #isCrossing(one: Introduced, other: Introduced): boolean {
+  #isCrossing(one: PeerConnection, other: PeerConnection): boolean {
     return one.dialledBy !== other.dialledBy && one.peer.instance.equals(other.peer.instance);
   }
 
-  #adopt(met: Introduced): void {
-    this.#rest();
+  #adopt(met: PeerConnection): void {
+    this.#stopDialling();
     this.#cancelTimeout();
     const { instance, identity } = met.peer;
     if (this.#announced?.equals(instance) === false)
       this.#announceDown(`node ${identity.nodeId} began anew`);
     if (met.dialledBy === this.#options.own) this.#proven = met.origin.address;
-    const conversation = this.#converse(met);
+    const conversation = this.#createChannel(met);
     this.#state = { kind: 'up', conversation, met, since: this.#options.clock.monotonic() };
     this.#announceUp(met);
     conversation.open();
   }
 
-  #succeed(state: Up, met: Introduced): void {
+  #succeed(state: Up, met: PeerConnection): void {
     this.#leave(state);
     this.#announceDown('the peer dialled again');
     this.#adopt(met);
   }
 
-  #replace(state: Up, met: Introduced): void {
+  #replace(state: Up, met: PeerConnection): void {
     this.#leave(state);
     this.#adopt(met);
   }
@@ -268,21 +268,21 @@ export class Link {
    * Closes the new connection and keeps the current one, as the peer does if it still has both. The ping triggers a TCP
    * reset if the peer has already lost the current connection.
    */
-  #decline(state: Up, met: Introduced): void {
+  #decline(state: Up, met: PeerConnection): void {
     state.conversation.ping();
     const { conversation } = this.#options;
-    new Conversation(met, { ...conversation, over: () => undefined }).replaced();
+    new RpcChannel(met, { ...conversation, over: () => undefined }).replaced();
   }
 
-  #converse(met: Introduced): Conversation {
-    const conversation: Conversation = new Conversation(met, {
+  #createChannel(met: PeerConnection): RpcChannel {
+    const conversation: RpcChannel = new RpcChannel(met, {
       ...this.#options.conversation,
       over: (ending) => this.#over(conversation, ending),
     });
     return conversation;
   }
 
-  #announceUp({ peer }: Introduced): void {
+  #announceUp({ peer }: PeerConnection): void {
     if (this.#announced !== undefined) return;
     this.#announced = peer.instance;
     this.#options.up(peer.identity);
@@ -297,7 +297,7 @@ export class Link {
 
   // Handling lost connections.
 
-  #over(conversation: Conversation, ending: Ending): void {
+  #over(conversation: RpcChannel, ending: CloseReason): void {
     const state = this.#state;
     if (state.kind !== 'up' || state.conversation !== conversation) return;
     this.#dropped += conversation.dropped;
@@ -331,7 +331,7 @@ export class Link {
   }
 }
 
-function presenceOf({ conversation, met }: Up): Presence {
+function statsOf({ conversation, met }: Up): ConnectionStats {
   const { queuedBytes: queued, dropped } = conversation;
   return { address: met.origin.address, queued, dropped };
 }

@@ -8,27 +8,27 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import type { Duplex } from 'node:stream';
 import { createServer as createTlsServer } from 'node:tls';
 import type { Clock } from '../../base/time.ts';
-import { endpoint, isLoopback } from './address.ts';
-import { objections, type Origin, proofOf } from './admission.ts';
+import { formatEndpoint, isLoopback } from './address.ts';
+import { createHelloCheck, type Origin, tlsStatusOf } from './admission.ts';
 import type { Certificates, TlsIdentity } from './certificates.ts';
 import type { Refusal } from './handshake.ts';
 import type { Hello } from './hello.ts';
 import {
-  shakeHandsOn,
-  type Introduced,
+  performHandshake,
+  type PeerConnection,
   HANDSHAKE_MS_MAX,
   HandshakeRefused,
 } from './connection-handshake.ts';
-import type { Sockets } from './sockets.ts';
+import type { SocketRegistry } from './sockets.ts';
 import { type Websocket, WebsocketStream } from './websocket-stream.ts';
 
 /** The maximum number of unauthenticated connections. On overflow the oldest is closed. */
-export const STRANGERS_MAX = 256;
+export const UNAUTHENTICATED_MAX = 256;
 
 export interface ListenerOptions {
   readonly host: string;
   readonly port: number;
-  readonly sockets: Sockets;
+  readonly sockets: SocketRegistry;
   readonly clock: Clock;
   readonly secret: string | undefined;
   readonly formerSecret: string | undefined;
@@ -36,12 +36,12 @@ export interface ListenerOptions {
   readonly hello: () => Hello;
   /** Returns a refusal for an authenticated peer that must still be rejected, or undefined to accept it. */
   readonly objection: (peer: Hello) => Promise<Refusal | undefined>;
-  readonly met: (met: Introduced) => void;
+  readonly met: (met: PeerConnection) => void;
   /** Reports an error. The peer must not control the deduplication key `about`, or it could flood the log. */
   readonly complain: (about: string, line: string) => void;
 }
 
-interface Stranger {
+interface PendingConnection {
   readonly stream: Duplex;
   readonly cancel: () => void;
 }
@@ -52,7 +52,7 @@ export class Listener {
   /**
    * The unauthenticated connections, oldest first. Keyed by address and port, because a TLS connection has two streams.
    */
-  readonly #strangers = new Map<string, Stranger>();
+  readonly #unauthenticated = new Map<string, PendingConnection>();
   #websockets = 0;
   #port = 0;
 
@@ -80,7 +80,7 @@ export class Listener {
   }
 
   get strangers(): number {
-    return this.#strangers.size;
+    return this.#unauthenticated.size;
   }
 
   /** Starts the handshake on a websocket that an HTTP server has accepted from `remoteAddress`. */
@@ -88,9 +88,13 @@ export class Listener {
     this.#websockets += 1;
     const stream = new WebsocketStream(websocket);
     const name = `${remoteAddress} websocket ${this.#websockets}`;
-    const origin = { address: name, isLocal: isLoopback(remoteAddress), proof: proofOf(stream) };
-    this.#arrived(name, stream);
-    this.#meet(name, stream, origin);
+    const origin = {
+      address: name,
+      isLocal: isLoopback(remoteAddress),
+      proof: tlsStatusOf(stream),
+    };
+    this.#track(name, stream);
+    this.#handshake(name, stream, origin);
   }
 
   /** Stops accepting connections. `SocketRegistry` closes the existing ones. */
@@ -104,8 +108,8 @@ export class Listener {
   #plain(): Server {
     return createServer({ noDelay: true }, (socket) => {
       const name = nameOf(socket);
-      this.#arrived(name, socket);
-      this.#meet(name, socket, originOf(name, socket));
+      this.#track(name, socket);
+      this.#handshake(name, socket, originOf(name, socket));
     });
   }
 
@@ -115,9 +119,9 @@ export class Listener {
     const server = createTlsServer({ ...certificates.current, ...asking }, (socket) => {
       const name = nameOf(socket);
       this.#options.sockets.add(socket);
-      this.#meet(name, socket, originOf(name, socket));
+      this.#handshake(name, socket, originOf(name, socket));
     });
-    server.on('connection', (socket: Socket) => this.#arrived(nameOf(socket), socket));
+    server.on('connection', (socket: Socket) => this.#track(nameOf(socket), socket));
     server.on('tlsClientError', (error, socket) => this.#notEncrypted(error, socket));
     const renew = (renewed: TlsIdentity): unknown => server.setSecureContext(renewed);
     server.once('listening', () => certificates.watch(renew));
@@ -133,46 +137,46 @@ export class Listener {
   }
 
   /** Tracks a new unauthenticated connection and starts its handshake timeout. */
-  #arrived(name: string, stream: Duplex): void {
+  #track(name: string, stream: Duplex): void {
     const { sockets, clock } = this.#options;
     sockets.add(stream);
     this.#makeRoom();
     const late = new HandshakeRefused('late', `no handshake within ${HANDSHAKE_MS_MAX} ms`);
     const cancel = clock.after(HANDSHAKE_MS_MAX, () => stream.destroy(late));
-    this.#strangers.set(name, { stream, cancel });
-    stream.once('close', () => this.#isKnown(name));
+    this.#unauthenticated.set(name, { stream, cancel });
+    stream.once('close', () => this.#untrack(name));
   }
 
   #makeRoom(): void {
-    const [oldest] = this.#strangers.values();
-    if (oldest === undefined || this.#strangers.size < STRANGERS_MAX) return;
-    const [name] = this.#strangers.keys();
-    this.#isKnown(String(name));
-    const reason = `more than ${STRANGERS_MAX} connections without a finished handshake`;
+    const [oldest] = this.#unauthenticated.values();
+    if (oldest === undefined || this.#unauthenticated.size < UNAUTHENTICATED_MAX) return;
+    const [name] = this.#unauthenticated.keys();
+    this.#untrack(String(name));
+    const reason = `more than ${UNAUTHENTICATED_MAX} connections without a finished handshake`;
     oldest.stream.destroy(new HandshakeRefused('crowd', reason));
   }
 
-  #isKnown(name: string): void {
-    this.#strangers.get(name)?.cancel();
-    this.#strangers.delete(name);
+  #untrack(name: string): void {
+    this.#unauthenticated.get(name)?.cancel();
+    this.#unauthenticated.delete(name);
   }
 
-  #meet(name: string, stream: Duplex, origin: Origin): void {
+  #handshake(name: string, stream: Duplex, origin: Origin): void {
     const { sockets, secret, formerSecret, hello, objection, met } = this.#options;
     const own = hello();
-    shakeHandsOn(stream, {
+    performHandshake(stream, {
       side: 'listener',
       own,
       secret,
       formerSecret,
       origin,
-      onHello: objections(own, origin, undefined),
+      onHello: createHelloCheck(own, origin, undefined),
       onProof: objection,
       farewell: sockets.farewell,
     })
       .then(met)
       .catch((error: Error) => this.#failed(name, error))
-      .finally(() => this.#isKnown(name))
+      .finally(() => this.#untrack(name))
       .catch(() => undefined);
   }
 
@@ -184,7 +188,7 @@ export class Listener {
 }
 
 function nameOf(socket: Socket): string {
-  return endpoint(socket.remoteAddress, socket.remotePort);
+  return formatEndpoint(socket.remoteAddress, socket.remotePort);
 }
 
 /** Strips the port or websocket number, which differs for every connection. */
@@ -193,5 +197,5 @@ function hostOf(name: string): string {
 }
 
 function originOf(address: string, socket: Socket): Origin {
-  return { address, isLocal: isLoopback(String(socket.remoteAddress)), proof: proofOf(socket) };
+  return { address, isLocal: isLoopback(String(socket.remoteAddress)), proof: tlsStatusOf(socket) };
 }

@@ -4,26 +4,26 @@
  * Eyeballs), except that success requires the handshake, because an address may lead to a different node.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Introduced } from './connection-handshake.ts';
+import type { PeerConnection } from './connection-handshake.ts';
 
 /** The delay before the next address is tried. */
 export const STAGGER_MS: Milliseconds = 250;
 
 /** Connects to one address. The signal cancels the attempt. */
-export type Attempt = (address: string, signal: AbortSignal) => Promise<Introduced>;
+export type Attempt = (address: string, signal: AbortSignal) => Promise<PeerConnection>;
 
 export class MultiAddressDial {
   /**
    * Resolves with the first authenticated connection. Rejects with the errors of all addresses, or the reason passed to
    * `abort`.
    */
-  readonly met: Promise<Introduced>;
+  readonly met: Promise<PeerConnection>;
   readonly #clock: Clock;
   readonly #attempt: Attempt;
   readonly #addresses: string[];
   readonly #failures: string[] = [];
   readonly #aborting = new AbortController();
-  #resolve: (met: Introduced) => void = () => undefined;
+  #resolve: (met: PeerConnection) => void = () => undefined;
   #reject: (error: Error) => void = () => undefined;
   #underWay = 0;
   #cancelStagger: () => void = () => undefined;
@@ -57,7 +57,7 @@ export class MultiAddressDial {
     );
   }
 
-  #found(met: Introduced): void {
+  #found(met: PeerConnection): void {
     this.#over();
     this.#resolve(met);
   }

@@ -27,16 +27,16 @@ export interface Route {
   readonly autoSelectFamilyAttemptTimeout: Milliseconds;
 }
 
-interface Question {
+interface PendingLookup {
   readonly answer: Promise<Addresses>;
   readonly stopWaiting: () => void;
 }
 
-export class Names {
+export class HostResolver {
   readonly #clock: Clock;
   readonly #lookup: Lookup;
   readonly #known = new Map<string, Addresses>();
-  readonly #questions = new Map<string, Question>();
+  readonly #lookups = new Map<string, PendingLookup>();
 
   constructor(clock: Clock, lookup: Lookup) {
     this.#clock = clock;
@@ -55,20 +55,20 @@ export class Names {
 
   /** Cancels the timers of all pending lookups. */
   stop(): void {
-    for (const question of this.#questions.values()) question.stopWaiting();
+    for (const question of this.#lookups.values()) question.stopWaiting();
   }
 
   async #find(name: string): Promise<Addresses> {
-    const question = this.#questions.get(name) ?? this.#ask(name);
+    const question = this.#lookups.get(name) ?? this.#startLookup(name);
     return await question.answer;
   }
 
-  #ask(name: string): Question {
-    if (this.#questions.size >= NAMES_MAX)
+  #startLookup(name: string): PendingLookup {
+    if (this.#lookups.size >= NAMES_MAX)
       throw new Error(`${NAMES_MAX} names are being looked up already`);
-    const news = this.#lookup(name).finally(() => this.#questions.delete(name));
-    const question = this.#answerBy(news, this.#known.get(name));
-    this.#questions.set(name, question);
+    const news = this.#lookup(name).finally(() => this.#lookups.delete(name));
+    const question = this.#withFallback(news, this.#known.get(name));
+    this.#lookups.set(name, question);
     news.then(
       (addresses) => this.#remember(name, addresses),
       () => undefined,
@@ -76,7 +76,7 @@ export class Names {
     return question;
   }
 
-  #answerBy(news: Promise<Addresses>, known: Addresses | undefined): Question {
+  #withFallback(news: Promise<Addresses>, known: Addresses | undefined): PendingLookup {
     if (known === undefined) return { answer: news, stopWaiting: () => undefined };
     let stopWaiting = (): void => undefined;
     const timeout = new Promise<Addresses>((resolve) => {
@@ -84,7 +84,7 @@ export class Names {
     });
     const better = news
       .finally(stopWaiting)
-      .catch((error: unknown) => knownUnlessGone(known, error));
+      .catch((error: unknown) => fallBackIfTemporary(known, error));
     return { answer: Promise.race([better, timeout]), stopWaiting };
   }
 
@@ -97,7 +97,7 @@ export class Names {
 }
 
 /** Returns the cached addresses after a temporary DNS failure, and rethrows any other error. */
-function knownUnlessGone(known: Addresses, error: unknown): Addresses {
+function fallBackIfTemporary(known: Addresses, error: unknown): Addresses {
   if ((error as NodeJS.ErrnoException).code === 'EAI_AGAIN') return known;
   throw error;
 }

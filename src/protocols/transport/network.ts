@@ -78,10 +78,10 @@ export class LinkLost extends Error {}
 export class NotSent extends LinkLost {}
 
 /** A dedicated connection to the peer could not be opened. A link that the peer dialled may still be up. */
-export class Undialled extends LinkLost {}
+export class DialFailed extends LinkLost {}
 
 /** The peer did not respond in time. */
-export class AskTimeout extends Error {}
+export class RequestTimeout extends Error {}
 
 /** The request was rejected because a concurrency limit was reached or the peer's handler failed. */
 export class PeerRefused extends Error {}

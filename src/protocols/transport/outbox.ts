@@ -49,7 +49,7 @@ export class Outbox {
   }
 
   /** Queues a small control frame, using the reserved capacity if necessary. */
-  insist(frame: Frame): boolean {
+  offerControl(frame: Frame): boolean {
     return this.#take(frame, QUEUE_BYTES_MAX + RESERVE_BYTES);
   }
 

@@ -1,8 +1,8 @@
 /** The sending end of a transfer. `transfer.ts` describes the protocol. */
 import type { Duplex } from 'node:stream';
-import { Channel, type Ending } from './channel.ts';
-import { assertFits, type Frame, FrameFault, frameOf } from './frames.ts';
-import type { Introduced } from './connection-handshake.ts';
+import { Channel, type CloseReason } from './channel.ts';
+import { assertFits, type Frame, FrameError, frameOf } from './frames.ts';
+import type { PeerConnection } from './connection-handshake.ts';
 import { LinkLost, PeerRefused } from './network.ts';
 import { PIECE_BYTES_MAX, TRANSFER_KIND as KIND } from './transfer.ts';
 
@@ -14,14 +14,14 @@ export class OutgoingTransfer {
   #reject: (error: Error) => void = () => undefined;
   #isOver = false;
 
-  constructor(met: Introduced, farewell: (stream: Duplex, frame: Frame) => void) {
+  constructor(met: PeerConnection, farewell: (stream: Duplex, frame: Frame) => void) {
     this.verdict = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
     const user = {
       frame: (kind: number, body: Buffer) => this.#frame(kind, body),
-      over: (ending: Ending) => this.#lost(ending),
+      over: (ending: CloseReason) => this.#lost(ending),
     };
     this.#channel = new Channel(met, user, farewell);
     this.#channel.open();
@@ -32,7 +32,7 @@ export class OutgoingTransfer {
   }
 
   close(reason: string): void {
-    this.#channel.cut(reason);
+    this.#channel.destroy(reason);
   }
 
   /** Sends the header and all chunks. Stops early without an error if the receiver has already responded. */
@@ -40,13 +40,13 @@ export class OutgoingTransfer {
     try {
       assertFits(header);
       await this.#put(KIND.header, header);
-      await this.#pour(chunks);
+      await this.#sendChunks(chunks);
     } catch (error) {
       this.#abandon(error);
     }
   }
 
-  async #pour(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async #sendChunks(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     for await (const chunk of chunks) {
       for (const piece of piecesOf(chunk)) await this.#put(KIND.chunk, piece);
       if (this.#isOver) return;
@@ -63,12 +63,12 @@ export class OutgoingTransfer {
   #frame(kind: number, body: Buffer): void {
     if (kind === KIND.verdict) this.#resolve(Buffer.from(body));
     else if (kind === KIND.failed) this.#reject(new PeerRefused(body.toString()));
-    else throw new FrameFault(`a frame of kind ${kind} from the receiver of a transfer`);
+    else throw new FrameError(`a frame of kind ${kind} from the receiver of a transfer`);
     this.#isOver = true;
-    this.#channel.cut('the verdict is there');
+    this.#channel.destroy('the verdict is there');
   }
 
-  #lost(ending: Ending): void {
+  #lost(ending: CloseReason): void {
     const reason = ending.kind === 'lost' ? ending.reason : ending.kind;
     this.#reject(new LinkLost(`the transfer broke off: ${reason}`));
     this.#isOver = true;

@@ -20,7 +20,7 @@ import { BadMessage, Fields } from './fields.ts';
 import type { Network, NetworkEvents, PeerIdentity } from './network.ts';
 
 /** Handles a request and returns the response fields as plain values for MessagePack. */
-export type QuestionHandler = (from: PeerIdentity, question: Fields) => Promise<readonly unknown[]>;
+export type RequestHandler = (from: PeerIdentity, question: Fields) => Promise<readonly unknown[]>;
 
 /** The local member of one group, which receives that group's traffic. */
 export interface Participant<Message = unknown> {
@@ -37,7 +37,7 @@ export interface Participant<Message = unknown> {
 }
 
 /** A request to the participant of a group on another node. */
-export interface GroupQuestion {
+export interface GroupRequest {
   readonly group: GroupId;
   readonly topic: string;
   /** The request fields as plain values. The receiver reads them with `Fields`. */
@@ -47,7 +47,7 @@ export interface GroupQuestion {
 export type NodeOrAddress = { readonly nodeId: string } | { readonly address: string };
 
 /** The part of the router used by services that exchange node-level requests. */
-export type NodeQuestions = Pick<Router, 'answer' | 'askNode'>;
+export type NodeRpc = Pick<Router, 'answer' | 'askNode'>;
 
 /** The part of the router used to register and look up the participants of groups. */
 export type GroupDirectory = Pick<Router, 'join' | 'participant'>;
@@ -70,7 +70,7 @@ export interface RouterOptions {
 
 export abstract class Router<Message = unknown> implements NetworkEvents {
   readonly #onNoise: RouterOptions['onNoise'];
-  readonly #handlers = new Map<string, QuestionHandler>();
+  readonly #handlers = new Map<string, RequestHandler>();
   /** One participant for each group on this node. */
   readonly #participants = new Map<string, Participant<Message>>();
   #network: Network | undefined;
@@ -90,7 +90,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
   }
 
   /** Registers the handler of a node-level topic. Such topics are served even before any group exists. */
-  answer(topic: string, handler: QuestionHandler): void {
+  answer(topic: string, handler: RequestHandler): void {
     if (this.#handlers.has(topic)) throw new Error(`the topic "${topic}" has a handler already`);
     if (this.#handlers.size >= TOPICS_MAX) throw new Error(`more than ${TOPICS_MAX} topics`);
     this.#handlers.set(topic, handler);
@@ -127,7 +127,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
    * Sends a request to the participant of a group on another node.
    * @throws LinkLost, RequestTimeout or BadMessage
    */
-  async ask(to: string, question: GroupQuestion, within: Milliseconds): Promise<Fields> {
+  async ask(to: string, question: GroupRequest, within: Milliseconds): Promise<Fields> {
     const { group, topic, values } = question;
     const bytes = packr.pack([topic, group.id, group.incarnation, ...values]);
     return Fields.of(asBuffer(await this.network.ask(to, bytes, within)));
@@ -139,7 +139,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
    */
   async stream(
     to: string,
-    { group, values }: Omit<GroupQuestion, 'topic'>,
+    { group, values }: Omit<GroupRequest, 'topic'>,
     chunks: AsyncIterable<Uint8Array>,
   ): Promise<Fields> {
     const header = packr.pack([group.id, group.incarnation, ...values]);
@@ -150,9 +150,9 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
 
   async question(from: PeerIdentity, bytes: Buffer): Promise<Uint8Array> {
     try {
-      return packr.pack(await this.#answerTo(from, Fields.of(bytes)));
+      return packr.pack(await this.#dispatch(from, Fields.of(bytes)));
     } catch (error) {
-      this.noise(from, error);
+      this.reportPeerError(from, error);
       return packr.pack([NOT_UNDERSTOOD]);
     }
   }
@@ -168,7 +168,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
       if (participant === undefined) return packr.pack([UNKNOWN_GROUP]);
       return packr.pack(await participant.streamed(from, fields, chunks));
     } catch (error) {
-      this.noise(from, error);
+      this.reportPeerError(from, error);
       return packr.pack([NOT_UNDERSTOOD]);
     }
   }
@@ -187,11 +187,11 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
   }
 
   /** Reports an error caused by a peer's message. Such errors never close the link or stop the node. */
-  protected noise(from: PeerIdentity, error: unknown): void {
+  protected reportPeerError(from: PeerIdentity, error: unknown): void {
     this.#onNoise(from.nodeId, error as Error);
   }
 
-  #answerTo(from: PeerIdentity, question: Fields): Promise<readonly unknown[]> {
+  #dispatch(from: PeerIdentity, question: Fields): Promise<readonly unknown[]> {
     const topic = question.text();
     const handler = this.#handlers.get(topic);
     if (handler !== undefined) return handler(from, question);
@@ -202,7 +202,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
   }
 
   #participantIn(fields: Fields): Participant<Message> | undefined {
-    return this.participant({ id: fields.text(), incarnation: fields.whole() });
+    return this.participant({ id: fields.text(), incarnation: fields.uint() });
   }
 }
 
@@ -210,10 +210,10 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
  * Returns the handler of a topic.
  * @throws BadMessage if the topic is unknown, as in a request from a newer node. The router reports the error.
  */
-export function answerOf(
-  topics: ReadonlyMap<string, QuestionHandler>,
+export function handlerOf(
+  topics: ReadonlyMap<string, RequestHandler>,
   topic: string,
-): QuestionHandler {
+): RequestHandler {
   const answer = topics.get(topic);
   if (answer === undefined) throw new BadMessage(`the topic "${topic}" is not known here`);
   return answer;

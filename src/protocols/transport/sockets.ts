@@ -4,9 +4,9 @@ import type { Clock } from '../../base/time.ts';
 import { type Frame, pack } from './frames.ts';
 
 /** How long to wait for the peer to close after the final frame, before the connection is destroyed. */
-export const FAREWELL_MS_MAX = 1_000;
+export const LINGER_MS_MAX = 1_000;
 
-export class Sockets {
+export class SocketRegistry {
   readonly #clock: Clock;
   readonly #open = new Set<Duplex>();
   readonly #leaving = new Set<Duplex>();
@@ -36,7 +36,7 @@ export class Sockets {
   readonly farewell = (stream: Duplex, frame: Frame): void => {
     if (stream.destroyed) return;
     this.#leaving.add(stream);
-    const cancel = this.#clock.after(FAREWELL_MS_MAX, () => stream.destroy());
+    const cancel = this.#clock.after(LINGER_MS_MAX, () => stream.destroy());
     stream.once('close', cancel);
     stream.resume();
     stream.end(Buffer.concat(pack([frame])));

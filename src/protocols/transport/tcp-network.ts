@@ -15,8 +15,8 @@ import { randomBytes } from 'node:crypto';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { Certificates, type TlsSource } from './certificates.ts';
 import { BEAT_MS } from './channel.ts';
-import { Complaints } from './complaints.ts';
-import { Conversation, type ConversationOptions } from './conversation.ts';
+import { ErrorThrottle } from './complaints.ts';
+import { RpcChannel, type RpcChannelOptions } from './conversation.ts';
 import { Dialler, type DialWebsocket } from './dialler.ts';
 import type { Refusal } from './handshake.ts';
 import {
@@ -30,10 +30,10 @@ import {
 import { IncomingTransfer } from './incoming-transfer.ts';
 import { Link } from './link.ts';
 import { Listener } from './listener.ts';
-import type { Introduced } from './connection-handshake.ts';
-import { type Lookup, Names, systemLookup } from './names.ts';
+import type { PeerConnection } from './connection-handshake.ts';
+import { type Lookup, HostResolver, systemLookup } from './names.ts';
 import {
-  Undialled,
+  DialFailed,
   type LinkStatus,
   type Network,
   type NetworkEvents,
@@ -43,14 +43,14 @@ import {
   PeerRefused,
 } from './network.ts';
 import { OutgoingTransfer } from './outgoing-transfer.ts';
-import { Sockets } from './sockets.ts';
+import { SocketRegistry } from './sockets.ts';
 import { TRANSFERS_MAX } from './transfer.ts';
 import type { Websocket } from './websocket-stream.ts';
 
 /** The maximum number of links, connected or not. Additional peers are rejected with `busy`. */
 const LINKS_MAX = 1_024;
 /** The maximum number of incoming single-request connections. Additional ones are rejected with `busy`. */
-const ASKERS_MAX = 64;
+const REQUEST_CONNECTIONS_MAX = 64;
 
 export interface TcpNetworkOptions {
   readonly nodeId: string;
@@ -77,7 +77,7 @@ export interface TcpNetworkOptions {
 }
 
 /** A link, request connection or transfer that needs periodic beats and must be closed on shutdown. */
-interface Open {
+interface OpenConnection {
   beat(): void;
   close(reason: string): void;
 }
@@ -85,15 +85,15 @@ interface Open {
 export class TcpNetwork implements Network {
   readonly #options: TcpNetworkOptions;
   readonly #instance = randomBytes(INSTANCE_BYTES);
-  readonly #sockets: Sockets;
+  readonly #sockets: SocketRegistry;
   readonly #dialler: Dialler;
-  readonly #complaints: Complaints;
-  readonly #conversation: Omit<ConversationOptions, 'over'>;
+  readonly #complaints: ErrorThrottle;
+  readonly #conversation: Omit<RpcChannelOptions, 'over'>;
   readonly #links = new Map<string, Link>();
   readonly #incoming = new Set<IncomingTransfer>();
   readonly #outgoing = new Set<OutgoingTransfer>();
-  readonly #asked = new Set<Conversation>();
-  readonly #askers = new Set<Conversation>();
+  readonly #asked = new Set<RpcChannel>();
+  readonly #askers = new Set<RpcChannel>();
   #listener: Listener | undefined;
   #cancelBeat: () => void = () => undefined;
   #isStopping = false;
@@ -102,12 +102,12 @@ export class TcpNetwork implements Network {
   private constructor(options: TcpNetworkOptions, certificates: Certificates | undefined) {
     const { clock, secret, formerSecret, websocket, lookup = systemLookup } = options;
     const { events, onError } = options;
-    const sockets = new Sockets(clock);
+    const sockets = new SocketRegistry(clock);
     this.#options = options;
     this.#sockets = sockets;
-    this.#complaints = new Complaints(clock, onError);
+    this.#complaints = new ErrorThrottle(clock, onError);
     const hello = (purpose: Purpose): Hello => this.#hello(purpose);
-    const names = new Names(clock, lookup);
+    const names = new HostResolver(clock, lookup);
     const proofs = { secret, formerSecret, certificates };
     this.#dialler = new Dialler({ sockets, clock, names, ...proofs, websocket, hello });
     this.#conversation = {
@@ -134,9 +134,9 @@ export class TcpNetwork implements Network {
       formerSecret,
       certificates,
       hello: () => network.#hello('messages'),
-      objection: (peer) => network.#objection(peer),
-      met: (met) => network.#met(met),
-      complain: (about, line) => network.#complaints.complain(about, line),
+      objection: (peer) => network.#checkPeer(peer),
+      met: (met) => network.#dispatchConnection(met),
+      complain: (about, line) => network.#complaints.report(about, line),
     });
     network.#beatSoon();
     return network;
@@ -157,7 +157,7 @@ export class TcpNetwork implements Network {
     const others = peers.filter(({ nodeId }) => nodeId !== this.#options.nodeId);
     const wanted = new Map(others.map(({ nodeId, addresses }) => [nodeId, addresses]));
     for (const nodeId of wanted.keys()) this.#linkTo(nodeId);
-    for (const [nodeId, link] of this.#links) link.want(wanted.get(nodeId));
+    for (const [nodeId, link] of this.#links) link.setAddresses(wanted.get(nodeId));
   }
 
   send(to: string, message: Uint8Array): void {
@@ -179,7 +179,7 @@ export class TcpNetwork implements Network {
     const deadline = clock.monotonic() + within;
     const call = { purpose: 'ask', expected: undefined } as const;
     const met = await this.#dialler.reach([address], call, within);
-    const conversation = this.#converse(met, this.#asked);
+    const conversation = this.#openChannel(met, this.#asked);
     try {
       return await conversation.ask(question, Math.max(0, deadline - clock.monotonic()));
     } finally {
@@ -198,7 +198,7 @@ export class TcpNetwork implements Network {
     const addresses = this.#addressesOf(to);
     const call = { purpose: 'transfer', expected: to } as const;
     const met = await this.#dialler.reach(addresses, call, Infinity).catch((error: Error) => {
-      throw new Undialled(error.message, { cause: error });
+      throw new DialFailed(error.message, { cause: error });
     });
     const transfer = new OutgoingTransfer(met, this.#sockets.farewell);
     this.#outgoing.add(transfer);
@@ -215,7 +215,7 @@ export class TcpNetwork implements Network {
     const addresses = this.#links.get(to)?.addresses ?? [];
     if (addresses.length > 0) return addresses;
     // Even if the peer has dialled a link, a transfer needs a second connection, which the sender opens.
-    throw new Undialled(
+    throw new DialFailed(
       `the address of node ${to} is not known, but a transfer needs it: add the node to PEERS here, or set ADVERTISE_HOST there`,
     );
   }
@@ -271,7 +271,7 @@ export class TcpNetwork implements Network {
     this.#beatSoon();
   }
 
-  #open(): readonly Open[] {
+  #open(): readonly OpenConnection[] {
     const single = [...this.#incoming, ...this.#outgoing, ...this.#asked, ...this.#askers];
     return [...this.#links.values(), ...single];
   }
@@ -294,7 +294,7 @@ export class TcpNetwork implements Network {
       conversation: this.#conversation,
       up: (peer) => events.up(peer),
       down: (reason) => this.#down(nodeId, reason),
-      complain: (line) => this.#complaints.complain(line, line),
+      complain: (line) => this.#complaints.report(line, line),
     });
   }
 
@@ -304,33 +304,33 @@ export class TcpNetwork implements Network {
   }
 
   /** Returns a refusal if an authenticated peer exceeds a connection limit or has the id of a connected node. */
-  async #objection(peer: Hello): Promise<Refusal | undefined> {
+  async #checkPeer(peer: Hello): Promise<Refusal | undefined> {
     const refusal = this.#tooMany(peer);
     if (refusal !== undefined || peer.purpose !== 'messages') return refusal;
-    return await this.#links.get(peer.identity.nodeId)?.objection(peer);
+    return await this.#links.get(peer.identity.nodeId)?.checkDuplicateId(peer);
   }
 
   #tooMany({ purpose, identity }: Hello): Refusal | undefined {
     const room: { readonly [P in Purpose]: boolean } = {
       messages: this.#links.size < LINKS_MAX || this.#links.has(identity.nodeId),
       transfer: this.#incoming.size < TRANSFERS_MAX,
-      ask: this.#askers.size < ASKERS_MAX,
+      ask: this.#askers.size < REQUEST_CONNECTIONS_MAX,
     };
     if (room[purpose]) return undefined;
     return { code: 'busy', detail: `as many connections for ${purpose} as are allowed at once` };
   }
 
-  #met(met: Introduced): void {
+  #dispatchConnection(met: PeerConnection): void {
     const rules: { readonly [P in Purpose]: () => void } = {
-      messages: () => this.#linkTo(met.peer.identity.nodeId).join(met),
+      messages: () => this.#linkTo(met.peer.identity.nodeId).attach(met),
       transfer: () => this.#receive(met),
-      ask: () => this.#converse(met, this.#askers),
+      ask: () => this.#openChannel(met, this.#askers),
     };
     if (this.#isStopping) met.stream.destroy();
     else rules[met.peer.purpose]();
   }
 
-  #receive(met: Introduced): void {
+  #receive(met: PeerConnection): void {
     const { events } = this.#options;
     const transfer: IncomingTransfer = new IncomingTransfer(met, {
       farewell: this.#sockets.farewell,
@@ -341,8 +341,8 @@ export class TcpNetwork implements Network {
     this.#incoming.add(transfer);
   }
 
-  #converse(met: Introduced, among: Set<Conversation>): Conversation {
-    const conversation: Conversation = new Conversation(met, {
+  #openChannel(met: PeerConnection, among: Set<RpcChannel>): RpcChannel {
+    const conversation: RpcChannel = new RpcChannel(met, {
       ...this.#conversation,
       over: () => among.delete(conversation),
     });

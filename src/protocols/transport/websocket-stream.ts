@@ -27,9 +27,9 @@ export class WebsocketStream extends Duplex {
     super();
     this.#socket = socket;
     socket.on('open', () => this.emit('connect'));
-    socket.on('message', (data: Buffer, isBinary: boolean) => this.#heard(data, isBinary));
+    socket.on('message', (data: Buffer, isBinary: boolean) => this.#receive(data, isBinary));
     socket.on('close', () => this.#closed());
-    socket.on('error', (error: Error) => this.destroy(explained(error)));
+    socket.on('error', (error: Error) => this.destroy(explainError(error)));
   }
 
   override _read(): void {
@@ -60,14 +60,14 @@ export class WebsocketStream extends Duplex {
     if (!this.destroyed) this.push(null);
   }
 
-  #heard(data: Buffer, isBinary: boolean): void {
+  #receive(data: Buffer, isBinary: boolean): void {
     if (!isBinary) this.destroy(new Error('messages between nodes must be binary'));
     else if (!this.push(data)) this.#socket.pause();
   }
 }
 
 /** Replaces a 404 error with an actionable message. A standalone node does not serve the peer endpoint. */
-function explained(error: Error): Error {
+function explainError(error: Error): Error {
   if (!error.message.endsWith('response: 404')) return error;
   return new Error(
     '404: the service there accepts no other nodes; start a node that runs alone with --raft-port',

@@ -7,7 +7,7 @@
  *  response  [build, newest version]      or ["unknown-group"] from the first release
  * ```
  */
-import { type NodeQuestions, NOT_UNDERSTOOD, UNKNOWN_GROUP } from '../transport/router.ts';
+import { type NodeRpc, NOT_UNDERSTOOD, UNKNOWN_GROUP } from '../transport/router.ts';
 
 const RULES_TOPIC = 'rules';
 const QUESTION = ['rules', 0] as const;
@@ -25,9 +25,9 @@ const FIRST_RELEASE: Support = { rules_version: 1, build: null };
 const UNKNOWN_TOPIC: ReadonlySet<string> = new Set([UNKNOWN_GROUP, NOT_UNDERSTOOD]);
 
 export class RulesSupport {
-  readonly #exchange: NodeQuestions;
+  readonly #exchange: NodeRpc;
 
-  constructor(exchange: NodeQuestions, own: Support & { readonly build: string }) {
+  constructor(exchange: NodeRpc, own: Support & { readonly build: string }) {
     this.#exchange = exchange;
     exchange.answer(RULES_TOPIC, () => Promise.resolve([own.build, own.rules_version]));
   }
@@ -38,7 +38,7 @@ export class RulesSupport {
       const answer = await this.#exchange.askNode({ nodeId }, RULES_TOPIC, QUESTION);
       const build = answer.text();
       if (UNKNOWN_TOPIC.has(build)) return FIRST_RELEASE;
-      return { rules_version: answer.whole(), build: build.slice(0, BUILD_MAX) };
+      return { rules_version: answer.uint(), build: build.slice(0, BUILD_MAX) };
     } catch {
       // The node is unreachable. The next check queries it again.
       return undefined;

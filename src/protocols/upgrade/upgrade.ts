@@ -11,14 +11,14 @@
  * the upgrade immediately.
  */
 import { Compacted } from '../../log/format/fault.ts';
-import { stampOf } from '../../log/format/frame.ts';
+import { timestampOf } from '../../log/format/frame.ts';
 import type { Members } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { RULES_VERSION, rulesInForce } from '../../projections/machine/rules.ts';
 import type { Group } from '../group/group.ts';
 import type { Check } from '../membership/checks.ts';
 import { RulesSupport, type Support } from './rules-support.ts';
-import type { NodeQuestions } from '../transport/router.ts';
+import type { NodeRpc } from '../transport/router.ts';
 
 /** How long all nodes must run a newer build before the leader finishes the upgrade automatically. */
 export const FINISHED_AFTER_MS: Milliseconds = 24 * 60 * 60 * 1000;
@@ -49,7 +49,7 @@ export interface UpgradeStatus {
   readonly nodes: readonly UpgradeNode[];
 }
 
-export type Finished =
+export type FinishResult =
   | { readonly kind: 'finished'; readonly status: UpgradeStatus }
   /** `reason` is a human-readable message. */
   | { readonly kind: 'refused'; readonly reason: string; readonly status: UpgradeStatus };
@@ -117,12 +117,12 @@ export class Upgrade implements Check {
   }
 
   /** Activates the newest version that all nodes support. */
-  async finish(): Promise<Finished> {
+  async finish(): Promise<FinishResult> {
     const status = await this.status();
     const reason = obstacleTo(status, this.#newest);
     if (reason !== undefined) return { kind: 'refused', reason, status };
     await this.#raise(status);
-    return finishedAs(await this.status());
+    return finishResultOf(await this.status());
   }
 
   /**
@@ -242,7 +242,7 @@ export function nodesBehind({ machine }: Pick<UpgradedGroup, 'machine'>): readon
 const TIMEOUT_MS: Milliseconds = 5_000;
 
 /** Derives the result from the status after the proposal, which is lost if there is no leader or the leader changes. */
-function finishedAs(status: UpgradeStatus): Finished {
+function finishResultOf(status: UpgradeStatus): FinishResult {
   if (status.finishes_at === null) return { kind: 'finished', status };
   return { kind: 'refused', reason: 'no leader has confirmed it yet; try again', status };
 }
@@ -272,34 +272,34 @@ function foundedAt(history: UpgradedGroup['history']): Promise<Milliseconds> {
 async function stampOfFirst(history: UpgradedGroup['history']): Promise<Milliseconds> {
   const stamps: Milliseconds[] = [];
   for await (const chunk of history.read(1, { to: 1 }))
-    stamps.push(...chunk.map(({ frame }) => stampOf(frame)));
+    stamps.push(...chunk.map(({ frame }) => timestampOf(frame)));
   return Math.max(...stamps);
 }
 
 // Factories for a cluster node, which queries its peers, and for a standalone node.
 
-interface TogetherOptions extends Omit<UpgradeOptions, 'supportOf'> {
-  readonly exchange: NodeQuestions;
+interface ClusterUpgradeOptions extends Omit<UpgradeOptions, 'supportOf'> {
+  readonly exchange: NodeRpc;
 }
 
-export function upgradeTogether({ exchange, ...options }: TogetherOptions): Upgrade {
+export function createClusterUpgrade({ exchange, ...options }: ClusterUpgradeOptions): Upgrade {
   const { build } = options;
   const support = new RulesSupport(exchange, { rules_version: RULES_VERSION, build });
   return new Upgrade({ ...options, supportOf: (nodeId) => support.of(nodeId) });
 }
 
-interface AloneOptions extends Omit<UpgradeOptions, 'supportOf' | 'group'> {
+interface SoloUpgradeOptions extends Omit<UpgradeOptions, 'supportOf' | 'group'> {
   readonly group: UpgradedGroup;
 }
 
 /** One instance per group, so that the background loop and status requests use the same deadline. */
-const ALONE = new WeakMap<UpgradedGroup, Upgrade>();
+const SOLO_UPGRADES = new WeakMap<UpgradedGroup, Upgrade>();
 
-export function upgradeAlone({ group, ...options }: AloneOptions): Upgrade {
-  const known = ALONE.get(group);
+export function getSoloUpgrade({ group, ...options }: SoloUpgradeOptions): Upgrade {
+  const known = SOLO_UPGRADES.get(group);
   if (known !== undefined) return known;
   const supportOf = (): Promise<undefined> => Promise.resolve(undefined);
   const upgrade = new Upgrade({ ...options, group: () => group, supportOf });
-  ALONE.set(group, upgrade);
+  SOLO_UPGRADES.set(group, upgrade);
   return upgrade;
 }

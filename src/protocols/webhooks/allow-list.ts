@@ -27,7 +27,7 @@ export function isAllowListEntry(entry: string): boolean {
 export function refusalOfUrl(list: AllowList, { hostname }: URL): string | undefined {
   const host = hostname.replace(/^\[(.*)\]$/, '$1');
   const isAllowed =
-    isIP(host) === 0 ? list.some((entry) => names(entry, host)) : allowsLiteral(list, host);
+    isIP(host) === 0 ? list.some((entry) => matchesName(entry, host)) : allowsLiteral(list, host);
   return isAllowed ? undefined : `${host} is not in the setting WEBHOOK_ALLOW`;
 }
 
@@ -43,7 +43,7 @@ function allowsLiteral(list: AllowList, text: string): boolean {
     : list.some((entry) => covers(entry, ipaddr.process(text)));
 }
 
-function names(entry: string, host: string): boolean {
+function matchesName(entry: string, host: string): boolean {
   return entry.startsWith('*') ? host.endsWith(entry.slice(1)) : entry === host;
 }
 

@@ -21,7 +21,7 @@ import {
 } from '../../projections/webhooks/outbox.ts';
 import type { Group } from '../group/group.ts';
 import type { Keyring } from './keyring.ts';
-import { type Message, messageOf } from './message.ts';
+import { type Message, buildMessage } from './message.ts';
 import type { Attempt } from './posting.ts';
 
 const PAUSE_MS_MAX = 5 * 60_000;
@@ -72,7 +72,7 @@ export class Deliveries {
 
   /** Starts pending deliveries and ends obsolete pauses. Call this when the tables or the leader may have changed. */
   look(): void {
-    for (const [id, { revision, end }] of this.#pauses) if (!this.#isAsBefore(id, revision)) end();
+    for (const [id, { revision, end }] of this.#pauses) if (!this.#isUnchanged(id, revision)) end();
     for (const { id } of allWebhooks(this.#options.group.machine.tables)) this.#begin(id);
   }
 
@@ -103,7 +103,7 @@ export class Deliveries {
       : undefined;
   }
 
-  #isAsBefore(id: string, revision: number): boolean {
+  #isUnchanged(id: string, revision: number): boolean {
     return this.#webhook(id)?.changed_index === revision;
   }
 
@@ -126,12 +126,12 @@ export class Deliveries {
 
   async #attempt({ webhook, event }: Delivery): Promise<Attempt> {
     const { keyring, clock, post } = this.#options;
-    const opened = keyring?.open(webhook.id, webhook.sealed);
+    const opened = keyring?.decrypt(webhook.id, webhook.sealed);
     if (opened === undefined) return { error: UNREADABLE };
     const { url, secrets } = opened;
     return post(
       new URL(url),
-      messageOf(webhook, event, secrets, clock.now()),
+      buildMessage(webhook, event, secrets, clock.now()),
       this.#stopping.signal,
     );
   }
@@ -141,7 +141,7 @@ export class Deliveries {
     if (error === null) return this.#record(delivery, null);
     const { id, changed_index, error: known } = delivery.webhook;
     // Record only new errors, so that a receiver that is down for a week costs one entry.
-    if (error === known || !this.#isAsBefore(id, changed_index)) return false;
+    if (error === known || !this.#isUnchanged(id, changed_index)) return false;
     this.#options.onFailure(id, error);
     await this.#record(delivery, error);
     return false;
@@ -160,7 +160,7 @@ export class Deliveries {
   }
 
   async #pause({ id, changed_index: revision }: WebhookRow, time: Milliseconds): Promise<void> {
-    if (!this.#isAsBefore(id, revision)) return;
+    if (!this.#isUnchanged(id, revision)) return;
     await new Promise<void>((resolve) => {
       const cancel = this.#options.clock.after(time, resolve);
       const end = (): void => {

@@ -35,12 +35,12 @@ export class Keyring {
   readonly #randomBytes: KeyringOptions['randomBytes'];
 
   constructor({ key, formerKey, randomBytes }: KeyringOptions) {
-    this.#key = derived(key);
-    this.#former = formerKey === undefined || formerKey === key ? undefined : derived(formerKey);
+    this.#key = deriveKey(key);
+    this.#former = formerKey === undefined || formerKey === key ? undefined : deriveKey(formerKey);
     this.#randomBytes = randomBytes;
   }
 
-  seal(id: string, credentials: Credentials): string {
+  encrypt(id: string, credentials: Credentials): string {
     const nonce = this.#randomBytes(NONCE_BYTES);
     const cipher = createCipheriv(CIPHER, this.#key, nonce).setAAD(Buffer.from(id));
     const text = [cipher.update(JSON.stringify(credentials)), cipher.final()];
@@ -48,26 +48,26 @@ export class Keyring {
   }
 
   /** Decrypts credentials. Returns undefined if neither key encrypted this text for this webhook. */
-  open(id: string, sealed: string): Credentials | undefined {
-    return decrypted(this.#key, id, sealed) ?? this.#openFormer(id, sealed);
+  decrypt(id: string, sealed: string): Credentials | undefined {
+    return decryptWith(this.#key, id, sealed) ?? this.#decryptWithFormerKey(id, sealed);
   }
 
   /** Re-encrypts credentials with the current key. Returns undefined unless they were encrypted with the former key. */
-  resealed(id: string, sealed: string): string | undefined {
-    const credentials = this.#openFormer(id, sealed);
-    return credentials && this.seal(id, credentials);
+  reencrypt(id: string, sealed: string): string | undefined {
+    const credentials = this.#decryptWithFormerKey(id, sealed);
+    return credentials && this.encrypt(id, credentials);
   }
 
-  #openFormer(id: string, sealed: string): Credentials | undefined {
-    return this.#former && decrypted(this.#former, id, sealed);
+  #decryptWithFormerKey(id: string, sealed: string): Credentials | undefined {
+    return this.#former && decryptWith(this.#former, id, sealed);
   }
 }
 
-function derived(text: string): Buffer {
+function deriveKey(text: string): Buffer {
   return scryptSync(text, SALT, KEY_BYTES);
 }
 
-function decrypted(key: Buffer, id: string, sealed: string): Credentials | undefined {
+function decryptWith(key: Buffer, id: string, sealed: string): Credentials | undefined {
   const bytes = Buffer.from(sealed.slice(PREFIX.length), 'base64url');
   const start = NONCE_BYTES + TAG_BYTES;
   try {

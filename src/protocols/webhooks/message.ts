@@ -32,7 +32,7 @@ function keyOf(secret: string): Buffer {
  * Builds and signs the message for an event.
  * @param now the wall-clock time in ms. Receivers reject old signatures, so each attempt is signed again.
  */
-export function messageOf(
+export function buildMessage(
   { format, incarnation }: Pick<WebhookRow, 'format' | 'incarnation'>,
   row: OutboxRow,
   secrets: readonly string[],
@@ -73,11 +73,11 @@ const BODIES: Readonly<Record<Format, (row: OutboxRow) => object>> = {
     index,
     data,
   }),
-  slack: ({ event }) => ({ text: escaped(sentenceOf(event)), mrkdwn: false }),
+  slack: ({ event }) => ({ text: escapeForSlack(sentenceOf(event)), mrkdwn: false }),
 };
 
 /** Escapes text for Slack, so that a worker's error message cannot become a mention or a disguised link. */
-function escaped(text: string): string {
+function escapeForSlack(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 }
 

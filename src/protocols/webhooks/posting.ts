@@ -26,7 +26,7 @@ export interface PostingOptions {
 }
 
 /** An error whose message is safe to record. For any other error, only the code is recorded. */
-class Failure extends Error {}
+class DeliveryError extends Error {}
 
 export function post(
   options: PostingOptions,
@@ -47,14 +47,14 @@ export function post(
       signal,
     });
     const cancel = clock.after(timeout, () =>
-      request.destroy(new Failure(`no answer within ${timeout} ms`)),
+      request.destroy(new DeliveryError(`no answer within ${timeout} ms`)),
     );
     request.on('response', (response) => {
       resolve(attemptOf(response, clock.now()));
       // Only the status and headers matter, and the body may never end.
       response.destroy();
     });
-    request.on('error', (error) => resolve({ error: wordsOf(error) }));
+    request.on('error', (error) => resolve({ error: describeError(error) }));
     request.on('close', () => {
       cancel();
       resolve({ error: 'the receiver closed the connection' });
@@ -85,7 +85,9 @@ async function allowedAddresses(
     allowsAddress(allow, address),
   );
   if (first === undefined)
-    throw new Failure(`${host} has only private addresses; add them to the setting WEBHOOK_ALLOW`);
+    throw new DeliveryError(
+      `${host} has only private addresses; add them to the setting WEBHOOK_ALLOW`,
+    );
   return [first, ...others];
 }
 
@@ -95,18 +97,18 @@ function attemptOf({ statusCode, headers }: IncomingMessage, now: number): Attem
   const advice = kind === 3 ? '; redirects are not followed, so put the final URL' : '';
   return {
     error: `the receiver answered ${statusCode}${advice}`,
-    retryAfter: pauseIn(headers['retry-after'] ?? '0', now),
+    retryAfter: parseRetryAfter(headers['retry-after'] ?? '0', now),
   };
 }
 
 /** Parses `Retry-After`, which holds either seconds or a date. */
-function pauseIn(text: string, now: number): Milliseconds {
+function parseRetryAfter(text: string, now: number): Milliseconds {
   const pause = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - now;
   return pause > 0 ? pause : 0;
 }
 
-function wordsOf(error: NodeJS.ErrnoException): string {
-  return error instanceof Failure
+function describeError(error: NodeJS.ErrnoException): string {
+  return error instanceof DeliveryError
     ? error.message
     : `the request failed: ${error.code ?? error.name}`;
 }

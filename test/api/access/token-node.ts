@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { TokenAccess, type TokenAccessOptions } from '../../../src/api/access/access.ts';
 import { ROLES } from '../../../src/api/access/roles.ts';
 import { type Credential, digestOf } from '../../../src/api/access/tokens.ts';
-import { underNames } from '../../../src/api/access/host.ts';
+import { createHostCheck } from '../../../src/api/access/host.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import type { Role } from '../../../src/projections/machine/projection.ts';
 
@@ -26,7 +26,7 @@ export function tokenAccess(changes: Partial<TokenAccessOptions> = {}): TokenAcc
     credentials: CREDENTIALS,
     key: randomBytes(32),
     anonymous: undefined,
-    judgeHost: underNames(['quorate.example']),
+    judgeHost: createHostCheck(['quorate.example']),
     clock: realClock,
     nonce: () => randomBytes(12).toString('base64url'),
     ...changes,

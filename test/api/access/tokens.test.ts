@@ -2,14 +2,14 @@
 import { createHash, randomBytes } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { digestOf, readTokens, TokenTable } from '../../../src/api/access/tokens.ts';
+import { digestOf, parseTokens, TokenTable } from '../../../src/api/access/tokens.ts';
 
 const SECRET = 'a-token-that-nobody-may-see';
 const HASHED = createHash('sha256').update(SECRET).digest('hex');
 const KEY = randomBytes(32);
 
 function problemIn(text: string): string {
-  const read = readTokens(text);
+  const read = parseTokens(text);
   if (read.kind === 'tokens') throw new Error('expected a fault');
   return read.problem;
 }
@@ -18,7 +18,7 @@ const entry = { actor: 'gpu-7', role: 'worker', token: SECRET };
 
 test('a token may be listed as it is, or by its SHA-256', () => {
   for (const proof of [{ token: SECRET }, { token_sha256: HASHED }]) {
-    const read = readTokens(JSON.stringify([{ actor: 'gpu-7', role: 'worker', ...proof }]));
+    const read = parseTokens(JSON.stringify([{ actor: 'gpu-7', role: 'worker', ...proof }]));
     expect(read).toEqual({
       kind: 'tokens',
       credentials: [{ actor: 'gpu-7', role: 'worker', digest: digestOf(SECRET) }],
@@ -68,7 +68,7 @@ test('a table finds the tokens it holds, and no others', () => {
       for (const [place, token] of tokens.entries()) {
         const found = table.find(token);
         expect(found?.actor).toBe(`a${place}`);
-        expect(table.marked(String(found?.mark))).toBe(found);
+        expect(table.findByMark(String(found?.mark))).toBe(found);
       }
       expect(table.find(String(other))).toBeUndefined();
     }),

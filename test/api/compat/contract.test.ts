@@ -1,8 +1,8 @@
 /** The contract with scripts of the source systems: each row of the table is asked, in order. */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { SOURCE_ENDPOINTS } from '../../../src/api/compat/source-endpoints.ts';
-import type { Fields, SourceRoute } from '../../../src/api/compat/source-route.ts';
+import { LEGACY_ENDPOINTS } from '../../../src/api/compat/source-endpoints.ts';
+import type { Fields, LegacyRoute } from '../../../src/api/compat/source-route.ts';
 import { CheckedAsking } from '../../openapi/described.ts';
 import type { Said } from '../ask.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
@@ -23,7 +23,7 @@ const REMEMBERED: Readonly<Record<string, (said: Said['body']) => unknown>> = {
   submitJobByName: ({ job_id }) => ['{submitted}', job_id],
 };
 
-function urlOf({ path, body }: SourceRoute, sample: Fields): string {
+function urlOf({ path, body }: LegacyRoute, sample: Fields): string {
   const filled = path.replaceAll(/\{(\w+)\}/g, (_all, name: string) => String(sample[name]));
   const others = Object.entries(sample).filter(([name]) => !path.includes(`{${name}}`));
   const query = others.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`);
@@ -32,7 +32,7 @@ function urlOf({ path, body }: SourceRoute, sample: Fields): string {
 
 test('each route answers its sample request with the fields of its row', async () => {
   const ids = new Map<unknown, unknown>();
-  for (const route of SOURCE_ENDPOINTS) {
+  for (const route of LEGACY_ENDPOINTS) {
     const { method, operation } = route;
     const sample = Object.fromEntries(
       Object.entries(route.sample).map(([name, value]) => [name, ids.get(value) ?? value]),
@@ -57,7 +57,7 @@ test('the page of these routes lists each row, and what it lacks until there is 
     new URL('../../../docs/source-endpoints.md', import.meta.url),
     'utf8',
   );
-  for (const { method, path, awaitsMembership } of SOURCE_ENDPOINTS) {
+  for (const { method, path, awaitsMembership } of LEGACY_ENDPOINTS) {
     expect(page).toContain(`\`${method} ${path}\``);
     for (const field of awaitsMembership) expect(page).toContain(`\`${field}\``);
   }

@@ -1,23 +1,26 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LOCAL_ACCESS } from '../../../src/api/access/access.ts';
-import { permittedReads, type ReadsOf } from '../../../src/api/endpoint/permitted-reads.ts';
-import { AppliedIndex } from '../../../src/api/state/applied-index.ts';
+import {
+  createAuthorizedReads,
+  type ReadHandlerFactory,
+} from '../../../src/api/endpoint/permitted-reads.ts';
+import { AppliedIndexWaiter } from '../../../src/api/state/applied-index.ts';
 import { Metrics } from '../../../src/api/metrics/metrics.ts';
 import { ParkedClaims } from '../../../src/api/state/parked-claims.ts';
-import { ok, type Shared } from '../../../src/api/endpoint/endpoint.ts';
+import { ok, type ServerContext } from '../../../src/api/endpoint/endpoint.ts';
 import { query } from '../../../src/api/endpoint/query.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import type { Role } from '../../../src/projections/machine/projection.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;
-let serving: Shared;
-let readsOf: ReadsOf;
+let serving: ServerContext;
+let readsOf: ReadHandlerFactory;
 beforeAll(async () => {
   node = await startNode();
   serving = {
     node: node.node,
-    applied: (group) => new AppliedIndex(group, realClock),
+    applied: (group) => new AppliedIndexWaiter(group, realClock),
     claims: new ParkedClaims(node.group, realClock),
     metrics: new Metrics(node.node),
     access: LOCAL_ACCESS,
@@ -29,7 +32,7 @@ beforeAll(async () => {
     consistency: 'local',
     reply: () => ok({ secret: 7 }),
   });
-  readsOf = permittedReads([secret], serving);
+  readsOf = createAuthorizedReads([secret], serving);
 });
 afterAll(async () => {
   serving.metrics.stop();

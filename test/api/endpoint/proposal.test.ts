@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { ledTo } from '../../../src/api/endpoint/proposal.ts';
+import { outcomeToWriteResult } from '../../../src/api/endpoint/proposal.ts';
 
 const PLACE = { index: 673, term: 2, replayed: false } as const;
 
 function tokenOf(...facts: readonly { readonly type: string; readonly token?: number }[]): unknown {
-  const led = ledTo({ kind: 'applied', facts }, PLACE);
+  const led = outcomeToWriteResult({ kind: 'applied', facts }, PLACE);
   return led.kind === 'written' ? led.written.token : 'refused';
 }
 

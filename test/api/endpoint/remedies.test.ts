@@ -23,7 +23,7 @@ test('the answer completes the refusal of a rule, and the log keeps it as it was
     detail:
       'ann holds the lock (name "gate", owner "bob"); wait until the holder releases it or its lease ends',
   });
-  expect(await node.group.history.wholeOutcome(body.index)).toMatchObject({
+  expect(await node.group.history.fullOutcome(body.index)).toMatchObject({
     detail: 'ann holds the lock',
   });
 });

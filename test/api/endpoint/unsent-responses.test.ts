@@ -1,6 +1,6 @@
 /** Long answers wait for their clients outside the heap, and within a limit. `npm run limits` tries real sockets. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Outlet } from '../../../src/api/stream/outlet.ts';
+import { FrameSender } from '../../../src/api/stream/outlet.ts';
 import { ByteBudget } from '../../../src/base/byte-budget.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 import { Asking } from '../ask.ts';
@@ -42,19 +42,21 @@ test('a websocket gets a long frame as a buffer', () => {
     send: (data: string | Buffer) => sent.push(data),
   };
   const untaken = node.group.memory.answers;
-  new Outlet(socket, { clock: new VirtualClock(), untaken, onRoom: vi.fn() }).frame(config.text);
+  new FrameSender(socket, { clock: new VirtualClock(), untaken, onRoom: vi.fn() }).sendFrame(
+    config.text,
+  );
   expect(sent).toEqual([Buffer.from(config.text)]);
 });
 
 test('at the limit a websocket has no room after one frame, and counts no more once it is closed', () => {
   const socket = { readyState: 1, bufferedAmount: 10, send: vi.fn() };
   const untaken = new ByteBudget(100, () => false);
-  const outlet = new Outlet(socket, { clock: new VirtualClock(), untaken, onRoom: vi.fn() });
-  outlet.frame('short');
+  const outlet = new FrameSender(socket, { clock: new VirtualClock(), untaken, onRoom: vi.fn() });
+  outlet.sendFrame('short');
   expect(outlet.hasRoom).toBe(true);
   untaken.take(100);
-  outlet.frame('short');
+  outlet.sendFrame('short');
   expect(outlet.hasRoom).toBe(false);
-  outlet.gone();
+  outlet.markClosed();
   expect(untaken.used).toBe(100);
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Durations } from '../../../src/api/metrics/histogram.ts';
+import { DurationHistogram } from '../../../src/api/metrics/histogram.ts';
 
 test('durations are counted in every bucket they are below, a bound included, and summed', () => {
-  const durations = new Durations('quorate_test_seconds', 'A test.');
+  const durations = new DurationHistogram('quorate_test_seconds', 'A test.');
   for (const milliseconds of [0.2, 1, 1.1, 6000]) durations.observe('', milliseconds);
   const lines = durations.text().split('\n');
   expect(lines.slice(0, 2)).toEqual([
@@ -20,7 +20,7 @@ test('durations are counted in every bucket they are below, a bound included, an
 });
 
 test('durations of different labels are kept apart', () => {
-  const durations = new Durations('quorate_test_seconds', 'A test.');
+  const durations = new DurationHistogram('quorate_test_seconds', 'A test.');
   durations.observe('method="GET"', 1);
   durations.observe('method="PUT"', 1);
   durations.observe('method="PUT"', 20);

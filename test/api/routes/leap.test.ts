@@ -1,9 +1,9 @@
 /** A snapshot of another node takes the place of entries that nobody here has seen: who waits for them is woken all the same. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { AppliedIndex } from '../../../src/api/state/applied-index.ts';
+import { AppliedIndexWaiter } from '../../../src/api/state/applied-index.ts';
 import { Hub } from '../../../src/api/stream/hub.ts';
-import { Unsubscribed } from '../../../src/api/stream/unsubscribed.ts';
+import { NullSubscription } from '../../../src/api/stream/unsubscribed.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';
 import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
 import { MAIN } from '../../support/log/fixtures.ts';
@@ -33,8 +33,8 @@ class Leaping {
 
 test('whoever waits for an index is told when a snapshot leaps over it', async () => {
   const leaping = new Leaping();
-  const applied = new AppliedIndex(leaping.group, new VirtualClock());
-  const [near, far] = [5, 12].map((index) => applied.reaches({ index, within: 1_000 }));
+  const applied = new AppliedIndexWaiter(leaping.group, new VirtualClock());
+  const [near, far] = [5, 12].map((index) => applied.waitFor({ index, within: 1_000 }));
   leaping.install(10);
   expect(await near).toBe('reached');
   expect(leaping.listeners.size).toBe(1);
@@ -48,17 +48,17 @@ test('a subscriber is woken by a leap, and finds that the hub does not reach whe
   const hub = new Hub(leaping.group);
   let woken = 0;
   const leave = hub.join(() => (woken += 1));
-  expect(hub.reaches(3)).toBe(true);
+  expect(hub.covers(3)).toBe(true);
   leaping.install(10);
   await turn();
-  expect([woken, hub.reaches(3), hub.reaches(10)]).toEqual([1, false, true]);
+  expect([woken, hub.covers(3), hub.covers(10)]).toEqual([1, false, true]);
   leave();
   expect(leaping.listeners.size).toBe(0);
 });
 
 test('a connection that only proposes keeps its group in memory, as long as it is there', async () => {
   const leaping = new Leaping();
-  const connection = new Unsubscribed(leaping.group);
+  const connection = new NullSubscription(leaping.group);
   connection.start();
   expect(leaping.listeners.size).toBe(1);
   await connection.stop();

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { AppliedIndex, WAITERS_MAX } from '../../../src/api/state/applied-index.ts';
-import { type Parked, PARKED_MAX, ParkedClaims } from '../../../src/api/state/parked-claims.ts';
+import { AppliedIndexWaiter, WAITERS_MAX } from '../../../src/api/state/applied-index.ts';
+import { type ParkResult, PARKED_MAX, ParkedClaims } from '../../../src/api/state/parked-claims.ts';
 import { claimerOf } from '../../../src/projections/work-queue/shape.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
@@ -19,11 +19,11 @@ function write(): Promise<unknown> {
 }
 
 test('whoever waits for an index is told when it is applied, and not before', async () => {
-  const applied = new AppliedIndex(node.group, realClock);
+  const applied = new AppliedIndexWaiter(node.group, realClock);
   const { index } = node.group.machine.position;
   const told: number[] = [];
   const waits = [3, 1, 2].map(async (ahead) => {
-    const waited = await applied.reaches({ index: index + ahead, within: 120_000 });
+    const waited = await applied.waitFor({ index: index + ahead, within: 120_000 });
     told.push(ahead);
     return waited;
   });
@@ -33,24 +33,24 @@ test('whoever waits for an index is told when it is applied, and not before', as
 });
 
 test('what is applied already is not waited for, and no wait outlasts its time or its caller', async () => {
-  const applied = new AppliedIndex(node.group, realClock);
+  const applied = new AppliedIndexWaiter(node.group, realClock);
   const gone = new AbortController();
-  const leaving = applied.reaches({ index: 99, within: 60_000, signal: gone.signal });
+  const leaving = applied.waitFor({ index: 99, within: 60_000, signal: gone.signal });
   gone.abort();
   expect(await leaving).toBe('late');
-  expect(await applied.reaches({ index: 99, within: 60_000, signal: gone.signal })).toBe('late');
-  expect(await applied.reaches({ index: 1, within: 0 })).toBe('reached');
-  expect(await applied.reaches({ index: 99, within: 5 })).toBe('late');
+  expect(await applied.waitFor({ index: 99, within: 60_000, signal: gone.signal })).toBe('late');
+  expect(await applied.waitFor({ index: 1, within: 0 })).toBe('reached');
+  expect(await applied.waitFor({ index: 99, within: 5 })).toBe('late');
 });
 
 test('I8: so many may wait for an index, and no more', async () => {
-  const applied = new AppliedIndex(node.group, realClock);
+  const applied = new AppliedIndexWaiter(node.group, realClock);
   const wait = { index: 99, within: 60_000 };
-  const waits = Array.from({ length: WAITERS_MAX }, () => applied.reaches(wait));
-  expect(await applied.reaches(wait)).toBe('crowded');
+  const waits = Array.from({ length: WAITERS_MAX }, () => applied.waitFor(wait));
+  expect(await applied.waitFor(wait)).toBe('crowded');
   applied.stop();
   expect(new Set(await Promise.all(waits))).toEqual(new Set(['stopped']));
-  expect(await applied.reaches(wait)).toBe('stopped');
+  expect(await applied.waitFor(wait)).toBe('stopped');
 });
 
 test('where too many wait, a long poll gets an empty answer and a read with min_index is refused', async () => {
@@ -69,7 +69,7 @@ test('I8: so many claims may be parked, and no more', async () => {
   const claims = new ParkedClaims(node.group, realClock);
   const { tables } = node.group.machine;
   const claimer = claimerOf(tables, 'n', CLAIM_FILTER.parse({}));
-  const park = (): Promise<Parked> =>
+  const park = (): Promise<ParkResult> =>
     claims.park({ claimer, sent: 0, within: 60_000, signal: new AbortController().signal });
   const parked = Array.from({ length: PARKED_MAX }, park);
   expect(await park()).toBe('crowded');

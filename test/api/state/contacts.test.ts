@@ -1,6 +1,6 @@
 /** When a node counts as cut off from the majority of a group. */
 import { expect, test } from 'vitest';
-import { Contacts } from '../../../src/api/state/contacts.ts';
+import { ContactMonitor } from '../../../src/api/state/contacts.ts';
 import type { CheckedGroup } from '../../../src/api/state/group-contact.ts';
 import type { ReadPoint } from '../../../src/protocols/engine.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
@@ -50,7 +50,7 @@ class FakeGroup {
 function setUp() {
   const clock = new VirtualClock();
   const [main, job] = [new FakeGroup(0), new FakeGroup(3)];
-  const contacts = new Contacts(main.checked, clock);
+  const contacts = new ContactMonitor(main.checked, clock);
   contacts.start();
   const watch = (group: FakeGroup): { calls: number; readonly stop: () => void } => {
     const watcher = {
@@ -119,7 +119,7 @@ test('a node that is behind is in contact only while it applies entries', async 
 
 test('a stall of the process counts as one check', () => {
   const [timers, main] = [new Timers(), new FakeGroup(0)];
-  const contacts = new Contacts(main.checked, timers.clock);
+  const contacts = new ContactMonitor(main.checked, timers.clock);
   contacts.start();
   main.disconnect();
   timers.pass(60_000);
@@ -168,6 +168,6 @@ test('no timer runs after the stop, or on a node without a cluster', () => {
   const { clock, main, contacts } = setUp();
   contacts.stop();
   main.engine = 'solo';
-  new Contacts(main.checked, clock).start();
+  new ContactMonitor(main.checked, clock).start();
   expect(clock.waiting).toBe(0);
 });

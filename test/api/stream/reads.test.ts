@@ -1,9 +1,9 @@
 /** Reads over the websocket: the paths of HTTP, many in a frame. */
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { AppliedIndex } from '../../../src/api/state/applied-index.ts';
-import type { Serving } from '../../../src/api/endpoint/endpoint.ts';
-import { queryRouter } from '../../../src/api/endpoint/query-router.ts';
+import { AppliedIndexWaiter } from '../../../src/api/state/applied-index.ts';
+import type { RequestContext } from '../../../src/api/endpoint/endpoint.ts';
+import { createQueryRouter } from '../../../src/api/endpoint/query-router.ts';
 import { ENDPOINTS } from '../../../src/api/server/server.ts';
 import { Asking } from '../ask.ts';
 import { type Heard, Listening } from '../../support/api/listening.ts';
@@ -152,10 +152,10 @@ test('I7: a read at any node of a cluster sees what was acknowledged at another 
 });
 
 test('I8: nothing waits for a client that is gone', async () => {
-  const applied = new AppliedIndex(node.group, node.node.clock);
-  const serving: Partial<Serving> = { node: node.node, applied: () => applied };
+  const applied = new AppliedIndexWaiter(node.group, node.node.clock);
+  const serving: Partial<RequestContext> = { node: node.node, applied: () => applied };
   const closing = new AbortController();
-  const asked = queryRouter(ENDPOINTS, serving as Serving);
+  const asked = createQueryRouter(ENDPOINTS, serving as RequestContext);
   const waiting = asked('/v1/work/stats?min_index=99&timeout=60s', closing.signal);
   closing.abort();
   expect((await waiting)()).toMatchObject({ problem: { code: 'behind' } });
@@ -163,9 +163,9 @@ test('I8: nothing waits for a client that is gone', async () => {
 
 test('an answer is of the moment it is called for in, and says so, whatever was waited for', async () => {
   const { clock } = node.node;
-  const applied = new AppliedIndex(node.group, clock);
-  const serving: Partial<Serving> = { node: node.node, applied: () => applied };
-  const asked = queryRouter(ENDPOINTS, serving as Serving);
+  const applied = new AppliedIndexWaiter(node.group, clock);
+  const serving: Partial<RequestContext> = { node: node.node, applied: () => applied };
+  const asked = createQueryRouter(ENDPOINTS, serving as RequestContext);
   const answer = await asked('/v1/work/stats', new AbortController().signal);
   client.say(add(1, 'w'));
   const { index } = await client.hears('proposed');

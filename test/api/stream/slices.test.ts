@@ -4,11 +4,11 @@ import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { LOCAL_CALLER } from '../../../src/api/access/roles.ts';
 import { ok } from '../../../src/api/endpoint/endpoint.ts';
-import { Outlet, type Socket } from '../../../src/api/stream/outlet.ts';
+import { FrameSender, type Socket } from '../../../src/api/stream/outlet.ts';
 import { Proposals } from '../../../src/api/stream/proposals.ts';
 import { Reads } from '../../../src/api/stream/reads.ts';
 import { Replies } from '../../../src/api/stream/replies.ts';
-import { Slices } from '../../../src/api/stream/slices.ts';
+import { TimeSlicer } from '../../../src/api/stream/slices.ts';
 import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
 import { until } from '../../support/condition.ts';
 import { hosted, memoryDisk } from '../../support/protocols/hosted-group.ts';
@@ -49,13 +49,17 @@ function slowReads(length = 10) {
   const timers = new Timers();
   const looked: number[] = [];
   let turns = 0;
-  const outlet = new Outlet(client, { clock: timers.clock, untaken, onRoom: () => reads.pump() });
+  const outlet = new FrameSender(client, {
+    clock: timers.clock,
+    untaken,
+    onRoom: () => reads.pump(),
+  });
   const replies = new Replies(outlet);
   const reads = new Reads({
     outlet,
     replies,
     untaken,
-    slices: new Slices(timers.clock),
+    slices: new TimeSlicer(timers.clock),
     closed: new AbortController().signal,
     askPath: () =>
       Promise.resolve(() => {
@@ -103,7 +107,7 @@ test('I7: a command that nobody can answer is called unknown within two heartbea
   const client = new Client();
   const timers = new Timers();
   const replies = new Replies(
-    new Outlet(client, { clock: timers.clock, untaken, onRoom: () => undefined }),
+    new FrameSender(client, { clock: timers.clock, untaken, onRoom: () => undefined }),
   );
   const proposals = new Proposals({
     caller: LOCAL_CALLER,

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readGlobs } from '../../../src/api/validation/glob.ts';
+import { parseGlobs } from '../../../src/api/validation/glob.ts';
 
 test.each([
   ['add_work', 'add_work', true],
@@ -17,7 +17,7 @@ test.each([
   ['a**b', 'ab', true],
   ['a.b', 'aab', false],
 ])('%s against %s: %s', (list, name, expected) => {
-  expect(readGlobs(list)?.(name)).toBe(expected);
+  expect(parseGlobs(list)?.(name)).toBe(expected);
 });
 
 test('a glob means what the same regular expression means', () => {
@@ -26,7 +26,7 @@ test('a glob means what the same regular expression means', () => {
   fc.assert(
     fc.property(letters, name, (glob, candidate) => {
       const same = new RegExp(`^${glob.replaceAll('*', '.*')}$`);
-      expect(readGlobs(glob)?.(candidate)).toBe(same.test(candidate));
+      expect(parseGlobs(glob)?.(candidate)).toBe(same.test(candidate));
     }),
     { numRuns: 2000 },
   );
@@ -34,12 +34,12 @@ test('a glob means what the same regular expression means', () => {
 
 test.each(['', ',', '(a+)+', 'a b', 'x'.repeat(129), Array(33).fill('a').join(',')])(
   'what is not a list of globs is not read as one',
-  (list) => expect(readGlobs(list)).toBeUndefined(),
+  (list) => expect(parseGlobs(list)).toBeUndefined(),
 );
 
 test('no pattern takes long', () => {
   // One that tries every way would take longer than anybody waits.
-  const matches = readGlobs(`${'a*'.repeat(60)}b`);
+  const matches = parseGlobs(`${'a*'.repeat(60)}b`);
   const started = performance.now();
   expect(matches?.('a'.repeat(100_000))).toBe(false);
   expect(performance.now() - started).toBeLessThan(30_000);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { newsIn } from '../../../src/cli/cluster/node-line.ts';
-import { portsFrom } from '../../../src/cli/cluster/ports.ts';
+import { summarizeLine } from '../../../src/cli/cluster/node-line.ts';
+import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 
 const line = (msg: string, members: object = {}, level = 30): string =>
   JSON.stringify({ level, time: 1, node_id: 'node-1', msg, ...members });
@@ -33,7 +33,7 @@ describe('what a person reads of a node', () => {
     [line('something', {}, 50), 'something'],
     ['quorate: 127.0.0.1:1 is taken', 'quorate: 127.0.0.1:1 is taken'],
   ])('%s', (text, said) => {
-    expect(newsIn(text)?.text).toBe(said);
+    expect(summarizeLine(text)?.text).toBe(said);
   });
 
   test.each([
@@ -43,22 +43,22 @@ describe('what a person reads of a node', () => {
     ['a line of a kind it knows, made differently', line('raft_became', { role: 'king' })],
     ['numbers', '42'],
   ])('%s are left out', (_what, text) => {
-    expect(newsIn(text)).toBeUndefined();
+    expect(summarizeLine(text)).toBeUndefined();
   });
 
   test('that nodes do not find each other yet is no news while they start; that one cannot go on is', () => {
-    expect(newsIn(line('network', {}, 40))?.early).toBe(false);
-    expect(newsIn(line('node_fault', {}, 60))?.early).toBe(true);
+    expect(summarizeLine(line('network', {}, 40))?.early).toBe(false);
+    expect(summarizeLine(line('node_fault', {}, 60))?.early).toBe(true);
   });
 });
 
 describe('ports', () => {
   test('follow each other from the first', async () => {
-    expect(await portsFrom(9000, 3)).toEqual([9000, 9001, 9002]);
+    expect(await allocatePorts(9000, 3)).toEqual([9000, 9001, 9002]);
   });
 
   test('that the system chooses differ', async () => {
-    const ports = await portsFrom(0, 7);
+    const ports = await allocatePorts(0, 7);
     expect(new Set(ports).size).toBe(7);
     expect(ports.every((port) => port > 0)).toBe(true);
   });

@@ -1,6 +1,6 @@
 /** `quorate raft …`, `voters …` and `status` of a cluster, and of a node on its own. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { PEER, wordsOfPeer } from '../../../src/cli/cluster/raft.ts';
+import { PEER, formatPeer } from '../../../src/cli/cluster/raft.ts';
 import { type Member, startCluster } from '../../api/running-cluster.ts';
 import { startNode } from '../../support/api/running-node.ts';
 import { until } from '../../support/condition.ts';
@@ -96,7 +96,7 @@ test.each([null, undefined])(
       last_contact_ms: 9_000,
       recent_active: false,
     };
-    expect(wordsOfPeer(PEER.parse({ ...peer, lag }))).toEqual(['7', '-', '9 000 ms ago']);
+    expect(formatPeer(PEER.parse({ ...peer, lag }))).toEqual(['7', '-', '9 000 ms ago']);
   },
 );
 

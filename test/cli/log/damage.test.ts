@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { blockOf, encodeBlock } from '../../../src/log/store/block.ts';
 import { decodeEntry, encodeCommand, packr } from '../../../src/log/format/command.ts';
-import { sealFrame, splitFrames } from '../../../src/log/format/frame.ts';
+import { stampFrame, splitFrames } from '../../../src/log/format/frame.ts';
 import { numberOf } from '../../../src/log/store/keys.ts';
 import { decodeOutcomePage, encodeOutcomePage } from '../../../src/log/format/outcome-page.ts';
 import type { Pair } from '../../../src/log/store/store.ts';
@@ -202,7 +202,7 @@ function forged(frame: Buffer): Buffer {
   const { term, index, at, ...command } = decodeEntry(frame);
   if (index !== 2) return frame;
   const other = encodeCommand({ ...command, data: { ...command.data, owner: 'mallory' } });
-  sealFrame(other, { term, index, at });
+  stampFrame(other, { term, index, at });
   return other;
 }
 

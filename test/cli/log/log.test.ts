@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { placeOf, readFrame } from '../../../src/log/format/frame.ts';
+import { readStamp, readFrame } from '../../../src/log/format/frame.ts';
 import { startNode } from '../../support/api/running-node.ts';
 import { asked, quorate } from '../command.ts';
 import {
@@ -118,7 +118,7 @@ describe('a log that is as it was written', () => {
     const { out } = await quorate([...words, '--from', '7', '--to', '7']);
     const { frame } = JSON.parse(out) as { frame: string };
     const read = readFrame(Buffer.from(frame, 'hex'), 0);
-    expect(read.kind === 'frame' && placeOf(read.frame).index).toBe(7);
+    expect(read.kind === 'frame' && readStamp(read.frame).index).toBe(7);
   });
 
   test('log verify checks frames, pages, snapshots and roots, and finds nothing', async () => {

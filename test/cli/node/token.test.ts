@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readTokens, TokenTable } from '../../../src/api/access/tokens.ts';
+import { parseTokens, TokenTable } from '../../../src/api/access/tokens.ts';
 import { EXIT } from '../../../src/cli/terminal/exit.ts';
 import { quorate } from '../command.ts';
 
@@ -8,7 +8,7 @@ test('a new token is accepted by whoever adds the entry that is printed with it'
   const { exit, out } = await quorate(words);
   expect(exit).toBe(EXIT.fine);
   const { token, entry } = JSON.parse(out) as { token: string; entry: object };
-  const read = readTokens(JSON.stringify([entry]));
+  const read = parseTokens(JSON.stringify([entry]));
   if (read.kind === 'fault') throw new Error(read.problem);
   const table = new TokenTable(read.credentials, Buffer.alloc(32));
   expect(table.find(token)).toMatchObject({ actor: 'gpu-7', role: 'worker' });

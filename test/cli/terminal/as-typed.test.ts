@@ -3,9 +3,9 @@ import { writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { cpus, gpus } from '../../../src/cli/terminal/arguments.ts';
+import { parseCpus, parseGpus } from '../../../src/cli/terminal/arguments.ts';
 import { readAddress } from '../../../src/cli/terminal/node-address.ts';
-import { time } from '../../../src/cli/terminal/time-argument.ts';
+import { parseTime } from '../../../src/cli/terminal/time-argument.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 import { temporaryDirectory } from '../../support/log/fixtures.ts';
 import { type Ended, quorate } from '../command.ts';
@@ -33,11 +33,11 @@ test.each([
   ['7900XTX', '7900XTX', 1],
   ['MI300X', 'MI300X', 1],
 ])('--gpu %s is %s, %i times', (text, model, count) => {
-  expect(gpus(text)).toEqual({ model, count });
+  expect(parseGpus(text)).toEqual({ model, count });
 });
 
 test('--cpus takes thousandths as Kubernetes writes them', () => {
-  expect(['500m', '.5', '0.5'].map(cpus)).toEqual([500, 500, 500]);
+  expect(['500m', '.5', '0.5'].map(parseCpus)).toEqual([500, 500, 500]);
 });
 
 test.each([
@@ -49,7 +49,7 @@ test.each([
 ])('in Berlin, %s is %s', (text, moment) => {
   vi.stubEnv('TZ', 'Europe/Berlin');
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(new Date(time(text)).toISOString()).toBe(moment);
+  expect(new Date(parseTime(text)).toISOString()).toBe(moment);
 });
 
 test.each([

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { takeAsTyped } from '../../../src/cli/terminal/as-typed.ts';
+import { applyValueRules } from '../../../src/cli/terminal/as-typed.ts';
 import { addressesIn, outputOption } from '../../../src/cli/terminal/declare.ts';
 
 test('quotes of an env file are no part of the addresses', () => {
@@ -13,7 +13,7 @@ test('quotes of an env file are no part of the addresses', () => {
 test('a choice counts in any letter case, and other words are still refused', () => {
   const program = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
   const list = program.command('list').addOption(outputOption());
-  takeAsTyped(program);
+  applyValueRules(program);
   program.parse(['list', '-o', 'JSON'], { from: 'user' });
   expect(list.opts()).toEqual({ output: 'json' });
   expect(() => program.parse(['list', '-o', 'XML'], { from: 'user' })).toThrow('Allowed choices');

@@ -9,7 +9,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Member } from '../../../src/protocols/raft/core/configuration.ts';
 import { RaftCore } from '../../../src/protocols/raft/core/core.ts';
-import type { Place } from '../../../src/protocols/raft/core/entry.ts';
+import type { EntryId } from '../../../src/protocols/raft/core/entry.ts';
 import { jointReached, jointVote } from '../../../src/protocols/raft/core/quorum.ts';
 import { play } from '../../support/conformance/scenario.ts';
 
@@ -268,7 +268,7 @@ interface Parting {
   /** So much of the follower's log is committed, and not there any more. */
   readonly compacted: number;
   /** Where the leader asks, what the follower names, where the leader asks next. */
-  readonly steps: readonly Place[];
+  readonly steps: readonly EntryId[];
 }
 
 function partingIn(line: string): Parting {
@@ -287,12 +287,12 @@ function partingIn(line: string): Parting {
 }
 
 /** The newest place of a log that is no further on than this one, and of no newer term. */
-function newestAtMost(terms: readonly number[], { term, index }: Place): Place | undefined {
+function newestAtMost(terms: readonly number[], { term, index }: EntryId): EntryId | undefined {
   const places = [0, ...terms].map((its, at) => ({ term: its, index: at }));
   return places.findLast((place) => place.index <= index && place.term <= term);
 }
 
-function stepsByDefinition({ leader, follower }: Parting): readonly (Place | undefined)[] {
+function stepsByDefinition({ leader, follower }: Parting): readonly (EntryId | undefined)[] {
   const asked = { term: leader.at(-1) ?? 0, index: leader.length };
   const named = newestAtMost(follower, asked);
   return [asked, named, named && newestAtMost(leader, named)];

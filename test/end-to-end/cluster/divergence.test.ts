@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { DAMAGE_FILE, damageIn } from '../../../src/log/recovery/quarantine.ts';
+import { DAMAGE_FILE, readDamageMark } from '../../../src/log/recovery/quarantine.ts';
 import { connect } from '../../../src/client/client.ts';
 import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { until } from '../../support/condition.ts';
@@ -84,7 +84,7 @@ async function expectReinstalled(
   expect((await node.ended()).code).toBe(INTERNAL);
   const words = new RegExp(`this node decides entry ${index} differently from a majority`);
   expectOneClearLine(node.output, words);
-  expect(await damageIn(cluster.directory(victim))).toMatchObject({
+  expect(await readDamageMark(cluster.directory(victim))).toMatchObject({
     reason: expect.stringMatching(words),
     certain: true,
   });

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { FORMAT_VERSION, readIdentity } from '../../../src/log/store/identity.ts';
 import { IDENTITY_KEY } from '../../../src/log/store/keys.ts';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';
-import { sealed } from '../../../src/log/format/checked-value.ts';
+import { withChecksum } from '../../../src/log/format/checked-value.ts';
 import { pairs } from '../../../src/log/store/store.ts';
 import { isReady } from '../../support/processes/refused.ts';
 import { contentOf, copyOf } from './directory-copy.ts';
@@ -141,7 +141,7 @@ async function raiseFormat(directory: string): Promise<void> {
   const identity = await readIdentity(store);
   const writes = store.batch();
   const raised = JSON.stringify({ ...identity, formatVersion: FORMAT_VERSION + 1 });
-  writes.put(IDENTITY_KEY, sealed(IDENTITY_KEY, Buffer.from(raised)));
+  writes.put(IDENTITY_KEY, withChecksum(IDENTITY_KEY, Buffer.from(raised)));
   await writes.write({ sync: true });
   await store.close();
 }

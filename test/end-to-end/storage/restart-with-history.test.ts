@@ -6,7 +6,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';
-import { groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { groupKeys, keyWithNumber } from '../../../src/log/store/keys.ts';
 import { pageOf } from '../../../src/log/format/outcome-page.ts';
 import { connect, type QuorateError } from '../../../src/client/client.ts';
 import { unlessRefused } from '../../support/processes/refused.ts';
@@ -153,7 +153,7 @@ async function removePages(directory: string, head: number): Promise<void> {
   const store = await openStore(join(directory, 'log'));
   const { page } = groupKeys({ id: 'main', incarnation: 0 });
   const writes = store.batch();
-  for (const lost of [pageOf(head), pageOf(head) - 1]) writes.delete(numbered(page, lost));
+  for (const lost of [pageOf(head), pageOf(head) - 1]) writes.delete(keyWithNumber(page, lost));
   await writes.write({ sync: true });
   await store.close();
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { faultOf, LogFault } from '../../../src/log/format/fault.ts';
+import { toLogError, LogError } from '../../../src/log/format/fault.ts';
 import {
   frame,
   framesOf,
@@ -59,7 +59,7 @@ test.each([
     'closed',
   ],
 ])('%s, %s: %s, and it says what to do', (code, message, fault, says) => {
-  const named = faultOf(coded(code, message));
+  const named = toLogError(coded(code, message));
   expect(named).toMatchObject({ code: fault, message: expect.stringContaining(says) });
   expect(named.message).toContain(message);
   expect(named.message).not.toContain('\n');
@@ -69,12 +69,12 @@ test('what LevelDB means stands in the cause of its error', () => {
   const error = new Error('Database failed to open', {
     cause: coded('LEVEL_LOCKED', 'IO error: lock LOCK'),
   });
-  expect(faultOf(error).code).toBe('in-use');
+  expect(toLogError(error).code).toBe('in-use');
 });
 
 test('a fault that has its name keeps it', () => {
-  const fault = new LogFault('damaged', 'as it was');
-  expect(faultOf(fault)).toBe(fault);
+  const fault = new LogError('damaged', 'as it was');
+  expect(toLogError(fault)).toBe(fault);
 });
 
 test('whoever still reads when the log is closed hears that it is closed', async () => {
@@ -88,5 +88,5 @@ test('whoever still reads when the log is closed hears that it is closed', async
 test('a store that the disk does not let open is not reported as closed', () => {
   const cause = coded('LEVEL_IO_ERROR', 'IO error: /data/log: Input/output error');
   const error = Object.assign(coded('LEVEL_DATABASE_NOT_OPEN', 'failed to open'), { cause });
-  expect(faultOf(error).code).toBe('io');
+  expect(toLogError(error).code).toBe('io');
 });

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { decodeEntry, encodeCommand } from '../../../src/log/format/command.ts';
 import {
   COMMAND_BYTES_MAX,
-  placeOf,
+  readStamp,
   readFrame,
-  sealFrame,
+  stampFrame,
   splitFrames,
 } from '../../../src/log/format/frame.ts';
 import { frame } from '../../support/log/fixtures.ts';
@@ -27,8 +27,8 @@ test('a frame decodes to the command and the place it was made of', () => {
   fc.assert(
     fc.property(command, place, (given, where) => {
       const sealed = encodeCommand(given);
-      sealFrame(sealed, where);
-      expect(placeOf(sealed)).toEqual(where);
+      stampFrame(sealed, where);
+      expect(readStamp(sealed)).toEqual(where);
       expect(readFrame(sealed, 0)).toMatchObject({ kind: 'frame', next: sealed.length });
       expect(decodeEntry(sealed)).toEqual({ ...given, ...where });
     }),

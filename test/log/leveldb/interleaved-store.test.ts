@@ -3,12 +3,12 @@ import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { join } from 'node:path';
 import { Archive } from '../../../src/log/offline/archive.ts';
-import { examine } from '../../../src/log/recovery/store-check.ts';
-import { LogFault } from '../../../src/log/format/fault.ts';
+import { verifyStore } from '../../../src/log/recovery/store-check.ts';
+import { LogError } from '../../../src/log/format/fault.ts';
 import type { GroupId } from '../../../src/log/format/group.ts';
-import { FORMAT_VERSION, foundIdentity, readIdentity } from '../../../src/log/store/identity.ts';
+import { FORMAT_VERSION, createIdentity, readIdentity } from '../../../src/log/store/identity.ts';
 import { InterleavedStore } from '../../../src/log/leveldb/interleaved-store.ts';
-import { keyAt, placeOf } from '../../../src/log/leveldb/interleaving.ts';
+import { toLogicalKey, toPhysicalKey } from '../../../src/log/leveldb/interleaving.ts';
 import {
   CLEAN_EXIT_KEY,
   EVERY_LINK,
@@ -18,7 +18,7 @@ import {
   IDENTITY_KEY,
   KIND,
   linkKey,
-  numbered,
+  keyWithNumber,
   numberedRange,
 } from '../../../src/log/store/keys.ts';
 import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
@@ -26,7 +26,7 @@ import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { type Pair, pairs, type Range, type Store } from '../../../src/log/store/store.ts';
 import { groupsIn } from '../../../src/log/recovery/recovery.ts';
 import { repairLog } from '../../../src/log/offline/repair.ts';
-import { sealed } from '../../../src/log/format/checked-value.ts';
+import { withChecksum } from '../../../src/log/format/checked-value.ts';
 import {
   appendRange,
   JOB,
@@ -43,7 +43,7 @@ const NUMBERS = [0, 1, 2, 15, 16, 17, 32, 4095, 4096, 4097, 4098, 8192, 8193, 65
 
 const prefix = fc.constantFrom(...PREFIXES);
 const number = fc.constantFrom(...NUMBERS);
-const numberedKey = fc.tuple(prefix, number).map(([of, n]) => numbered(of, n));
+const numberedKey = fc.tuple(prefix, number).map(([of, n]) => keyWithNumber(of, n));
 const singleKey = fc.constantFrom(
   IDENTITY_KEY,
   CLEAN_EXIT_KEY,
@@ -135,9 +135,11 @@ async function clear(store: Store): Promise<void> {
 test('every key comes back from its place, and places of one kind are in the order of their keys', () => {
   fc.assert(
     fc.property(numberedKey, numberedKey, singleKey, (one, other, single) => {
-      for (const at of [one, other, single]) expect(keyAt(placeOf(at))).toEqual(at);
+      for (const at of [one, other, single]) expect(toLogicalKey(toPhysicalKey(at))).toEqual(at);
       if (one[0] === other[0])
-        expect(Math.sign(placeOf(one).compare(placeOf(other)))).toBe(Math.sign(one.compare(other)));
+        expect(Math.sign(toPhysicalKey(one).compare(toPhysicalKey(other)))).toBe(
+          Math.sign(one.compare(other)),
+        );
     }),
   );
 });
@@ -158,13 +160,13 @@ test('what a range shows is of the moment in which its scan began, whatever come
   const store = await interleaved();
   const writes = store.batch();
   for (let first = 1; first <= 40_000; first += 1000)
-    writes.put(numbered(MAIN_KEYS.block, first), Buffer.from(`${first}`));
+    writes.put(keyWithNumber(MAIN_KEYS.block, first), Buffer.from(`${first}`));
   await writes.write({ sync: false });
   const seen: string[] = [];
   for await (const [, value] of pairs(store.scan(everyNumber(MAIN_KEYS.block)))) {
     if (seen.length === 0) {
       const more = store.batch();
-      more.put(numbered(MAIN_KEYS.block, 39_500), Buffer.from('late'));
+      more.put(keyWithNumber(MAIN_KEYS.block, 39_500), Buffer.from('late'));
       await more.write({ sync: false });
       await store.clear(numberedRange(MAIN_KEYS.block, 20_000, 30_000));
     }
@@ -194,7 +196,7 @@ test('I9: every view is closed, however a reader leaves', async () => {
   const store = new InterleavedStore(places);
   const writes = store.batch();
   for (let first = 1; first <= 40_000; first += 1000)
-    writes.put(numbered(MAIN_KEYS.block, first), Buffer.from(`${first}`));
+    writes.put(keyWithNumber(MAIN_KEYS.block, first), Buffer.from(`${first}`));
   await writes.write({ sync: false });
   const all = everyNumber(MAIN_KEYS.block);
   expect(await found(store, all)).toHaveLength(40);
@@ -213,7 +215,7 @@ test.each([41, 44, 53, 60])(
   async (bit) => {
     const places = await LevelStore.open(await temporaryDirectory());
     onTestFinished(() => places.close());
-    const place = placeOf(numbered(MAIN_KEYS.block, 1));
+    const place = toPhysicalKey(keyWithNumber(MAIN_KEYS.block, 1));
     const at = place.length - 17 + 7 - Math.floor(bit / 8);
     place[at] = place[at]! ^ (1 << (bit % 8));
     const writes = places.batch();
@@ -229,17 +231,23 @@ test.each([41, 44, 53, 60])(
 );
 
 test('what is written at the same time lies behind all that was written before, hard states and floors aside', () => {
-  const before = [numbered(MAIN_KEYS.block, 8000), numbered(MAIN_KEYS.page, 31)];
-  const after = [numbered(MAIN_KEYS.block, 8193), numbered(MAIN_KEYS.page, 32), linkKey(3)];
+  const before = [keyWithNumber(MAIN_KEYS.block, 8000), keyWithNumber(MAIN_KEYS.page, 31)];
+  const after = [
+    keyWithNumber(MAIN_KEYS.block, 8193),
+    keyWithNumber(MAIN_KEYS.page, 32),
+    linkKey(3),
+  ];
   for (const older of before)
-    for (const newer of after) expect(placeOf(older).compare(placeOf(newer))).toBe(-1);
+    for (const newer of after) expect(toPhysicalKey(older).compare(toPhysicalKey(newer))).toBe(-1);
   for (const small of [MAIN_KEYS.hardState, MAIN_KEYS.floor, IDENTITY_KEY])
-    expect(placeOf(numbered(MAIN_KEYS.block, 2 ** 50)).compare(placeOf(small))).toBe(-1);
+    expect(
+      toPhysicalKey(keyWithNumber(MAIN_KEYS.block, 2 ** 50)).compare(toPhysicalKey(small)),
+    ).toBe(-1);
 });
 
 describe('which format a directory has', () => {
   const claim = { nodeId: 'node-1', clusterId: 'c', drawId: () => 'id', now: 0 };
-  const BLOCK = numbered(MAIN_KEYS.block, 1);
+  const BLOCK = keyWithNumber(MAIN_KEYS.block, 1);
 
   async function plainWith(...keys: readonly Buffer[]): Promise<string> {
     const directory = await temporaryDirectory();
@@ -261,7 +269,7 @@ describe('which format a directory has', () => {
     const directory = await temporaryDirectory();
     const store = await openStore(directory);
     expect(store).toBeInstanceOf(InterleavedStore);
-    expect(await foundIdentity(store, claim)).toMatchObject({ formatVersion: FORMAT_VERSION });
+    expect(await createIdentity(store, claim)).toMatchObject({ formatVersion: FORMAT_VERSION });
     await store.close();
     const again = await openStore(directory);
     onTestFinished(() => again.close());
@@ -270,7 +278,7 @@ describe('which format a directory has', () => {
 
   test.each([
     ['a block', BLOCK],
-    ['a page', numbered(MAIN_KEYS.page, 0)],
+    ['a page', keyWithNumber(MAIN_KEYS.page, 0)],
     ['a link', linkKey(9)],
   ])('one whose identity is lost, by %s, as only format 1 has it', async (_, at) => {
     for (const lost of [[], [IDENTITY_KEY]]) {
@@ -278,7 +286,7 @@ describe('which format a directory has', () => {
       expect(store).toBeInstanceOf(LevelStore);
       expect((await store.get(at))?.toString()).toBe('as it is');
     }
-    const store = await openedIn(await plainWith(placeOf(at)));
+    const store = await openedIn(await plainWith(toPhysicalKey(at)));
     expect(store).toBeInstanceOf(InterleavedStore);
     expect((await store.get(at))?.toString()).toBe('as it is');
   });
@@ -286,7 +294,7 @@ describe('which format a directory has', () => {
   test('is not guessed where the disk fails', async () => {
     const directory = await plainWith(BLOCK);
     const get = vi.spyOn(LevelStore.prototype, 'get');
-    get.mockRejectedValueOnce(new LogFault('io', 'the disk failed'));
+    get.mockRejectedValueOnce(new LogError('io', 'the disk failed'));
     onTestFinished(() => get.mockRestore());
     await expect(openStore(directory)).rejects.toMatchObject({ code: 'io' });
     expect(await openedIn(directory)).toBeInstanceOf(LevelStore);
@@ -296,10 +304,10 @@ describe('which format a directory has', () => {
     const directory = await temporaryDirectory();
     const places = await LevelStore.open(directory);
     const old = Buffer.from(
-      JSON.stringify({ ...(await foundIdentity(places, claim)), formatVersion: 1 }),
+      JSON.stringify({ ...(await createIdentity(places, claim)), formatVersion: 1 }),
     );
     const writes = places.batch();
-    writes.put(IDENTITY_KEY, sealed(IDENTITY_KEY, old));
+    writes.put(IDENTITY_KEY, withChecksum(IDENTITY_KEY, old));
     await writes.write({ sync: true });
     await places.close();
     expect(await openedIn(directory)).toBeInstanceOf(LevelStore);
@@ -313,7 +321,7 @@ describe('which format a directory has', () => {
     const store = await openStore(join(directory, 'log'));
     const newer = { ...(await readIdentity(store)), formatVersion: FORMAT_VERSION + 1 };
     const writes = store.batch();
-    writes.put(IDENTITY_KEY, sealed(IDENTITY_KEY, Buffer.from(JSON.stringify(newer))));
+    writes.put(IDENTITY_KEY, withChecksum(IDENTITY_KEY, Buffer.from(JSON.stringify(newer))));
     await writes.write({ sync: true });
     await store.close();
     const target = await temporaryDirectory();
@@ -321,7 +329,7 @@ describe('which format a directory has', () => {
     for (const read of [
       () => openedLog(directory),
       () => Archive.open(directory),
-      () => examine(directory),
+      () => verifyStore(directory),
       () => repairLog(repairing),
     ])
       await expect(read()).rejects.toMatchObject({ code: 'newer-format' });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Level } from 'level';
 import { expect, onTestFinished, test } from 'vitest';
-import { logNamedIn } from '../../../src/log/leveldb/manifest.ts';
+import { oldestLogFileOf } from '../../../src/log/leveldb/manifest.ts';
 import { scanStore } from '../../../src/log/leveldb/scanner.ts';
 
 async function emptyDirectory(): Promise<string> {
@@ -37,7 +37,7 @@ test.each([
   for (const values of lives) {
     await written(directory, values);
     const store = join(directory, 'store');
-    const named = logNamedIn(await manifestOf(store));
+    const named = oldestLogFileOf(await manifestOf(store));
     expect(await readdir(store)).toContain(named);
     expect(await scanStore(store)).toEqual({ torn: [], flaws: [], unread: 0 });
   }
@@ -47,7 +47,7 @@ test('trap 14: a store without the log its manifest counts on is flawed, where L
   const directory = await emptyDirectory();
   await written(directory, 3);
   const store = join(directory, 'store');
-  const named = String(logNamedIn(await manifestOf(store)));
+  const named = String(oldestLogFileOf(await manifestOf(store)));
   await rm(join(store, named));
   const { flaws } = await scanStore(store);
   expect(flaws).toEqual([
@@ -56,5 +56,5 @@ test('trap 14: a store without the log its manifest counts on is flawed, where L
 });
 
 test('an empty manifest names no log', () => {
-  expect(logNamedIn(Buffer.alloc(0))).toBeUndefined();
+  expect(oldestLogFileOf(Buffer.alloc(0))).toBeUndefined();
 });

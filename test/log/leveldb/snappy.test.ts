@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { uncompressed } from '../../../src/log/leveldb/snappy.ts';
+import { decompress } from '../../../src/log/leveldb/snappy.ts';
 
 describe('Snappy', () => {
   test.each([
@@ -24,7 +24,7 @@ describe('Snappy', () => {
     ],
     ['long text', [62, 60 << 2, 61, ...Buffer.from('x'.repeat(62))], 'x'.repeat(62)],
   ])('gives back %s', (_what, bytes, text) => {
-    expect(uncompressed(Buffer.from(bytes))?.toString()).toBe(text);
+    expect(decompress(Buffer.from(bytes))?.toString()).toBe(text);
   });
 
   test.each([
@@ -35,13 +35,13 @@ describe('Snappy', () => {
     ['less than was announced', [6, 4 << 2, ...Buffer.from('abcde')]],
     ['text that is cut off', [5, 4 << 2, ...Buffer.from('abc')]],
   ])('refuses %s', (_what, bytes) => {
-    expect(uncompressed(Buffer.from(bytes))).toBeUndefined();
+    expect(decompress(Buffer.from(bytes))).toBeUndefined();
   });
 
   test('any bytes at all give a text of the announced length or none', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
-        const text = uncompressed(Buffer.from(bytes));
+        const text = decompress(Buffer.from(bytes));
         if (text !== undefined && (bytes[0] ?? 0) < 128) expect(text.length).toBe(bytes[0] ?? 0);
       }),
       { numRuns: 2_000 },

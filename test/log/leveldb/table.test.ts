@@ -7,17 +7,17 @@ import { Level } from 'level';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import {
   type BlockEntry,
-  entriesIn,
+  decodeEntries,
   SNAPPY,
   TRAILER_BYTES,
 } from '../../../src/log/leveldb/block.ts';
-import { mended, readerOf } from '../../../src/log/leveldb/mending.ts';
-import { mendTables, scanStore } from '../../../src/log/leveldb/scanner.ts';
+import { rebuildTable, readerOf } from '../../../src/log/leveldb/mending.ts';
+import { repairTables, scanStore } from '../../../src/log/leveldb/scanner.ts';
 import {
   dataFlaws,
   FOOTER_BYTES,
   type IndexedBlock,
-  readFrame,
+  readTableMetadata,
   type TableFlaw,
 } from '../../../src/log/leveldb/table.ts';
 
@@ -77,7 +77,7 @@ interface Seen {
 }
 
 async function seen(bytes: Buffer, size = bytes.length): Promise<Seen> {
-  const { flaws, blocks = [] } = await readFrame({ size, read: readerOf(bytes) });
+  const { flaws, blocks = [] } = await readTableMetadata({ size, read: readerOf(bytes) });
   return { flaws: [...flaws, ...blocks.flatMap((block) => dataFlaws(bytes, block))], blocks };
 }
 
@@ -97,7 +97,7 @@ function sealedAt(bytes: Buffer, { handle: { offset, size } }: IndexedBlock): Bu
 /** Everything a table leads to. */
 async function entriesOf(bytes: Buffer): Promise<readonly BlockEntry[]> {
   const { blocks } = await seen(bytes);
-  return blocks.flatMap((block) => entriesIn(sealedAt(bytes, block)) ?? []);
+  return blocks.flatMap((block) => decodeEntries(sealedAt(bytes, block)) ?? []);
 }
 
 function flipped(bytes: Buffer, bit: number): Buffer {
@@ -187,7 +187,7 @@ describe.each([
     const [first, rotten, ...rest] = blocks;
     expect(rest.length).toBeGreaterThan(0);
     const bad = flipped(bytes, (Number(rotten?.handle.offset) + 1) * 8);
-    const after = await mended(bad, bad.length);
+    const after = await rebuildTable(bad, bad.length);
     const { flaws, blocks: kept } = await seen(after);
     expect(flaws).toEqual([]);
     expect(kept).toEqual([first, ...rest]);
@@ -203,7 +203,7 @@ describe.each([
     for (const back of [3, FOOTER_BYTES + TRAILER_BYTES + 8]) {
       const bad = flipped(bytes, (bytes.length - back) * 8);
       expect((await seen(bad)).blocks).toEqual([]);
-      expect(digested(await entriesOf(await mended(bad, bad.length)))).toEqual(entries);
+      expect(digested(await entriesOf(await rebuildTable(bad, bad.length)))).toEqual(entries);
     }
   });
 });
@@ -219,7 +219,7 @@ test('what LevelDB reads of mended tables is what is whole of them', async () =>
   expect(new Set(scan.flaws.map(({ file }) => join(directory, file)))).toEqual(
     new Set([one, two, gone]),
   );
-  await mendTables(directory, scan);
+  await repairTables(directory, scan);
   const keys = await readThrough(directory);
   expect(EVERY_KEY).toEqual(expect.arrayContaining([...keys]));
   const lost = VALUES - keys.length;
@@ -235,7 +235,7 @@ test('mending does not write to the file that was there: it may be linked to the
   const clone = await mkdtemp(join(tmpdir(), 'quorate-table-'));
   onTestFinished(() => rm(clone, { recursive: true, force: true }));
   for (const name of await readdir(directory)) await link(join(directory, name), join(clone, name));
-  await mendTables(clone, await scanStore(clone));
+  await repairTables(clone, await scanStore(clone));
   expect((await readFile(path)).equals(before)).toBe(true);
 });
 

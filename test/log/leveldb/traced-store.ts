@@ -1,9 +1,9 @@
 /** A program for strace to watch: `write DIRECTORY` or `scan DIRECTORY`. */
 import { randomBytes } from 'node:crypto';
 import { writeSync } from 'node:fs';
-import { faultOf } from '../../../src/log/format/fault.ts';
+import { toLogError } from '../../../src/log/format/fault.ts';
 import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
-import { assertUnflawed, scanStore } from '../../../src/log/leveldb/scanner.ts';
+import { assertNoFlaws, scanStore } from '../../../src/log/leveldb/scanner.ts';
 
 /** Writes enough for a second log file, then removes all of it. */
 async function write(directory: string): Promise<void> {
@@ -21,9 +21,9 @@ async function write(directory: string): Promise<void> {
 
 async function scan(directory: string): Promise<void> {
   try {
-    assertUnflawed(await scanStore(directory));
+    assertNoFlaws(await scanStore(directory));
   } catch (error) {
-    const { code, message } = faultOf(error);
+    const { code, message } = toLogError(error);
     console.log(`${code}: ${message}`);
   }
 }

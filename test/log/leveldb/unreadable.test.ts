@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { type Pages, pagesOf } from '../../../src/log/leveldb/unreadable.ts';
+import { type Pages, readPages } from '../../../src/log/leveldb/unreadable.ts';
 
 test('of a file with a bad sector, every other page is read', async () => {
   const whole = await readFile(import.meta.filename);
@@ -18,6 +18,6 @@ test('of a file with a bad sector, every other page is read', async () => {
   left.fill(0, 4_096, 8_192);
   // The last two are EBADMSG and EUCLEAN as Node 20 reports them.
   for (const code of ['EIO', 'Unknown system error -74', 'Unknown system error -117'])
-    expect((await pagesOf(losing(code))).equals(left)).toBe(true);
-  await expect(pagesOf(losing('EACCES'))).rejects.toThrow('read');
+    expect((await readPages(losing(code))).equals(left)).toBe(true);
+  await expect(readPages(losing('EACCES'))).rejects.toThrow('read');
 });

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Archive } from '../../../src/log/offline/archive.ts';
 import { encodeChunk } from '../../../src/log/store/block.ts';
-import { foundIdentity } from '../../../src/log/store/identity.ts';
-import { CHAIN_LINKS, everyNumber, groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { createIdentity } from '../../../src/log/store/identity.ts';
+import { CHAIN_LINKS, everyNumber, groupKeys, keyWithNumber } from '../../../src/log/store/keys.ts';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { Rewriter } from '../../../src/log/offline/rewriter.ts';
 import { Log } from '../../../src/log/log.ts';
@@ -24,7 +24,7 @@ test('a group that was quiet while others wrote tens of thousands of batches end
   const store = await openStore(join(directory, 'log'));
   const rewriter = new Rewriter(store);
   const { block, group } = groupKeys(JOB);
-  const key = numbered(block, 1);
+  const key = keyWithNumber(block, 1);
   const frames = Buffer.concat([1, 2, 3].map((index) => frame(index)));
   const touched = { last: 3, term: 1, hardState: 0 };
   await rewriter.write(
@@ -33,7 +33,7 @@ test('a group that was quiet while others wrote tens of thousands of batches end
   );
   const other = { group: groupKeys(MAIN).group, last: 0, term: 0, hardState: 0 };
   for (let batch = 0; batch < CHAIN_LINKS; batch++) await rewriter.write([], [other]);
-  await foundIdentity(store, { clusterId: 'c', nodeId: 'n', drawId: () => 's', now: 0 });
+  await createIdentity(store, { clusterId: 'c', nodeId: 'n', drawId: () => 's', now: 0 });
   await rewriter.finish();
   await store.close();
 

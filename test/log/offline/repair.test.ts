@@ -3,11 +3,11 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { decodeBlock } from '../../../src/log/store/block.ts';
-import { placeOf } from '../../../src/log/leveldb/interleaving.ts';
+import { toPhysicalKey } from '../../../src/log/leveldb/interleaving.ts';
 import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { Log } from '../../../src/log/log.ts';
-import { everyNumber, groupKeys, linkKey, numbered } from '../../../src/log/store/keys.ts';
+import { everyNumber, groupKeys, linkKey, keyWithNumber } from '../../../src/log/store/keys.ts';
 import { type RepairRecord, repairLog } from '../../../src/log/offline/repair.ts';
 import { encodeOutcomePage, GENESIS_DIGEST } from '../../../src/log/format/outcome-page.ts';
 import type { Store } from '../../../src/log/store/store.ts';
@@ -121,7 +121,7 @@ describe('repair', () => {
   test('keeps the entries in front of a damaged frame, and says where and why it stops', async () => {
     const directory = await killedNode();
     await changed(directory, async (store) => {
-      const key = numbered(BLOCK, 61);
+      const key = keyWithNumber(BLOCK, 61);
       const value = (await store.get(key))!;
       const third = decodeBlock(key, value)!.frames.length * 0.25;
       value[8 + Math.floor(third)]! ^= 1;
@@ -142,7 +142,7 @@ describe('repair', () => {
 
   test('keeps nothing after a block that is missing', async () => {
     const directory = await killedNode();
-    await changed(directory, (store) => put(store, numbered(BLOCK, 31), undefined));
+    await changed(directory, (store) => put(store, keyWithNumber(BLOCK, 31), undefined));
     const { target, record } = await repaired(directory);
     expect((await openedLog(target)).bounds(MAIN).last).toBe(30);
     expect(record.groups[0]).toMatchObject({
@@ -153,7 +153,7 @@ describe('repair', () => {
   test('of a store with keys that nobody ever wrote leaves them out, says so, and keeps every group', async () => {
     const directory = await killedNode();
     const places = await LevelStore.open(join(directory, 'log'));
-    const stretch = placeOf(numbered(BLOCK, 1));
+    const stretch = toPhysicalKey(keyWithNumber(BLOCK, 1));
     stretch[stretch.length - 17]! ^= 0x40;
     const nobody = Buffer.from('h/\xff', 'latin1');
     for (const place of [stretch, nobody]) await put(places, place, Buffer.from('somewhere'));
@@ -228,7 +228,7 @@ describe('repair', () => {
 
   test('does not keep entries that were replaced, if an older table brings them back', async () => {
     const directory = await killedNode();
-    const key = numbered(BLOCK, 91);
+    const key = keyWithNumber(BLOCK, 91);
     let replaced: Buffer | undefined;
     await changed(directory, async (store) => void (replaced = await store.get(key)));
     const log = await Log.open(optionsFor(directory));

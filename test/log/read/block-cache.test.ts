@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Chunk } from '../../../src/log/store/block.ts';
-import { RecentBlocks, Window } from '../../../src/log/read/block-cache.ts';
+import { RecentBlocks, BlockCache } from '../../../src/log/read/block-cache.ts';
 
 const block = (first: number, last: number, bytes = 10): Chunk => ({
   first,
@@ -43,7 +43,7 @@ describe('the recent blocks of a group', () => {
 
 describe('the window', () => {
   test('I8: holds at most its entries over all groups; the oldest blocks go first', () => {
-    const window = new Window({ entries: 10, bytes: 1_000 });
+    const window = new BlockCache({ entries: 10, bytes: 1_000 });
     const one = new RecentBlocks();
     const other = new RecentBlocks();
     window.keep(one, block(1, 4));
@@ -55,14 +55,14 @@ describe('the window', () => {
   });
 
   test('I8: holds at most its bytes', () => {
-    const window = new Window({ entries: 1_000, bytes: 25 });
+    const window = new BlockCache({ entries: 1_000, bytes: 25 });
     const recent = new RecentBlocks();
     for (const index of [1, 2, 3]) window.keep(recent, block(index, index));
     expect([1, 2, 3].map((index) => recent.find(index) !== undefined)).toEqual([false, true, true]);
   });
 
   test('forgets without harm what a truncation took already', () => {
-    const window = new Window({ entries: 2, bytes: 1_000 });
+    const window = new BlockCache({ entries: 2, bytes: 1_000 });
     const recent = new RecentBlocks();
     window.keep(recent, block(1, 1));
     window.keep(recent, block(2, 2));

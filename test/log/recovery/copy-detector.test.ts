@@ -2,7 +2,7 @@
 import { cp, link, mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { markPlace, originOf } from '../../../src/log/recovery/copy-detector.ts';
+import { recordLocation, originOf } from '../../../src/log/recovery/copy-detector.ts';
 import { temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const storeId = 'store-1';
@@ -13,7 +13,7 @@ beforeEach(async () => {
   folder = await temporaryDirectory();
   directory = join(folder, 'data');
   await mkdir(join(directory, 'log'), { recursive: true });
-  await markPlace({ directory, storeId });
+  await recordLocation({ directory, storeId });
 });
 
 test('where it was marked a store is at home, also when its directory is renamed', async () => {
@@ -29,7 +29,7 @@ test('a copy is noticed, also in the place of the original, until it is marked',
   await rm(directory, { recursive: true });
   await cp(copy, directory, { recursive: true, preserveTimestamps: true });
   expect(await originOf({ directory, storeId })).toBe('copied');
-  await markPlace({ directory, storeId });
+  await recordLocation({ directory, storeId });
   expect(await originOf({ directory, storeId })).toBe('here');
 });
 

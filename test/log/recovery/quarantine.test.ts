@@ -1,21 +1,21 @@
 import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { examine } from '../../../src/log/recovery/store-check.ts';
-import type { LogFault } from '../../../src/log/format/fault.ts';
+import { verifyStore } from '../../../src/log/recovery/store-check.ts';
+import type { LogError } from '../../../src/log/format/fault.ts';
 import { GroupLogs } from '../../../src/log/read/group-log.ts';
-import { groupKeys, numbered, numberedRange } from '../../../src/log/store/keys.ts';
+import { groupKeys, keyWithNumber, numberedRange } from '../../../src/log/store/keys.ts';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { Log } from '../../../src/log/log.ts';
 import { recoverGroups } from '../../../src/log/recovery/recovery.ts';
 import {
-  allSetAside,
+  listQuarantined,
   DAMAGE_FILE,
-  damageIn,
+  readDamageMark,
   markDamaged,
-  SET_ASIDE_MAX,
-  setAside,
-  unmark,
+  QUARANTINED_MAX,
+  quarantineStore,
+  clearDamageMark,
 } from '../../../src/log/recovery/quarantine.ts';
 import { blocksBetween } from '../../../src/log/read/stored-blocks.ts';
 import {
@@ -43,8 +43,8 @@ async function withoutBlock(directory: string, index: number, instead?: number):
   const { block } = groupKeys(MAIN);
   const store = await openStore(join(directory, 'log'));
   const writes = store.batch();
-  if (instead === undefined) writes.delete(numbered(block, index));
-  else writes.put(numbered(block, index), (await store.get(numbered(block, instead)))!);
+  if (instead === undefined) writes.delete(keyWithNumber(block, index));
+  else writes.put(keyWithNumber(block, index), (await store.get(keyWithNumber(block, instead)))!);
   await writes.write({ sync: true });
   await store.close();
   return directory;
@@ -53,7 +53,7 @@ async function withoutBlock(directory: string, index: number, instead?: number):
 test('a damaged store is moved aside with its snapshots and what was said about it; a new one begins in its place', async () => {
   const directory = await closedLog();
   await markDamaged(directory, DAMAGE);
-  const aside = await setAside(directory);
+  const aside = await quarantineStore(directory);
   expect(await readdir(directory)).toEqual(['damaged-2026-11-20T16-00-00.000Z-1']);
   expect((await readdir(aside)).toSorted()).toEqual([
     DAMAGE_FILE,
@@ -61,7 +61,7 @@ test('a damaged store is moved aside with its snapshots and what was said about 
     'newest-batch',
     'snapshots',
   ]);
-  expect(await allSetAside(directory)).toEqual([{ directory: aside, ...DAMAGE }]);
+  expect(await listQuarantined(directory)).toEqual([{ directory: aside, ...DAMAGE }]);
   const log = await Log.open(optionsFor(directory));
   expect(log.recovery.startedEmpty).toBe(true);
   await log.close();
@@ -73,23 +73,25 @@ test('a damaged store is moved aside with its snapshots and what was said about 
 
 test('the first word about a damage stays, and a word cut short still says that there is one', async () => {
   const directory = await temporaryDirectory();
-  expect(await damageIn(directory)).toBeUndefined();
+  expect(await readDamageMark(directory)).toBeUndefined();
   await markDamaged(directory, DAMAGE);
   await markDamaged(directory, { ...DAMAGE, reason: 'another' });
-  expect(await damageIn(directory)).toEqual(DAMAGE);
+  expect(await readDamageMark(directory)).toEqual(DAMAGE);
   await writeFile(join(directory, DAMAGE_FILE), '{"found_at": 17');
-  expect(await damageIn(directory)).toMatchObject({ reason: 'the store is damaged' });
-  await unmark(directory);
-  expect(await damageIn(directory)).toBeUndefined();
+  expect(await readDamageMark(directory)).toMatchObject({ reason: 'the store is damaged' });
+  await clearDamageMark(directory);
+  expect(await readDamageMark(directory)).toBeUndefined();
 });
 
 test('that a store is wrong for certain is kept with it, wherever it lies', async () => {
   const directory = await closedLog();
   await markDamaged(directory, { ...DAMAGE, certain: true });
   await markDamaged(directory, DAMAGE);
-  expect(await damageIn(directory)).toEqual({ ...DAMAGE, certain: true });
-  const aside = await setAside(directory);
-  expect(await allSetAside(directory)).toEqual([{ directory: aside, ...DAMAGE, certain: true }]);
+  expect(await readDamageMark(directory)).toEqual({ ...DAMAGE, certain: true });
+  const aside = await quarantineStore(directory);
+  expect(await listQuarantined(directory)).toEqual([
+    { directory: aside, ...DAMAGE, certain: true },
+  ]);
 });
 
 test('a crash while a store is moved aside leaves the mark, and the next start goes on', async () => {
@@ -98,8 +100,8 @@ test('a crash while a store is moved aside leaves the mark, and the next start g
   const half = join(directory, 'damaged-2026-11-20T16-00-00.000Z-1');
   await mkdir(half);
   await rename(join(directory, 'snapshots'), join(half, 'snapshots'));
-  expect(await damageIn(directory)).toEqual(DAMAGE);
-  const aside = await setAside(directory);
+  expect(await readDamageMark(directory)).toEqual(DAMAGE);
+  const aside = await quarantineStore(directory);
   expect((await readdir(directory)).toSorted()).toEqual([
     'damaged-2026-11-20T16-00-00.000Z-1',
     'damaged-2026-11-20T16-00-00.000Z-2',
@@ -109,25 +111,25 @@ test('a crash while a store is moved aside leaves the mark, and the next start g
 
 test('I8: a disk that has damaged so many stores is given no other until somebody has looked', async () => {
   const directory = await temporaryDirectory();
-  for (let times = 0; times < SET_ASIDE_MAX; times++) {
+  for (let times = 0; times < QUARANTINED_MAX; times++) {
     await markDamaged(directory, DAMAGE);
-    await setAside(directory);
+    await quarantineStore(directory);
   }
   await markDamaged(directory, DAMAGE);
-  await expect(setAside(directory)).rejects.toMatchObject({
+  await expect(quarantineStore(directory)).rejects.toMatchObject({
     code: 'damaged',
     message: expect.stringMatching(/^3 damaged stores were already set aside.*check the disk/),
   });
-  expect(await damageIn(directory)).toEqual(DAMAGE);
+  expect(await readDamageMark(directory)).toEqual(DAMAGE);
 });
 
 test('examining finds a block that is missing, or another in its place, where a start does not look', async () => {
-  await examine(await closedLog());
+  await verifyStore(await closedLog());
   const missing = await withoutBlock(await closedLog(), 4);
   const misfiled = await withoutBlock(await closedLog(), 4, 6);
   for (const directory of [missing, misfiled]) {
     await (await Log.open(optionsFor(directory))).close();
-    await expect(examine(directory)).rejects.toMatchObject({
+    await expect(verifyStore(directory)).rejects.toMatchObject({
       code: 'damaged',
       message: expect.stringMatching(/^group main, entry 4: /),
     });
@@ -135,12 +137,12 @@ test('examining finds a block that is missing, or another in its place, where a 
 });
 
 test('examining an empty directory finds nothing wrong', async () => {
-  await examine(await temporaryDirectory());
+  await verifyStore(await temporaryDirectory());
 });
 
 test('a log tells of damage that it meets while it is read, whoever reads', async () => {
   const directory = await withoutBlock(await closedLog(), 4);
-  const told: LogFault[] = [];
+  const told: LogError[] = [];
   const log = await Log.open(optionsFor(directory, { onDamage: (fault) => told.push(fault) }));
   log.setCommitted(MAIN, 9);
   await expect(framesOf(log, MAIN, 1)).rejects.toMatchObject({ code: 'damaged' });

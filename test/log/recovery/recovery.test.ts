@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { FORMAT_VERSION } from '../../../src/log/store/identity.ts';
-import { sealed } from '../../../src/log/format/checked-value.ts';
+import { withChecksum } from '../../../src/log/format/checked-value.ts';
 import { IDENTITY_KEY } from '../../../src/log/store/keys.ts';
 import { Log } from '../../../src/log/log.ts';
 import {
@@ -107,7 +107,7 @@ const DAMAGE: readonly (readonly [string, (contents: Contents) => void, RegExp])
     (it) =>
       it.set(
         keysOf(it, 'h/')[0]!,
-        Buffer.from(sealed(Buffer.from(keysOf(it, 'h/')[0]!, 'latin1'), Buffer.of(0x80))),
+        Buffer.from(withChecksum(Buffer.from(keysOf(it, 'h/')[0]!, 'latin1'), Buffer.of(0x80))),
       ),
     /group main.*hard state is not the one batch 3 wrote/,
   ],
@@ -239,7 +239,7 @@ describe('the identity of a store', () => {
       formatVersion: FORMAT_VERSION + 1,
       createdAt: 0,
     };
-    contents.set('n', sealed(IDENTITY_KEY, Buffer.from(JSON.stringify(identity))));
+    contents.set('n', withChecksum(IDENTITY_KEY, Buffer.from(JSON.stringify(identity))));
     await expect(reopened(contents)).rejects.toMatchObject({
       code: 'newer-format',
       message: expect.stringContaining('start a newer build'),

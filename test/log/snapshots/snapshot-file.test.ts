@@ -3,7 +3,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { faultOf } from '../../../src/log/format/fault.ts';
+import { toLogError } from '../../../src/log/format/fault.ts';
 import { fileSystem } from '../../../src/log/store/files.ts';
 import { groupBytes } from '../../../src/log/format/group.ts';
 import { groupDirectory, SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
@@ -235,7 +235,7 @@ describe('keeping snapshots', () => {
 });
 
 test('a directory of snapshots that the disk cannot read is damage', async () => {
-  const lost = faultOf(Object.assign(new Error('scandir'), { code: 'EIO' }));
+  const lost = toLogError(Object.assign(new Error('scandir'), { code: 'EIO' }));
   const files = { ...fileSystem, names: () => Promise.reject(lost) };
   await expect(openedLog(await temporaryDirectory(), { files })).rejects.toMatchObject({
     code: 'damaged',

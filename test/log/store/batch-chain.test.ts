@@ -6,7 +6,7 @@ import {
   decodeLink,
   nextLink,
 } from '../../../src/log/store/batch-chain.ts';
-import { readChain, touchKey } from '../../../src/log/recovery/chain-check.ts';
+import { readChain, groupMapKey } from '../../../src/log/recovery/chain-check.ts';
 import { groupBytes } from '../../../src/log/format/group.ts';
 import { CHAIN_LINKS, linkKey } from '../../../src/log/store/keys.ts';
 import { JOB, MAIN } from '../../support/log/fixtures.ts';
@@ -89,8 +89,8 @@ describe('the chain', () => {
     await batch.write({ sync: true });
     const { lastTouches, broken } = await readChain(store);
     expect(broken).toBeUndefined();
-    expect(lastTouches.get(touchKey(MAIN))).toMatchObject({ last: 3, batch: 3 });
-    expect(lastTouches.get(touchKey(JOB))).toMatchObject({
+    expect(lastTouches.get(groupMapKey(MAIN))).toMatchObject({ last: 3, batch: 3 });
+    expect(lastTouches.get(groupMapKey(JOB))).toMatchObject({
       last: 8,
       term: 2,
       hardState: 5,
@@ -104,7 +104,7 @@ describe('the chain', () => {
     const chain = await readChain(store);
     expect(chain.broken).toMatchObject({ batch: 6 });
     expect(chain.end.number).toBe(5);
-    expect(chain.lastTouches.get(touchKey(MAIN))).toMatchObject({ last: 5 });
+    expect(chain.lastTouches.get(groupMapKey(MAIN))).toMatchObject({ last: 5 });
   });
 
   test('breaks where a link is not tied to the one before', async () => {

@@ -6,20 +6,20 @@ import {
   decodeBlock,
   encodeBlock,
   encodeChunk,
-  firstPlace,
+  firstStampOf,
   frameIn,
-  lastPlace,
-  pieces,
+  lastStampOf,
+  splitChunk,
   slice,
 } from '../../../src/log/store/block.ts';
-import { groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { groupKeys, keyWithNumber } from '../../../src/log/store/keys.ts';
 import { splitFrames } from '../../../src/log/format/frame.ts';
 import { frame, JOB, MAIN } from '../../support/log/fixtures.ts';
 
 const keys = groupKeys(MAIN);
 
 function blockFrom(first: number, frames: readonly Buffer[]): { key: Buffer; value: Buffer } {
-  const key = numbered(keys.block, first);
+  const key = keyWithNumber(keys.block, first);
   const bytes = frames.reduce((sum, { length }) => sum + length, 0);
   return { key, value: encodeBlock(key, frames, bytes) };
 }
@@ -71,9 +71,9 @@ describe('a block', () => {
   test('filed under another group, incarnation or index it is damage, though every byte is intact', () => {
     const { value } = blockFrom(5, run(5, 3));
     const elsewhere = [
-      numbered(groupKeys(JOB).block, 5),
-      numbered(groupKeys({ ...MAIN, incarnation: 1 }).block, 5),
-      numbered(keys.block, 6),
+      keyWithNumber(groupKeys(JOB).block, 5),
+      keyWithNumber(groupKeys({ ...MAIN, incarnation: 1 }).block, 5),
+      keyWithNumber(keys.block, 6),
     ];
     for (const key of elsewhere) expect(decodeBlock(key, value)).toBeUndefined();
   });
@@ -117,7 +117,7 @@ describe('a part of a block', () => {
 
   test('stands on its own as a block', () => {
     const part = slice(decoded(10, run(10, 5)), 10, 12);
-    const key = numbered(keys.block, 10);
+    const key = keyWithNumber(keys.block, 10);
     expect(decodeBlock(key, encodeChunk(key, part))).toEqual(part);
   });
 
@@ -125,8 +125,8 @@ describe('a part of a block', () => {
     const frames = run(1, 4, (at) => at + 1);
     const block = decoded(1, frames);
     expect(frameIn(block, 3)).toEqual(frames[2]);
-    expect(firstPlace(block)).toMatchObject({ index: 1, term: 1 });
-    expect(lastPlace(block)).toMatchObject({ index: 4, term: 4 });
+    expect(firstStampOf(block)).toMatchObject({ index: 1, term: 1 });
+    expect(lastStampOf(block)).toMatchObject({ index: 4, term: 4 });
   });
 });
 
@@ -138,7 +138,7 @@ describe('pieces of a block', () => {
         fc.integer({ min: 1, max: 2_000 }),
         (count, budget) => {
           const frames = run(1, count);
-          const cut = [...pieces(decoded(1, frames), budget)];
+          const cut = [...splitChunk(decoded(1, frames), budget)];
           expect(cut.flatMap((piece) => splitFrames(piece.frames))).toEqual(frames);
           for (const piece of cut)
             if (piece.last > piece.first) expect(piece.frames.length).toBeLessThanOrEqual(budget);
@@ -149,7 +149,7 @@ describe('pieces of a block', () => {
 
   test('a frame larger than the budget is a piece of its own', () => {
     const frames = [frame(1), frame(2, { data: 'x'.repeat(5_000) }), frame(3)];
-    const cut = [...pieces(decoded(1, frames), 1_000)];
+    const cut = [...splitChunk(decoded(1, frames), 1_000)];
     expect(cut.map(({ first, last }) => [first, last])).toEqual([
       [1, 1],
       [2, 2],

@@ -9,7 +9,7 @@ import {
   groupOfKey,
   KIND,
   linkKey,
-  numbered,
+  keyWithNumber,
   numberOf,
 } from '../../../src/log/store/keys.ts';
 import { JOB, MAIN } from '../../support/log/fixtures.ts';
@@ -23,7 +23,7 @@ test('a group is read back from its bytes and from every key of it', () => {
   fc.assert(
     fc.property(anyGroup, fc.maxSafeNat(), (group, number) => {
       expect(readGroup(groupBytes(group), 0)?.group).toEqual(group);
-      const key = numbered(groupKeys(group).block, number);
+      const key = keyWithNumber(groupKeys(group).block, number);
       expect(groupOfKey(key).group).toEqual(group);
       expect(numberOf(key)).toBe(number);
     }),
@@ -34,7 +34,7 @@ test('the order of the keys of a group is the order of its indices', () => {
   const { block } = groupKeys(MAIN);
   fc.assert(
     fc.property(fc.maxSafeNat(), fc.maxSafeNat(), (one, other) => {
-      const order = Buffer.compare(numbered(block, one), numbered(block, other));
+      const order = Buffer.compare(keyWithNumber(block, one), keyWithNumber(block, other));
       expect(order).toBe(Math.sign(one - other));
     }),
   );
@@ -45,7 +45,7 @@ test('the keys of two groups never lie in each other, whatever their ids', () =>
     fc.property(anyGroup, anyGroup, fc.maxSafeNat(), (one, other, number) => {
       fc.pre(!groupBytes(one).equals(groupBytes(other)));
       const { from, to } = everyNumber(groupKeys(one).block);
-      const key = numbered(groupKeys(other).block, number);
+      const key = keyWithNumber(groupKeys(other).block, number);
       expect(Buffer.compare(key, from) >= 0 && Buffer.compare(key, to) <= 0).toBe(false);
     }),
   );
@@ -57,7 +57,7 @@ test('the range of a kind holds the keys of every group and of no other kind', (
     Buffer.compare(key, from) >= 0 && Buffer.compare(key, to) <= 0;
   for (const group of [MAIN, JOB]) {
     const keys = groupKeys(group);
-    expect(within(numbered(keys.block, Number.MAX_SAFE_INTEGER))).toBe(true);
+    expect(within(keyWithNumber(keys.block, Number.MAX_SAFE_INTEGER))).toBe(true);
     for (const key of [keys.hardState, keys.floor, keys.page, linkKey(1)])
       expect(within(key)).toBe(false);
   }

@@ -3,11 +3,11 @@ import { cp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Archive } from '../../../src/log/offline/archive.ts';
-import { examine } from '../../../src/log/recovery/store-check.ts';
+import { verifyStore } from '../../../src/log/recovery/store-check.ts';
 import { type Files, fileSystem } from '../../../src/log/store/files.ts';
 import { Log } from '../../../src/log/log.ts';
 import {
-  assertNothingGone,
+  assertNoLostBatches,
   LastBatchMarker,
   lastBatchFile,
 } from '../../../src/log/store/last-batch-marker.ts';
@@ -32,7 +32,7 @@ async function killedLog(): Promise<string> {
   const log = await Log.open(optionsFor(live));
   for (let index = 1; index <= ENTRIES; index += 1) await log.append(MAIN, frame(index), 'data');
   await expect
-    .poll(() => assertNothingGone(markedIn(live, log), ENTRIES - 1).catch(() => 'seen'))
+    .poll(() => assertNoLostBatches(markedIn(live, log), ENTRIES - 1).catch(() => 'seen'))
     .toBe('seen');
   await cp(live, directory, { recursive: true });
   await log.close();
@@ -64,7 +64,7 @@ describe('a store whose newest batches are gone', () => {
       code: 'damaged',
       message: expect.stringMatching(GONE),
     });
-    await expect(examine(directory)).rejects.toThrow(GONE);
+    await expect(verifyStore(directory)).rejects.toThrow(GONE);
     const opened = await Archive.open(directory);
     if (opened.kind !== 'archive') throw new Error(opened.kind);
     expect(opened.archive.faults).toMatchObject([{ reason: expect.stringMatching(GONE) }]);
@@ -86,7 +86,7 @@ describe('a store whose newest batches are gone', () => {
     }
     const files = fileSystem;
     await expect(
-      assertNothingGone({ directory, files, storeId: 'another' }, 0),
+      assertNoLostBatches({ directory, files, storeId: 'another' }, 0),
     ).resolves.toBeUndefined();
   });
 });
@@ -102,8 +102,8 @@ test('the last batch is marked when a log is closed, and its successor goes on f
   const { batches } = (await openedLog(directory)).recovery;
   const { identity } = log;
   const marked = { directory, files: fileSystem, storeId: identity.storeId };
-  await expect(assertNothingGone(marked, batches)).resolves.toBeUndefined();
-  await expect(assertNothingGone(marked, batches - 1)).rejects.toMatchObject({
+  await expect(assertNoLostBatches(marked, batches)).resolves.toBeUndefined();
+  await expect(assertNoLostBatches(marked, batches - 1)).rejects.toMatchObject({
     code: 'damaged',
   });
 });
@@ -112,9 +112,9 @@ test('a log that begins empty is marked from its first batch on', async () => {
   const directory = await temporaryDirectory();
   const log = await openedLog(directory);
   const marked = markedIn(directory, log);
-  await assertNothingGone(marked, 0);
+  await assertNoLostBatches(marked, 0);
   await log.append(MAIN, frame(1), 'data');
-  await expect.poll(() => assertNothingGone(marked, 0).catch(() => 'seen')).toBe('seen');
+  await expect.poll(() => assertNoLostBatches(marked, 0).catch(() => 'seen')).toBe('seen');
 });
 
 test('where there was no room for a marker, there is one when there is', async () => {
@@ -139,20 +139,20 @@ test('where there was no room for a marker, there is one when there is', async (
   };
   const marked = { directory, files, storeId: 'store' };
   const marker = new LastBatchMarker(marked, new CountingClock());
-  marker.saw(1);
+  marker.record(1);
   await expect.poll(() => tried === 1 && open === 0).toBe(true);
   isFull = false;
-  marker.saw(2);
+  marker.record(2);
   await marker.stop();
-  await expect(assertNothingGone(marked, 1)).rejects.toThrow('batch 2 was on the disk');
+  await expect(assertNoLostBatches(marked, 1)).rejects.toThrow('batch 2 was on the disk');
 });
 
 test('a busy log is marked now and then, and a marker that cannot be written hinders nobody', async () => {
   const written: number[] = [];
   const counting: Files = {
     ...fileSystem,
-    note: async (path) => {
-      const note = await fileSystem.note(path);
+    openInPlace: async (path) => {
+      const note = await fileSystem.openInPlace(path);
       return {
         ...note,
         write: (bytes) => {
@@ -173,12 +173,12 @@ test('a busy log is marked now and then, and a marker that cannot be written hin
     },
   };
   const marker = new LastBatchMarker({ directory, files: counting, storeId: 'store' }, clock);
-  for (let batch = 1; batch <= 50; batch += 1) marker.saw(batch);
+  for (let batch = 1; batch <= 50; batch += 1) marker.record(batch);
   await expect.poll(() => rests.length).toBe(1);
   rests[0]!();
   await expect.poll(() => rests.length).toBe(2);
   expect(written).toEqual([50]);
-  marker.saw(51);
+  marker.record(51);
   await marker.stop();
   expect(written).toEqual([50, 51]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { blockOf, type Chunk, encodeBlock, Slab } from '../../../src/log/store/block.ts';
-import { numbered } from '../../../src/log/store/keys.ts';
+import { keyWithNumber } from '../../../src/log/store/keys.ts';
 
 const KIB = 1024;
 
@@ -23,7 +23,7 @@ test('what does not fit begins another slab, and what is large has a buffer of i
 });
 
 test('I8: blocks that are kept weigh little more than their frames, whatever was written between them', () => {
-  const key = numbered(Buffer.from('e/'), 1);
+  const key = keyWithNumber(Buffer.from('e/'), 1);
   const kept: Chunk[] = [];
   for (let count = 0; count < 1_000; count++) {
     kept.push(blockOf(key, encodeBlock(key, [Buffer.alloc(500)], 500)));

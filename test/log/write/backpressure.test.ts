@@ -4,7 +4,7 @@ import {
   levelAt,
   QUEUE_BYTES_MAX,
   QUEUE_ENTRIES_MAX,
-  worse,
+  higherLevel,
 } from '../../../src/log/write/backpressure.ts';
 import { TRAFFIC } from '../../../src/log/format/traffic.ts';
 
@@ -12,7 +12,7 @@ const SHARED = QUEUE_ENTRIES_MAX * 0.9;
 
 function filled(entries: number, bytes = 0): Backpressure {
   const backpressure = new Backpressure();
-  backpressure.joined(entries, bytes);
+  backpressure.add(entries, bytes);
   return backpressure;
 }
 
@@ -69,12 +69,12 @@ describe('admission', () => {
 
   test('what left the queue makes room again', () => {
     const backpressure = filled(QUEUE_ENTRIES_MAX);
-    backpressure.left(QUEUE_ENTRIES_MAX, 0);
+    backpressure.remove(QUEUE_ENTRIES_MAX, 0);
     expect(backpressure).toMatchObject({ level: 'none', entries: 0, peak: QUEUE_ENTRIES_MAX });
   });
 });
 
 test('of two levels the worse one counts', () => {
-  expect(worse('none', 'batch')).toBe('batch');
-  expect(worse('reject', 'throttle')).toBe('reject');
+  expect(higherLevel('none', 'batch')).toBe('batch');
+  expect(higherLevel('reject', 'throttle')).toBe('reject');
 });

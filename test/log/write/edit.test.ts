@@ -4,7 +4,7 @@ import type { Chunk } from '../../../src/log/store/block.ts';
 import { Compacted } from '../../../src/log/format/fault.ts';
 import { Log } from '../../../src/log/log.ts';
 import { encodeOutcomePage, GENESIS_DIGEST } from '../../../src/log/format/outcome-page.ts';
-import { Settlement } from '../../../src/log/write/batch.ts';
+import { Deferred } from '../../../src/log/write/batch.ts';
 import {
   appendRange,
   frame,
@@ -254,7 +254,7 @@ describe('starting after a snapshot', () => {
 describe('what an edit leaves behind', () => {
   /** A long log before a snapshot takes its place, whose clearing begins and does not end by itself. */
   async function leavingMuch(): Promise<{ readonly log: Log; readonly clear: () => void }> {
-    const cleared = new Settlement();
+    const cleared = new Deferred();
     const behaviour = { beforeClear: () => cleared.promise };
     const log = await Log.open(
       optionsFor('/nowhere', { store: memoryStore(new Map(), behaviour) }),

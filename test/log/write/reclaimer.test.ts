@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { everyNumber, groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { everyNumber, groupKeys, keyWithNumber } from '../../../src/log/store/keys.ts';
 import { Log } from '../../../src/log/log.ts';
 import { Reclaimer } from '../../../src/log/write/reclaimer.ts';
 import type { Range } from '../../../src/log/store/store.ts';
@@ -35,7 +35,7 @@ test('neighbours share a merge, which leaves out a large group between them', as
   const store = await memoryStore(new Map())('/nowhere');
   const batch = store.batch();
   for (const number of [1, 2, 3, 4])
-    batch.put(numbered(groupKeys(job(number)).block, 1), Buffer.alloc(3 * MIB));
+    batch.put(keyWithNumber(groupKeys(job(number)).block, 1), Buffer.alloc(3 * MIB));
   await batch.write({ sync: true });
   const merged: Range[] = [];
   // As in LevelDB, what is cleared keeps its size until it is merged.

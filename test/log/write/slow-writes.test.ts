@@ -1,11 +1,11 @@
 /** A disk that does not answer is noticed, and said once; one that is merely slow is not. */
 import { expect, test } from 'vitest';
-import { SlowWrites } from '../../../src/log/write/slow-writes.ts';
+import { SlowWriteDetector } from '../../../src/log/write/slow-writes.ts';
 
 class Hand {
   time = 0;
   readonly told: boolean[] = [];
-  readonly writes: SlowWrites;
+  readonly writes: SlowWriteDetector;
   #timers: { readonly at: number; readonly task: () => void }[] = [];
 
   constructor() {
@@ -18,7 +18,7 @@ class Hand {
         return () => void (this.#timers = this.#timers.filter((other) => other !== timer));
       },
     };
-    this.writes = new SlowWrites(clock, (isSilent) => this.told.push(isSilent));
+    this.writes = new SlowWriteDetector(clock, (isSilent) => this.told.push(isSilent));
   }
 
   get waiting(): number {
@@ -35,21 +35,21 @@ class Hand {
   }
 
   write(seconds: number): void {
-    this.writes.begins();
+    this.writes.beginWrite();
     this.pass(seconds);
-    this.writes.ends();
+    this.writes.endWrite();
   }
 }
 
 test('a write that takes seconds is told of once, and that it is over when all is well for a while', () => {
   const hand = new Hand();
-  hand.writes.begins();
+  hand.writes.beginWrite();
   hand.pass(4);
   expect(hand.told).toEqual([]);
   hand.pass(56);
   expect(hand.told).toEqual([true]);
   expect(hand.writes.waited).toBe(60_000);
-  hand.writes.ends();
+  hand.writes.endWrite();
   // It is silent for as long as one write after another takes so long.
   for (let write = 0; write < 5; write += 1) hand.write(6);
   expect([hand.told, hand.writes.isSilent]).toEqual([[true], true]);

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
   KnownPeers,
-  addressesOfOthers,
-  mustJoin,
-  repairsFromOthers,
-  toBeJoined,
+  readPeerAddresses,
+  markMustJoin,
+  canRepairFromPeers,
+  readJoinAddresses,
 } from '../../../src/node/engines/known-peers.ts';
 import { type Member, type Members, NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { temporaryDirectory } from '../../support/log/fixtures.ts';
@@ -31,34 +31,34 @@ async function knowing(dataDir: string, ...seen: readonly Members[]): Promise<vo
 
 test('a node whose settings name nobody knows those who take part with it, and repairs itself from them', async () => {
   const dataDir = await temporaryDirectory();
-  expect(await repairsFromOthers({ dataDir, cluster: ALONE })).toBe(false);
+  expect(await canRepairFromPeers({ dataDir, cluster: ALONE })).toBe(false);
   await knowing(dataDir, membersOf('a', 'b'), membersOf('a', 'b', 'c'));
-  expect(await addressesOfOthers({ dataDir, cluster: { ...ALONE, join: ['d:1'] } })).toEqual([
+  expect(await readPeerAddresses({ dataDir, cluster: { ...ALONE, join: ['d:1'] } })).toEqual([
     'd:1',
     'b:4321',
     'c:4321',
   ]);
-  expect(await repairsFromOthers({ dataDir, cluster: ALONE })).toBe(true);
+  expect(await canRepairFromPeers({ dataDir, cluster: ALONE })).toBe(true);
   const forbidden = { ...ALONE, repairsFromPeers: false };
-  expect(await repairsFromOthers({ dataDir, cluster: forbidden })).toBe(false);
-  expect(await repairsFromOthers({ dataDir, cluster: undefined })).toBe(false);
+  expect(await canRepairFromPeers({ dataDir, cluster: forbidden })).toBe(false);
+  expect(await canRepairFromPeers({ dataDir, cluster: undefined })).toBe(false);
 });
 
 test('who is alone again has nobody to learn from', async () => {
   const dataDir = await temporaryDirectory();
   await knowing(dataDir, membersOf('a', 'b'), membersOf('a'));
-  expect(await repairsFromOthers({ dataDir, cluster: ALONE })).toBe(false);
+  expect(await canRepairFromPeers({ dataDir, cluster: ALONE })).toBe(false);
 });
 
 test('they are joined only after the store went aside, and until the node takes part', async () => {
   const dataDir = await temporaryDirectory();
   await knowing(dataDir, membersOf('a', 'b'));
-  expect(await toBeJoined(dataDir)).toEqual([]);
-  await mustJoin(dataDir);
+  expect(await readJoinAddresses(dataDir)).toEqual([]);
+  await markMustJoin(dataDir);
   await knowing(dataDir, NO_MEMBERS);
-  expect(await toBeJoined(dataDir)).toEqual(['b:4321']);
+  expect(await readJoinAddresses(dataDir)).toEqual(['b:4321']);
   await knowing(dataDir, membersOf('a', 'b'));
-  expect(await toBeJoined(dataDir)).toEqual([]);
+  expect(await readJoinAddresses(dataDir)).toEqual([]);
 });
 
 test('what cannot be read says nothing', async () => {
@@ -66,6 +66,6 @@ test('what cannot be read says nothing', async () => {
   await knowing(dataDir, membersOf('a', 'b'));
   const path = join(dataDir, 'others.json');
   await writeFile(path, (await readFile(path, 'utf8')).slice(0, 12));
-  expect(await addressesOfOthers({ dataDir, cluster: ALONE })).toEqual([]);
-  expect(await toBeJoined(dataDir)).toEqual([]);
+  expect(await readPeerAddresses({ dataDir, cluster: ALONE })).toEqual([]);
+  expect(await readJoinAddresses(dataDir)).toEqual([]);
 });

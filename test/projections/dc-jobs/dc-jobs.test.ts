@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { type DcJobView, dcJobView } from '../../../src/projections/dc-jobs/dc-job-queries.ts';
 import {
-  DC_JOB_CELLS,
+  LEGAL_DC_JOB_COMMANDS,
   DC_JOB_COMMANDS,
   type DcJobCommand,
-  NEXT,
-  WORKFLOW_CELLS,
+  WORKFLOW_TRANSITIONS,
+  LEGAL_WORKFLOW_COMMANDS,
   WORKFLOW_COMMANDS,
   WORKFLOW_STATUSES,
   type WorkflowCommand,
@@ -242,7 +242,7 @@ describe.each(JOB_STATUSES.filter((status) => status !== 'submitted'))(
     test.each(commands)('meets %s as its cell says', (command) => {
       const manager = jobIn(state);
       const fields = fieldsOf(manager, command);
-      if (DC_JOB_CELLS[state][command]) manager.do(command, fields);
+      if (LEGAL_DC_JOB_COMMANDS[state][command]) manager.do(command, fields);
       else
         expect(manager.refused(command, fields)).toMatchObject({
           code: 'illegal-transition',
@@ -282,16 +282,21 @@ describe.each(WORKFLOW_STATUSES)('a workflow that is %s', (state) => {
     const outcome = workflowIn(state).apply(command, FIELDS[command]);
     const isRefused = 'code' in outcome && outcome.code === 'illegal-transition';
     const isNext = command === 'update_workflow_status' && state !== 'failed';
-    if (!WORKFLOW_CELLS[state][command]) expect(isRefused).toBe(true);
+    if (!LEGAL_WORKFLOW_COMMANDS[state][command]) expect(isRefused).toBe(true);
     else if (!isNext) expect(isRefused).toBe(false);
     const mark = MARKS[command];
-    if (mark !== undefined) expect(WORKFLOW_CELLS[state][command]).toBe(NEXT[state].includes(mark));
+    if (mark !== undefined)
+      expect(LEGAL_WORKFLOW_COMMANDS[state][command]).toBe(
+        WORKFLOW_TRANSITIONS[state].includes(mark),
+      );
   });
 
   test('moves only where its states lead', () => {
     for (const status of WORKFLOW_STATUSES.filter((to) => to !== state)) {
       const outcome = workflowIn(state).apply('update_workflow_status', { ...FLOW, status });
-      expect(outcome.kind, status).toBe(NEXT[state].includes(status) ? 'applied' : 'refused');
+      expect(outcome.kind, status).toBe(
+        WORKFLOW_TRANSITIONS[state].includes(status) ? 'applied' : 'refused',
+      );
     }
   });
 });

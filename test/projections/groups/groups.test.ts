@@ -5,7 +5,7 @@ import {
   type GroupRow,
   MAX_GROUPS,
 } from '../../../src/projections/groups/group-table.ts';
-import { SEALED_LOGS, sealedLogNamed } from '../../../src/projections/groups/sealed-logs.ts';
+import { SEALED_LOGS, sealedLogByName } from '../../../src/projections/groups/sealed-logs.ts';
 import { GROUP_SUMMARIES } from '../../../src/projections/groups/summaries.ts';
 import { World } from '../../support/projections/world.ts';
 
@@ -144,8 +144,8 @@ describe('the log of a sealed group', () => {
     world.do('job_sealed', { ...seal, incarnation: 1 });
     founded(world).do('destroy_group', JOB);
     expect(world.pass(retention_ms - 1).duties()).toEqual([]);
-    expect(sealedLogNamed(world.tables, 'job/42@1')).toMatchObject({ sealed_root: ROOT });
-    expect(sealedLogNamed(world.tables, 'job/43@1')).toBeUndefined();
+    expect(sealedLogByName(world.tables, 'job/42@1')).toMatchObject({ sealed_root: ROOT });
+    expect(sealedLogByName(world.tables, 'job/43@1')).toBeUndefined();
     expect([...world.tables.of(GROUP_SUMMARIES).rows()]).toEqual([summary(8, 'completed')]);
     expect(world.pass(1).duties()).toEqual(['delete_sealed_log']);
     expect([world.tables.of(SEALED_LOGS).size, world.tables.of(GROUP_SUMMARIES).size]).toEqual([

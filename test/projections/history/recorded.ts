@@ -1,10 +1,10 @@
 /** A log in memory, as a machine recorded it: evidence without a disk. */
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { type Command, encodeCommand } from '../../../src/log/format/command.ts';
-import { type Place, sealFrame } from '../../../src/log/format/frame.ts';
-import type { SeenEntry, Sighting } from '../../../src/log/format/audit-record.ts';
+import { type FrameStamp, stampFrame } from '../../../src/log/format/frame.ts';
+import type { AuditEntry, AuditRecord } from '../../../src/log/format/audit-record.ts';
 import { decodeEntry } from '../../../src/log/format/command.ts';
-import type { Evidence, SnapshotEvidence } from '../../../src/projections/history/evidence.ts';
+import type { AuditSource, AuditSnapshot } from '../../../src/projections/history/evidence.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import {
@@ -13,9 +13,9 @@ import {
   type SnapshotRoots,
 } from '../../../src/projections/machine/snapshot.ts';
 
-export function seen(command: Command, place: Place, outcome?: Uint8Array): SeenEntry {
+export function seen(command: Command, place: FrameStamp, outcome?: Uint8Array): AuditEntry {
   const frame = encodeCommand(command);
-  sealFrame(frame, place);
+  stampFrame(frame, place);
   return {
     kind: 'entry',
     index: place.index,
@@ -29,8 +29,8 @@ export function seen(command: Command, place: Place, outcome?: Uint8Array): Seen
 /** Records what a machine makes of commands. */
 export class Recorded {
   readonly machine = new Machine({ projections: MAIN_PROJECTIONS });
-  readonly sightings: Sighting[] = [];
-  readonly snapshots: SnapshotEvidence[] = [];
+  readonly sightings: AuditRecord[] = [];
+  readonly snapshots: AuditSnapshot[] = [];
 
   propose(type: string, data: Record<string, unknown>, { term = 1, stamp = 1_000 } = {}): number {
     const index = this.machine.position.index + 1;
@@ -68,8 +68,8 @@ export class Recorded {
 
   /** Everything, or what `change` leaves of it. */
   evidence(
-    change: (sightings: readonly Sighting[]) => readonly Sighting[] = (all) => all,
-  ): Evidence {
+    change: (sightings: readonly AuditRecord[]) => readonly AuditRecord[] = (all) => all,
+  ): AuditSource {
     const sightings = change(this.sightings);
     return {
       group: { id: 'main', incarnation: 0 },
@@ -87,13 +87,13 @@ async function* given(slices: readonly Buffer[]): AsyncGenerator<Buffer> {
 }
 
 /** Pages of an odd size, so that nothing depends on where one ends. */
-async function* pages(sightings: readonly Sighting[]): AsyncGenerator<readonly Sighting[]> {
+async function* pages(sightings: readonly AuditRecord[]): AsyncGenerator<readonly AuditRecord[]> {
   for (let from = 0; from < sightings.length; from += 7)
     yield await Promise.resolve(sightings.slice(from, from + 7));
 }
 
 /** The same evidence with one sighting replaced. */
-export function replaced(index: number, by: (entry: SeenEntry) => readonly Sighting[]) {
-  return (sightings: readonly Sighting[]): readonly Sighting[] =>
+export function replaced(index: number, by: (entry: AuditEntry) => readonly AuditRecord[]) {
+  return (sightings: readonly AuditRecord[]): readonly AuditRecord[] =>
     sightings.flatMap((it) => (it.kind === 'entry' && it.index === index ? by(it) : [it]));
 }

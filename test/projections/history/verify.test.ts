@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeEntry, packr } from '../../../src/log/format/command.ts';
-import { sealFrame } from '../../../src/log/format/frame.ts';
-import type { SeenEntry, Sighting } from '../../../src/log/format/audit-record.ts';
-import { type Evidence, FINDINGS_MAX } from '../../../src/projections/history/evidence.ts';
+import { stampFrame } from '../../../src/log/format/frame.ts';
+import type { AuditEntry, AuditRecord } from '../../../src/log/format/audit-record.ts';
+import { type AuditSource, FINDINGS_MAX } from '../../../src/projections/history/evidence.ts';
 import { replay, type ReplayOptions } from '../../../src/projections/history/replay.ts';
 import { survey } from '../../../src/projections/history/survey.ts';
 import { verify } from '../../../src/projections/history/verify.ts';
@@ -24,15 +24,15 @@ function recorded(): { log: Recorded; snapshot: number } {
   return { log, snapshot: root.at_index };
 }
 
-async function problems(evidence: Evidence): Promise<readonly string[]> {
+async function problems(evidence: AuditSource): Promise<readonly string[]> {
   const { findings } = await verify(evidence, unseen);
   return findings.map(({ index, problem }) => `${index}: ${problem}`);
 }
 
 function placed(
-  entry: SeenEntry,
+  entry: AuditEntry,
   place: { term?: number; index?: number; at?: number },
-): SeenEntry {
+): AuditEntry {
   const { term, index, at, ...command } = decodeEntry(entry.frame);
   return seen(command, { term, index, at, ...place }, entry.outcome);
 }
@@ -78,7 +78,7 @@ describe('verify', () => {
       replaced(10, (entry) => {
         const frame = Buffer.from(entry.frame);
         frame[24] = 2;
-        sealFrame(frame, { term: 1, index: 10, at: 10_000 });
+        stampFrame(frame, { term: 1, index: 10, at: 10_000 });
         return [{ ...entry, frame }];
       }),
     );
@@ -151,7 +151,7 @@ describe('verify', () => {
 
   test('findings beyond the limit are counted and not kept', async () => {
     const log = new Recorded();
-    const damage = (index: number): Sighting => ({
+    const damage = (index: number): AuditRecord => ({
       kind: 'damage',
       what: 'entry',
       index,

@@ -1,7 +1,7 @@
 /** I8: the large bounds of `docs/jobs.md`, each reached. The small ones are beside their rules. */
 import { expect, test } from 'vitest';
 import { Measuring } from '../../../src/client/measuring.ts';
-import { SEALED_LOGS, sealedLogNamed } from '../../../src/projections/groups/sealed-logs.ts';
+import { SEALED_LOGS, sealedLogByName } from '../../../src/projections/groups/sealed-logs.ts';
 import { statsSteps } from '../../../src/projections/stats/stat-queries.ts';
 import { STATS_SOURCES, STATS_WINDOWS } from '../../../src/projections/stats/stats.ts';
 import { limited } from '../limited.ts';
@@ -93,7 +93,7 @@ test('windows of measurements: their sources, one answer, their bytes', () => {
   expect(statsSteps(world.tables, { job_id: 'j', from: 0, to: 2, step_ms: 1 })).toBeUndefined();
   const values = Array.from({ length: 2000 }, () => ({ value: Math.PI, count: 1e15 }));
   times(500, (boot) => flush(`b${boot}`, values));
-  expect(Math.ceil(world.tables.of(STATS_WINDOWS).saidOver / MIB)).toBe(32);
+  expect(Math.ceil(world.tables.of(STATS_WINDOWS).endedPayloadBytes / MIB)).toBe(32);
 });
 
 test('the bytes that a collector could not write', async () => {
@@ -122,5 +122,5 @@ test('sealed logs', () => {
     });
   });
   expect(world.tables.of(SEALED_LOGS).size).toBe(10_000);
-  expect(sealedLogNamed(world.tables, 'job/j0')).toBeUndefined();
+  expect(sealedLogByName(world.tables, 'job/j0')).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 /** The commands of gates and managers are the same in every kind of group, and so is what follows from a death. */
 import { expect, test } from 'vitest';
-import { holdersIn } from '../../../src/projections/groups/gone-holders.ts';
+import { openClaimHolders } from '../../../src/projections/groups/gone-holders.ts';
 import { cutSnapshot, encodeSnapshot } from '../../../src/projections/machine/snapshot.ts';
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { projectionsOf } from '../../../src/projections/registry.ts';
@@ -62,7 +62,10 @@ test('in a group, what the node claimed after it was back stays', () => {
   const gone_at = world.now;
   world.pass(1).do('update_dc_manager', { job_id: 'open', dc_id: 'north', manager_id: 'm1' });
   expect(world.do('release_node_claims', { node_id: 'm1', gone_at }).facts).toMatchObject(RELEASED);
-  expect(Object.fromEntries(holdersIn(world.tables))).toEqual({ m1: gone_at + 1, m2: gone_at });
+  expect(Object.fromEntries(openClaimHolders(world.tables))).toEqual({
+    m1: gone_at + 1,
+    m2: gone_at,
+  });
 });
 
 test('by rules version 1, a group has the roots that the first release computes', () => {

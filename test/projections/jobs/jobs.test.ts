@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import {
   isEnd,
-  JOB_CELLS,
+  LEGAL_JOB_COMMANDS,
   JOB_COMMANDS,
   JOB_STATUSES,
   type JobCommand,
@@ -346,7 +346,7 @@ describe.each(['absent', ...JOB_STATUSES] as const)('a job that is %s', (state) 
       world.do('set_job', { job_id: 'j', status: state });
     }
     const data = { job_id: 'j', ...COMMANDS[command](world) };
-    if (JOB_CELLS[state][command]) {
+    if (LEGAL_JOB_COMMANDS[state][command]) {
       world.do(command, data);
       return;
     }

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { SlotMark } from '../../../src/base/session-key.ts';
+import type { SessionKeyParts } from '../../../src/base/session-key.ts';
 import {
   CLIENT_IDLE_MS,
   CLIENT_SESSIONS,
@@ -30,7 +30,7 @@ function open(): number {
   return time.machine.position.index;
 }
 
-function add(client: number, mark: Partial<SlotMark> = {}, actor = 'ann') {
+function add(client: number, mark: Partial<SessionKeyParts> = {}, actor = 'ann') {
   const once = { client, nonce: NONCE, slot: 0, seq: 1, ...mark };
   return time.apply('add', {}, { once, actor });
 }

@@ -5,8 +5,8 @@ import {
   currentHistory,
   HISTORIES,
   histories,
-  historyOfGroup,
-  partingFrom,
+  requiredGroupHistory,
+  findHistoryDivergence,
 } from '../../../src/projections/machine/histories.ts';
 import { rules } from '../../../src/projections/machine/rules.ts';
 import { locks } from '../../../src/projections/locks/locks.ts';
@@ -103,7 +103,7 @@ describe('cursors', () => {
     ['of the second one, beyond', 'h2', 5, { history: 'h3', parted: 4 }],
     ['of another log', 'other', 1, { history: 'h3', parted: undefined }],
   ])('%s', (_what, history, index, parting) => {
-    expect(partingFrom(tables, 'c1', { history, index })).toEqual(parting);
+    expect(findHistoryDivergence(tables, 'c1', { history, index })).toEqual(parting);
   });
 
   test('a log that never went on from a copy has the history of its cluster', () => {
@@ -112,10 +112,10 @@ describe('cursors', () => {
   });
 
   test('groups that were there before follow, newer ones do not', () => {
-    expect(historyOfGroup(tables, { id: 'job/1', incarnation: 2 })).toBe('h3:2');
+    expect(requiredGroupHistory(tables, { id: 'job/1', incarnation: 2 })).toBe('h3:2');
     const { token } = third.time.machine.momentAt(0);
-    expect(historyOfGroup(tables, { id: 'job/1', incarnation: token + 1 })).toBeUndefined();
-    expect(historyOfGroup(undefined, { id: 'job/1', incarnation: 2 })).toBeUndefined();
+    expect(requiredGroupHistory(tables, { id: 'job/1', incarnation: token + 1 })).toBeUndefined();
+    expect(requiredGroupHistory(undefined, { id: 'job/1', incarnation: 2 })).toBeUndefined();
   });
 });
 
@@ -135,6 +135,8 @@ test('the newest hundred histories are kept', () => {
   }
   const { tables } = time.machine;
   expect(tables.of(HISTORIES).size).toBe(100);
-  expect(partingFrom(tables, 'c1', { history: 'c1', index: 0 })).toMatchObject({ history: 'h102' });
-  expect(partingFrom(tables, 'c1', { history: 'h50', index: 10 })).toBeUndefined();
+  expect(findHistoryDivergence(tables, 'c1', { history: 'c1', index: 0 })).toMatchObject({
+    history: 'h102',
+  });
+  expect(findHistoryDivergence(tables, 'c1', { history: 'h50', index: 10 })).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { UpgradeRequired } from '../../../src/projections/machine/machine.ts';
+import { UpgradeRequiredError } from '../../../src/projections/machine/machine.ts';
 import type { Projection } from '../../../src/projections/machine/projection.ts';
 import {
   RULES_VERSION,
@@ -75,7 +75,7 @@ describe('the rules version in force', () => {
       expect(time.apply('raise_rules_version', { version: next }).kind).toBe('applied');
     const before = stateOf(time.machine);
     const upgrade = `put rules version ${version} in force, and this build knows versions up to ${RULES_VERSION}`;
-    expect(() => time.apply('add')).toThrow(UpgradeRequired);
+    expect(() => time.apply('add')).toThrow(UpgradeRequiredError);
     expect(() => time.apply('add')).toThrow(upgrade);
     expect(() => time.machine.dryRun({ type: 'add', data: {}, at: time.at })).toThrow(upgrade);
     expect(stateOf(time.machine)).toEqual(before);

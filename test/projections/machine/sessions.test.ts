@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { RetryMark } from '../../../src/log/format/command.ts';
+import type { DedupKey } from '../../../src/log/format/command.ts';
 import type { Outcome, RefusalCode } from '../../../src/projections/machine/outcome.ts';
 import { rules } from '../../../src/projections/machine/rules.ts';
 import {
@@ -30,7 +30,7 @@ function sum(): number {
   return time.machine.tables.of(TALLIES).get('t')?.sum ?? 0;
 }
 
-function once(mark: RetryMark, actor = 'ann'): Outcome {
+function once(mark: DedupKey, actor = 'ann'): Outcome {
   return time.apply('add', {}, { once: mark, actor });
 }
 

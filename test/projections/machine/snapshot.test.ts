@@ -272,7 +272,7 @@ describe('a snapshot file on a bad disk', () => {
       fc.asyncProperty(fc.nat(bytes.length * 8 - 1), async (bit) => {
         await flip(snapshots, bit);
         const restoring = restoreSnapshot(new Machine(OPTIONS), await snapshots.open(INDEX));
-        await expect(restoring).rejects.toMatchObject({ name: 'LogFault', code: 'damaged' });
+        await expect(restoring).rejects.toMatchObject({ name: 'LogError', code: 'damaged' });
         await flip(snapshots, bit);
       }),
     );

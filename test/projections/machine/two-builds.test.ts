@@ -5,7 +5,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { Machine, UpgradeRequired } from '../../../src/projections/machine/machine.ts';
+import { Machine, UpgradeRequiredError } from '../../../src/projections/machine/machine.ts';
 import {
   command,
   projection,
@@ -192,7 +192,7 @@ describe('a build that knows version 2 beside one that knows version 1', () => {
     time.apply('raise_rules_version', { version: 2, build: '0.2.0' });
     const snapshot = snapshotOf(time.machine);
     const needed = 'install Quorate 0.2.0 or newer';
-    await expect(restored({ ...NEW, rules: 1 }, snapshot)).rejects.toThrow(UpgradeRequired);
+    await expect(restored({ ...NEW, rules: 1 }, snapshot)).rejects.toThrow(UpgradeRequiredError);
     await expect(restored({ ...NEW, rules: 1 }, snapshot)).rejects.toThrow(needed);
     const old = new Timeline({ ...NEW, rules: 1 });
     old.apply('raise_rules_version', { version: 2, build: '0.2.0' });

@@ -1,9 +1,9 @@
 /** The nodes of the fleet in the log, and what follows for work when one is drained or dies. */
 import { describe, expect, test } from 'vitest';
-import { datacenters } from '../../../src/projections/nodes/datacenters.ts';
+import { listDatacenters } from '../../../src/projections/nodes/datacenters.ts';
 import { listNodes, nodeView } from '../../../src/projections/nodes/node-queries.ts';
 import { NODES, NODES_MAX } from '../../../src/projections/nodes/node-table.ts';
-import { claimable } from '../../../src/projections/work-queue/claiming.ts';
+import { hasClaimableWork } from '../../../src/projections/work-queue/claiming.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 
@@ -72,7 +72,7 @@ describe('a drained node', () => {
     const token = fleet.take('a', 'n1');
     fleet.do('drain_node', { node_id: 'n1' });
     expect(fleet.claimIds('n1')).toEqual([]);
-    expect(claimable(fleet.tables, fleet.moment, 'n1', CLAIM_FILTER.parse({}))).toBe(false);
+    expect(hasClaimableWork(fleet.tables, fleet.moment, 'n1', CLAIM_FILTER.parse({}))).toBe(false);
     const named = fleet.refused('claim_work', { node_id: 'n1', work_id: 'b' });
     expect(named).toMatchObject({ code: 'conflict', about: { reason: 'drained' } });
     const extension = { items: [{ work_id: 'a', token }] };
@@ -98,7 +98,7 @@ describe('a node that dies', () => {
 });
 
 describe('a datacenter', () => {
-  const healthOf = (fleet: Fleet): string | undefined => datacenters(fleet.tables)[0]?.health;
+  const healthOf = (fleet: Fleet): string | undefined => listDatacenters(fleet.tables)[0]?.health;
 
   function withNodes(): Fleet {
     const fleet = new Fleet();
@@ -123,7 +123,7 @@ describe('a datacenter', () => {
   test('comes before those that are worse: jobs are sent to the first', () => {
     const fleet = withNodes();
     fleet.do('register_node', { node_id: 'x', datacenter: 'a-lonely-worker' });
-    expect(datacenters(fleet.tables).map(({ dc_id }) => dc_id)).toEqual([
+    expect(listDatacenters(fleet.tables).map(({ dc_id }) => dc_id)).toEqual([
       'east',
       'a-lonely-worker',
     ]);

@@ -2,7 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import { ASSIGNMENTS } from '../../../src/projections/assignments/assignment-table.ts';
 import { explainPlacement, PLACEMENTS } from '../../../src/projections/assignments/placement.ts';
-import { PASSED_BY, PASSED_BY_MS } from '../../../src/projections/work-queue/passing-by.ts';
+import {
+  TEMPORARY_EXCLUSIONS,
+  EXCLUSION_MS,
+} from '../../../src/projections/work-queue/passing-by.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const WORKER = { worker: {}, reports: true, cpu_milli: 8000, memory_mib: 8000 };
@@ -35,7 +38,7 @@ describe('an item that failed on a node', () => {
     expect(fleet.fail('w', 'a')).toMatchObject({
       type: 'work_failed',
       passes_by: 'a',
-      passes_by_until: fleet.now + PASSED_BY_MS,
+      passes_by_until: fleet.now + EXCLUSION_MS,
       taker: 'b',
     });
     expect(fleet.claimIds('a')).toEqual([]);
@@ -56,12 +59,12 @@ describe('an item that failed on a node', () => {
   test('comes back to it when the others have left it for a minute', () => {
     const fleet = new Fleet({ a: {}, b: {} }).add('w', { excluded_nodes: ['z'] });
     fleet.fail('w', 'a');
-    fleet.pass(PASSED_BY_MS - 1);
+    fleet.pass(EXCLUSION_MS - 1);
     expect(fleet.duties()).toEqual([]);
     fleet.pass(1);
     expect(fleet.duties()).toEqual(['activate_work']);
     expect(fleet.row('w').excluded_nodes).toEqual(['z']);
-    expect(fleet.tables.of(PASSED_BY).size).toBe(0);
+    expect(fleet.tables.of(TEMPORARY_EXCLUSIONS).size).toBe(0);
     const filter = { resources: { cpu_milli: 8000, memory_mib: 0 } };
     expect(fleet.claimIds('a', filter)).toEqual(['w']);
   });

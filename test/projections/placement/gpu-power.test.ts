@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import {
-  gpuNames,
+  gpuKeys,
   gpuPower,
-  gpusWanted,
+  acceptedGpuKeys,
   UNKNOWN_POWER_MILLI,
 } from '../../../src/projections/placement/gpu-power.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
@@ -11,7 +11,7 @@ import { World } from '../../support/projections/world.ts';
 const power = (model: string, world = new World()): number => gpuPower(world.tables, model);
 
 const goesBy = (model: string, name: string, world = new World()): boolean =>
-  gpusWanted(name).some((key) => gpuNames(world.tables, model).has(key));
+  acceptedGpuKeys(name).some((key) => gpuKeys(world.tables, model).has(key));
 
 test.each([
   ['NVIDIA H100 80GB HBM3', 'H100', 1000],

@@ -61,15 +61,15 @@ describe('the order', () => {
 
   test('a part that is neither text nor a finite number has no place in it', () => {
     const index = indexOf(['a', 0, -1.5, '', 'k']);
-    expect(() => index.assertPlaced(['b', 1, 1, 'b'])).not.toThrow();
+    expect(() => index.assertValid(['b', 1, 1, 'b'])).not.toThrow();
     for (const part of [Number.NaN, AFTER_NUMBER, undefined, null, {}])
-      expect(() => index.assertPlaced(['a', 0, part as number, ''])).toThrow('strings and numbers');
+      expect(() => index.assertValid(['a', 0, part as number, ''])).toThrow('strings and numbers');
   });
 
   test('a tuple that is wider or narrower than the others has none either', () => {
     const index = indexOf(['a', 1, 'k']);
     for (const tuple of [[], ['a'], ['a', 1, 2]])
-      expect(() => index.assertPlaced(tuple)).toThrow('one width');
+      expect(() => index.assertValid(tuple)).toThrow('one width');
   });
 });
 

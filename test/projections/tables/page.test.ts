@@ -100,7 +100,7 @@ test('I8: a page ends where its rows say too much, and holds one at least', () =
       key: (row: { readonly id: string }) => row.id,
       columns: ['id'],
       indexes: { by_id: () => [[]] },
-      heavy: { columns: ['id'], isOver: () => false },
+      heavy: { columns: ['id'], isEnded: () => false },
     },
     () => {},
   );

@@ -86,7 +86,7 @@ function change(step: Step, place: number): void {
   if (step.kind === 'remove') leases.remove(step.id);
   if (step.kind === 'rollback') undo.rollback();
   if (step.kind === 'commit') undo.commit(place, 0);
-  if (step.kind === 'reached') for (const index of leases.rising) index.reached(step.at);
+  if (step.kind === 'reached') for (const index of leases.rising) index.advanceTo(step.at);
 }
 
 /** What only a rising index is asked, beside what the other one says of the same rows. */
@@ -134,12 +134,12 @@ describe('a rising index', () => {
       index?.plan(undefined, { id: 'a', ends });
       index?.move('a');
     }
-    index?.reached(99);
+    index?.advanceTo(99);
     expect(placed).toHaveBeenCalledTimes(0);
 
-    index?.reached(100);
+    index?.advanceTo(100);
     expect(placed).toHaveBeenCalledTimes(1);
-    index?.reached(199);
+    index?.advanceTo(199);
     expect(placed).toHaveBeenCalledTimes(1);
     expect(index?.first([])).toEqual([200, 'a']);
   });

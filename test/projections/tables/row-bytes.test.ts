@@ -14,7 +14,7 @@ const NOTES: TableDefinition<Note> = {
   name: 'notes',
   key: (row) => row.id,
   columns: ['id', 'body', 'isOver'],
-  heavy: { columns: ['body'], isOver: (row) => row.isOver },
+  heavy: { columns: ['body'], isEnded: (row) => row.isOver },
 };
 
 const table = (): Table<Note> => new Table(NOTES, () => undefined);
@@ -39,11 +39,11 @@ test('whatever happened to its rows, a table weighs what one does that was fille
         if (isGone) changed.remove(row.id);
         else changed.put(row);
       for (const row of changed.rows()) anew.put(row);
-      const weighed = ({ bytes, bytesOfOver, saidOver }: Table<Note>): readonly number[] => [
+      const weighed = ({
         bytes,
-        bytesOfOver,
-        saidOver,
-      ];
+        endedBytes: bytesOfOver,
+        endedPayloadBytes: saidOver,
+      }: Table<Note>): readonly number[] => [bytes, bytesOfOver, saidOver];
       expect(weighed(changed)).toEqual(weighed(anew));
     }),
     runs(300),

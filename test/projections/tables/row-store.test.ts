@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { KeptRows, type Packing } from '../../../src/projections/tables/row-store.ts';
+import { RowStore, type Packing } from '../../../src/projections/tables/row-store.ts';
 import { Table, type TableDefinition } from '../../../src/projections/tables/table.ts';
 import { UndoRing } from '../../../src/projections/tables/undo-ring.ts';
 
@@ -11,7 +11,7 @@ interface Parcel {
 }
 
 const PACKING: Packing<Parcel> = {
-  isAtRest: ({ delivered }) => delivered,
+  shouldPack: ({ delivered }) => delivered,
   pack: ({ shelf }) => JSON.stringify([shelf]),
   unpack: (id, text) => ({ id, shelf: String(JSON.parse(text)), delivered: true }),
 };
@@ -31,7 +31,7 @@ const ANY_PARCEL = fc.record({
 });
 
 test('rows at rest are kept as text, the others as they are, and all are read as they were put', () => {
-  const rows = new KeptRows(PACKING);
+  const rows = new RowStore(PACKING);
   const moving = { id: 'a', shelf: 'north', delivered: false };
   const resting = { id: 'b', shelf: 'south', delivered: true };
   for (const row of [moving, resting]) rows.set(row.id, row);

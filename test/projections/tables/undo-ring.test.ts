@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Table, type TableDefinition } from '../../../src/projections/tables/table.ts';
-import { UndoRing, weightOf } from '../../../src/projections/tables/undo-ring.ts';
+import { UndoRing, undoBytesOf } from '../../../src/projections/tables/undo-ring.ts';
 
 interface Light {
   readonly id: string;
@@ -133,12 +133,12 @@ test('after clear nothing of the past is left', () => {
 test('what callers said weighs where only the ring still has it', () => {
   const definition = {
     ...LIGHTS,
-    heavy: { columns: ['colour' as const], isOver: () => false },
+    heavy: { columns: ['colour' as const], isEnded: () => false },
   };
   const table = new Table(definition, () => undefined) as unknown as Table<unknown>;
   const before = { id: 'only', colour: 'x'.repeat(10_000) };
   const weigh = (after: Light | undefined): number =>
-    weightOf([{ table, key: 'only', before, after }]);
+    undoBytesOf([{ table, key: 'only', before, after }]);
   expect(weigh({ ...before })).toBeLessThan(200);
   expect(weigh({ id: 'only', colour: 'red' })).toBeGreaterThan(9_000);
   expect(weigh(undefined)).toBeGreaterThan(9_000);

@@ -1,8 +1,12 @@
 /** Claim order, said a second time: sort everything, take the first, begin again. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { gpuNames, gpuPower, gpusWanted } from '../../../src/projections/placement/gpu-power.ts';
-import { claimable } from '../../../src/projections/work-queue/claiming.ts';
+import {
+  gpuKeys,
+  gpuPower,
+  acceptedGpuKeys,
+} from '../../../src/projections/placement/gpu-power.ts';
+import { hasClaimableWork } from '../../../src/projections/work-queue/claiming.ts';
 import { TURNS } from '../../../src/projections/work-queue/turns.ts';
 import { rulesInForce } from '../../../src/projections/machine/rules.ts';
 import { LANES } from '../../../src/projections/work-queue/lanes.ts';
@@ -37,8 +41,8 @@ function offered(world: QueueWorld, node_id: string, filter: ClaimFilter): WorkR
       row.requires.capabilities.every((name) => filter.capabilities.includes(name)) &&
       (row.requires.gpu_models.length === 0 ||
         row.requires.gpu_models.some((name) =>
-          gpusWanted(name).some((key) =>
-            gpuNames(world.tables, filter.gpu?.model ?? 'CPU').has(key),
+          acceptedGpuKeys(name).some((key) =>
+            gpuKeys(world.tables, filter.gpu?.model ?? 'CPU').has(key),
           ),
         )) &&
       row.requires.min_gpu_power_milli <= power,
@@ -141,7 +145,9 @@ describe('a claim', () => {
         // Twice, so that the turns of the first claim count in the second.
         for (const claimer of [node_id, 'n3']) {
           const expected = reference(world, claimer, parsed);
-          expect(claimable(world.tables, world.moment, claimer, parsed)).toBe(expected.length > 0);
+          expect(hasClaimableWork(world.tables, world.moment, claimer, parsed)).toBe(
+            expected.length > 0,
+          );
           expect(world.claim(claimer, filter).map(({ work_id }) => work_id)).toEqual(expected);
           given += expected.length;
         }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { claimable } from '../../../src/projections/work-queue/claiming.ts';
+import { hasClaimableWork } from '../../../src/projections/work-queue/claiming.ts';
 import { LANES } from '../../../src/projections/work-queue/lanes.ts';
-import { claimerOf, mayHave } from '../../../src/projections/work-queue/shape.ts';
+import { claimerOf, canClaim } from '../../../src/projections/work-queue/shape.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { DAWN } from '../../support/projections/world.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
@@ -140,8 +140,8 @@ describe('a claim by filter', () => {
   ])('is not given %s', (_what, columns, filter) => {
     const world = new QueueWorld().add('a', columns);
     const parsed = CLAIM_FILTER.parse(filter);
-    expect(claimable(world.tables, world.moment, 'n1', parsed)).toBe(false);
-    expect(mayHave(claimerOf(world.tables, 'n1', parsed), world.row('a'))).toBe(false);
+    expect(hasClaimableWork(world.tables, world.moment, 'n1', parsed)).toBe(false);
+    expect(canClaim(claimerOf(world.tables, 'n1', parsed), world.row('a'))).toBe(false);
     expect(world.claimIds('n1', filter)).toEqual([]);
   });
 
@@ -177,8 +177,8 @@ describe('a claim by filter', () => {
   ])('is given %s', (_what, columns, filter) => {
     const world = new QueueWorld().add('a', columns);
     const parsed = CLAIM_FILTER.parse(filter);
-    expect(claimable(world.tables, world.moment, 'n1', parsed)).toBe(true);
-    expect(mayHave(claimerOf(world.tables, 'n1', parsed), world.row('a'))).toBe(true);
+    expect(hasClaimableWork(world.tables, world.moment, 'n1', parsed)).toBe(true);
+    expect(canClaim(claimerOf(world.tables, 'n1', parsed), world.row('a'))).toBe(true);
     expect(world.claimIds('n1', filter)).toEqual(['a']);
   });
 
@@ -228,15 +228,15 @@ describe('claimable', () => {
 
   test('sees what has ripened but was not announced', () => {
     const world = new QueueWorld().add('a', { not_before: DAWN + 10 });
-    expect(claimable(world.tables, world.moment, 'n1', filter)).toBe(false);
-    expect(claimable(world.tables, world.pass(10).moment, 'n1', filter)).toBe(true);
+    expect(hasClaimableWork(world.tables, world.moment, 'n1', filter)).toBe(false);
+    expect(hasClaimableWork(world.tables, world.pass(10).moment, 'n1', filter)).toBe(true);
     expect(world.claimIds('n1')).toEqual(['a']);
   });
 
   test('sees nothing of a paused queue, pending or ripe', () => {
     const world = new QueueWorld().add('a').add('b', { not_before: DAWN + 10 });
     world.do('pause_queue', { queue: 'default' });
-    expect(claimable(world.tables, world.pass(10).moment, 'n1', filter)).toBe(false);
+    expect(hasClaimableWork(world.tables, world.pass(10).moment, 'n1', filter)).toBe(false);
   });
 });
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import {
   FINISHED,
   FINISHED_MAX,
-  noteGone,
+  recordRemoval,
   UNMEETABLE,
 } from '../../../src/projections/work-queue/dependency-failures.ts';
 import type { TableDefinition } from '../../../src/projections/tables/table.ts';
@@ -158,7 +158,7 @@ describe('a stage whose first stage was completed and purged', () => {
     const world = version2();
     const row = purged(world).add('w').row('w');
     for (let index = 0; index <= FINISHED_MAX; index += 1)
-      noteGone(
+      recordRemoval(
         tables,
         { ...row, work_id: `w-${index}`, status: 'completed' },
         { ...world.moment, index },

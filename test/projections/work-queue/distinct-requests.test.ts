@@ -3,7 +3,7 @@
  * that, so looks and rows are counted here, and no time is taken.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { claimable } from '../../../src/projections/work-queue/claiming.ts';
+import { hasClaimableWork } from '../../../src/projections/work-queue/claiming.ts';
 import { ClaimSearch } from '../../../src/projections/work-queue/claim-search.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
@@ -56,7 +56,7 @@ describe('where 20 000 items ask for different amounts of memory', () => {
   test('who has too little for any looks at none of them', () => {
     const resources = { ...FREE, memory_mib: 999 };
     const filter = CLAIM_FILTER.parse({ resources });
-    expect(claimable(world.tables, world.moment, 'n1', filter)).toBe(false);
+    expect(hasClaimableWork(world.tables, world.moment, 'n1', filter)).toBe(false);
     expect(world.claimIds('n1', { resources })).toEqual([]);
     expect(looks()).toEqual({ items: 0, parts: 2 });
   });

@@ -27,7 +27,7 @@ test.each([
   expect(limit.refusal('add_work')).toMatchObject({ code: 'backpressure' });
   world.do('cancel_work', { work_id: 'w' });
   expect(limit.refusal('add_work')).toBeUndefined();
-  expect(world.tables.of(WORK).saidOver).toBeGreaterThan(8000);
+  expect(world.tables.of(WORK).endedPayloadBytes).toBeGreaterThan(8000);
 });
 
 test('items from a snapshot share their empty values, as they did before the restart', async () => {

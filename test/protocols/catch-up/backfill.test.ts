@@ -8,10 +8,10 @@ import {
   PAGE_ENTRIES,
   pageDigest,
 } from '../../../src/log/format/outcome-page.ts';
-import { BackFilling } from '../../../src/protocols/catch-up/backfill.ts';
+import { Backfiller } from '../../../src/protocols/catch-up/backfill.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { HISTORY_TOPIC, historyTo } from '../../../src/protocols/catch-up/backfill-server.ts';
-import { PAGE_TOPIC, sliceOfPage } from '../../../src/protocols/catch-up/long-page.ts';
+import { HISTORY_TOPIC, serveHistory } from '../../../src/protocols/catch-up/backfill-server.ts';
+import { PAGE_TOPIC, servePageSlice } from '../../../src/protocols/catch-up/long-page.ts';
 import {
   CountingClock,
   frame,
@@ -54,7 +54,7 @@ interface Two {
   readonly clock: CountingClock;
   readonly errors: unknown[];
   readonly asked: string[];
-  readonly filling: BackFilling;
+  readonly filling: Backfiller;
   readonly host: { isInstalling: boolean };
 }
 
@@ -98,9 +98,9 @@ async function two({ answer, pages = 1, ...wanted }: Wanted = {}): Promise<Two> 
     receive: () => undefined,
     asked: (_from, topic, question) => {
       asked.push(topic);
-      if (topic === PAGE_TOPIC) return sliceOfPage(rich, MAIN, question);
+      if (topic === PAGE_TOPIC) return servePageSlice(rich, MAIN, question);
       return answer === undefined
-        ? historyTo(rich, MAIN, question.whole())
+        ? serveHistory(rich, MAIN, question.uint())
         : Promise.resolve(answer);
     },
     streamed: () => Promise.resolve([]),
@@ -110,7 +110,7 @@ async function two({ answer, pages = 1, ...wanted }: Wanted = {}): Promise<Two> 
   const clock = new CountingClock();
   const errors: unknown[] = [];
   const host = { isInstalling: false };
-  const filling = new BackFilling({
+  const filling = new Backfiller({
     log: wanted.log ?? poor,
     group: MAIN,
     exchange: exchanges[0]!,
@@ -146,7 +146,7 @@ describe('history that a snapshot jumped over', () => {
     const pair = await two();
     pair.rich.putOutcomePage(MAIN, 0, PAGE);
     await pair.rich.flushOutcomes();
-    pair.filling.look();
+    pair.filling.fetchMissing();
     await until(() => floorOf(pair) === 0 && pair.clock.waiting === 0);
     expect(await pair.poor.outcomePage(MAIN, 0)).toEqual(PAGE);
     expect(pair.errors).toEqual([]);
@@ -157,7 +157,7 @@ describe('history that a snapshot jumped over', () => {
     const pair = await two();
     pair.rich.putOutcomePage(MAIN, 0, encodeOutcomePage(UNFINISHED));
     await pair.rich.flushOutcomes();
-    pair.filling.look();
+    pair.filling.fetchMissing();
     await until(() => pair.asked.length > 0 && pair.clock.waiting > 0);
     expect(floorOf(pair)).toBe(PAGE_ENTRIES);
     pair.rich.putOutcomePage(MAIN, 0, PAGE);
@@ -171,7 +171,7 @@ describe('history that a snapshot jumped over', () => {
     pair.rich.putOutcomePage(MAIN, 0, PAGE);
     await pair.rich.flushOutcomes();
     pair.networks.isolate('n2');
-    pair.filling.look();
+    pair.filling.fetchMissing();
     await until(() => pair.errors.length > 0);
     pair.networks.mend('n2');
     await until(() => floorOf(pair) === 0);
@@ -180,9 +180,9 @@ describe('history that a snapshot jumped over', () => {
   test('is not taken from a peer that is behind itself', async () => {
     const pair = await two();
     const { rich } = pair;
-    expect(await historyTo(rich, MAIN, 4 * PAGE_ENTRIES)).toEqual(['later']);
-    expect(await historyTo(rich, MAIN, PAGE_ENTRIES + 11)).toEqual(['later']);
-    const there = await historyTo(rich, MAIN, PAGE_ENTRIES + 10);
+    expect(await serveHistory(rich, MAIN, 4 * PAGE_ENTRIES)).toEqual(['later']);
+    expect(await serveHistory(rich, MAIN, PAGE_ENTRIES + 11)).toEqual(['later']);
+    const there = await serveHistory(rich, MAIN, PAGE_ENTRIES + 10);
     expect(there.slice(0, 3)).toEqual(['entries', PAGE_ENTRIES + 1, 1]);
   });
 
@@ -194,7 +194,7 @@ describe('history that a snapshot jumped over', () => {
   ])('is refused where it is %s, and the log goes on', async (_what, frames) => {
     const first = frames.length < 10 ? PAGE_ENTRIES + 1 : PAGE_ENTRIES;
     const pair = await two({ answer: ['entries', first, 1, frames, [PAGE]] });
-    pair.filling.look();
+    pair.filling.fetchMissing();
     await until(() => pair.errors.length > 0);
     await pair.filling.stop();
     expect(pair.errors[0]).toMatchObject({ message: expect.stringContaining('history that') });
@@ -212,7 +212,7 @@ describe('history that a snapshot jumped over', () => {
   ])('is refused where its outcome page %s', async (_what, pages) => {
     const frames = Buffer.concat(Array.from({ length: PAGE_ENTRIES }, (_, at) => frame(at + 1)));
     const pair = await two({ answer: ['entries', 1, 0, frames, pages] });
-    pair.filling.look();
+    pair.filling.fetchMissing();
     await until(() => pair.errors.length > 0);
     await pair.filling.stop();
     expect(pair.errors[0]).toMatchObject({ message: expect.stringContaining('outcome page') });
@@ -224,7 +224,7 @@ describe('history that a snapshot jumped over', () => {
     const pair = await two({ pages: PAGES.length });
     for (const [page, bytes] of PAGES.entries()) pair.rich.putOutcomePage(MAIN, page, bytes);
     await pair.rich.flushOutcomes();
-    pair.filling.look();
+    pair.filling.fetchMissing();
     expect(pair.filling.status()).toEqual({
       state: 'copying',
       missing: PAGES.length * PAGE_ENTRIES,
@@ -244,7 +244,7 @@ describe('history that a snapshot jumped over', () => {
     const pair = await two({ pages: 1, data: 'x'.repeat(40 * 1024) });
     pair.rich.putOutcomePage(MAIN, 0, PAGE);
     await pair.rich.flushOutcomes();
-    pair.filling.look();
+    pair.filling.fetchMissing();
     await until(() => floorOf(pair) === 0 && pair.clock.waiting === 0);
     expect(pair.asked.length).toBeLessThan(50);
     expect(await pair.poor.outcomePage(MAIN, 0)).toEqual(PAGE);
@@ -254,7 +254,7 @@ describe('history that a snapshot jumped over', () => {
 
   test('is asked for by no node that trims its log', async () => {
     const pair = await two({ keepsHistory: false });
-    pair.filling.look();
+    pair.filling.fetchMissing();
     expect(pair.clock.waiting).toBe(0);
     expect(pair.filling.status()).toEqual({ state: 'trimmed', missing: PAGE_ENTRIES });
   });
@@ -264,7 +264,7 @@ describe('history that a snapshot jumped over', () => {
     pair.rich.putOutcomePage(MAIN, 0, PAGE);
     await pair.rich.flushOutcomes();
     pair.host.isInstalling = true;
-    pair.filling.look();
+    pair.filling.fetchMissing();
     await until(() => pair.filling.status().state === 'waiting');
     expect(pair.asked).toEqual([]);
     pair.host.isInstalling = false;
@@ -285,7 +285,7 @@ describe('history that a snapshot jumped over', () => {
   test('is not looked for by a group that has stopped', async () => {
     const pair = await two();
     await pair.filling.stop();
-    pair.filling.look();
+    pair.filling.fetchMissing();
     expect(pair.clock.waiting).toBe(0);
   });
 
@@ -300,9 +300,9 @@ describe('history that a snapshot jumped over', () => {
       void poor.append(MAIN, frame(index), 'control');
     await poor.flush();
     poor.setCommitted(MAIN, floor + 40);
-    const answer = await historyTo(poor, MAIN, floor + 40);
+    const answer = await serveHistory(poor, MAIN, floor + 40);
     expect(answer.slice(0, 3)).toEqual(['entries', floor + 31, 1]);
-    expect(await historyTo(poor, MAIN, floor + 30)).toEqual(['none']);
+    expect(await serveHistory(poor, MAIN, floor + 30)).toEqual(['none']);
   });
 
   test('of a store that has nothing yet is not called whole', async () => {
@@ -317,7 +317,7 @@ describe('history that a snapshot jumped over', () => {
     const pair = await two({ long });
     pair.rich.putOutcomePage(MAIN, 0, long);
     await pair.rich.flushOutcomes();
-    pair.filling.look();
+    pair.filling.fetchMissing();
     await until(() => floorOf(pair) === 0 && pair.clock.waiting === 0);
     expect((await pair.poor.outcomePage(MAIN, 0))?.equals(long)).toBe(true);
     expect(pair.errors).toEqual([]);
@@ -327,7 +327,7 @@ describe('history that a snapshot jumped over', () => {
     const pair = await two();
     pair.rich.putOutcomePage(MAIN, 0, PAGE);
     await pair.rich.trim(MAIN, PAGE_ENTRIES + 5);
-    pair.filling.look();
+    pair.filling.fetchMissing();
     await until(() => pair.errors.length > 0 && pair.clock.waiting === 1);
     expect(pair.filling.status()).toEqual({ state: 'missing', missing: PAGE_ENTRIES });
     expect(pair.errors).toEqual([

@@ -1,6 +1,6 @@
 /** What silence, goodbyes and loads of nodes lead to in the log. Time is virtual, and the table `nodes` is the real one. */
 import { describe, expect, test } from 'vitest';
-import { type Heard, Fleet } from '../../../src/protocols/fleet/fleet.ts';
+import { type HeartbeatResult, Fleet } from '../../../src/protocols/fleet/fleet.ts';
 import { PROCESSES_MAX } from '../../../src/protocols/fleet/process-signs.ts';
 import { type Report, REPORT } from '../../../src/protocols/fleet/report.ts';
 import { NODES } from '../../../src/projections/nodes/node-table.ts';
@@ -69,7 +69,7 @@ class Leader {
     this.fleet.note({ entry: { type }, outcome: { kind: 'applied', ...outcome } } as never);
   }
 
-  report(node_id: string, report: Partial<Report> = {}): Promise<Heard> {
+  report(node_id: string, report: Partial<Report> = {}): Promise<HeartbeatResult> {
     return this.fleet.report(node_id, REPORT.parse(report));
   }
 

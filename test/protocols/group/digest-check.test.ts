@@ -1,6 +1,6 @@
 /** Nodes that compare what they decided: what each says, and who mends itself. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { Comparing, Divergence } from '../../../src/protocols/group/digest-check.ts';
+import { DigestCheck, DivergenceError } from '../../../src/protocols/group/digest-check.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const ROUND = 1_000;
@@ -30,7 +30,7 @@ class Comparer extends Peer {
   readonly faults: Error[] = [];
   readonly told: string[] = [];
   readonly rebuilt: number[] = [];
-  readonly comparing: Comparing;
+  readonly comparing: DigestCheck;
   floor = 0;
   transfers = 0;
   /** What deciding again makes of it. */
@@ -41,7 +41,7 @@ class Comparer extends Peer {
 
   constructor(id: string, fleet: Fleet) {
     super(id);
-    this.comparing = new Comparing({
+    this.comparing = new DigestCheck({
       name: id,
       self: id,
       clock: fleet.clock,
@@ -248,7 +248,7 @@ describe('a node that decided differently from most voters', () => {
     follower.wrong = new Map(BIT);
     follower.rebuild = () => Promise.resolve();
     await fleet.rounds(2);
-    expect(follower.faults).toEqual([new Divergence(42)]);
+    expect(follower.faults).toEqual([new DivergenceError(42)]);
     expect(follower.rebuilt).toEqual([42]);
   });
 
@@ -262,7 +262,7 @@ describe('a node that decided differently from most voters', () => {
       'this node decided entry 42 differently from a majority',
       'entries below 60 were trimmed',
     ]);
-    expect(follower.faults).toEqual([new Divergence(42)]);
+    expect(follower.faults).toEqual([new DivergenceError(42)]);
   });
 
   test('below what it still has, nothing is compared', async () => {
@@ -307,7 +307,7 @@ describe('where no majority can say who is right', () => {
     fleet.at('c').isReached = true;
     await fleet.rounds(1);
     expect(follower.rebuilt).toEqual([42]);
-    expect(follower.faults).toEqual([new Divergence(42)]);
+    expect(follower.faults).toEqual([new DivergenceError(42)]);
   });
 
   test('three that decided one entry in three ways are told, and none of them ends', async () => {

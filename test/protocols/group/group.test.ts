@@ -7,13 +7,13 @@ import {
 } from '../../../src/log/format/outcome-page.ts';
 import { packr } from '../../../src/log/format/command.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
-import { UpgradeRequired } from '../../../src/projections/machine/machine.ts';
+import { UpgradeRequiredError } from '../../../src/projections/machine/machine.ts';
 import { KEY_WINDOW_MS } from '../../../src/projections/machine/sessions.ts';
-import { claimable } from '../../../src/projections/work-queue/claiming.ts';
+import { hasClaimableWork } from '../../../src/projections/work-queue/claiming.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';
-import { OutcomeDivergence } from '../../../src/protocols/group/replayed-pages.ts';
+import { OutcomeDivergenceError } from '../../../src/protocols/group/replayed-pages.ts';
 import { until } from '../../support/condition.ts';
 import { MAIN, openedLog } from '../../support/log/fixtures.ts';
 import { stateOf } from '../../projections/timeline.ts';
@@ -268,7 +268,7 @@ describe('starting again', () => {
       outcomes[100] = packr.pack({ kind: 'skipped', type: 'add' });
       return encodeOutcomePage({ page: 0, outcomes, previousDigest: Buffer.alloc(32) });
     });
-    await expect(hosted(disk)).rejects.toThrow(OutcomeDivergence);
+    await expect(hosted(disk)).rejects.toThrow(OutcomeDivergenceError);
     await expect(hosted(disk)).rejects.toThrow('entries 1–256');
   });
 
@@ -308,7 +308,7 @@ describe('rules newer than the build', () => {
     expect(await asked(group, add('a'))).toEqual({ kind: 'unknown' });
     expect(await asked(group, add('a'))).toEqual({ kind: 'unknown' });
     expect(faults).toHaveLength(1);
-    expect(faults[0]).toBeInstanceOf(UpgradeRequired);
+    expect(faults[0]).toBeInstanceOf(UpgradeRequiredError);
     expect(group.fault).toBe(faults[0]);
     expect(stateOf(group.machine)).toEqual(before);
   });
@@ -317,7 +317,7 @@ describe('rules newer than the build', () => {
     const { group, disk, end } = await raised();
     await asked(group, add('a'));
     await end();
-    await expect(hosted(disk)).rejects.toThrow(UpgradeRequired);
+    await expect(hosted(disk)).rejects.toThrow(UpgradeRequiredError);
     await expect(hosted(disk)).rejects.toThrow('install a newer build and start the node again');
   });
 });
@@ -368,7 +368,7 @@ describe('I7: nothing stuck', () => {
     return (
       !machine.tables.of(LOCKS).has(`lock-${seconds}`) &&
       machine.tables.of(WORK).get(`work-${seconds}`)?.status === 'pending' &&
-      claimable(machine.tables, machine.momentAt(group.now()), 'n2', filter)
+      hasClaimableWork(machine.tables, machine.momentAt(group.now()), 'n2', filter)
     );
   }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
 import { Compacted } from '../../../src/log/format/fault.ts';
-import { placeOf } from '../../../src/log/format/frame.ts';
+import { readStamp } from '../../../src/log/format/frame.ts';
 import { KIND } from '../../../src/log/store/keys.ts';
 import { PAGE_ENTRIES } from '../../../src/log/format/outcome-page.ts';
 import type { Log } from '../../../src/log/log.ts';
@@ -48,7 +48,7 @@ describe('reading history', () => {
     expect(entries.map(({ frame }) => frame.toString('hex'))).toEqual(
       frames.map((frame) => frame.toString('hex')),
     );
-    for (const { index, frame } of entries) expect(placeOf(frame).index).toBe(index);
+    for (const { index, frame } of entries) expect(readStamp(frame).index).toBe(index);
   });
 
   test('a flipped bit in a recorded page is an error, and never another digest or another outcome', async () => {

@@ -1,9 +1,9 @@
 /** I8: one memory limit holds for all groups of a node. `npm run limits` fills real nodes. */
 import { expect, test } from 'vitest';
-import type { RetryMark } from '../../../src/log/format/command.ts';
+import type { DedupKey } from '../../../src/log/format/command.ts';
 import { UNDO_LIMITS } from '../../../src/projections/tables/undo-ring.ts';
 import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
-import { ALWAYS_TAKEN, NodeMemory } from '../../../src/protocols/group/node-memory.ts';
+import { ALWAYS_ACCEPTED, NodeMemory } from '../../../src/protocols/group/node-memory.ts';
 import { World } from '../../support/projections/world.ts';
 
 const LIMIT = 1_000_000;
@@ -17,7 +17,7 @@ function groupWith(jobs: number): World {
   return world;
 }
 
-function refusedBy(memory: NodeMemory, bytes = 0, once?: RetryMark): readonly string[] {
+function refusedBy(memory: NodeMemory, bytes = 0, once?: DedupKey): readonly string[] {
   return ['add_work', 'acquire_lock', 'complete_work', 'state_root'].filter((type) =>
     memory.refusal({ type, data: {}, once }, main.machine, bytes),
   );
@@ -25,14 +25,14 @@ function refusedBy(memory: NodeMemory, bytes = 0, once?: RetryMark): readonly st
 
 test('the rows of all groups count together, also at rest, until a group ends', () => {
   const memory = new NodeMemory(LIMIT);
-  memory.stopped(1, groupWith(10).machine);
+  memory.markUnloaded(1, groupWith(10).machine);
   expect(refusedBy(memory)).toEqual([]);
-  memory.stopped(2, groupWith(10).machine);
+  memory.markUnloaded(2, groupWith(10).machine);
   expect(refusedBy(memory)).toEqual(['add_work']);
-  memory.stopped(3, groupWith(5).machine);
+  memory.markUnloaded(3, groupWith(5).machine);
   expect(refusedBy(memory, 0, { key: 'k', print: 'p' })).toEqual(['add_work', 'acquire_lock']);
   expect(refusedBy(memory, 0, { session: 1, seq: 1 })).toContain('complete_work');
-  memory.ended(1);
+  memory.markEnded(1);
   expect(refusedBy(memory)).toEqual([]);
 });
 
@@ -42,24 +42,24 @@ test.each([
 ])('%i groups count from their creation, before they are opened', (groups, refused) => {
   const [memory, world] = [new NodeMemory(LIMIT), new World()];
   for (let n = 0; n < groups; n++) world.do('create_job_raft', { job_id: `j${n}` });
-  memory.changed(0, world.machine);
+  memory.markChanged(0, world.machine);
   expect(refusedBy(memory)).toEqual(refused);
 });
 
 test('awake groups crowd a node before they fill it, and give their memory back at rest', () => {
   const [memory, { machine }] = [new NodeMemory(LIMIT), groupWith(0)];
   const state = () => [memory.isCrowdedByGroups, memory.isFullOfGroups, refusedBy(memory)];
-  for (let group = 1; group <= 8; group++) memory.changed(group, machine);
+  for (let group = 1; group <= 8; group++) memory.markChanged(group, machine);
   expect(state()).toEqual([true, false, []]);
-  for (let group = 9; group <= 11; group++) memory.changed(group, machine);
+  for (let group = 9; group <= 11; group++) memory.markChanged(group, machine);
   expect(state()).toEqual([true, true, ['add_work']]);
-  for (let group = 1; group <= 11; group++) memory.stopped(group, machine);
+  for (let group = 1; group <= 11; group++) memory.markUnloaded(group, machine);
   expect(state()).toEqual([false, false, []]);
 });
 
 test('rows alone keep no group from waking', () => {
   const memory = new NodeMemory(LIMIT);
-  memory.changed(1, groupWith(25).machine);
+  memory.markChanged(1, groupWith(25).machine);
   expect([memory.isCrowdedByGroups, memory.isFullOfGroups]).toEqual([false, false]);
 });
 
@@ -67,7 +67,7 @@ test('the outcomes of a group count until their page is finished', () => {
   const [memory, world] = [new NodeMemory(LIMIT), groupWith(0)];
   const used = [255, 256].map((index) => {
     while (world.machine.position.index < index) world.do('set_job', { job_id: 'j' });
-    memory.changed(1, world.machine);
+    memory.markChanged(1, world.machine);
     return memory.used;
   });
   expect(used[0]! - used[1]!).toBe(255 * 128);
@@ -82,7 +82,7 @@ test('commands in progress hold up large commands only', () => {
 
 test('each command that is always taken exists', () => {
   const machines = [main.machine, groupWith(0).machine];
-  expect([...ALWAYS_TAKEN].filter((type) => !machines.some((one) => one.command(type)))).toEqual(
+  expect([...ALWAYS_ACCEPTED].filter((type) => !machines.some((one) => one.command(type)))).toEqual(
     [],
   );
 });

@@ -2,8 +2,8 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { decodeEntry } from '../../../src/log/format/command.ts';
 import type { Outcome } from '../../../src/projections/machine/outcome.ts';
-import { Answering, type AnsweringOptions } from '../../../src/protocols/group/proposals.ts';
-import type { Engine, Proposed } from '../../../src/protocols/engine.ts';
+import { Proposer, type ProposerOptions } from '../../../src/protocols/group/proposals.ts';
+import type { Engine, ProposalResult } from '../../../src/protocols/engine.ts';
 import { isHeld } from '../../collect.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
@@ -14,20 +14,20 @@ const COMMAND = { type: 'add', data: {} };
 
 /** What an engine is asked here is told by the test, when it likes. */
 class Engines {
-  readonly asked: Question<Proposed>[] = [];
+  readonly asked: Question<ProposalResult>[] = [];
 
   readonly engine = (): Engine => {
-    const propose = (): Promise<Proposed> => this.#ask();
+    const propose = (): Promise<ProposalResult> => this.#ask();
     const leader = 'node-1';
     return { propose, leader } as unknown as Engine;
   };
 
-  #ask(): Promise<Proposed> {
-    let [resolve, reject]: [(proposed: Proposed) => void, (error: Error) => void] = [
+  #ask(): Promise<ProposalResult> {
+    let [resolve, reject]: [(proposed: ProposalResult) => void, (error: Error) => void] = [
       () => undefined,
       () => undefined,
     ];
-    const promise = new Promise<Proposed>((...both) => {
+    const promise = new Promise<ProposalResult>((...both) => {
       [resolve, reject] = both;
     });
     this.asked.push({ promise, resolve, reject });
@@ -41,14 +41,14 @@ interface Question<Value> {
   readonly reject: (error: Error) => void;
 }
 
-function answeringOf(engines: Engines, clock = new VirtualClock()): Answering {
-  const unasked = {} as Pick<AnsweringOptions, 'machine' | 'history'>;
-  return new Answering({ ...UNLIMITED, ...unasked, clock, now: () => 0, engine: engines.engine });
+function answeringOf(engines: Engines, clock = new VirtualClock()): Proposer {
+  const unasked = {} as Pick<ProposerOptions, 'machine' | 'history'>;
+  return new Proposer({ ...UNLIMITED, ...unasked, clock, now: () => 0, engine: engines.engine });
 }
 
-function noted(answering: Answering, index: number): WeakRef<object> {
+function noted(answering: Proposer, index: number): WeakRef<object> {
   const outcome: Outcome = { kind: 'applied', facts: [] };
-  answering.note(index, outcome, 100);
+  answering.cacheOutcome(index, outcome, 100);
   return new WeakRef(outcome);
 }
 
@@ -92,8 +92,8 @@ test('an outcome that made room for others before its caller was told lies with 
     wholeOutcome: (index: number) =>
       index === 1 ? Promise.resolve(outcome) : Promise.reject(new Error('compacted')),
   };
-  const told = { machine, history } as unknown as Pick<AnsweringOptions, 'machine' | 'history'>;
-  const answering = new Answering({
+  const told = { machine, history } as unknown as Pick<ProposerOptions, 'machine' | 'history'>;
+  const answering = new Proposer({
     ...UNLIMITED,
     ...told,
     clock: new VirtualClock(),
@@ -115,17 +115,17 @@ test('an outcome that made room for others before its caller was told lies with 
 
 test('commands are proposed in the order in which they came, whether they carry a key or not', async () => {
   const proposed: string[] = [];
-  const propose = (frame: Buffer): Promise<Proposed> => {
+  const propose = (frame: Buffer): Promise<ProposalResult> => {
     proposed.push(decodeEntry(frame).type);
     return Promise.resolve({ kind: 'refused', code: 'backpressure' });
   };
-  const answering = new Answering({
+  const answering = new Proposer({
     ...UNLIMITED,
     machine: { ...UNLIMITED.machine, recognise: () => undefined },
     clock: new VirtualClock(),
     now: () => 0,
     engine: () => ({ propose }),
-  } as unknown as AnsweringOptions);
+  } as unknown as ProposerOptions);
   const once = { key: 'k', print: 'p' };
   const answers = ['first', 'second', 'third'].map((type, at) =>
     answering.propose({ type, data: {}, ...(at === 0 && { once }) }, 'data', 0),
@@ -145,19 +145,19 @@ test('commands of a session keep their order while the first is looked into', as
   const remembered: (Outcome | undefined)[] = [unknown];
   let answerRead: () => void = () => undefined;
   const engine = {
-    propose: (frame: Buffer): Promise<Proposed> => {
+    propose: (frame: Buffer): Promise<ProposalResult> => {
       proposed.push(decodeEntry(frame).data['seq']);
       return Promise.resolve({ kind: 'refused', code: 'backpressure' });
     },
     read: () => new Promise((resolve) => (answerRead = () => resolve({ kind: 'at', index: 1 }))),
   };
-  const answering = new Answering({
+  const answering = new Proposer({
     ...UNLIMITED,
     machine: { ...UNLIMITED.machine, recognise: () => remembered.shift() },
     clock: new VirtualClock(),
     now: () => 0,
     engine: () => engine,
-  } as unknown as AnsweringOptions);
+  } as unknown as ProposerOptions);
   const say = (session: number, seq: number): Promise<unknown> =>
     answering.propose({ type: 'add', data: { seq }, once: { session, seq } }, 'data', 0);
   const answers = [say(7, 1), say(7, 2), say(8, 9), say(7, 3)];
@@ -176,11 +176,11 @@ test('a read waits for the next leader, until its timeout', async () => {
     asked.push(clock.monotonic());
     return Promise.resolve(points.shift() ?? { kind: 'at', index: 9 });
   };
-  const answering = new Answering({
+  const answering = new Proposer({
     ...UNLIMITED,
     clock,
     engine: () => ({ read, leader: 'b' }),
-  } as unknown as AnsweringOptions);
+  } as unknown as ProposerOptions);
   expect(await answering.read(0)).toMatchObject({ kind: 'refused', code: 'no-leader' });
   const patient = answering.read(1_000);
   await setImmediate();
@@ -190,11 +190,11 @@ test('a read waits for the next leader, until its timeout', async () => {
 });
 
 test('an engine that cannot be asked is a promise that fails, and holds nothing', async () => {
-  const unasked = {} as Pick<AnsweringOptions, 'machine' | 'history'>;
+  const unasked = {} as Pick<ProposerOptions, 'machine' | 'history'>;
   const engine = (): Engine => {
     throw new Error('the group has no engine');
   };
-  const answering = new Answering({
+  const answering = new Proposer({
     ...UNLIMITED,
     ...unasked,
     clock: new VirtualClock(),

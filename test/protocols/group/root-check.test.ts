@@ -13,8 +13,8 @@ import {
   restoreSnapshot,
   type SnapshotRoots,
 } from '../../../src/projections/machine/snapshot.ts';
-import { Rebuilding } from '../../../src/protocols/group/rebuild.ts';
-import { RootChecking } from '../../../src/protocols/group/root-check.ts';
+import { Rebuilder } from '../../../src/protocols/group/rebuild.ts';
+import { RootCheck } from '../../../src/protocols/group/root-check.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
 import { MAIN } from '../../support/log/fixtures.ts';
 import { TALLIES } from '../../support/projections/tally.ts';
@@ -83,7 +83,7 @@ function checking(
   const [said, errors, pages]: [string[], unknown[], number[]] = [[], [], []];
   /** From which entries everything was decided again. */
   const froms: number[] = [];
-  const rebuilding = new Rebuilding({
+  const rebuilding = new Rebuilder({
     log,
     group: MAIN,
     restoring: snapshots.restoring,
@@ -95,7 +95,7 @@ function checking(
   const say = ({ verdict }: { readonly verdict: string }, words: string): void => {
     said.push(`${verdict}: ${words}`);
   };
-  const checks = new RootChecking({
+  const checks = new RootCheck({
     machine,
     clock,
     yieldTurn,
@@ -107,10 +107,10 @@ function checking(
       },
     }),
     rebuilding: {
-      decidedAgain: async (stretch, rest) => {
+      replay: async (stretch, rest) => {
         froms.push(stretch.from);
         deciding?.();
-        const again = await rebuilding.decidedAgain(stretch, rest);
+        const again = await rebuilding.replay(stretch, rest);
         await decided?.();
         return again;
       },
@@ -118,7 +118,7 @@ function checking(
     },
     restoring: snapshots.restoring,
     snapshots,
-    comparing: { agreedRoot: 0, say },
+    comparing: { agreedRoot: 0, report: say },
     onError: (error) => errors.push(error),
   });
   /** The leader's root of an entry is applied; it is held against ours, to the end. */

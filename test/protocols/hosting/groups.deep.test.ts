@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { isIn } from '../../../src/log/format/members.ts';
+import { includesMember } from '../../../src/log/format/members.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
 import { until } from '../../support/condition.ts';
@@ -157,7 +157,9 @@ async function knowVoter(
   const voter = { id: member.id, store: member.log.identity.storeId };
   const asked = nodes.flatMap(({ groups }) => names.map((name) => groups.group(name)));
   const known = (await Promise.all(asked)).map((group) => group?.members());
-  return known.every((members) => members?.outgoing.length === 0 && isIn(members.voters, voter));
+  return known.every(
+    (members) => members?.outgoing.length === 0 && includesMember(members.voters, voter),
+  );
 }
 
 async function held({ groups }: Hosting, name: string): Promise<readonly string[]> {

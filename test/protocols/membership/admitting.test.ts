@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
 import type { Member } from '../../../src/log/format/members.ts';
-import { Admitting, type AdmittingOptions } from '../../../src/protocols/membership/admitting.ts';
+import {
+  JoinHandler,
+  type JoinHandlerOptions,
+} from '../../../src/protocols/membership/admitting.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 
 const ASKER: Member = { id: 'n8', store: 's8', addresses: [] };
@@ -23,7 +26,7 @@ function verdictOn({
   promotion = { kind: 'changed' },
   isCommitted = true,
 }: Case) {
-  const admitting = new Admitting({
+  const admitting = new JoinHandler({
     engine: {
       status: () => ({ role: 'leader' }),
       members: () => ({ voters: [], outgoing: [], learners }),
@@ -36,10 +39,10 @@ function verdictOn({
     },
     clusterId: () => 'cluster',
     objection: () => undefined,
-  } as unknown as AdmittingOptions);
+  } as unknown as JoinHandlerOptions);
   const question = [{ voters: [ASKER], outgoing: [], learners: [] }, wasIn];
   const from = { nodeId: ASKER.id, storeId: ASKER.store, clusterId: undefined };
-  return admitting.answer(from, Fields.of(packr.pack(question)));
+  return admitting.handle(from, Fields.of(packr.pack(question)));
 }
 
 const FULL = { kind: 'refused', code: 'invalid', reason: 'there are 1 to 7 voters' };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { loopOf } from '../../../src/protocols/membership/checks.ts';
+import { createCheckLoop } from '../../../src/protocols/membership/checks.ts';
 import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 
 test('a check that fails or hangs keeps no other from its turn, and its error is counted', async () => {
@@ -15,7 +15,7 @@ test('a check that fails or hangs keeps no other from its turn, and its error is
       return Promise.resolve();
     },
   };
-  const loop = loopOf([failing, waiting, counting], clock).start();
+  const loop = createCheckLoop([failing, waiting, counting], clock).start();
   await clock.advance(1_000);
   expect(looks).toBe(1);
   isDone();

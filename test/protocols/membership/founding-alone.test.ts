@@ -1,7 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
 import { type Members, NO_MEMBERS } from '../../../src/log/format/members.ts';
-import { Joining, type JoiningOptions } from '../../../src/protocols/membership/joining.ts';
+import {
+  ClusterJoiner,
+  type ClusterJoinerOptions,
+} from '../../../src/protocols/membership/joining.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
@@ -19,7 +22,7 @@ function loneNode() {
   const handlers = new Map<string, () => Promise<unknown>>();
   const steps = new Set<string>();
   const record = (step: string) => () => Promise.resolve(steps.add(step));
-  const joining = new Joining({
+  const joining = new ClusterJoiner({
     self: SELF,
     voters: [SELF],
     join: [],
@@ -44,7 +47,7 @@ function loneNode() {
     isJoining: () => true,
     isTaken: () => false,
     onProgress: () => undefined,
-  } as unknown as JoiningOptions);
+  } as unknown as ClusterJoinerOptions);
   joining.start();
   onTestFinished(() => joining.stop());
   const after = async (milliseconds: number): Promise<readonly string[]> => {

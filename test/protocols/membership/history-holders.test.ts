@@ -46,7 +46,7 @@ function holdersOf(
     });
     exchange.join(MAIN, {
       receive: () => undefined,
-      asked: () => Promise.resolve(holders.answer()),
+      asked: () => Promise.resolve(holders.respond()),
       streamed: () => Promise.resolve([]),
       linkUp: () => undefined,
       linkDown: () => undefined,
@@ -67,7 +67,7 @@ test.each([
   ['all trim their logs', [TRIMMED, TRIMMED], ['n1'], ['n2']],
   ['who leaves does not answer', [lacking(9), undefined], ['n2'], ['n1']],
 ] as const)('nothing goes where %s', async (_what, statuses, leaving, staying) => {
-  expect(await holdersOf(statuses).objectionTo(leaving, staying)).toBeUndefined();
+  expect(await holdersOf(statuses).checkRemoval(leaving, staying)).toBeUndefined();
 });
 
 test.each([
@@ -83,26 +83,26 @@ test.each([
     'only n2 has entries 1 to 9:',
   ],
 ] as const)('history would go where %s', async (_what, statuses, leaving, staying, words) => {
-  const objection = await holdersOf(statuses).objectionTo(leaving, staying);
+  const objection = await holdersOf(statuses).checkRemoval(leaving, staying);
   expect(objection).toContain(words);
 });
 
 test('history would go where who stays is empty, and will be given a snapshot', async () => {
   const holders = holdersOf([lacking(9), EMPTY, WHOLE]);
-  expect(await holders.objectionTo(['n3'], ['n1', 'n2'])).toContain('only n3 has entries 1 to 9:');
+  expect(await holders.checkRemoval(['n3'], ['n1', 'n2'])).toContain('only n3 has entries 1 to 9:');
 });
 
 test('history would go where who stays is behind the newest snapshot', async () => {
   const behind: State = { state: 'whole', missing: 0, last: 60 };
   const leaves = holdersOf([WHOLE, behind], { newestSnapshot: 80 });
-  expect(await leaves.objectionTo(['n1'], ['n2'])).toContain('only n1 has the entries from 1 on');
+  expect(await leaves.checkRemoval(['n1'], ['n2'])).toContain('only n1 has the entries from 1 on');
   const near = holdersOf([WHOLE, behind], { newestSnapshot: 50 });
-  expect(await near.objectionTo(['n1'], ['n2'])).toBeUndefined();
+  expect(await near.checkRemoval(['n1'], ['n2'])).toBeUndefined();
 });
 
 test('who leaves and was heard just now is not taken for gone because it does not answer', async () => {
   const heard = holdersOf([lacking(9), undefined], { silence: 300 });
-  expect(await heard.objectionTo(['n2'], ['n1'])).toContain('n2 answered a moment ago');
+  expect(await heard.checkRemoval(['n2'], ['n1'])).toContain('n2 answered a moment ago');
   const gone = holdersOf([lacking(9), undefined], { silence: 60_000 });
-  expect(await gone.objectionTo(['n2'], ['n1'])).toBeUndefined();
+  expect(await gone.checkRemoval(['n2'], ['n1'])).toBeUndefined();
 });

@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
-import { Joining, type JoiningOptions } from '../../../src/protocols/membership/joining.ts';
+import {
+  ClusterJoiner,
+  type ClusterJoinerOptions,
+} from '../../../src/protocols/membership/joining.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** A node with an empty store among others that are as empty. */
@@ -10,7 +13,7 @@ async function founding(count: number): Promise<{ readonly told: string[]; found
   const seen = { told: [] as string[], founded: 0 };
   const clock = new VirtualClock();
   const voters = Array.from({ length: count }, (_, at) => ({ id: `n${at + 1}`, addresses: [] }));
-  const joining = new Joining({
+  const joining = new ClusterJoiner({
     self: { id: 'n1', store: 's1', addresses: [] },
     voters,
     join: [],
@@ -32,7 +35,7 @@ async function founding(count: number): Promise<{ readonly told: string[]; found
     isJoining: () => false,
     isTaken: () => false,
     onProgress: (what: string) => seen.told.push(what),
-  } as unknown as JoiningOptions);
+  } as unknown as ClusterJoinerOptions);
   joining.start();
   await clock.advance(1_000);
   await joining.stop();
@@ -45,7 +48,7 @@ async function answered(...answer: readonly string[]) {
   const clock = new VirtualClock();
   const self = { id: 'n8', store: 's8', addresses: [] };
   const members = { voters: [], outgoing: [], learners: [self] };
-  const joining = new Joining({
+  const joining = new ClusterJoiner({
     self,
     voters: [self],
     join: ['n1'],
@@ -77,7 +80,7 @@ async function answered(...answer: readonly string[]) {
       return Promise.resolve();
     },
     onProgress: () => undefined,
-  } as unknown as JoiningOptions);
+  } as unknown as ClusterJoinerOptions);
   joining.start();
   for (let step = 0; step < 20; step += 1) await clock.advance(100);
   await joining.stop();
@@ -109,7 +112,7 @@ test('seven voters found a cluster; eight are told that there are too many, sinc
 test('who founds late is told of committed members only: others may be taken back', () => {
   const of = (id: string) => ({ voters: [{ id }], outgoing: [], learners: [] });
   const answers = new Map<string, () => Promise<unknown>>();
-  const joining = new Joining({
+  const joining = new ClusterJoiner({
     self: { id: 'n1', store: 's1', addresses: [] },
     voters: [],
     join: [],
@@ -123,7 +126,7 @@ test('who founds late is told of committed members only: others may be taken bac
     clock: new VirtualClock(),
     clusterId: () => 'cluster',
     isJoining: () => false,
-  } as unknown as JoiningOptions);
+  } as unknown as ClusterJoinerOptions);
   expect(joining.status().runs).toBe(0);
   return expect(answers.get('hello')?.()).resolves.toEqual(['member', 'cluster', of('committed')]);
 });

@@ -3,8 +3,8 @@ import { packr } from '../../../src/log/format/command.ts';
 import type { ClockReport } from '../../../src/protocols/engine.ts';
 import type {
   NodeOrAddress,
-  NodeQuestions,
-  QuestionHandler,
+  NodeRpc,
+  RequestHandler,
 } from '../../../src/protocols/transport/router.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 import { medianOf, PeerClocks } from '../../../src/protocols/membership/peer-clocks.ts';
@@ -17,7 +17,7 @@ class Nodes {
   readonly steady = new VirtualClock();
   /** Clocks that are set while they run. */
   readonly wrongBy = new Map<string, number>();
-  readonly #answers = new Map<string, QuestionHandler>();
+  readonly #answers = new Map<string, RequestHandler>();
   readonly #down = new Set<string>();
 
   add(id: string, wrongBy: number, onTurned?: (report: ClockReport) => void): PeerClocks {
@@ -26,7 +26,7 @@ class Nodes {
       monotonic: () => this.steady.monotonic(),
       after: (delay: number, task: () => void) => this.steady.after(delay, task),
     };
-    const exchange: NodeQuestions = {
+    const exchange: NodeRpc = {
       answer: (_topic, answer) => void this.#answers.set(id, answer),
       askNode: (to) => this.#carry(to),
     };
@@ -129,8 +129,8 @@ describe('a node whose clock is wrong', () => {
     await nodes.steady.advance(100);
     const [a, , c] = clocks as [PeerClocks, PeerClocks, PeerClocks];
     const chances = [0, 0.5, 0.999_999];
-    expect(chances.map((chance) => a.draw(chance))).toEqual(chances);
-    const [least = 0, middle = 0, most = 0] = chances.map((chance) => c.draw(chance));
+    expect(chances.map((chance) => a.electionJitter(chance))).toEqual(chances);
+    const [least = 0, middle = 0, most = 0] = chances.map((chance) => c.electionJitter(chance));
     expect(least).toBeCloseTo(0.9);
     expect(middle).toBeCloseTo(0.95);
     expect(most).toBeGreaterThan(middle);

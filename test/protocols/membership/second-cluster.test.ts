@@ -8,7 +8,7 @@ import {
 } from '../../../src/protocols/membership/second-cluster.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 import type { LinkStatus } from '../../../src/protocols/transport/network.ts';
-import type { QuestionHandler } from '../../../src/protocols/transport/router.ts';
+import type { RequestHandler } from '../../../src/protocols/transport/router.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** The id of each voter is the first letter of its store. */
@@ -36,7 +36,7 @@ const LONE_FOUNDER: Setup = {
 function nodeWith(changes: Partial<Setup>) {
   const { identity, members, configuredClusterId, links } = { ...LONE_FOUNDER, ...changes };
   const clock = new VirtualClock();
-  const handlers: QuestionHandler[] = [];
+  const handlers: RequestHandler[] = [];
   const seen = { conflicts: 0, claimed: [] as string[] };
   const check = new SecondClusterCheck({
     identity: () => ({
@@ -52,7 +52,7 @@ function nodeWith(changes: Partial<Setup>) {
       read: () => Promise.resolve({ kind: 'at' }),
       silenceOf: () => undefined,
     }),
-    exchange: { answer: (_: string, handler: QuestionHandler) => handlers.push(handler) },
+    exchange: { answer: (_: string, handler: RequestHandler) => handlers.push(handler) },
     clock,
     links: () => links,
     sendClaim: (addresses: readonly string[]) => Promise.resolve(seen.claimed.push(...addresses)),

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { voterConfig } from '../../../src/protocols/membership/voter-list.ts';
+import { compareVoters } from '../../../src/protocols/membership/voter-list.ts';
 
 test('the order in which voters are named does not matter', () => {
-  const same = voterConfig(['c', 'a', 'b'], ['b', 'a', 'c']);
+  const same = compareVoters(['c', 'a', 'b'], ['b', 'a', 'c']);
   expect(same).toEqual({
     said: ['a', 'b', 'c'],
     committed: ['a', 'b', 'c'],
@@ -21,7 +21,7 @@ test.each([
   [['a', 'b'], ['a']],
   [['ab'], ['a', 'b']],
 ])('%j is not %j, and their hashes differ', (said, committed) => {
-  const config = voterConfig(said, committed);
+  const config = compareVoters(said, committed);
   expect(config).toMatchObject({ said, committed, matches: false });
   expect(config.said_hash).not.toBe(config.committed_hash);
 });

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Log } from '../../../src/log/log.ts';
-import { groupKeys, numbered } from '../../../src/log/store/keys.ts';
+import { groupKeys, keyWithNumber } from '../../../src/log/store/keys.ts';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
-import { Applying } from '../../../src/protocols/raft/applying.ts';
+import { Applier } from '../../../src/protocols/raft/applying.ts';
 import { yieldTurn, realClock } from '../../../src/base/real-clock.ts';
 import { until, within } from '../../support/condition.ts';
 import {
@@ -24,14 +24,14 @@ async function damaged(): Promise<string> {
   await log.close();
   const store = await openStore(join(directory, 'log'));
   const writes = store.batch();
-  writes.delete(numbered(groupKeys(MAIN).block, 4));
+  writes.delete(keyWithNumber(groupKeys(MAIN).block, 4));
   await writes.write({ sync: true });
   await store.close();
   return directory;
 }
 
 interface Watched {
-  readonly applying: Applying;
+  readonly applying: Applier;
   readonly applied: Buffer[];
   readonly installed: number[];
   readonly faults: Error[];
@@ -48,14 +48,14 @@ function watched(
   const installed: number[] = [];
   const faults: Error[] = [];
   const told: number[] = [];
-  const applying = new Applying({
+  const applying = new Applier({
     log,
     group: MAIN,
     applied: 0,
     sink: {
       committed: (frames) => void applied.push(...frames),
       install: (index) => Promise.resolve(installed.push(index)),
-      led: () => undefined,
+      leaderChanged: () => undefined,
     },
     time: new LogTime(realClock),
     entry,

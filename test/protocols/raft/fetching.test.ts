@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { Log } from '../../../src/log/log.ts';
 import type { Input } from '../../../src/protocols/raft/core/input.ts';
-import { Fetching } from '../../../src/protocols/raft/fetching.ts';
+import { EntryFetcher } from '../../../src/protocols/raft/fetching.ts';
 import { frame, MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 /** A log that ends at 40, with a snapshot of 39 that is much smaller than what it stands for. */
@@ -26,7 +26,7 @@ async function fetched(log: Log, keepsHistory: boolean, isRefused = false): Prom
   const onFault = (fault: Error): void => expect.fail(fault.message);
   const hasNoSnapshot = (): boolean => isRefused;
   const options = { log, group: MAIN, keepsHistory, hasNoSnapshot, step, onFault };
-  const fetching = new Fetching(options);
+  const fetching = new EntryFetcher(options);
   fetching.fetch({ peer: 'n2', from: 12, bytes: 1_000_000 });
   await fetching.stop();
   const [input] = told;

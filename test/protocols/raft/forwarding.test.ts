@@ -1,7 +1,7 @@
 /** What only the leader can do, asked for over a link. */
 import { expect, test } from 'vitest';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { Forwarding } from '../../../src/protocols/raft/forwarding.ts';
+import { Forwarder } from '../../../src/protocols/raft/forwarding.ts';
 import { yieldTurn, realClock } from '../../../src/base/real-clock.ts';
 import { LocalNetworks } from '../../support/protocols/local-network.ts';
 
@@ -19,7 +19,7 @@ test('a peer that has no such group any more has no digest of it, and does not s
     exchange.use(networks.join({ nodeId, storeId: nodeId, clusterId: undefined }, exchange));
     return exchange;
   });
-  const forwarding = new Forwarding({
+  const forwarding = new Forwarder({
     exchange: here!,
     group: { id: 'job/1', incarnation: 5 },
     propose: NOBODY,

@@ -19,7 +19,7 @@ describe('what a node knows of who leads', () => {
       termAt,
     });
     expect(contact.silence).toBe(Number.POSITIVE_INFINITY);
-    contact.heard(7, 2);
+    contact.recordMessage(7, 2);
     await clock.advance(120);
     expect(contact.silence).toBe(120);
   });
@@ -32,16 +32,16 @@ describe('what a node knows of who leads', () => {
       applied: 7,
       termAt,
     });
-    contact.heard(100, 2);
+    contact.recordMessage(100, 2);
     await clock.advance(50);
-    contact.heard(120, 2);
-    contact.applied(99);
+    contact.recordMessage(120, 2);
+    contact.recordApplied(99);
     expect(contact.silence).toBe(Number.POSITIVE_INFINITY);
-    contact.applied(110);
+    contact.recordApplied(110);
     expect(contact.silence).toBe(50);
-    contact.heard(120, 2);
+    contact.recordMessage(120, 2);
     await clock.advance(5);
-    contact.applied(120);
+    contact.recordApplied(120);
     expect(contact.silence).toBe(5);
   });
 
@@ -53,11 +53,11 @@ describe('what a node knows of who leads', () => {
       applied: 6,
       termAt,
     });
-    contact.heard(5, 2);
+    contact.recordMessage(5, 2);
     expect(contact.silence).toBe(Number.POSITIVE_INFINITY);
-    contact.heard(9, 2);
+    contact.recordMessage(9, 2);
     await clock.advance(30);
-    contact.applied(9);
+    contact.recordApplied(9);
     expect(contact.silence).toBe(30);
   });
 
@@ -69,13 +69,13 @@ describe('what a node knows of who leads', () => {
       applied: 7,
       termAt,
     });
-    contact.became(became('leader'), 40);
-    expect(contact.leadsWithAll).toBe(false);
-    contact.became(became('follower'), 40);
+    contact.recordRole(became('leader'), 40);
+    expect(contact.isCaughtUpLeader).toBe(false);
+    contact.recordRole(became('follower'), 40);
     expect(contact.silence).toBe(Number.POSITIVE_INFINITY);
-    contact.became(became('leader'), 41);
-    contact.applied(41);
-    expect(contact.leadsWithAll).toBe(true);
+    contact.recordRole(became('leader'), 41);
+    contact.recordApplied(41);
+    expect(contact.isCaughtUpLeader).toBe(true);
     await clock.advance(1);
   });
 
@@ -87,9 +87,9 @@ describe('what a node knows of who leads', () => {
       applied: 7,
       termAt,
     });
-    contact.became(became('leader'), 7);
+    contact.recordRole(became('leader'), 7);
     await clock.advance(5_000);
-    contact.became(became('follower', 'no majority was heard'), 7);
+    contact.recordRole(became('follower', 'no majority was heard'), 7);
     await clock.advance(10);
     expect(contact.silence).toBe(ELECTION + 10);
     expect(contact.report()).toMatchObject({ role_why: 'no majority was heard', asked_at: null });
@@ -105,9 +105,9 @@ describe('what a node knows of who leads', () => {
     });
     await clock.advance(50);
     const asked = clock.now();
-    contact.became(became('pre_candidate', 'no leader was heard'), 7);
+    contact.recordRole(became('pre_candidate', 'no leader was heard'), 7);
     await clock.advance(20);
-    contact.became(became('leader', 'a majority voted for it'), 7);
+    contact.recordRole(became('leader', 'a majority voted for it'), 7);
     expect(contact.report()).toEqual({
       role_since: asked + 20,
       role_why: 'a majority voted for it',

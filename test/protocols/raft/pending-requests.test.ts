@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { proposedOf, PendingRequests } from '../../../src/protocols/raft/pending-requests.ts';
+import { toProposalResult, PendingRequests } from '../../../src/protocols/raft/pending-requests.ts';
 
 test('who comes when nobody is answered any more is told so at once', async () => {
   const pending = new PendingRequests(0);
-  const { settled } = pending.enter(proposedOf);
+  const { settled } = pending.register(toProposalResult);
   pending.end();
   expect(await settled).toEqual({ kind: 'unknown' });
-  expect(await pending.enter(proposedOf).settled).toEqual({ kind: 'unknown' });
+  expect(await pending.register(toProposalResult).settled).toEqual({ kind: 'unknown' });
   expect(await pending.whenApplied(7, 1)).toEqual({ kind: 'unknown' });
   expect(pending.isEmpty).toBe(true);
 });

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { type Command, encodeCommand } from '../../../src/log/format/command.ts';
 import { command, projection } from '../../../src/projections/machine/projection.ts';
-import type { Answer } from '../../../src/protocols/group/answer.ts';
-import { Divergence } from '../../../src/protocols/group/digest-check.ts';
+import type { ProposalResponse } from '../../../src/protocols/group/answer.ts';
+import { DivergenceError } from '../../../src/protocols/group/digest-check.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';
 import type { TickReport } from '../../../src/protocols/raft/tick-health.ts';
 import { until } from '../../support/condition.ts';
@@ -19,7 +19,7 @@ import { LocalCluster, type Member } from '../../support/protocols/local-cluster
 const TIMEOUT = 120_000;
 
 /** A machine that stood still may change leaders at any moment: who asks waits for the next one. */
-function asked(group: Group, command: Command): Promise<Answer> {
+function asked(group: Group, command: Command): Promise<ProposalResponse> {
   return hosted.asked(group, command, TIMEOUT);
 }
 
@@ -429,7 +429,7 @@ async function ledBy(cluster: LocalCluster, id: string): Promise<void> {
 }
 
 /** Waits until a member has said that it decided the entry of this answer differently. */
-async function named({ loopErrors }: Member, answer: Answer): Promise<void> {
+async function named({ loopErrors }: Member, answer: ProposalResponse): Promise<void> {
   const index = answer.kind === 'answered' ? answer.index : 0;
   const words = `this node decided entry ${index} differently from a majority`;
   await until(words, () => (loopErrors as Error[]).some(({ message }) => message === words));
@@ -475,7 +475,7 @@ describe('digests', () => {
     const agreed = await leader.snapshots.take();
     await until(
       'its tables are as agreed',
-      () => group.comparing.divergences.agreed_root === agreed,
+      () => group.digestCheck.divergences.agreed_root === agreed,
     );
     await asked(leader, add('name 7'));
     await cluster.untilEqual();
@@ -488,7 +488,7 @@ describe('digests', () => {
     await until('its tables are the leader’s', () => sumOf(group, 'name 9') === 1);
     await cluster.untilEqual();
     expect(stateRoot(group.machine)).toBe(stateRoot(leader.machine));
-    expect(group.comparing.divergences).toMatchObject({
+    expect(group.digestCheck.divergences).toMatchObject({
       found: 1,
       last: { index: at, verdict: 'wrong', other: leader.status().leader_id },
     });
@@ -504,8 +504,11 @@ describe('digests', () => {
     // It goes on, and the next root finds nothing.
     await asked(group, add('name 9'));
     const next = await leader.snapshots.take();
-    await until('its tables are as agreed', () => group.comparing.divergences.agreed_root === next);
-    expect(group.comparing.divergences.found).toBe(1);
+    await until(
+      'its tables are as agreed',
+      () => group.digestCheck.divergences.agreed_root === next,
+    );
+    expect(group.digestCheck.divergences.found).toBe(1);
   });
 
   test('where the log was trimmed above the last right snapshot, a root that differs is said, and nobody ends', async () => {
@@ -519,8 +522,8 @@ describe('digests', () => {
     await group.snapshots.take();
     await until('its log was trimmed', () => log.floor(group.id).index > 0);
     const at = await leader.snapshots.take();
-    await until('it is said', () => group.comparing.divergences.found === 1);
-    expect(group.comparing.divergences.last).toMatchObject({ index: at, verdict: 'unknown' });
+    await until('it is said', () => group.digestCheck.divergences.found === 1);
+    expect(group.digestCheck.divergences.last).toMatchObject({ index: at, verdict: 'unknown' });
     expect(loopErrors.map(String)).toEqual([
       expect.stringMatching('a replay gives the tables of this node again'),
     ]);
@@ -535,8 +538,8 @@ describe('digests', () => {
     flip(leader, 'name 9');
     const at = await leader.snapshots.take();
     for (const { group, faults } of cluster.followers) {
-      await until('it is said', () => group.comparing.divergences.found === 1);
-      expect(group.comparing.divergences.last).toMatchObject({ index: at, verdict: 'unknown' });
+      await until('it is said', () => group.digestCheck.divergences.found === 1);
+      expect(group.digestCheck.divergences.last).toMatchObject({ index: at, verdict: 'unknown' });
       expect(sumOf(group, 'name 9')).toBe(1);
       expect(faults).toEqual([]);
     }
@@ -544,7 +547,7 @@ describe('digests', () => {
     await leader.snapshots.take();
     await cluster.untilEqual();
     // As long as they differ it is said once.
-    for (const { group } of cluster.followers) expect(group.comparing.divergences.found).toBe(1);
+    for (const { group } of cluster.followers) expect(group.digestCheck.divergences.found).toBe(1);
   });
 
   test('a leader that decided an entry differently hands over, and decides it again', async () => {
@@ -564,7 +567,7 @@ describe('digests', () => {
     await until('another leads', () => cluster.leader !== undefined && cluster.leader !== first);
     await addMany((await cluster.untilLed()).group, 300);
     await cluster.untilEqual();
-    expect(first.group.comparing.divergences.last).toMatchObject({ verdict: 'wrong' });
+    expect(first.group.digestCheck.divergences.last).toMatchObject({ verdict: 'wrong' });
     for (const { faults } of cluster.members.values()) expect(faults).toEqual([]);
   });
 
@@ -579,7 +582,7 @@ describe('digests', () => {
     const answer = await asked(first.group, FEEL);
     await named(first, answer);
     await until('it is at fault', () => first.faults.length > 0);
-    expect(first.faults[0]).toBeInstanceOf(Divergence);
+    expect(first.faults[0]).toBeInstanceOf(DivergenceError);
     await first.stop();
     cluster.members.delete('n1');
     await addMany((await cluster.untilLed()).group, 10);

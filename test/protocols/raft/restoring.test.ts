@@ -5,8 +5,8 @@ import type { Members } from '../../../src/log/format/members.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import { RaftLog } from '../../../src/protocols/raft/core/log.ts';
-import { restoredFrom } from '../../../src/protocols/raft/restoring.ts';
-import { Writing } from '../../../src/protocols/raft/writing.ts';
+import { readRestoredState } from '../../../src/protocols/raft/restoring.ts';
+import { Persister } from '../../../src/protocols/raft/writing.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import {
   frame,
@@ -40,7 +40,7 @@ test('a crash between members and the entry that brings them takes the members b
     optionsFor('/nowhere', { store: memoryStore(contents, { beforeWrite }) }),
   );
   const hard = { term: 1, vote: '', commit: 0, members: [] };
-  const writing = new Writing({ log, group: MAIN, time: new LogTime(realClock), hard });
+  const writing = new Persister({ log, group: MAIN, time: new LogTime(realClock), hard });
   await writing.found(voters('a', 'b', 'c'));
   // More than one batch holds: the last of them is written after the hard state.
   const entries = Array.from({ length: 1_200 }, (_, at) =>
@@ -50,7 +50,7 @@ test('a crash between members and the entry that brings them takes the members b
   await log.close();
   const membersAfter = async (disk: Contents): Promise<readonly number[]> => {
     const again = await Log.open(optionsFor('/nowhere', { store: memoryStore(disk) }));
-    const { last, configurations } = await restoredFrom(again, MAIN, 0);
+    const { last, configurations } = await readRestoredState(again, MAIN, 0);
     await again.close();
     expect(configurations.every(({ index }) => index <= last.index)).toBe(true);
     return configurations.map(({ index }) => index);
@@ -66,7 +66,7 @@ test('a crash between members and the entry that brings them takes the members b
 test('members that begin a cluster change neither term nor vote', async () => {
   const log = await openedLog(await temporaryDirectory());
   const hard = { term: 5, vote: 'b', commit: 0, members: [] };
-  const writing = new Writing({ log, group: MAIN, time: new LogTime(realClock), hard });
+  const writing = new Persister({ log, group: MAIN, time: new LogTime(realClock), hard });
   const founded = writing.found(voters('a', 'b'));
   await writing.put({ ...WRITE, seq: 1, entries: [], hard: { term: 6, vote: 'a', commit: 0 } }, 0);
   await founded;
@@ -76,7 +76,7 @@ test('members that begin a cluster change neither term nor vote', async () => {
 test('who hears of a change before it is founded has founders on the disk when the change is taken back', async () => {
   const log = await openedLog(await temporaryDirectory());
   const hard = { term: 1, vote: '', commit: 0, members: [] };
-  const writing = new Writing({ log, group: MAIN, time: new LogTime(realClock), hard });
+  const writing = new Persister({ log, group: MAIN, time: new LogTime(realClock), hard });
   await writing.put({ ...WRITE, seq: 1, entries: [entry(1, voters('a', 'b', 'c', 'd'))] }, 0);
   await writing.found(voters('a', 'b', 'c'));
   expect(log.hardState(MAIN)?.members.map(({ index }) => index)).toEqual([0, 1]);
@@ -93,7 +93,7 @@ test('of a log with many terms, every entry that is known has its own', async ()
   for (let index = 1; index <= count; index++)
     void log.append(MAIN, frame(index, { term: termOf(index) }), 'control');
   await log.flush();
-  const { floor, last, terms } = await restoredFrom(log, MAIN, count);
+  const { floor, last, terms } = await readRestoredState(log, MAIN, count);
   const core = new RaftLog(floor, last, terms);
   expect(floor.index).toBeGreaterThan(1);
   expect(count - floor.index).toBeGreaterThan(255 * 3);
@@ -107,7 +107,7 @@ test('however many terms a log ends with, none of their entries is taken for com
   for (let index = 1; index <= count; index++)
     void log.append(MAIN, frame(index, { term: index }), 'control');
   await log.flush();
-  expect((await restoredFrom(log, MAIN, 0)).floor).toEqual({ index: 0, term: 0 });
-  const { floor, terms } = await restoredFrom(log, MAIN, 10);
+  expect((await readRestoredState(log, MAIN, 0)).floor).toEqual({ index: 0, term: 0 });
+  const { floor, terms } = await readRestoredState(log, MAIN, 10);
   expect([floor.index, terms.length]).toEqual([10, count - 9]);
 });

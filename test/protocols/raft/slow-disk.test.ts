@@ -75,7 +75,7 @@ class Group {
       exchange,
       sink: {
         install: () => Promise.resolve(0),
-        led: () => undefined,
+        leaderChanged: () => undefined,
         committed: () => undefined,
       },
       takeSnapshot: () => Promise.reject(new Error('nobody needs one')),

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
 import type { Input } from '../../../src/protocols/raft/core/input.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
-import { SnapshotReceiving } from '../../../src/protocols/raft/snapshot-receiving.ts';
+import { SnapshotReceiver } from '../../../src/protocols/raft/snapshot-receiving.ts';
 import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const LEADER = { nodeId: 'n2', storeId: 's2', clusterId: 'c' };
@@ -41,14 +41,14 @@ interface Received {
 async function received(floor: number, { content = CONTENT, commit = 0 } = {}): Promise<Received> {
   const directory = await temporaryDirectory();
   const told: Input[] = [];
-  const receiving = new SnapshotReceiving({
+  const receiving = new SnapshotReceiver({
     log: await openedLog(directory),
     group: MAIN,
     nodeId: 'n1',
     step: (input) => told.push(input),
     host: { status: () => ({ floor: { term: 2, index: told.length === 0 ? 0 : floor }, commit }) },
   });
-  expect(await receiving.offered(fields([INDEX, await digestOfOurs()]))).toEqual(['from', 0]);
+  expect(await receiving.handleOffer(fields([INDEX, await digestOfOurs()]))).toEqual(['from', 0]);
   const header = fields([3, 0, 2, INDEX, MEMBERS]);
   const verdict = await receiving.receive(LEADER, header, chunks(content));
   const files = await readdir(join(directory, 'snapshots'), { recursive: true });
@@ -66,13 +66,13 @@ test('a snapshot of what is committed already is not kept, and its leader hears 
 });
 
 interface Receiver {
-  readonly receiving: SnapshotReceiving;
+  readonly receiving: SnapshotReceiver;
   readonly files: () => Promise<readonly string[]>;
 }
 
 async function receiver(): Promise<Receiver> {
   const directory = await temporaryDirectory();
-  const receiving = new SnapshotReceiving({
+  const receiving = new SnapshotReceiver({
     log: await openedLog(directory),
     group: MAIN,
     nodeId: 'n1',
@@ -94,10 +94,10 @@ async function* brokenOff(): AsyncGenerator<Buffer> {
 test('what breaks off goes on where it ended', async () => {
   const { receiving, files } = await receiver();
   const offer = [INDEX, await digestOfOurs()];
-  await receiving.offered(fields(offer));
+  await receiving.handleOffer(fields(offer));
   const begun = receiving.receive(LEADER, fields([3, 0, 2, INDEX, MEMBERS]), brokenOff());
   await expect(begun).rejects.toThrow('the link is lost');
-  expect(await receiving.offered(fields(offer))).toEqual(['from', 7]);
+  expect(await receiving.handleOffer(fields(offer))).toEqual(['from', 7]);
   async function* rest(): AsyncGenerator<Buffer> {
     yield CONTENT.subarray(7);
   }
@@ -109,7 +109,7 @@ test('what breaks off goes on where it ended', async () => {
 test('after a failure of the disk it begins again: nobody knows what was written', async () => {
   const { receiving } = await receiver();
   const offer = [INDEX, await digestOfOurs()];
-  await receiving.offered(fields(offer));
+  await receiving.handleOffer(fields(offer));
   async function* unwritable(): AsyncGenerator<Buffer> {
     yield CONTENT.subarray(0, 7);
     // No file takes this.
@@ -117,17 +117,17 @@ test('after a failure of the disk it begins again: nobody knows what was written
   }
   const begun = receiving.receive(LEADER, fields([3, 0, 2, INDEX, MEMBERS]), unwritable());
   await expect(begun).rejects.toThrow();
-  expect(await receiving.offered(fields(offer))).toEqual(['from', 0]);
+  expect(await receiving.handleOffer(fields(offer))).toEqual(['from', 0]);
   await receiving.stop();
 });
 
 test('whoever comes while one is taken tries again: there is one file', async () => {
   const { receiving } = await receiver();
   const digest = await digestOfOurs();
-  await receiving.offered(fields([INDEX, digest]));
+  await receiving.handleOffer(fields([INDEX, digest]));
   const others: unknown[] = [];
   async function* disturbed(): AsyncGenerator<Buffer> {
-    others.push(await receiving.offered(fields([INDEX + 1, digest])));
+    others.push(await receiving.handleOffer(fields([INDEX + 1, digest])));
     others.push(
       await receiving.receive(LEADER, fields([4, 0, 2, INDEX, MEMBERS]), chunks(CONTENT)),
     );

@@ -6,12 +6,12 @@ import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import type { SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
 import type { Input } from '../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { SnapshotSending } from '../../../src/protocols/raft/snapshot-sending.ts';
+import { SnapshotSender } from '../../../src/protocols/raft/snapshot-sending.ts';
 import {
   LinkLost,
   type Network,
   PeerRefused,
-  Undialled,
+  DialFailed,
 } from '../../../src/protocols/transport/network.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
 import { until } from '../../support/condition.ts';
@@ -23,7 +23,7 @@ async function failing() {
   const clock = new VirtualClock();
   const told: Input[] = [];
   const errors: unknown[] = [];
-  const sending = new SnapshotSending({
+  const sending = new SnapshotSender({
     log: await openedLog(await temporaryDirectory()),
     group: MAIN,
     exchange: new Exchange({ nodeId: 'n1', clock, yieldTurn, onNoise: () => undefined }),
@@ -69,7 +69,7 @@ async function refused(
   await written(snapshots, 40);
   const exchange = new Exchange({ nodeId: 'n1', clock, yieldTurn, onNoise: () => undefined });
   exchange.use(network as Network);
-  const sending = new SnapshotSending({
+  const sending = new SnapshotSender({
     log,
     group: MAIN,
     exchange,
@@ -120,7 +120,11 @@ const indices = async (snapshots: SnapshotStore): Promise<number[]> =>
   (await snapshots.list()).map(({ index }) => index);
 
 test('only who cannot be dialled is sent the log instead, until its link comes up anew', async () => {
-  const reasons = [new PeerRefused('8 transfers'), new LinkLost('reset'), new Undialled('refused')];
+  const reasons = [
+    new PeerRefused('8 transfers'),
+    new LinkLost('reset'),
+    new DialFailed('refused'),
+  ];
   const seen: boolean[] = [];
   const ask = (): Promise<Buffer> => Promise.resolve(packr.pack(['from', 0]));
   const transfer = (): Promise<Buffer> => Promise.reject(reasons[seen.length]);

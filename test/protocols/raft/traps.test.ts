@@ -186,7 +186,7 @@ async function expectSameAsLog(cluster: LocalCluster): Promise<void> {
   for (const { member, index, known } of seen)
     expect(known).toEqual(knowledgeOf(await replayed(member, index)));
   // Who had decided otherwise would have decided again by now, and be right.
-  for (const { group } of members) expect(group.comparing.divergences.last).toBeNull();
+  for (const { group } of members) expect(group.digestCheck.divergences.last).toBeNull();
 }
 
 async function replayed({ log }: Member, to: number): Promise<Machine> {

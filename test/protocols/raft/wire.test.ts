@@ -1,12 +1,17 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodeCommand, packr } from '../../../src/log/format/command.ts';
-import { sealFrame } from '../../../src/log/format/frame.ts';
+import { stampFrame } from '../../../src/log/format/frame.ts';
 import type { Members } from '../../../src/log/format/members.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import type { Message } from '../../../src/protocols/raft/core/messages.ts';
 import { BadMessage } from '../../../src/protocols/transport/fields.ts';
-import { entryOf, frameMaker, isSealed, membersIn } from '../../../src/protocols/raft/frames.ts';
+import {
+  entryOf,
+  createFrameMaker,
+  isStamped,
+  decodeMembers,
+} from '../../../src/protocols/raft/frames.ts';
 import { decodeMessages, encodeMessages } from '../../../src/protocols/raft/wire.ts';
 
 const GROUP = { id: 'job/42', incarnation: 17 };
@@ -20,7 +25,7 @@ const MEMBERS: Members = {
 
 function entry(index: number, term: number, data: Record<string, unknown> = {}): Entry {
   const frame = encodeCommand({ type: 'no_op', data });
-  sealFrame(frame, { index, term, at: 1_000 + index });
+  stampFrame(frame, { index, term, at: 1_000 + index });
   return entryOf(frame);
 }
 
@@ -189,12 +194,12 @@ describe('messages between cores', () => {
 });
 
 describe('frames as Raft sees them', () => {
-  const frames = frameMaker('n1');
+  const frames = createFrameMaker('n1');
 
   test('an entry that changes the members says so without being decoded by anybody else', () => {
     const frame = frames.configuration(MEMBERS) as Buffer;
-    sealFrame(frame, { index: 9, term: 4, at: 5 });
-    expect(membersIn(frame)).toEqual(MEMBERS);
+    stampFrame(frame, { index: 9, term: 4, at: 5 });
+    expect(decodeMembers(frame)).toEqual(MEMBERS);
     expect(entryOf(frame)).toEqual({ index: 9, term: 4, frame, configuration: MEMBERS });
   });
 
@@ -203,16 +208,16 @@ describe('frames as Raft sees them', () => {
       fc.property(fc.string(), fc.dictionary(fc.string(), fc.string()), (type, data) => {
         fc.pre(type !== 'configuration');
         const frame = encodeCommand({ type, data, actor: 'configuration' });
-        sealFrame(frame, { index: 1, term: 1, at: 1 });
-        expect(membersIn(frame)).toBeUndefined();
+        stampFrame(frame, { index: 1, term: 1, at: 1 });
+        expect(decodeMembers(frame)).toBeUndefined();
       }),
     );
   });
 
   test('a frame is sealed once it has its place', () => {
     const frame = frames.noOp() as Buffer;
-    expect(isSealed(frame)).toBe(false);
-    sealFrame(frame, { index: 1, term: 1, at: 1 });
-    expect(isSealed(frame)).toBe(true);
+    expect(isStamped(frame)).toBe(false);
+    stampFrame(frame, { index: 1, term: 1, at: 1 });
+    expect(isStamped(frame)).toBe(true);
   });
 });

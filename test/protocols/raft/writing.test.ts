@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { encodeCommand } from '../../../src/log/format/command.ts';
-import { placeOf, sealFrame } from '../../../src/log/format/frame.ts';
+import { readStamp, stampFrame } from '../../../src/log/format/frame.ts';
 import type { Log } from '../../../src/log/log.ts';
 import type { Members } from '../../../src/log/format/members.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
-import { Writing } from '../../../src/protocols/raft/writing.ts';
+import { Persister } from '../../../src/protocols/raft/writing.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
@@ -18,13 +18,13 @@ test('what brought its stamp keeps it, and what this node appends behind it is s
   const log = await openedLog(await temporaryDirectory());
   const time = new LogTime(realClock);
   const hard = { term: 1, vote: '', commit: 0, members: [] };
-  const writing = new Writing({ log, group: MAIN, time, hard });
+  const writing = new Persister({ log, group: MAIN, time, hard });
   const ahead = Math.floor(realClock.now()) + 60_000;
   const frames = [1, 2, 3, 4].map((number) =>
     encodeCommand({ type: 'add_work', data: { number } }),
   );
   for (const [place, frame] of frames.slice(0, 2).entries())
-    sealFrame(frame, { index: place + 1, term: 1, at: ahead + place });
+    stampFrame(frame, { index: place + 1, term: 1, at: ahead + place });
   const brought = frames.slice(0, 2).map((frame) => Buffer.from(frame));
   const entries = frames.map((frame, place) => ({
     index: place + 1,
@@ -35,7 +35,7 @@ test('what brought its stamp keeps it, and what this node appends behind it is s
   await writing.put({ ...write, seq: 1, entries }, 0);
 
   expect(frames.slice(0, 2)).toEqual(brought);
-  const places = frames.map((frame) => placeOf(frame));
+  const places = frames.map((frame) => readStamp(frame));
   expect(places.map(({ term, index }) => [term, index])).toEqual([
     [1, 1],
     [1, 2],
@@ -59,7 +59,7 @@ test('members that a snapshot or a truncation takes back go with it, in one writ
     commit: 0,
     members: [{ index: 0, configuration: voters('a') }],
   };
-  const writing = new Writing({ log, group: MAIN, time: new LogTime(realClock), hard });
+  const writing = new Persister({ log, group: MAIN, time: new LogTime(realClock), hard });
   const write = { snapshot: undefined, truncate_from: undefined, hard: undefined, then: [] };
   const entry = (index: number): Entry => ({
     index,
@@ -81,16 +81,16 @@ test('members that a snapshot or a truncation takes back go with it, in one writ
 test('what has its place is not given another, wherever it stands in a write', async () => {
   const log = await openedLog(await temporaryDirectory());
   const hard = { term: 1, vote: '', commit: 0, members: [] };
-  const writing = new Writing({ log, group: MAIN, time: new LogTime(realClock), hard });
+  const writing = new Persister({ log, group: MAIN, time: new LogTime(realClock), hard });
   const [own, brought] = [1, 2].map((number) =>
     encodeCommand({ type: 'add_work', data: { number } }),
   ) as [Buffer, Buffer];
-  sealFrame(brought, { index: 2, term: 1, at: 7 });
+  stampFrame(brought, { index: 2, term: 1, at: 7 });
   const entries = [own, brought].map((frame, place) => ({ index: place + 1, term: 1, frame }));
   const write = { snapshot: undefined, truncate_from: undefined, hard: undefined, then: [] };
   await writing.put({ ...write, seq: 1, entries }, 0);
-  expect(placeOf(brought)).toEqual({ index: 2, term: 1, at: 7 });
-  expect(placeOf(own)).toMatchObject({ index: 1, term: 1 });
+  expect(readStamp(brought)).toEqual({ index: 2, term: 1, at: 7 });
+  expect(readStamp(own)).toMatchObject({ index: 1, term: 1 });
   await log.close();
 });
 
@@ -99,7 +99,7 @@ test('who takes part is on the disk what the snapshot says that took the place o
   const log = await openedLog(directory);
   const members = [{ index: 0, configuration: voters('n1') }];
   const hard = { term: 1, vote: '', commit: 0, members };
-  const writing = new Writing({ log, group: MAIN, time: new LogTime(realClock), hard });
+  const writing = new Persister({ log, group: MAIN, time: new LogTime(realClock), hard });
   const snapshot = { index: 40, term: 2, configuration: voters('n1', 'n2') };
   const write = { seq: 1, snapshot, truncate_from: undefined, hard: undefined };
   await writing.put({ ...write, entries: [], then: [] }, 40);
@@ -112,9 +112,9 @@ test('who takes part is on the disk what the snapshot says that took the place o
 test('what was committed at the end is known at the next start, and never taken back', async () => {
   const log = await openedLog(await temporaryDirectory());
   const hard = { term: 3, vote: 'a', commit: 5, members: [] };
-  const writing = new Writing({ log, group: MAIN, time: new LogTime(realClock), hard });
-  await writing.remember(4);
+  const writing = new Persister({ log, group: MAIN, time: new LogTime(realClock), hard });
+  await writing.saveCommitIndex(4);
   expect(log.hardState(MAIN)).toBeUndefined();
-  await writing.remember(9);
+  await writing.saveCommitIndex(9);
   expect(log.hardState(MAIN)).toEqual({ ...hard, commit: 9 });
 });

@@ -1,9 +1,9 @@
 /** Gossip between simulated members. Times are virtual, so they are the same on every machine. */
 import { describe, expect, test } from 'vitest';
 import { MEMBERS_MAX } from '../../../src/protocols/swim/core/members.ts';
-import type { Claim } from '../../../src/protocols/swim/core/messages.ts';
+import type { MemberClaim } from '../../../src/protocols/swim/core/messages.ts';
 import { Swim } from '../../../src/protocols/swim/core/swim.ts';
-import { gossipKey, Seal } from '../../../src/protocols/swim/seal.ts';
+import { deriveGossipKey, PacketCipher } from '../../../src/protocols/swim/seal.ts';
 import { seeded } from '../../support/random.ts';
 import type { Hop } from '../../support/simulation/whole-node/datagrams.ts';
 import { KEY, SimulatedFleet, TIMING } from '../../support/protocols/simulated-fleet.ts';
@@ -159,7 +159,7 @@ test('links that send nothing sealed are closed: the oldest at the limit, all af
 
 test('the key is changed member by member without a suspicion', () => {
   const fleet = whole(4);
-  const fresh = gossipKey('another-secret-of-the-fleet', 'fleet');
+  const fresh = deriveGossipKey('another-secret-of-the-fleet', 'fleet');
   for (const keys of [[fresh, KEY], [fresh]])
     for (const { gossip } of fleet.all) {
       gossip.useKeys(keys);
@@ -177,13 +177,13 @@ test('bad packets are counted by their kind, and get no answer', () => {
   fleet.datagrams.onDatagram = (packet, { to }) => to === 'm0' && recorded.push(packet);
   fleet.pass(1000);
   const sealed = (key: string, sender: number, to: number): Buffer => {
-    const seal = new Seal(sender, 0);
+    const seal = new PacketCipher(sender, 0);
     seal.useKeys([key]);
-    return seal.close(to, Buffer.from('no message'))[0]!;
+    return seal.encrypt(to, Buffer.from('no message'))[0]!;
   };
   const bad = [
     Buffer.from('GET / HTTP/1.1'),
-    sealed(gossipKey('the-secret-of-the-fleet', 'another fleet'), 1, gossip.self.id),
+    sealed(deriveGossipKey('the-secret-of-the-fleet', 'another fleet'), 1, gossip.self.id),
     recorded[0]!.subarray(0, -1),
     recorded[0]!,
     sealed(KEY, 2, 77),
@@ -210,8 +210,8 @@ test('a full fleet names the member that it refuses, and takes it once another h
     { id: 1, node_id: 'm1', addresses: ['127.0.0.1:1'], random: seeded(1), timing: TIMING },
     0,
   );
-  const member = (id: number): Claim => ({ ...core.self, id, node_id: `m${id}` });
-  const hear = (...claims: Claim[]) =>
+  const member = (id: number): MemberClaim => ({ ...core.self, id, node_id: `m${id}` });
+  const hear = (...claims: MemberClaim[]) =>
     core.receive({ kind: 'gossip', claims }, { id: 2, path: '127.0.0.1:2' }, 0);
   const last = member(MEMBERS_MAX + 1);
   expect(

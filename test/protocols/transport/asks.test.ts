@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { PENDING_MAX } from '../../../src/protocols/transport/asks.ts';
 import { BODY_BYTES_MAX } from '../../../src/protocols/transport/frames.ts';
-import { AskTimeout, LinkLost, PeerRefused } from '../../../src/protocols/transport/network.ts';
+import { RequestTimeout, LinkLost, PeerRefused } from '../../../src/protocols/transport/network.ts';
 import { until } from '../../support/condition.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 import { stopNodesAfterEach, TalkingNode, type Wishes } from '../../support/protocols/node.ts';
@@ -59,7 +59,7 @@ test('a question that is not answered in time fails, and its late answer hurts n
   };
   const [a] = await linked({ clock }, late);
   const asked = a.ask('b', 'slow', 700);
-  const failed = expect(asked).rejects.toThrow(AskTimeout);
+  const failed = expect(asked).rejects.toThrow(RequestTimeout);
   await clock.advance(700);
   await failed;
   answer();
@@ -151,7 +151,7 @@ test('a question to an address fails when nobody is there, when nobody answers, 
     /ECONNREFUSED/,
   );
   await expect(a.network.askAddress('nowhere', question, 120_000)).rejects.toThrow(/no address/);
-  await expect(a.network.askAddress(b.address, question, 200)).rejects.toThrow(AskTimeout);
+  await expect(a.network.askAddress(b.address, question, 200)).rejects.toThrow(RequestTimeout);
   const asked = expect(a.network.askAddress(b.address, question, 3_600_000)).rejects.toThrow(
     LinkLost,
   );

@@ -5,7 +5,7 @@ import {
   BODY_BYTES_MAX,
   type Frame,
   FRAME_BYTES_MAX,
-  FrameFault,
+  FrameError,
   FrameReader,
   frameOf,
   frameWithId,
@@ -72,9 +72,9 @@ test('frames come out as they went in, byte by byte', () => {
 });
 
 test('a frame of length 0, or longer than allowed, is a fault before a byte of it is kept', () => {
-  expect(() => payloadsOf([Buffer.from([0, 0, 0, 0])])).toThrow(FrameFault);
+  expect(() => payloadsOf([Buffer.from([0, 0, 0, 0])])).toThrow(FrameError);
   expect(() => payloadsOf([Buffer.from([0xff, 0xff, 0xff, 0xff])])).toThrow(/4294967295 bytes/);
-  expect(() => payloadsOf([Buffer.from([0, 0, 4, 1])], 1024)).toThrow(FrameFault);
+  expect(() => payloadsOf([Buffer.from([0, 0, 4, 1])], 1024)).toThrow(FrameError);
   expect(payloadsOf([Buffer.from([0, 0, 4, 0])], 1024)).toEqual([]);
 });
 
@@ -85,7 +85,7 @@ test('random bytes give payloads or a fault, and nothing else', () => {
         const payloads = payloadsOf(pieces.map((piece) => Buffer.from(piece)));
         expect(payloads.every(({ length }) => length > 0)).toBe(true);
       } catch (error) {
-        expect(error).toBeInstanceOf(FrameFault);
+        expect(error).toBeInstanceOf(FrameError);
       }
     }),
     { numRuns: 2_000 },

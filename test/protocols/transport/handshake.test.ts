@@ -1,6 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { objections, type Origin, stranger } from '../../../src/protocols/transport/admission.ts';
+import {
+  createHelloCheck,
+  type Origin,
+  checkOrigin,
+} from '../../../src/protocols/transport/admission.ts';
 import { type Frame, pack } from '../../../src/protocols/transport/frames.ts';
 import {
   Handshake,
@@ -55,7 +59,7 @@ function side(which: Side, own: Hello, wishes: Wishes = {}): Handshake {
     side: which,
     own,
     secret: 'secret',
-    onHello: objections(own, LOCAL, wishes.expected),
+    onHello: createHelloCheck(own, LOCAL, wishes.expected),
     ...wishes,
   });
 }
@@ -90,7 +94,7 @@ function talk(
       to === 'dialler' ? [dialler, 'listener' as const] : [listener, 'dialler' as const];
     // Who is through with it, one way or the other, listens no more.
     if (!['on', 'proved', undefined].includes(last[to]?.kind)) continue;
-    const step = hearing.hear(alter(payloadOf(frame), number));
+    const step = hearing.receive(alter(payloadOf(frame), number));
     last[to] = step;
     onTheWay.push(...saidBy(step).map((said) => ({ to: other, frame: said })));
   }
@@ -220,20 +224,20 @@ test('a proof does not serve a second time, nor its own maker', () => {
   const fresh = { ...hello('b'), nonce: Buffer.alloc(NONCE_BYTES, 'fresh') };
   for (const proof of proofs) {
     const listener = side('listener', fresh);
-    expect(listener.hear(heard[0]!).kind).toBe('on');
-    expect(reasons({ dialler: listener.hear(proof), listener: undefined })[0]).toMatch(
+    expect(listener.receive(heard[0]!).kind).toBe('on');
+    expect(reasons({ dialler: listener.receive(proof), listener: undefined })[0]).toMatch(
       /wrong-secret/,
     );
   }
   const listener = side('listener', hello('b'));
-  listener.hear(heard[0]!);
+  listener.receive(heard[0]!);
   // The listener's own proof of before, sent back to it.
-  expect(listener.hear(proofs[1]!).kind).toBe('refused');
+  expect(listener.receive(proofs[1]!).kind).toBe('refused');
 });
 
 test('the listener proves nothing to who has not proved itself', () => {
   const listener = side('listener', hello('b'));
-  expect(saidBy(listener.hear(payloadOf(side('dialler', hello('a')).begin())))).toEqual([]);
+  expect(saidBy(listener.receive(payloadOf(side('dialler', hello('a')).begin())))).toEqual([]);
 });
 
 test('whatever is heard in whatever order, a handshake neither throws nor knows a stranger', () => {
@@ -248,7 +252,7 @@ test('whatever is heard in whatever order, a handshake neither throws nor knows 
       fc.array(anyPayload, { maxLength: 6 }),
       (which, payloads) => {
         const handshake = side(which, hello('a'));
-        for (const payload of payloads) expect(handshake.hear(payload).kind).not.toBe('known');
+        for (const payload of payloads) expect(handshake.receive(payload).kind).not.toBe('known');
       },
     ),
     { numRuns: 2_000 },
@@ -256,15 +260,15 @@ test('whatever is heard in whatever order, a handshake neither throws nor knows 
 });
 
 test('what a peer says of its reasons cannot move the cursor of a terminal', () => {
-  const step = side('dialler', hello('a')).hear(Buffer.from('\u0004\u001b[2Jboo\r\n'));
+  const step = side('dialler', hello('a')).receive(Buffer.from('\u0004\u001b[2Jboo\r\n'));
   expect(step).toEqual({ kind: 'refused-there', reason: ' [2Jboo  ' });
 });
 
 test('without a secret and without a certificate only this machine is talked to', () => {
   const far: Origin = { ...LOCAL, address: '10.0.0.5:9', isLocal: false };
-  expect(stranger(LOCAL, undefined)).toBeUndefined();
-  expect(stranger(far, 'secret')).toBeUndefined();
-  expect(stranger(far, undefined)).toMatchObject({
+  expect(checkOrigin(LOCAL, undefined)).toBeUndefined();
+  expect(checkOrigin(far, 'secret')).toBeUndefined();
+  expect(checkOrigin(far, undefined)).toMatchObject({
     code: 'secret-needed',
     detail: expect.stringContaining('10.0.0.5:9') as string,
   });

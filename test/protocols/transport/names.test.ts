@@ -3,7 +3,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { type Lookup, Names } from '../../../src/protocols/transport/names.ts';
+import { type Lookup, HostResolver } from '../../../src/protocols/transport/names.ts';
 import { until } from '../../support/condition.ts';
 import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 import { certified } from './certified.ts';
@@ -35,7 +35,7 @@ function system(): { readonly lookup: Lookup; readonly questions: Question[] } {
 }
 
 /** The addresses a connection to this host would be given. */
-async function addressesOf(names: Names, host: string): Promise<unknown> {
+async function addressesOf(names: HostResolver, host: string): Promise<unknown> {
   const { lookup } = await names.routeTo(host);
   return await new Promise((resolve) => {
     lookup(host, { all: true }, (_error, addresses) => resolve(addresses));
@@ -44,7 +44,7 @@ async function addressesOf(names: Names, host: string): Promise<unknown> {
 
 test('a name is asked about once at a time, however many want to know it', async () => {
   const { lookup, questions } = system();
-  const names = new Names(new VirtualClock(), lookup);
+  const names = new HostResolver(new VirtualClock(), lookup);
   const [one, other] = [addressesOf(names, 'b.example'), addressesOf(names, 'b.example')];
   expect(questions.map(({ name }) => name)).toEqual(['b.example']);
   questions[0]!.answer('10.0.0.1');
@@ -58,7 +58,7 @@ test('a name is asked about once at a time, however many want to know it', async
 test('where news of a name takes longer than a second, its addresses of before are taken, at once from then on', async () => {
   const { lookup, questions } = system();
   const clock = new VirtualClock();
-  const names = new Names(clock, lookup);
+  const names = new HostResolver(clock, lookup);
   const first = addressesOf(names, 'b.example');
   // Nothing is known yet: there is only the answer to wait for.
   await clock.advance(60_000);
@@ -85,7 +85,7 @@ test('where news of a name takes longer than a second, its addresses of before a
 
 test('a name that cannot be asked about is not gone, and one that is gone is', async () => {
   const { lookup, questions } = system();
-  const names = new Names(new VirtualClock(), lookup);
+  const names = new HostResolver(new VirtualClock(), lookup);
   const found = addressesOf(names, 'b.example');
   questions[0]!.answer('10.0.0.1');
   const before = await found;

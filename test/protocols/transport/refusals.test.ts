@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { connect as connectTls } from 'node:tls';
 import { expect, test } from 'vitest';
 import { frameOf, pack } from '../../../src/protocols/transport/frames.ts';
-import { STRANGERS_MAX } from '../../../src/protocols/transport/listener.ts';
+import { UNAUTHENTICATED_MAX } from '../../../src/protocols/transport/listener.ts';
 import { LinkLost } from '../../../src/protocols/transport/network.ts';
 import { until } from '../../support/condition.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
@@ -167,7 +167,7 @@ test('of too many strangers the oldest go, and a peer still comes in', async () 
   // Time stands still: nobody is cut for being slow.
   const a = await TalkingNode.start('a', { clock: new VirtualClock() });
   const idle = await Promise.all(
-    Array.from({ length: STRANGERS_MAX + 10 }, () => dial(a.network.port)),
+    Array.from({ length: UNAUTHENTICATED_MAX + 10 }, () => dial(a.network.port)),
   );
   for (const socket of idle) socket.resume();
   const b = await TalkingNode.start('b');

@@ -27,9 +27,7 @@ function router() {
 const ECHO: Participant = {
   receive: () => undefined,
   asked: (_from, topic, question) =>
-    topic === 'echo'
-      ? Promise.resolve([topic, question.whole()])
-      : Promise.reject(new Error(topic)),
+    topic === 'echo' ? Promise.resolve([topic, question.uint()]) : Promise.reject(new Error(topic)),
   streamed: () => Promise.resolve(['taken']),
   linkUp: () => undefined,
   linkDown: () => undefined,

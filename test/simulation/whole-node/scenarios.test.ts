@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Command } from '../../../src/log/format/command.ts';
 import type { Reply } from '../../support/linearizability/questions.ts';
 import { GROUPS } from '../../../src/projections/groups/group-table.ts';
-import { placeOf } from '../../../src/log/format/frame.ts';
+import { readStamp } from '../../../src/log/format/frame.ts';
 import { MAIN, type Seams, type SimulatedNode } from '../../support/simulation/whole-node/node.ts';
 import { drawPlan } from '../../support/simulation/whole-node/plan.ts';
 import { deciding } from '../../support/simulation/whole-node/planted.ts';
@@ -85,7 +85,7 @@ test('log time goes on from the last stamp in the log, whoever leads next and ho
   const stamps = world.chronicles
     .of(MAIN)
     .frames()
-    .map((frame) => placeOf(frame).at);
+    .map((frame) => readStamp(frame).at);
   expect(stamps).toEqual([...stamps].sort((one, other) => one - other));
 });
 

@@ -1,6 +1,6 @@
 /** Sealed groups on whole nodes, step by step in virtual time. */
 import { expect, test } from 'vitest';
-import { sealedLogNamed, type SealedLogRow } from '../../../src/projections/groups/sealed-logs.ts';
+import { sealedLogByName, type SealedLogRow } from '../../../src/projections/groups/sealed-logs.ts';
 import { JOBS } from '../../../src/projections/jobs/job-table.ts';
 import { isComplete } from '../../../src/protocols/hosting/sealed-log.ts';
 import {
@@ -63,7 +63,7 @@ function leads({ running }: SimulatedNode): boolean {
 }
 
 function rowAt({ running }: SimulatedNode): SealedLogRow | undefined {
-  return running && sealedLogNamed(running.main.machine.tables, JOB);
+  return running && sealedLogByName(running.main.machine.tables, JOB);
 }
 
 function keeps(node: SimulatedNode): boolean {

@@ -47,7 +47,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Member } from '../../../src/protocols/raft/core/configuration.ts';
-import type { Entry, Place } from '../../../src/protocols/raft/core/entry.ts';
+import type { Entry, EntryId } from '../../../src/protocols/raft/core/entry.ts';
 import type { Message } from '../../../src/protocols/raft/core/messages.ts';
 import type { CoreMaker } from '../simulation/raft-core/core-under-test.ts';
 import { frameOf } from '../simulation/raft-core/frames.ts';
@@ -277,7 +277,7 @@ function arrive(stage: Stage, from: Actor, to: Actor, atLeast: number): void {
   stage.step(from, { kind: 'snapshot_sent', peer: to.id, index, ok: true });
 }
 
-function placeOf(text: string | undefined): Place {
+function placeOf(text: string | undefined): EntryId {
   const [term = 0, index = 0] = (text ?? '0.0').split('.').map(Number);
   return { term, index };
 }
@@ -342,7 +342,7 @@ function questionOf({ asked }: Actor, term: number, pre: boolean): number {
   return found?.question ?? 0;
 }
 
-function entriesAfter({ index }: Place, words: Words): readonly Entry[] {
+function entriesAfter({ index }: EntryId, words: Words): readonly Entry[] {
   const begin = words.indexOf('terms') + 1;
   const terms = words.slice(begin).map(Number);
   const end = terms.findIndex(Number.isNaN);

@@ -8,7 +8,7 @@ import type {
   Bounds,
   Effects,
   Input,
-  Settled,
+  RequestResult,
   Timing,
   Write,
 } from '../../../src/protocols/raft/core/input.ts';
@@ -72,7 +72,7 @@ export class Actor {
   nextWake: number | undefined;
   /** What the core draws, in [0, 1). */
   draw = (): number => 0.5;
-  readonly settled = new Map<number, Settled>();
+  readonly settled = new Map<number, RequestResult>();
   /** Its requests for votes, newest first. */
   readonly asked: RequestVote[] = [];
 
@@ -278,7 +278,7 @@ export class Stage {
     this.step(actor, { kind: 'applied', index: actor.applied });
   }
 
-  #settle(actor: Actor, settled: Settled): void {
+  #settle(actor: Actor, settled: RequestResult): void {
     if (actor.settled.has(settled.id)) throw new Error(`${actor.id} settles ${settled.id} twice`);
     actor.settled.set(settled.id, settled);
   }

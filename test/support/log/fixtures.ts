@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { encodeCommand } from '../../../src/log/format/command.ts';
-import { sealFrame, splitFrames } from '../../../src/log/format/frame.ts';
+import { stampFrame, splitFrames } from '../../../src/log/format/frame.ts';
 import type { GroupId } from '../../../src/log/format/group.ts';
 import { Log, type ReadOptions } from '../../../src/log/log.ts';
 import type { LogOptions } from '../../../src/log/log-options.ts';
@@ -66,7 +66,7 @@ export class CountingClock implements Clock {
 /** A sealed frame; `data` makes it as long and as different as a test wants. */
 export function frame(index: number, { term = 1, at = index, data = 'x' } = {}): Buffer {
   const unsealed = encodeCommand({ type: 'test', data: { data } });
-  sealFrame(unsealed, { term, index, at });
+  stampFrame(unsealed, { term, index, at });
   return unsealed;
 }
 

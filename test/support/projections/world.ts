@@ -9,7 +9,7 @@ import type { Fact, Outcome, RefusalCode } from '../../../src/projections/machin
 import type {
   Moment,
   Projection,
-  Reading,
+  QueryMoment,
   ReadonlyTables,
 } from '../../../src/projections/machine/projection.ts';
 import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
@@ -44,7 +44,7 @@ export class World {
   }
 
   /** Of a question that is asked now. */
-  get reading(): Reading {
+  get reading(): QueryMoment {
     return this.machine.readingAt(this.now);
   }
 

@@ -7,7 +7,7 @@ import type { StoreFactory } from '../../../src/log/store/store.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import type { Projection } from '../../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
-import type { Answer } from '../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../src/protocols/group/answer.ts';
 import { Group, type GroupOptions } from '../../../src/protocols/group/group.ts';
 import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
@@ -113,7 +113,7 @@ export async function replayedTo({ log }: Hosted, index: number): Promise<Machin
  * Proposes a command as the API does: parsed by its schema first.
  * @param timeout how long the next leader is waited for
  */
-export function asked(group: Group, command: Command, timeout = 0): Promise<Answer> {
+export function asked(group: Group, command: Command, timeout = 0): Promise<ProposalResponse> {
   const rule = group.machine.command(command.type);
   const data = rule === undefined ? command.data : rule.schema.parse(command.data);
   return group.propose({ ...command, data }, 'data', timeout);

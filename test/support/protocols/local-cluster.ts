@@ -7,7 +7,7 @@ import type { Projection } from '../../../src/projections/machine/projection.ts'
 import { Group, type GroupOptions } from '../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { Joining } from '../../../src/protocols/membership/joining.ts';
+import { ClusterJoiner } from '../../../src/protocols/membership/joining.ts';
 import { RaftEngine } from '../../../src/protocols/raft/raft-engine.ts';
 import { TimerWheel } from '../../../src/base/timer-wheel.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
@@ -145,7 +145,7 @@ export class LocalCluster {
       ...life.group,
     });
     if (engine === undefined) throw new Error('the group has no engine');
-    const joining = new Joining({
+    const joining = new ClusterJoiner({
       self: { id, store: log.identity.storeId, addresses: [id] },
       voters: [...new Set([...this.#voters, id])].map((voter) => ({
         id: voter,
@@ -156,14 +156,14 @@ export class LocalCluster {
       exchange,
       clock,
       clusterId: () => log.identity.clusterId,
-      belong: (clusterId) => log.belongTo(clusterId),
+      belong: (clusterId) => log.joinCluster(clusterId),
       listenFor: 0,
       connected: () => [],
       mustJoin: () => Promise.resolve(),
       isJoining: () => log.identity.isJoining === true,
       isTaken: () => log.identity.isTaken === true,
-      taken: () => log.taken(),
-      arrived: () => log.arrived(),
+      taken: () => log.markAccepted(),
+      arrived: () => log.markJoined(),
       onProgress: () => undefined,
     });
     joining.start();

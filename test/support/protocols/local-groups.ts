@@ -5,11 +5,11 @@ import type { GroupId } from '../../../src/log/format/group.ts';
 import type { Member as LogMember } from '../../../src/log/format/members.ts';
 import { type GroupRow, GROUPS } from '../../../src/projections/groups/group-table.ts';
 import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
-import type { Answer } from '../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../src/protocols/group/answer.ts';
 import { Group } from '../../../src/protocols/group/group.ts';
 import { Groups, type HostingTimes } from '../../../src/protocols/hosting/groups.ts';
-import { startFounded } from '../../../src/protocols/raft/founding.ts';
-import { askToReturn } from '../../../src/protocols/membership/returning.ts';
+import { startFoundedEngine } from '../../../src/protocols/raft/founding.ts';
+import { requestRejoin } from '../../../src/protocols/membership/returning.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
 import { until } from '../condition.ts';
 import { CountingClock } from '../log/fixtures.ts';
@@ -46,7 +46,7 @@ export function hosting(member: Member, times: Partial<HostingTimes> = {}): Host
     yieldTurn,
     open: (id, row) => opened(member, clock, id, row, errors),
     askToReturn: (id, others) =>
-      askToReturn({ exchange: member.exchange, self: selfOf(member), group: id, others }),
+      requestRejoin({ exchange: member.exchange, self: selfOf(member), group: id, others }),
     onError: (_group, error) => errors.push(error),
   });
   groups.start();
@@ -72,7 +72,7 @@ function opened(
     clock,
     projections: GROUP_PROJECTIONS[row.kind],
     startEngine: (start) =>
-      startFounded({
+      startFoundedEngine({
         ...start,
         log,
         nodeId: member.id,
@@ -140,7 +140,7 @@ export class LocalGroups {
   }
 
   /** Tells `main`, at whoever leads it. */
-  async tell(type: string, data: Command['data']): Promise<Answer> {
+  async tell(type: string, data: Command['data']): Promise<ProposalResponse> {
     const leader = await this.cluster.untilLed();
     return leader.group.propose({ type, data, actor: 'test' }, 'dispatch', TIMEOUT);
   }
@@ -167,7 +167,7 @@ export class LocalGroups {
   }
 
   /** Proposes in a group at a node until it is answered, as a client that retries would. */
-  propose({ groups }: Hosting, id: string, command: Command): Promise<Answer> {
+  propose({ groups }: Hosting, id: string, command: Command): Promise<ProposalResponse> {
     return until(`a command in ${id} is answered`, async () => {
       const group = await groups.group(id);
       const answer = await group?.propose(command, 'dispatch');

@@ -1,7 +1,7 @@
 /** Nodes of one process that talk to each other: a `Network` for each, links that can be cut. */
 import { setImmediate as turn } from 'node:timers/promises';
 import {
-  AskTimeout,
+  RequestTimeout,
   LinkLost,
   type LinkStatus,
   type Network,
@@ -94,7 +94,7 @@ export class LocalNetworks {
 function untilLate(to: string, within: number): { readonly late: Promise<never>; leave(): void } {
   let leave: () => void = () => undefined;
   const late = new Promise<never>((_, reject) => {
-    leave = realClock.after(within, () => reject(new AskTimeout(`no answer from ${to}`)));
+    leave = realClock.after(within, () => reject(new RequestTimeout(`no answer from ${to}`)));
   });
   return { late, leave };
 }

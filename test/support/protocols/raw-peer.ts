@@ -6,18 +6,18 @@ import { realClock } from '../../../src/base/real-clock.ts';
 import { frameOf, pack } from '../../../src/protocols/transport/frames.ts';
 import { type Hello, INSTANCE_BYTES, NONCE_BYTES } from '../../../src/protocols/transport/hello.ts';
 import {
-  shakeHandsOn,
-  type Introduced,
+  performHandshake,
+  type PeerConnection,
 } from '../../../src/protocols/transport/connection-handshake.ts';
-import { Sockets } from '../../../src/protocols/transport/sockets.ts';
+import { SocketRegistry } from '../../../src/protocols/transport/sockets.ts';
 import { SECRET } from './node.ts';
 
 export class RawPeer {
   readonly socket: Socket;
-  readonly met: Introduced;
+  readonly met: PeerConnection;
   isClosed = false;
 
-  private constructor(socket: Socket, met: Introduced) {
+  private constructor(socket: Socket, met: PeerConnection) {
     this.socket = socket;
     this.met = met;
     socket.on('close', () => {
@@ -37,14 +37,14 @@ export class RawPeer {
       identity: { nodeId: 'raw', storeId: 'store of raw', clusterId: 'c' },
       ...wishes,
     };
-    const met = await shakeHandsOn(socket, {
+    const met = await performHandshake(socket, {
       side: 'dialler',
       own,
       secret: SECRET,
       onHello: () => undefined,
       onProof: async () => undefined,
       origin: { address: 'raw', isLocal: true, proof: { kind: 'none' } },
-      farewell: new Sockets(realClock).farewell,
+      farewell: new SocketRegistry(realClock).farewell,
     });
     socket.on('error', () => undefined);
     return new RawPeer(socket, met);

@@ -1,14 +1,14 @@
 /** Many members that gossip under virtual time, with real seals and codecs. Round trips take 1 to 5 ms. */
-import type { Claim, MemberState } from '../../../src/protocols/swim/core/messages.ts';
+import type { MemberClaim, MemberState } from '../../../src/protocols/swim/core/messages.ts';
 import { Gossip } from '../../../src/protocols/swim/gossip.ts';
-import { gossipKey } from '../../../src/protocols/swim/seal.ts';
+import { deriveGossipKey } from '../../../src/protocols/swim/seal.ts';
 import { type Random, seeded } from '../random.ts';
 import { Datagrams, type Hop } from '../simulation/whole-node/datagrams.ts';
 import { EventLoop } from '../simulation/whole-node/event-loop.ts';
 import { Life } from '../simulation/whole-node/life.ts';
 
 export const TIMING = { interval_ms: 400, suspicion_ms: 1500 };
-export const KEY = gossipKey('the-secret-of-the-fleet', 'fleet');
+export const KEY = deriveGossipKey('the-secret-of-the-fleet', 'fleet');
 const HEARTBEAT_MS = 5000;
 
 export interface SimulatedMember {
@@ -25,7 +25,7 @@ export class SimulatedFleet {
   /** Those that run. The first one invites the others. */
   readonly members = new Map<string, SimulatedMember>();
   /** Suspicions and deaths, as each member learned of them. */
-  readonly verdicts: (Claim & { readonly by: string })[] = [];
+  readonly verdicts: (MemberClaim & { readonly by: string })[] = [];
   loss = 0.01;
   isOpen = (_hop: Hop): boolean => true;
   lag = (_hop: Hop): number => 0;
@@ -67,7 +67,7 @@ export class SimulatedFleet {
       this.datagrams.link({ machine, life }, known.get(name)!, (link) =>
         known.get(name)!.gossip.accept(link),
       );
-    const onEvent = (claim: Claim): void => {
+    const onEvent = (claim: MemberClaim): void => {
       states.set(claim.node_id, claim.state);
       if (claim.observers.length > 0) this.verdicts.push({ ...claim, by: machine });
     };

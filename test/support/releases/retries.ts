@@ -1,5 +1,5 @@
 /** Scripted retries for a golden log. Random histories seldom hit an open session or the edge of a window. */
-import type { Command, RetryMark } from '../../../src/log/format/command.ts';
+import type { Command, DedupKey } from '../../../src/log/format/command.ts';
 import {
   KEY_WINDOW_MS,
   SESSION_IDLE_MS,
@@ -13,11 +13,11 @@ export interface Script {
   pass(milliseconds: number): void;
 }
 
-function accepted(once: RetryMark, actor = 'ann'): Command {
+function accepted(once: DedupKey, actor = 'ann'): Command {
   return { type: 'set_gpu_power', data: { model: 'RETRIED', power_milli: 1 }, actor, once };
 }
 
-function refused(once: RetryMark): Command {
+function refused(once: DedupKey): Command {
   return { type: 'cancel_work', data: { work_id: 'no-such-item' }, actor: 'ann', once };
 }
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { portsFrom } from '../../../src/cli/cluster/ports.ts';
+import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 import { Nodes } from '../../demo/nodes.ts';
 import { drawTokens, writeTokens } from '../../../test/support/processes/tokens.ts';
 
@@ -59,7 +59,7 @@ export class GossipingFleet {
 
   /** With its profile for a LAN, and encrypted like ours. Five members start first, in the place of the voters. */
   async startSerf(): Promise<void> {
-    const ports = await portsFrom(0, VOTERS + AGENTS);
+    const ports = await allocatePorts(0, VOTERS + AGENTS);
     const key = randomBytes(32).toString('base64');
     for (const [place, port] of ports.entries()) {
       const name = `agent-${place}`;

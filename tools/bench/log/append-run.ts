@@ -11,7 +11,7 @@ import { writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
 import { encodeCommand } from '../../../src/log/format/command.ts';
-import { sealFrame } from '../../../src/log/format/frame.ts';
+import { stampFrame } from '../../../src/log/format/frame.ts';
 import { writeUint64 } from '../../../src/log/format/integer.ts';
 import { MAIN, openLog } from '../../read-log.ts';
 import { Histogram } from '../harness/histogram.ts';
@@ -79,7 +79,7 @@ async function caller(): Promise<never> {
     const index = last;
     const frame = Buffer.from(template);
     const started = performance.now();
-    sealFrame(frame, { term: 1, index, at: 1_700_000_000_000 });
+    stampFrame(frame, { term: 1, index, at: 1_700_000_000_000 });
     await append(frame, index);
     acknowledged = Math.max(acknowledged, index);
     if (!isMeasuring) continue;

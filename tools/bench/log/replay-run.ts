@@ -7,8 +7,8 @@
 import { decodeEntry } from '../../../src/log/format/command.ts';
 import { readFrame } from '../../../src/log/format/frame.ts';
 import { decodeOutcomePage, firstOfPage, pageOf } from '../../../src/log/format/outcome-page.ts';
-import type { RecordedPages } from '../../../src/log/read/recorded-pages.ts';
-import { AUDIT } from '../../../src/projections/history/replay.ts';
+import type { OutcomePageReader } from '../../../src/log/read/recorded-pages.ts';
+import { AUDIT_OPTIONS } from '../../../src/projections/history/replay.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { MAIN, openLog } from '../../read-log.ts';
@@ -17,11 +17,11 @@ const [directory = ''] = process.argv.slice(2);
 
 /** Recorded outcomes, page after page. */
 class Outcomes {
-  readonly #pages: RecordedPages;
+  readonly #pages: OutcomePageReader;
   #page = -1;
   #outcomes: readonly Uint8Array[] = [];
 
-  constructor(pages: RecordedPages) {
+  constructor(pages: OutcomePageReader) {
     this.#pages = pages;
   }
 
@@ -43,7 +43,7 @@ class Outcomes {
 }
 
 const log = await openLog(directory);
-const machine = new Machine({ projections: MAIN_PROJECTIONS, ...AUDIT });
+const machine = new Machine({ projections: MAIN_PROJECTIONS, ...AUDIT_OPTIONS });
 const outcomes = new Outcomes(log.outcomePages(MAIN));
 const [started, cpu] = [performance.now(), process.cpuUsage()];
 let entries = 0;

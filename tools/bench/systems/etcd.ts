@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { portsFrom } from '../../../src/cli/cluster/ports.ts';
+import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 import { until } from '../../../test/support/condition.ts';
 import { ChildUnderTest, type Exit } from '../../../test/support/faults/processes.ts';
 import { asked, type Founding, type Member, type NodeReport } from './cluster.ts';
@@ -118,7 +118,7 @@ export function etcdVersion(): string {
 export function etcd(timing?: EtcdTiming): Founding {
   return async (directory) => {
     etcdVersion();
-    const free = await portsFrom(0, 2 * NODES);
+    const free = await allocatePorts(0, 2 * NODES);
     const ports = Array.from({ length: NODES }, (_, at) => ({
       client: free[2 * at]!,
       peer: free[2 * at + 1]!,

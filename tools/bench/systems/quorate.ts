@@ -1,6 +1,6 @@
 /** Three of our nodes, as an operator would start them: their defaults, and a list of peers. */
 import { join } from 'node:path';
-import { portsFrom } from '../../../src/cli/cluster/ports.ts';
+import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 import { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
 import { NODE_ID } from '../../read-log.ts';
 import { asked, type Cluster, type Founding, type Member, type NodeReport } from './cluster.ts';
@@ -98,7 +98,7 @@ async function founded(
   settings: Settings,
   env: Readonly<Record<string, string>>,
 ): Promise<Cluster> {
-  const ports = await portsFrom(0, NODES);
+  const ports = await allocatePorts(0, NODES);
   const peers = ports.map((port, at) => `node-${at + 1}@127.0.0.1:1:${port}`).join(',');
   const members = ports.map((port, at) => {
     const id = `node-${at + 1}`;

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { portsFrom } from '../../../src/cli/cluster/ports.ts';
+import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 import { until } from '../../../test/support/condition.ts';
 import { ChildUnderTest, type Exit } from '../../../test/support/faults/processes.ts';
 import type { Founding, Member, NodeReport } from './cluster.ts';
@@ -130,6 +130,6 @@ function wordsOf(directory: string, port: number): readonly string[] {
 }
 
 export const redis: Founding = async (directory) => {
-  const [port = 0] = await portsFrom(0, 1);
+  const [port = 0] = await allocatePorts(0, 1);
   return { label: 'Redis', members: [new RedisMember(directory, port)] };
 };

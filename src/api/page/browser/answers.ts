@@ -75,7 +75,7 @@ interface PeerProgress {
 }
 
 /** The fields of `GET /v1/raft` that the dashboard uses. */
-export interface Agreement {
+export interface RaftStatus {
   readonly node_id: string;
   readonly role: string;
   readonly term: number;

@@ -18,28 +18,28 @@ interface ProblemBody {
   readonly errors?: readonly { readonly pointer: string; readonly detail: string }[];
 }
 
-const ANSWER_MS_MAX = 15_000;
+const REQUEST_TIMEOUT_MS = 15_000;
 
 export function get<Answer>(path: string, signal?: AbortSignal): Promise<Answer> {
-  return ask<Answer>(path, signal === undefined ? {} : { signal });
+  return fetchJson<Answer>(path, signal === undefined ? {} : { signal });
 }
 
 export function send<Answer>(method: string, path: string, body?: object): Promise<Answer> {
-  if (body === undefined) return ask<Answer>(path, { method });
+  if (body === undefined) return fetchJson<Answer>(path, { method });
   const headers = { 'content-type': 'application/json' };
-  return ask<Answer>(path, { method, headers, body: JSON.stringify(body) });
+  return fetchJson<Answer>(path, { method, headers, body: JSON.stringify(body) });
 }
 
-async function ask<Answer>(path: string, request: RequestInit): Promise<Answer> {
-  const response = await answerTo(path, request);
+async function fetchJson<Answer>(path: string, request: RequestInit): Promise<Answer> {
+  const response = await fetchResponse(path, request);
   const text = await response.text();
-  if (!response.ok) throw new ApiProblem(response.status, wordsOf(text, response.status));
+  if (!response.ok) throw new ApiProblem(response.status, formatProblem(text, response.status));
   // The cast is safe because the dashboard and the API come from the same build and share their types.
   return (text === '' ? undefined : JSON.parse(text)) as Answer;
 }
 
-async function answerTo(path: string, request: RequestInit): Promise<Response> {
-  const ends = [request.signal ?? [], AbortSignal.timeout(ANSWER_MS_MAX)].flat();
+async function fetchResponse(path: string, request: RequestInit): Promise<Response> {
+  const ends = [request.signal ?? [], AbortSignal.timeout(REQUEST_TIMEOUT_MS)].flat();
   const asked = { ...request, signal: AbortSignal.any(ends), credentials: 'same-origin' } as const;
   // An aborted request needs no error of its own, because its caller ignores the result.
   return fetch(path, asked).catch(() => {
@@ -47,7 +47,7 @@ async function answerTo(path: string, request: RequestInit): Promise<Response> {
   });
 }
 
-function wordsOf(text: string, status: number): string {
+function formatProblem(text: string, status: number): string {
   const { title = `Status ${status}`, detail, errors = [] } = problemIn(text);
   const faults = errors.map((fault) => `${fault.pointer} ${fault.detail}`.trim());
   return [detail ?? title, ...faults].join('\n');

@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { type Sample, useHistory } from './history.ts';
-import { amount, timeOfDay } from './words.ts';
+import { formatAmount, formatTimeOfDay } from './words.ts';
 
 const HEIGHT = 180;
 
@@ -75,15 +75,19 @@ export function Chart<Point extends Timed>({
   return (
     <figure>
       <figcaption>{title}</figcaption>
-      <div ref={place} role="img" aria-label={`${title}: ${wordsOf(lines, samples.at(-1))}`} />
+      <div
+        ref={place}
+        role="img"
+        aria-label={`${title}: ${describeNewest(lines, samples.at(-1))}`}
+      />
     </figure>
   );
 }
 
 /** Formats the newest values as text for screen readers. */
-function wordsOf<Point>(lines: readonly Line<Point>[], newest: Point | undefined): string {
+function describeNewest<Point>(lines: readonly Line<Point>[], newest: Point | undefined): string {
   if (newest === undefined) return 'no data yet';
-  return lines.map(({ label, of }) => `${label} ${amount(of(newest))}`).join(', ');
+  return lines.map(({ label, of }) => `${label} ${formatAmount(of(newest))}`).join(', ');
 }
 
 const SCALES: uPlot.Scales = {
@@ -126,12 +130,12 @@ function optionsOf<Point>(lines: readonly Line<Point>[], parent: HTMLElement): u
       { ...axis, size: 56, values: (_plot, ticks) => ticks.map((tick) => TICK.format(tick)) },
     ],
     series: [
-      { value: legend((at) => timeOfDay(at * 1000)) },
+      { value: legend((at) => formatTimeOfDay(at * 1000)) },
       ...lines.map(({ label, color }) => ({
         label,
         stroke: style.getPropertyValue(color),
         width: 2,
-        value: legend(amount),
+        value: legend(formatAmount),
       })),
     ],
   };

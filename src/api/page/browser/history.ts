@@ -5,7 +5,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { List, Queue } from './answers.ts';
 import { get } from './api.ts';
-import { REFRESH_MS, repeating } from './hooks.ts';
+import { REFRESH_MS, startPolling } from './hooks.ts';
 
 const SAMPLES_MAX = 900;
 const QUEUES_MAX = 1000;
@@ -29,7 +29,7 @@ const listeners = new Set<() => void>();
 /** The key of the sum over all queues. It cannot collide with a queue name, because identifiers contain no spaces. */
 export const ALL_QUEUES = 'all queues';
 
-function note(queue: string, reading: Reading): void {
+function addReading(queue: string, reading: Reading): void {
   const kept = readings.get(queue) ?? [];
   kept.push(reading);
   if (kept.length > SAMPLES_MAX) kept.shift();
@@ -51,8 +51,8 @@ async function sample(): Promise<void> {
   const { items } = await get<List<Queue>>(`/v1/queues?limit=${QUEUES_MAX}`);
   const at = Date.now() / 1000;
   const found = items.map((queue) => ({ name: queue.queue, reading: readingOf(queue, at) }));
-  for (const { name, reading } of found) note(name, reading);
-  note(
+  for (const { name, reading } of found) addReading(name, reading);
+  addReading(
     ALL_QUEUES,
     sumOf(
       found.map(({ reading }) => reading),
@@ -65,7 +65,7 @@ async function sample(): Promise<void> {
 /** Starts sampling. Called once for the whole dashboard, so that a chart already has data when it is opened. */
 export function useSampling(): void {
   // A failed request leaves a gap in the chart. The views display the error.
-  useEffect(() => repeating(() => sample().catch(() => undefined), REFRESH_MS), []);
+  useEffect(() => startPolling(() => sample().catch(() => undefined), REFRESH_MS), []);
 }
 
 export function useHistory(queue: string): readonly Sample[] {
@@ -75,10 +75,10 @@ export function useHistory(queue: string): readonly Sample[] {
     listeners.add(tell);
     return () => void listeners.delete(tell);
   }, []);
-  return rated(readings.get(queue) ?? []);
+  return withRates(readings.get(queue) ?? []);
 }
 
-function rated(all: readonly Reading[]): readonly Sample[] {
+function withRates(all: readonly Reading[]): readonly Sample[] {
   return all.map((reading, place) => {
     const before = all[place - 1] ?? reading;
     const seconds = Math.max(reading.at - before.at, 1);

@@ -2,7 +2,7 @@
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { get } from './api.ts';
 
-export interface Fresh<Answer> {
+export interface PollResult<Answer> {
   /** The latest response, or undefined before the first one arrives. */
   readonly data: Answer | undefined;
   /** The error of the latest request, if it failed. */
@@ -12,7 +12,7 @@ export interface Fresh<Answer> {
 
 export const REFRESH_MS = 2_000;
 
-const NO_ANSWER = { data: undefined, error: undefined } as const;
+const NO_RESPONSE = { data: undefined, error: undefined } as const;
 
 /**
  * Polls `path`, and keeps the last response while the next request is in flight. A hidden page sends only the first
@@ -20,14 +20,16 @@ const NO_ANSWER = { data: undefined, error: undefined } as const;
  *
  * @param complete adds the parameters that change with each request, such as the time, to the path
  */
-export function useAnswer<Answer>(
+export function usePolling<Answer>(
   path: string,
   every = REFRESH_MS,
   complete = (asked: string): string => asked,
-): Fresh<Answer> {
-  const [state, setState] = useState<Omit<Fresh<Answer>, 'reload'> & { readonly path: string }>({
+): PollResult<Answer> {
+  const [state, setState] = useState<
+    Omit<PollResult<Answer>, 'reload'> & { readonly path: string }
+  >({
     path,
-    ...NO_ANSWER,
+    ...NO_RESPONSE,
   });
   const [turn, setTurn] = useState(0);
   const completing = useRef(complete);
@@ -44,9 +46,13 @@ export function useAnswer<Answer>(
         (error: unknown) => ({ error: error as Error }),
       );
       if (!signal.aborted)
-        setState((before) => ({ ...(before.path === path ? before : NO_ANSWER), path, ...answer }));
+        setState((before) => ({
+          ...(before.path === path ? before : NO_RESPONSE),
+          path,
+          ...answer,
+        }));
     };
-    const stop = repeating(ask, every);
+    const stop = startPolling(ask, every);
     return () => {
       asking.abort();
       stop();
@@ -54,11 +60,11 @@ export function useAnswer<Answer>(
   }, [path, every, turn]);
   const reload = useCallback(() => setTurn((before) => before + 1), []);
   // Never return a response that belongs to a previous path.
-  return state.path === path ? { ...state, reload } : { ...NO_ANSWER, reload };
+  return state.path === path ? { ...state, reload } : { ...NO_RESPONSE, reload };
 }
 
 /** Runs `work` immediately, and again `every` ms after each run ends. Returns a function that stops the loop. */
-export function repeating(work: () => Promise<void>, every: number): () => void {
+export function startPolling(work: () => Promise<void>, every: number): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isStopped = false;
   const run = async (): Promise<void> => {

@@ -21,7 +21,7 @@ export interface LogPage {
   readonly head: number;
 }
 
-export interface Live {
+export interface LiveLog {
   /** The entries, newest first. */
   readonly entries: readonly Entry[];
   /** The reason why new entries may be missing, or undefined while the stream is open. */
@@ -29,10 +29,10 @@ export interface Live {
 }
 
 const NOT_CONNECTED = 'Not connected. Trying again…';
-const NOTHING: Live = { entries: [], error: NOT_CONNECTED };
+const NOTHING: LiveLog = { entries: [], error: NOT_CONNECTED };
 
 /** Subscribes to the entries after index `after`. Sends no request while `after` is undefined. */
-export function useLive(after: number | undefined, type: string): Live {
+export function useLiveLog(after: number | undefined, type: string): LiveLog {
   const [live, setLive] = useState(NOTHING);
   useEffect(() => {
     if (after === undefined) return undefined;
@@ -46,7 +46,7 @@ export function useLive(after: number | undefined, type: string): Live {
 interface SubscriptionOptions {
   readonly after: number;
   readonly type: string;
-  readonly change: (next: (before: Live) => Live) => void;
+  readonly change: (next: (before: LiveLog) => LiveLog) => void;
 }
 
 class Subscription {

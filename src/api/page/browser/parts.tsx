@@ -3,12 +3,12 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { List } from './answers.ts';
 import { withQuery } from './api.ts';
-import { useAction, useAnswer, type Fresh } from './hooks.ts';
-import { visible } from './words.ts';
+import { useAction, usePolling, type PollResult } from './hooks.ts';
+import { escapeInvisible } from './words.ts';
 
 /** Escapes invisible characters in string content, which may come from users. */
-function shown(content: ComponentChildren): ComponentChildren {
-  return typeof content === 'string' ? visible(content) : content;
+function escapeContent(content: ComponentChildren): ComponentChildren {
+  return typeof content === 'string' ? escapeInvisible(content) : content;
 }
 
 export interface Column<Row> {
@@ -47,7 +47,7 @@ export function Table<Row>(props: TableProps<Row>): JSX.Element {
           <tr key={keyOf(row)}>
             {columns.map(({ title, cell, isNumber }) => (
               <td key={title} data-title={title} class={isNumber === true ? 'number' : ''}>
-                {shown(cell(row))}
+                {escapeContent(cell(row))}
               </td>
             ))}
           </tr>
@@ -79,10 +79,10 @@ function Pages<Row>({
   const [cursors, setCursors] = useState<readonly string[]>([]);
   const cursor = cursors.at(-1);
   const at = cursor === undefined ? asked : `${asked}&cursor=${encodeURIComponent(cursor)}`;
-  const answer = useAnswer<List<Row>>(at);
+  const answer = usePolling<List<Row>>(at);
   const next = answer.data?.cursor ?? null;
   return (
-    <Answered of={answer}>
+    <PollView of={answer}>
       {({ items }) => (
         <>
           <Table rows={items} {...table} />
@@ -107,30 +107,30 @@ function Pages<Row>({
           )}
         </>
       )}
-    </Answered>
+    </PollView>
   );
 }
 
 /** Renders the latest response, with an error message above it if the latest request failed. */
-export function Answered<Answer>({
+export function PollView<Answer>({
   of: { data, error },
   children,
 }: {
-  readonly of: Fresh<Answer>;
+  readonly of: PollResult<Answer>;
   readonly children: (data: Answer) => ComponentChildren;
 }): JSX.Element {
   return (
     <>
-      {error !== undefined && <Trouble>{error.message}</Trouble>}
+      {error !== undefined && <ErrorMessage>{error.message}</ErrorMessage>}
       {data === undefined ? error === undefined && <p class="empty">Loading…</p> : children(data)}
     </>
   );
 }
 
-export function Trouble({ children }: { readonly children: ComponentChildren }): JSX.Element {
+export function ErrorMessage({ children }: { readonly children: ComponentChildren }): JSX.Element {
   return (
     <p class="trouble" role="alert">
-      {shown(children)}
+      {escapeContent(children)}
     </p>
   );
 }
@@ -183,13 +183,13 @@ export function Action({ children, act, confirm }: ActionProps): JSX.Element {
       <button type="button" disabled={isRunning} onClick={start}>
         {children}
       </button>
-      {error !== undefined && <Trouble>{error}</Trouble>}
+      {error !== undefined && <ErrorMessage>{error}</ErrorMessage>}
     </>
   );
 }
 
 export function Json({ value }: { readonly value: unknown }): JSX.Element {
-  return <pre tabIndex={0}>{visible(JSON.stringify(value, null, 2))}</pre>;
+  return <pre tabIndex={0}>{escapeInvisible(JSON.stringify(value, null, 2))}</pre>;
 }
 
 interface ChoiceProps {
@@ -249,7 +249,7 @@ export function Fact({ name, children }: FactProps): JSX.Element {
   return (
     <div>
       <dt>{name}</dt>
-      <dd>{shown(children)}</dd>
+      <dd>{escapeContent(children)}</dd>
     </div>
   );
 }

@@ -13,10 +13,10 @@ export interface Route {
 export function readRoute(hash: string): Route {
   const [path = '', query = ''] = hash.replace(/^#\/?/, '').split('?', 2);
   const [view = '', ...rest] = path.split('/');
-  return { view, id: decoded(rest.join('/')), query: new URLSearchParams(query) };
+  return { view, id: tryDecode(rest.join('/')), query: new URLSearchParams(query) };
 }
 
-function decoded(text: string): string {
+function tryDecode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

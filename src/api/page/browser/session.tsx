@@ -5,8 +5,8 @@
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { ApiProblem, send } from './api.ts';
-import { type Fresh, useAction, useAnswer } from './hooks.ts';
-import { Answered, Trouble } from './parts.tsx';
+import { type PollResult, useAction, usePolling } from './hooks.ts';
+import { PollView, ErrorMessage } from './parts.tsx';
 
 const ROLES = ['reader', 'worker', 'operator', 'admin'] as const;
 export type Role = (typeof ROLES)[number];
@@ -23,7 +23,7 @@ const SessionContext = createContext<Session>(NOBODY);
 const SignInContext = createContext<() => void>(() => undefined);
 
 /** Reports whether the current user has `role` or a higher role. */
-export function useMay(role: Role): boolean {
+export function useHasRole(role: Role): boolean {
   const { role: own } = useContext(SessionContext);
   return own !== null && ROLES.indexOf(own) >= ROLES.indexOf(role);
 }
@@ -31,25 +31,29 @@ export function useMay(role: Role): boolean {
 const SESSION_PATH = '/v1/session';
 const RENEW_MS = 60_000;
 
-export function SignedIn({ children }: { readonly children: ComponentChildren }): JSX.Element {
-  const session = useAnswer<Session>(SESSION_PATH, RENEW_MS);
+export function SessionProvider({
+  children,
+}: {
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const session = usePolling<Session>(SESSION_PATH, RENEW_MS);
   const [isAsked, setAsked] = useState(false);
   const done = (): void => {
     setAsked(false);
     session.reload();
   };
-  if (isAsked || isRefused(session)) return <SignIn onDone={done} />;
+  if (isAsked || needsSignIn(session)) return <SignIn onDone={done} />;
   return (
     <SignInContext.Provider value={() => setAsked(true)}>
-      <Answered of={session}>
+      <PollView of={session}>
         {(data) => <SessionContext.Provider value={data}>{children}</SessionContext.Provider>}
-      </Answered>
+      </PollView>
     </SignInContext.Provider>
   );
 }
 
 /** Reports whether the user must sign in even to read. */
-function isRefused({ data, error }: Fresh<Session>): boolean {
+function needsSignIn({ data, error }: PollResult<Session>): boolean {
   return data?.role === null || (error instanceof ApiProblem && error.status === 401);
 }
 
@@ -81,7 +85,7 @@ function SignIn({ onDone }: { readonly onDone: () => void }): JSX.Element {
         <button type="submit" disabled={isRunning}>
           Sign in
         </button>
-        {error !== undefined && <Trouble>{error}</Trouble>}
+        {error !== undefined && <ErrorMessage>{error}</ErrorMessage>}
         <p>
           An administrator of this cluster makes one with <code>quorate token new</code>.
         </p>
@@ -91,7 +95,7 @@ function SignIn({ onDone }: { readonly onDone: () => void }): JSX.Element {
 }
 
 /** Renders the signed-in user's name and a sign-out button, or a sign-in button for an anonymous reader. */
-export function WhoIsIn(): JSX.Element | null {
+export function UserMenu(): JSX.Element | null {
   const { actor, role, required } = useContext(SessionContext);
   const signIn = useContext(SignInContext);
   if (!required) return null;

@@ -1,6 +1,6 @@
 /** Advances the commit index, and settles the requests that waited for it. */
-import type { Place } from './entry.ts';
-import type { Settled } from './input.ts';
+import type { EntryId } from './entry.ts';
+import type { RequestResult } from './input.ts';
 import { invariant } from './bug.ts';
 import { settleAll } from './roles.ts';
 import type { Raft } from './state.ts';
@@ -13,7 +13,7 @@ export function commitTo(raft: Raft, index: number): void {
   raft.outbox.trace({ kind: 'commit', index, term });
   settleAll(
     raft,
-    raft.waiting.committed({ index, term }, (id, place) => fateOf(raft, id, place)),
+    raft.waiting.committed({ index, term }, (id, place) => resultOf(raft, id, place)),
   );
 }
 
@@ -22,7 +22,7 @@ export function commitTo(raft: Raft, index: number): void {
  * entries match too (Log Matching, §5.3), so the commit index advances. Otherwise a later message repeats the commit
  * index. A leader ignores the report, because it computes the commit index itself.
  */
-export function toldCommitted(raft: Raft, { index, term }: Place): void {
+export function learnCommit(raft: Raft, { index, term }: EntryId): void {
   if (raft.role.kind !== 'leader' && raft.log.termOf(index) === term) commitTo(raft, index);
 }
 
@@ -30,7 +30,7 @@ export function toldCommitted(raft: Raft, { index, term }: Place): void {
  * Returns the result of a proposal that a commit has decided. The result is `unknown` if the proposal's index has been
  * compacted.
  */
-function fateOf({ log, commit }: Raft, id: number, place: Place): Settled {
+function resultOf({ log, commit }: Raft, id: number, place: EntryId): RequestResult {
   if (place.index > commit) return { kind: 'superseded', id };
   const term = log.termOf(place.index);
   if (term === 'compacted') return { kind: 'unknown', id };

@@ -6,41 +6,42 @@
  *   floor ── 3:{A B C} ─────── 8: joint ─── 9:{A B D}          in effect: 9, or 8 if 9 is truncated
  * ```
  */
-import { NOBODY, type Configuration } from './configuration.ts';
+import { EMPTY_CONFIGURATION, type Configuration } from './configuration.ts';
 
-export interface ConfigurationChange {
+export interface ConfigurationAt {
   readonly index: number;
   readonly configuration: Configuration;
 }
 
 export class ConfigurationHistory {
   /** Sorted by index and never empty. The first element is the configuration at the floor. */
-  #changes: ConfigurationChange[];
-  #current: ConfigurationChange;
+  #changes: ConfigurationAt[];
+  #current: ConfigurationAt;
 
-  constructor(floor: number, changes: readonly ConfigurationChange[]) {
-    this.#changes = changes.length === 0 ? [{ index: floor, configuration: NOBODY }] : [...changes];
+  constructor(floor: number, changes: readonly ConfigurationAt[]) {
+    this.#changes =
+      changes.length === 0 ? [{ index: floor, configuration: EMPTY_CONFIGURATION }] : [...changes];
     this.#current = this.#newest();
   }
 
   /** The configuration in effect. */
-  get current(): ConfigurationChange {
+  get current(): ConfigurationAt {
     return this.#current;
   }
 
   /** Returns the configuration in effect at `index`, or the oldest known configuration if `index` precedes it. */
-  at(index: number): ConfigurationChange {
+  at(index: number): ConfigurationAt {
     const newest = this.#changes.findLast((change) => change.index <= index);
     return newest ?? this.#oldest();
   }
 
-  append(change: ConfigurationChange): void {
+  append(change: ConfigurationAt): void {
     this.#changes.push(change);
     this.#current = change;
   }
 
   /** Replaces the oldest configuration, an empty placeholder, with the initial members. */
-  begin(change: ConfigurationChange): void {
+  begin(change: ConfigurationAt): void {
     this.#changes = [change, ...this.#changes.slice(1)];
     this.#current = this.#newest();
   }
@@ -49,7 +50,8 @@ export class ConfigurationHistory {
   truncate(from: number): boolean {
     if (this.#current.index < from) return false;
     const kept = this.#changes.filter(({ index }) => index < from);
-    this.#changes = kept.length === 0 ? [{ index: from - 1, configuration: NOBODY }] : kept;
+    this.#changes =
+      kept.length === 0 ? [{ index: from - 1, configuration: EMPTY_CONFIGURATION }] : kept;
     this.#current = this.#newest();
     return true;
   }
@@ -61,16 +63,16 @@ export class ConfigurationHistory {
   }
 
   /** Resets the history to the configuration of a snapshot that replaced the log. */
-  replace(change: ConfigurationChange): void {
+  replace(change: ConfigurationAt): void {
     this.#changes = [change];
     this.#current = change;
   }
 
-  #newest(): ConfigurationChange {
-    return this.#changes.at(-1) ?? { index: 0, configuration: NOBODY };
+  #newest(): ConfigurationAt {
+    return this.#changes.at(-1) ?? { index: 0, configuration: EMPTY_CONFIGURATION };
   }
 
-  #oldest(): ConfigurationChange {
+  #oldest(): ConfigurationAt {
     return this.#changes[0] ?? this.#current;
   }
 }

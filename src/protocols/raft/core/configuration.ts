@@ -33,7 +33,7 @@ export interface Configuration {
 export const LEARNERS_MAX = 16;
 
 /** The configuration of a core that has not learned the members yet. */
-export const NOBODY: Configuration = { voters: [], outgoing: [], learners: [] };
+export const EMPTY_CONFIGURATION: Configuration = { voters: [], outgoing: [], learners: [] };
 
 export interface Identity {
   readonly id: string;
@@ -84,7 +84,7 @@ export function votersOf({ voters, outgoing }: Configuration): ReadonlyMap<strin
 }
 
 /** Returns the first configuration on the way to the wanted members. It is joint unless the voters are unchanged. */
-export function enter(
+export function nextConfiguration(
   current: Configuration,
   wanted: Pick<Configuration, 'voters' | 'learners'>,
 ): Configuration {
@@ -94,7 +94,7 @@ export function enter(
 }
 
 /** Returns the configuration that follows a joint one, which is its newer half. */
-export function leave({ voters, learners }: Configuration): Configuration {
+export function finalConfiguration({ voters, learners }: Configuration): Configuration {
   return { voters, outgoing: [], learners };
 }
 

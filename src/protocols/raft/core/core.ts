@@ -23,33 +23,39 @@
  */
 import { changeMembers, forwardReads, propose, read, transfer } from './asking.ts';
 import { invariant } from './bug.ts';
-import { toldCommitted } from './commit.ts';
+import { learnCommit } from './commit.ts';
 import { ConfigurationHistory } from './configuration-history.ts';
 import { Disk } from './disk.ts';
 import { dispatch, type Rules } from './dispatch.ts';
-import { votePersisted } from './election.ts';
+import { handleVotePersisted } from './election.ts';
 import type { Entry } from './entry.ts';
 import { ForwardedReads } from './forwarded-reads.ts';
 import type { CoreOptions, Effects, HardState, Input } from './input.ts';
-import { conclude, openReads } from './leading.ts';
+import { finishStep, openReads } from './leading.ts';
 import { StallAdjustedClock } from '../../../base/stall-adjusted-clock.ts';
 import { RaftLog } from './log.ts';
 import { Outbox } from './outbox.ts';
-import { isAtRest, stir } from './quiescence.ts';
+import { canUnload, markActive } from './quiescence.ts';
 import { receive } from './receiving.ts';
-import { fetched, heldByAll, replicate, snapshotSent, unreachable } from './replication.ts';
-import { drawDeadline } from './roles.ts';
+import {
+  handleFetched,
+  lowestMatch,
+  replicate,
+  handleSnapshotSent,
+  handleUnreachable,
+} from './replication.ts';
+import { randomDeadline } from './roles.ts';
 import { type Follower, leaderOf, type Raft } from './state.ts';
 import { statusOf, type CoreStatus } from './status.ts';
-import { suspect, withdraw } from './failure-hints.ts';
+import { suspect, handleDiskFailure } from './failure-hints.ts';
 import { PendingRequests } from './pending-requests.ts';
 import { nextDeadline, wake } from './waking.ts';
 
 /** Request numbers start at a random value below this bound, so that they differ between restarts of a store. */
-const FIRST_QUESTION_MAX = 2 ** 40;
+const FIRST_REQUEST_NUMBER_MAX = 2 ** 40;
 
 /** The share of `cache_bytes` that a node keeps in memory while it is not the leader. */
-const FOLLOWERS_PART = 1 / 16;
+const FOLLOWER_CACHE_SHARE = 1 / 16;
 
 export class RaftCore {
   readonly #raft: Raft;
@@ -70,7 +76,7 @@ export class RaftCore {
   step(input: Input, now: number): void {
     this.#raft.now = this.#time.at(now);
     dispatch<Input>(RULES, this.#raft, input);
-    conclude(this.#raft);
+    finishStep(this.#raft);
   }
 
   /** Returns the effects that the host must carry out. Each effect is returned once. */
@@ -112,8 +118,8 @@ export class RaftCore {
   }
 
   /** Whether the group is quiesced and no follower is known to lack entries. */
-  get isAtRest(): boolean {
-    return isAtRest(this.#raft);
+  get canUnload(): boolean {
+    return canUnload(this.#raft);
   }
 
   status(): CoreStatus {
@@ -124,26 +130,26 @@ export class RaftCore {
 const RULES: Rules<Input> = {
   message: receive,
   propose: (raft, input) => {
-    stir(raft);
+    markActive(raft);
     propose(raft, input);
   },
   change: (raft, input) => {
-    stir(raft);
+    markActive(raft);
     changeMembers(raft, input);
   },
   read: (raft, input) => {
-    stir(raft);
+    markActive(raft);
     read(raft, input);
   },
   transfer: (raft, input) => {
-    stir(raft);
+    markActive(raft);
     transfer(raft, input);
   },
   persisted: (raft, { seq }) => {
-    if (completes(raft, seq)) votePersisted(raft);
+    if (completeWrite(raft, seq)) handleVotePersisted(raft);
     if (raft.role.kind === 'leader') raft.role.recount = true;
   },
-  persist_failed: withdraw,
+  persist_failed: handleDiskFailure,
   applied: (raft, { index }) => {
     invariant(index <= raft.commit, 'what is not committed cannot be applied');
     raft.applied = Math.max(raft.applied, index);
@@ -154,17 +160,17 @@ const RULES: Rules<Input> = {
     raft.log.compact(floor);
     raft.history.compact(floor.index);
   },
-  told_committed: (raft, { place }) => toldCommitted(raft, place),
+  told_committed: (raft, { place }) => learnCommit(raft, place),
   found,
-  fetched,
-  snapshot_sent: snapshotSent,
+  fetched: handleFetched,
+  snapshot_sent: handleSnapshotSent,
   suspect,
-  unreachable: (raft, { peer }) => unreachable(raft, peer),
+  unreachable: (raft, { peer }) => handleUnreachable(raft, peer),
   wake,
 };
 
 /** Sends the messages that waited for the write. Returns whether the write made the newest term and vote durable. */
-function completes({ disk, outbox, now }: Raft, seq: number): boolean {
+function completeWrite({ disk, outbox, now }: Raft, seq: number): boolean {
   const hadVote = disk.hasHardState;
   for (const message of disk.complete(seq, now)) outbox.send(message);
   return !hadVote && disk.hasHardState;
@@ -179,7 +185,7 @@ function found(raft: Raft, { configuration }: Extract<Input, { readonly kind: 'f
   if (raft.history.at(index).configuration.voters.length > 0) return;
   raft.history.begin({ index, configuration });
   raft.outbox.trace({ kind: 'configuration', ...raft.history.current });
-  if (raft.role.kind === 'follower') raft.role.deadline = drawDeadline(raft);
+  if (raft.role.kind === 'follower') raft.role.deadline = randomDeadline(raft);
 }
 
 /**
@@ -191,8 +197,8 @@ function trim(raft: Raft): void {
   const { log, disk, applied, options, role } = raft;
   const { cache_bytes: most } = options.bounds;
   const done = Math.min(applied, disk.persisted);
-  if (role.kind !== 'leader') return log.trim(done, most * FOLLOWERS_PART);
-  log.trim(Math.min(done, heldByAll(raft, role)), 0);
+  if (role.kind !== 'leader') return log.trim(done, most * FOLLOWER_CACHE_SHARE);
+  log.trim(Math.min(done, lowestMatch(raft, role)), 0);
   log.trim(done, most);
 }
 
@@ -228,7 +234,7 @@ function restore(options: CoreOptions, now: number): Raft {
     disk: new Disk(last.index),
     outbox: new Outbox(),
     waiting: new PendingRequests(),
-    forwarded: new ForwardedReads(Math.floor(random() * FIRST_QUESTION_MAX)),
+    forwarded: new ForwardedReads(Math.floor(random() * FIRST_REQUEST_NUMBER_MAX)),
     suspected: new Set(),
     now,
     term: hard.term,
@@ -241,8 +247,8 @@ function restore(options: CoreOptions, now: number): Raft {
     summoned: false,
     election: undefined,
     elections: 0,
-    question: Math.floor(random() * FIRST_QUESTION_MAX),
+    question: Math.floor(random() * FIRST_REQUEST_NUMBER_MAX),
   };
-  follower.deadline = drawDeadline(raft);
+  follower.deadline = randomDeadline(raft);
   return raft;
 }

@@ -17,7 +17,7 @@
 import { invariant } from './bug.ts';
 import type { HardState, Write } from './input.ts';
 import type { RaftLog } from './log.ts';
-import type { Message, SnapshotPlace } from './messages.ts';
+import type { Message, SnapshotMetadata } from './messages.ts';
 
 /** Maximum messages held for writes in flight. Beyond it the oldest is dropped, and the peer retries its request. */
 const HELD_MAX = 1024;
@@ -30,14 +30,14 @@ const FURTHER_FLUSHES = 3;
 
 const NONE: readonly Write[] = Object.freeze([]);
 
-interface UnderWay {
+interface PendingWrite {
   readonly seq: number;
   readonly issuedAt: number;
   /** The index up to which the log is durable once this write completes. */
   proves: number;
 }
 
-interface Held {
+interface HeldMessage {
   readonly seq: number;
   readonly message: Message;
 }
@@ -51,14 +51,14 @@ export class Disk {
   #done = 0;
   /** The sequence number of the newest write that contains a term or a vote. */
   #hardSeq = 0;
-  #underWay: UnderWay[] = [];
+  #underWay: PendingWrite[] = [];
   #waitingSince = 0;
   #latency = 0;
-  #held: Held[] = [];
+  #held: HeldMessage[] = [];
   #then: Message[] = [];
   #hardChanged = false;
   #truncateFrom: number | undefined;
-  #snapshot: SnapshotPlace | undefined;
+  #snapshot: SnapshotMetadata | undefined;
 
   constructor(last: number) {
     this.persisted = last;
@@ -126,7 +126,7 @@ export class Disk {
    *
    * @param known the index up to which the old log matches the snapshot
    */
-  replace(snapshot: SnapshotPlace, known: number): void {
+  replace(snapshot: SnapshotMetadata, known: number): void {
     this.#snapshot = snapshot;
     this.#truncateFrom = undefined;
     this.#issued = snapshot.index;
@@ -137,27 +137,27 @@ export class Disk {
    * Holds a message until the term and vote are durable. Returns true if they already are, and the caller must then
    * send the message.
    */
-  answer(message: Message): boolean {
-    return this.#rest(message, this.#hardChanged ? this.nextSeq : this.#hardSeq);
+  holdForHardState(message: Message): boolean {
+    return this.#holdUntil(message, this.#hardChanged ? this.nextSeq : this.#hardSeq);
   }
 
   /**
    * Holds a message until all changes so far are durable. Returns true if they already are, and the caller must then
    * send the message.
    */
-  promise(message: Message, log: RaftLog): boolean {
-    return this.#rest(message, this.#hasNews(log) ? this.nextSeq : this.#seq);
+  holdForLog(message: Message, log: RaftLog): boolean {
+    return this.#holdUntil(message, this.#hasChanges(log) ? this.nextSeq : this.#seq);
   }
 
   /**
    * Returns one write with all changes since the last write, or an empty list if nothing changed or the disk failed.
    */
   write(log: RaftLog, hard: HardState, now: number): readonly Write[] {
-    if (this.#failed || !this.#hasNews(log)) return NONE;
+    if (this.#failed || !this.#hasChanges(log)) return NONE;
     if (this.#underWay.length === 0) this.#waitingSince = now;
     const write = this.#next(log, hard);
     this.#underWay.push({ seq: write.seq, issuedAt: now, proves: log.last.index });
-    this.#beginAnew(write);
+    this.#markIssued(write);
     return [write];
   }
 
@@ -192,7 +192,7 @@ export class Disk {
     };
   }
 
-  #hasNews(log: RaftLog): boolean {
+  #hasChanges(log: RaftLog): boolean {
     return this.#hardChanged || this.#snapshot !== undefined || this.#logDiffers(log);
   }
 
@@ -200,7 +200,7 @@ export class Disk {
     return this.#truncateFrom !== undefined || log.last.index > this.#issued;
   }
 
-  #rest(message: Message, seq: number): boolean {
+  #holdUntil(message: Message, seq: number): boolean {
     if (this.#failed) return false;
     if (this.has(seq)) return true;
     if (seq > this.#seq) this.#then.push(message);
@@ -208,7 +208,7 @@ export class Disk {
     return false;
   }
 
-  #hold(held: Held): void {
+  #hold(held: HeldMessage): void {
     this.#held.push(held);
     if (this.#held.length > HELD_MAX) this.#held.shift();
   }
@@ -225,7 +225,7 @@ export class Disk {
     for (const write of this.#underWay) write.proves = Math.min(write.proves, index);
   }
 
-  #beginAnew({ seq, hard, entries }: Write): void {
+  #markIssued({ seq, hard, entries }: Write): void {
     this.#seq = seq;
     this.#issued += entries.length;
     if (hard !== undefined) this.#hardSeq = seq;

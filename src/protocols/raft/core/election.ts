@@ -19,20 +19,20 @@
  * then campaigns, brings the others up to date, and steps down if it is not a voter.
  */
 import { isReplaced, isMember, nameOf, votersOf, type Member } from './configuration.ts';
-import type { Place } from './entry.ts';
+import type { EntryId } from './entry.ts';
 import { becomeLeader } from './leading.ts';
 import type { RequestVote, RequestVoteResponse } from './messages.ts';
 import { jointVote, type VoteResult } from './quorum.ts';
 import {
-  became,
+  traceRole,
   becomeFollower,
-  drawDeadline,
-  drawElectionEnd,
+  randomDeadline,
+  randomElectionEnd,
   isEligible,
   post,
   refuseForwarded,
   settleAll,
-  soon,
+  earlyDeadline,
 } from './roles.ts';
 import {
   configurationOf,
@@ -46,10 +46,10 @@ import {
 export function campaign(raft: Raft, why: string): void {
   if (!mayCampaign(raft)) return wait(raft);
   raft.question += 1;
-  const deadline = drawDeadline(raft);
+  const deadline = randomDeadline(raft);
   raft.role = { kind: 'pre_candidate', votes: new Map(), deadline, candidacy: candidacyOf(raft) };
   raft.election = { why, term: raft.term + 1, at: raft.now };
-  became(raft, why);
+  traceRole(raft, why);
   refuseForwarded(raft);
   raft.role.votes.set(nameOf(raft), true);
   for (const to of otherVoters(raft)) raft.outbox.send(voteRequest(raft, to, { pre: true }));
@@ -57,7 +57,7 @@ export function campaign(raft: Raft, why: string): void {
 }
 
 /** Increments the term and requests votes. The requests are sent while the node's own vote is being written. */
-export function stand(raft: Raft, why: string, transfer: boolean): void {
+export function becomeCandidate(raft: Raft, why: string, transfer: boolean): void {
   raft.question += 1;
   raft.term += 1;
   raft.vote = nameOf(raft);
@@ -65,10 +65,10 @@ export function stand(raft: Raft, why: string, transfer: boolean): void {
   const { question } = raft;
   const ballot = raft.disk.nextSeq;
   raft.elections += 1;
-  const deadline = drawElectionEnd(raft);
+  const deadline = randomElectionEnd(raft);
   raft.role = { kind: 'candidate', votes: new Map(), deadline, question, ballot };
   raft.election = { why, term: raft.term, at: raft.now };
-  became(raft, why);
+  traceRole(raft, why);
   refuseForwarded(raft);
   for (const to of otherVoters(raft))
     raft.outbox.send(voteRequest(raft, to, { pre: false, transfer }));
@@ -85,11 +85,11 @@ export function mayCampaign(raft: Raft): boolean {
  * sent now, so the election timeout restarts. The timeout is extended by the latency of one write, because the votes of
  * other nodes may wait behind a flush on equally slow disks.
  */
-export function votePersisted(raft: Raft): void {
+export function handleVotePersisted(raft: Raft): void {
   const { role, disk, options } = raft;
   if (role.kind === 'leader') return;
   const latency = disk.latency(options.timing.disk_timeout);
-  if (awaitsWinner(raft)) role.deadline = drawElectionEnd(raft) + latency;
+  if (awaitsWinner(raft)) role.deadline = randomElectionEnd(raft) + latency;
   if (role.kind !== 'candidate') return;
   role.votes.set(nameOf(raft), true);
   tally(raft, role);
@@ -101,10 +101,10 @@ function awaitsWinner(raft: Raft): boolean {
 
 /** Reports whether a vote request with a higher term makes this node adopt that term. A pre-vote never does. */
 export function raisesTerm(raft: Raft, message: RequestVote): boolean {
-  return !message.pre && !isStale(raft, message) && !isUnwelcome(raft, message);
+  return !message.pre && !isStale(raft, message) && !isDisruptive(raft, message);
 }
 
-export function requestVote(raft: Raft, message: RequestVote): void {
+export function handleRequestVote(raft: Raft, message: RequestVote): void {
   const refusal = REFUSALS.find(({ applies }) => applies(raft, message));
   if (refusal === undefined) return GRANTS[message.pre ? 'pre' : 'real'](raft, message);
   refuseVote(raft, message, refusal.why);
@@ -118,18 +118,18 @@ export function requestVote(raft: Raft, message: RequestVote): void {
 function summon(raft: Raft): void {
   if (raft.role.kind !== 'follower' || isEligible(raft)) return;
   raft.summoned = true;
-  raft.role.deadline = drawDeadline(raft);
+  raft.role.deadline = randomDeadline(raft);
 }
 
 /**
  * Counts a vote response. Only responses to an open request count. A late response may be meant for an earlier store
  * with this node id, and would wrongly mark this store as removed.
  */
-export function requestVoteResponse(raft: Raft, message: RequestVoteResponse): void {
+export function handleRequestVoteResponse(raft: Raft, message: RequestVoteResponse): void {
   if (!isMember(configurationOf(raft), senderOf(message))) return;
   const ballot = ballotOf(raft, message);
   if (ballot === undefined) return;
-  if (message.stale_member) return rest(raft);
+  if (message.stale_member) return markStale(raft);
   count(ballot, message);
   tally(raft, ballot);
 }
@@ -144,10 +144,10 @@ interface VoteRefusal {
 /** Reasons to refuse a vote. The first reason that applies is reported. */
 const REFUSALS: readonly VoteRefusal[] = [
   { why: 'the candidate is no longer a member', applies: isStale },
-  { why: 'this node hears a leader', applies: isUnwelcome },
-  { why: 'this node has no vote yet', applies: isForgetful },
+  { why: 'this node hears a leader', applies: isDisruptive },
+  { why: 'this node has no vote yet', applies: mayHaveLostVote },
   { why: 'the term of the candidate is too old', applies: isOlder },
-  { why: 'this node already voted in this term', applies: isTaken },
+  { why: 'this node already voted in this term', applies: hasVotedForAnother },
   {
     why: 'the log of the candidate is behind',
     applies: ({ log }, { last }) => isNewer(log.last, last),
@@ -161,7 +161,8 @@ const REFUSALS: readonly VoteRefusal[] = [
  */
 function isStale({ history, commit, log }: Raft, message: RequestVote): boolean {
   const { configuration } = history.at(commit);
-  if (configuration.voters.length === 0 || isNewer(message.last, log.placeOf(commit))) return false;
+  if (configuration.voters.length === 0 || isNewer(message.last, log.entryIdAt(commit)))
+    return false;
   return !isMember(configuration, senderOf(message));
 }
 
@@ -169,7 +170,7 @@ function isStale({ history, commit, log }: Raft, message: RequestVote): boolean 
  * Reports whether the request would disrupt a live leader. Leadership transfers are exempt, and a leader that this node
  * suspects does not count as live.
  */
-function isUnwelcome(raft: Raft, { transfer }: RequestVote): boolean {
+function isDisruptive(raft: Raft, { transfer }: RequestVote): boolean {
   return !transfer && hasLeader(raft);
 }
 
@@ -184,7 +185,7 @@ function hasLeader(raft: Raft): boolean {
  * Reports whether this node may have lost an earlier vote, because it has no configuration or is listed with another
  * store.
  */
-function isForgetful(raft: Raft): boolean {
+function mayHaveLostVote(raft: Raft): boolean {
   const configuration = configurationOf(raft);
   return configuration.voters.length === 0 || isReplaced(configuration, raft);
 }
@@ -193,12 +194,12 @@ function isOlder({ term }: Raft, message: RequestVote): boolean {
   return message.pre ? message.term <= term : message.term < term;
 }
 
-function isTaken({ vote }: Raft, message: RequestVote): boolean {
+function hasVotedForAnother({ vote }: Raft, message: RequestVote): boolean {
   return !message.pre && vote !== '' && vote !== nameOf(senderOf(message));
 }
 
 /** Reports whether `one` is more up to date than `other`, by term and then by index (§5.4.1). */
-function isNewer(one: Place, other: Place): boolean {
+function isNewer(one: EntryId, other: EntryId): boolean {
   return one.term === other.term ? one.index > other.index : one.term > other.term;
 }
 
@@ -209,7 +210,7 @@ const GRANTS: Record<'pre' | 'real', (raft: Raft, message: RequestVote) => void>
     if (raft.vote === '') raft.elections += 1;
     raft.vote = nameOf(senderOf(message));
     raft.disk.changeHardState();
-    if (raft.role.kind === 'follower') raft.role.deadline = drawElectionEnd(raft);
+    if (raft.role.kind === 'follower') raft.role.deadline = randomElectionEnd(raft);
     answer(raft, message, { granted: true, term: raft.term });
   },
 };
@@ -282,7 +283,7 @@ function tally(raft: Raft, role: Ballot): void {
 
 const TALLIED: Record<VoteResult, (raft: Raft, role: Ballot) => void> = {
   won: (raft, role) => {
-    if (role.kind === 'pre_candidate') standAsAsked(raft);
+    if (role.kind === 'pre_candidate') campaignAfterPreVote(raft);
     else if (raft.disk.has(role.ballot)) becomeLeader(raft);
   },
   lost: (raft, role) => {
@@ -291,12 +292,12 @@ const TALLIED: Record<VoteResult, (raft: Raft, role: Ballot) => void> = {
   pending: (raft, role) => {
     // Only a candidate retries early. A pre-candidate that is rejected waits for its timeout.
     if (role.kind === 'candidate' && isSplit(raft, role))
-      role.deadline = Math.min(role.deadline, soon(raft));
+      role.deadline = Math.min(role.deadline, earlyDeadline(raft));
   },
 };
 
-function standAsAsked(raft: Raft): void {
-  stand(raft, raft.election?.why ?? '', false);
+function campaignAfterPreVote(raft: Raft): void {
+  becomeCandidate(raft, raft.election?.why ?? '', false);
 }
 
 /**
@@ -310,14 +311,14 @@ function isSplit(raft: Raft, { votes }: Candidate): boolean {
 
 function wait(raft: Raft): void {
   const follower = becomeFollower(raft, undefined, 'it cannot be elected now');
-  follower.deadline = drawDeadline(raft);
+  follower.deadline = randomDeadline(raft);
 }
 
 /**
  * Handles a report that this node has been removed. Pending proposals settle as `unknown`, and the node stops
  * campaigning.
  */
-function rest(raft: Raft): void {
+function markStale(raft: Raft): void {
   raft.stale = true;
   settleAll(raft, raft.waiting.abandon());
   const follower = becomeFollower(raft, undefined, 'it is no longer a member');

@@ -5,12 +5,12 @@
 import type { Configuration } from './configuration.ts';
 
 /** Identifies an entry by term and index. Two logs that contain the same id are identical up to that entry (§5.3). */
-export interface Place {
+export interface EntryId {
   readonly term: number;
   readonly index: number;
 }
 
-export interface Entry extends Place {
+export interface Entry extends EntryId {
   readonly frame: Uint8Array;
   /** The new configuration, if this is a configuration entry. It takes effect on append (§6). */
   readonly configuration?: Configuration | undefined;

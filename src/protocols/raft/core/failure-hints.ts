@@ -6,8 +6,8 @@
  */
 import { membersOf } from './configuration.ts';
 import type { Input } from './input.ts';
-import { meet } from './quiescence.ts';
-import { becomeFollower, isEligible, settleAll, soon } from './roles.ts';
+import { handleReconnect } from './quiescence.ts';
+import { becomeFollower, isEligible, settleAll, earlyDeadline } from './roles.ts';
 import { configurationOf, leaderOf, type Raft } from './state.ts';
 import { resign } from './transfer.ts';
 
@@ -15,14 +15,14 @@ type Suspect = Extract<Input, { readonly kind: 'suspect' }>;
 
 export function suspect(raft: Raft, { peer, dead }: Suspect): void {
   raft.suspected.delete(peer);
-  if (!dead) return meet(raft, peer);
+  if (!dead) return handleReconnect(raft, peer);
   if (!isKnown(raft, peer)) return;
   raft.suspected.add(peer);
-  if (leaderOf(raft) === peer) askSoon(raft);
+  if (leaderOf(raft) === peer) campaignSoon(raft);
 }
 
 /** Stops acknowledging anything after a disk failure. A leader transfers leadership if it can, and steps down. */
-export function withdraw(raft: Raft): void {
+export function handleDiskFailure(raft: Raft): void {
   raft.disk.fail();
   if (raft.role.kind === 'leader') return resign(raft, raft.role, 'its disk failed');
   settleAll(raft, raft.waiting.abandon());
@@ -30,11 +30,11 @@ export function withdraw(raft: Raft): void {
   follower.deadline = Number.POSITIVE_INFINITY;
 }
 
-function askSoon(raft: Raft): void {
+function campaignSoon(raft: Raft): void {
   const { role } = raft;
   if (role.kind !== 'follower') return;
   role.quiesced = false;
-  if (isEligible(raft)) role.deadline = Math.min(role.deadline, soon(raft));
+  if (isEligible(raft)) role.deadline = Math.min(role.deadline, earlyDeadline(raft));
 }
 
 /** Reports whether the peer is another member or the leader. This check bounds the set of suspected peers. */

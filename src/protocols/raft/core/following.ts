@@ -11,18 +11,18 @@
  *
  * Committed entries are in the log of every later leader, so they match without comparison and are never truncated.
  */
-import { putInForce } from './appending.ts';
+import { activateConfiguration } from './appending.ts';
 import { invariant } from './bug.ts';
 import { commitTo } from './commit.ts';
-import type { Entry, Place } from './entry.ts';
+import type { Entry, EntryId } from './entry.ts';
 import {
   type AppendEntries,
   type AppendEntriesResponse,
   EASED_BEATS,
   type InstallSnapshot,
-  type SnapshotPlace,
+  type SnapshotMetadata,
 } from './messages.ts';
-import { becomeFollower, drawDeadline, post } from './roles.ts';
+import { becomeFollower, randomDeadline, post } from './roles.ts';
 import type { Follower, Raft } from './state.ts';
 
 /** A round number that confirms no reads. */
@@ -30,33 +30,33 @@ const NO_ROUND = 0;
 
 type Outcome =
   | { readonly success: true; readonly match: number }
-  | { readonly success: false; readonly previous: number; readonly conflict: Place };
+  | { readonly success: false; readonly previous: number; readonly conflict: EntryId };
 
-export function appendEntries(raft: Raft, message: AppendEntries): void {
+export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
   if (message.term < raft.term) refuse(raft, message, message.previous);
   else if (isWellFormed(message)) follow(raft, message);
 }
 
 function follow(raft: Raft, message: AppendEntries): void {
-  const follower = heed(raft, message.from);
+  const follower = recordLeaderContact(raft, message.from);
   if (isAnchored(raft, message.previous)) accept(raft, follower, message);
   else refuse(raft, message, message.previous);
-  if (!follower.quiesced) follower.deadline = drawDeadline(raft, message.eased ? EASED_BEATS : 1);
+  if (!follower.quiesced) follower.deadline = randomDeadline(raft, message.eased ? EASED_BEATS : 1);
 }
 
-export function installSnapshot(raft: Raft, message: InstallSnapshot): void {
+export function handleInstallSnapshot(raft: Raft, message: InstallSnapshot): void {
   const { snapshot, term } = message;
   if (term < raft.term) return refuse(raft, message, snapshot);
-  const follower = heed(raft, message.from);
-  if (snapshot.index > raft.commit) takeOver(raft, snapshot);
-  follower.deadline = drawDeadline(raft);
+  const follower = recordLeaderContact(raft, message.from);
+  if (snapshot.index > raft.commit) restoreSnapshot(raft, snapshot);
+  follower.deadline = randomDeadline(raft);
   const outcome = { success: true, match: raft.commit } as const;
-  if (raft.commit <= raft.disk.persisted) answer(raft, message, outcome);
-  else promise(raft, message, outcome);
+  if (raft.commit <= raft.disk.persisted) respond(raft, message, outcome);
+  else respondWhenDurable(raft, message, outcome);
 }
 
 /** Follows the sender as the leader, and records the time of contact. */
-function heed(raft: Raft, leader: string): Follower {
+function recordLeaderContact(raft: Raft, leader: string): Follower {
   const { role } = raft;
   invariant(role.kind !== 'leader', 'two leaders in one term');
   raft.stale = false;
@@ -71,25 +71,28 @@ function heed(raft: Raft, leader: string): Follower {
 
 function accept(raft: Raft, follower: Follower, message: AppendEntries): void {
   const { previous, entries } = message;
-  const fresh = freshOf(raft, message);
+  const fresh = newEntriesOf(raft, message);
   const end = previous.index + entries.length;
   adopt(raft, end - fresh.length + 1, fresh);
   const match = Math.max(raft.commit, end);
   commitTo(raft, Math.min(message.commit, match));
-  if (fresh.length > 0) promise(raft, message, { success: true, match });
+  if (fresh.length > 0) respondWhenDurable(raft, message, { success: true, match });
   // With no new entries, report the durable index immediately, so that a slow disk does not make the node look dead.
-  else answer(raft, message, { success: true, match: Math.min(match, raft.disk.persisted) });
-  if (message.quiesce && isComplete(raft, message)) fallAsleep(follower);
+  else respond(raft, message, { success: true, match: Math.min(match, raft.disk.persisted) });
+  if (message.quiesce && isComplete(raft, message)) quiesce(follower);
 }
 
 /** Stops the election timer, because the leader is about to stop sending heartbeats. */
-function fallAsleep(follower: Follower): void {
+function quiesce(follower: Follower): void {
   follower.quiesced = true;
   follower.deadline = Number.POSITIVE_INFINITY;
 }
 
 /** Returns the message's entries from the first one that is missing from the local log or conflicts with it. */
-function freshOf({ log, commit }: Raft, { previous, entries }: AppendEntries): readonly Entry[] {
+function newEntriesOf(
+  { log, commit }: Raft,
+  { previous, entries }: AppendEntries,
+): readonly Entry[] {
   if (previous.index === log.last.index) return entries;
   const committed = Math.max(commit - previous.index, 0);
   const first = entries.findIndex(
@@ -101,16 +104,17 @@ function freshOf({ log, commit }: Raft, { previous, entries }: AppendEntries): r
 /** Appends the entries, the first of which has index `from`, after truncating any conflicting entries. */
 function adopt(raft: Raft, from: number, entries: readonly Entry[]): void {
   if (entries.length === 0) return;
-  if (from <= raft.log.last.index) takeBack(raft, from);
+  if (from <= raft.log.last.index) truncateLog(raft, from);
   for (const entry of entries) append(raft, entry);
 }
 
 function append(raft: Raft, entry: Entry): void {
   raft.log.append(entry);
-  if (entry.configuration !== undefined) putInForce(raft, entry.index, entry.configuration);
+  if (entry.configuration !== undefined)
+    activateConfiguration(raft, entry.index, entry.configuration);
 }
 
-function takeBack(raft: Raft, from: number): void {
+function truncateLog(raft: Raft, from: number): void {
   invariant(from > raft.commit, 'a committed entry was contradicted');
   raft.log.truncate(from);
   raft.disk.truncate(from);
@@ -122,7 +126,7 @@ function takeBack(raft: Raft, from: number): void {
  * Replaces the log with a snapshot. If the log already contains the snapshot's last entry, only the commit index
  * advances.
  */
-function takeOver(raft: Raft, snapshot: SnapshotPlace): void {
+function restoreSnapshot(raft: Raft, snapshot: SnapshotMetadata): void {
   const { index, term, configuration } = snapshot;
   if (raft.log.termOf(index) !== term) {
     raft.disk.replace(snapshot, Math.min(raft.disk.persisted, raft.commit));
@@ -134,7 +138,7 @@ function takeOver(raft: Raft, snapshot: SnapshotPlace): void {
   commitTo(raft, index);
 }
 
-function isAnchored({ log, commit }: Raft, { term, index }: Place): boolean {
+function isAnchored({ log, commit }: Raft, { term, index }: EntryId): boolean {
   return index < commit || log.termOf(index) === term;
 }
 
@@ -157,20 +161,24 @@ function isWellFormed({ previous, entries, term }: AppendEntries): boolean {
  * Rejects the request with a conflict hint. Committed entries always match, so the hint is never below the commit
  * index.
  */
-function refuse(raft: Raft, request: AppendEntries | InstallSnapshot, previous: Place): void {
+function refuse(raft: Raft, request: AppendEntries | InstallSnapshot, previous: EntryId): void {
   const { log, commit } = raft;
   const hint = log.newestAtMost(previous);
-  const conflict = hint.index < commit ? log.placeOf(commit) : hint;
-  answer(raft, request, { success: false, previous: previous.index, conflict });
+  const conflict = hint.index < commit ? log.entryIdAt(commit) : hint;
+  respond(raft, request, { success: false, previous: previous.index, conflict });
 }
 
-function answer(raft: Raft, request: AppendEntries | InstallSnapshot, outcome: Outcome): void {
+function respond(raft: Raft, request: AppendEntries | InstallSnapshot, outcome: Outcome): void {
   post(raft, responseTo(raft, request, outcome));
 }
 
-function promise(raft: Raft, request: AppendEntries | InstallSnapshot, outcome: Outcome): void {
+function respondWhenDurable(
+  raft: Raft,
+  request: AppendEntries | InstallSnapshot,
+  outcome: Outcome,
+): void {
   const response = responseTo(raft, request, outcome);
-  if (raft.disk.promise(response, raft.log)) raft.outbox.send(response);
+  if (raft.disk.holdForLog(response, raft.log)) raft.outbox.send(response);
 }
 
 function responseTo(

@@ -5,9 +5,9 @@
  */
 
 /** Maximum requests in flight. A lost request expires after an election timeout, which frees its slot. */
-const QUESTIONS_MAX = 2;
+const REQUESTS_MAX = 2;
 
-interface Question {
+interface ReadRequest {
   readonly number: number;
   readonly asked: number;
   readonly ids: readonly number[];
@@ -15,7 +15,7 @@ interface Question {
 
 export class ForwardedReads {
   #fresh: number[] = [];
-  #asked: Question[] = [];
+  #asked: ReadRequest[] = [];
   #number: number;
   #size = 0;
 
@@ -42,8 +42,8 @@ export class ForwardedReads {
    * Opens a request for the reads added since the last request, and returns its number. Returns undefined if there are
    * no such reads or too many requests are in flight.
    */
-  ask(now: number): number | undefined {
-    if (this.#fresh.length === 0 || this.#asked.length >= QUESTIONS_MAX) return undefined;
+  openRequest(now: number): number | undefined {
+    if (this.#fresh.length === 0 || this.#asked.length >= REQUESTS_MAX) return undefined;
     this.#number += 1;
     this.#asked.push({ number: this.#number, asked: now, ids: this.#fresh });
     this.#fresh = [];
@@ -51,12 +51,12 @@ export class ForwardedReads {
   }
 
   /** Removes and returns the reads that wait for this response. Returns none for a duplicate or late response. */
-  answered(number: number): readonly number[] {
+  takeAnswered(number: number): readonly number[] {
     return this.#remove((question) => question.number === number);
   }
 
   /** Removes and returns the reads whose request was sent at or before `before`. */
-  expired(before: number): readonly number[] {
+  takeExpired(before: number): readonly number[] {
     return this.#remove(({ asked }) => asked <= before);
   }
 
@@ -68,7 +68,7 @@ export class ForwardedReads {
     return [...this.#remove(() => true), ...fresh];
   }
 
-  #remove(leaves: (question: Question) => boolean): readonly number[] {
+  #remove(leaves: (question: ReadRequest) => boolean): readonly number[] {
     const ids = this.#asked.filter(leaves).flatMap((question) => question.ids);
     if (ids.length > 0) this.#asked = this.#asked.filter((question) => !leaves(question));
     this.#size -= ids.length;

@@ -21,7 +21,7 @@ export class InFlight {
   }
 
   /** Removes the messages whose entries the follower has acknowledged up to `match`. */
-  landed(match: number): void {
+  acknowledge(match: number): void {
     while (this.#oldest() <= match) {
       this.#lasts.shift();
       this.#bytes -= this.#sizes.shift() ?? 0;

@@ -1,7 +1,7 @@
 /** The inputs of a core and the effects that it returns to its host. All are plain data. */
 import type { Configuration, Member } from './configuration.ts';
-import type { Entry, FrameMaker, Place } from './entry.ts';
-import type { Message, SnapshotPlace } from './messages.ts';
+import type { Entry, FrameMaker, EntryId } from './entry.ts';
+import type { Message, SnapshotMetadata } from './messages.ts';
 
 export type Input =
   | { readonly kind: 'message'; readonly message: Message }
@@ -19,7 +19,7 @@ export type Input =
   /** Sets the initial members of a new cluster at index 0. Ignored if the initial members are already known. */
   | { readonly kind: 'found'; readonly configuration: Configuration }
   /** The leader reported outside of Raft's messages that this entry is committed. */
-  | { readonly kind: 'told_committed'; readonly place: Place }
+  | { readonly kind: 'told_committed'; readonly place: EntryId }
   /** The result of a `fetch` effect: the entries from index `from` on. Empty if they are compacted. */
   | {
       readonly kind: 'fetched';
@@ -35,7 +35,7 @@ export type Input =
       readonly ok: boolean;
     }
   /** The entries up to `floor` have been removed from disk. */
-  | { readonly kind: 'compacted'; readonly floor: Place }
+  | { readonly kind: 'compacted'; readonly floor: EntryId }
   /** A hint from outside the core that a peer is dead, or alive again. It replaces a leader only if a quorum agrees. */
   | { readonly kind: 'suspect'; readonly peer: string; readonly dead: boolean }
   /** The connection to the peer was lost, so messages in flight may be lost too. */
@@ -66,8 +66,8 @@ export interface WantedMembers {
 }
 
 /** The result of a proposal, membership change, read or transfer. Each id gets exactly one. */
-export type Settled =
-  | { readonly kind: 'committed'; readonly id: number; readonly place: Place }
+export type RequestResult =
+  | { readonly kind: 'committed'; readonly id: number; readonly place: EntryId }
   /** Another leader's entry replaced the proposal, so it was definitely not applied. */
   | { readonly kind: 'superseded'; readonly id: number }
   /** The proposal may or may not commit. */
@@ -104,7 +104,7 @@ export interface Write {
   /** The new hard state, if it changed. It must be durable before the entries, and before `then` is sent. */
   readonly hard: HardState | undefined;
   /** A snapshot that replaces the entire log. */
-  readonly snapshot: SnapshotPlace | undefined;
+  readonly snapshot: SnapshotMetadata | undefined;
   /** The index from which to truncate the log before `entries` are appended. */
   readonly truncate_from: number | undefined;
   readonly entries: readonly Entry[];
@@ -126,7 +126,7 @@ export interface Effects {
   readonly writes: readonly Write[];
   /** The index up to which the host applies entries, in order. They are in memory (`entry(index)`) or on disk. */
   readonly commit: number;
-  readonly settled: readonly Settled[];
+  readonly settled: readonly RequestResult[];
   /** Reads from disk for followers whose next entries are not in memory. The host responds with `fetched`. */
   readonly fetch: readonly Fetch[];
   /** Followers whose next entries are compacted. The host sends a snapshot and responds with `snapshot_sent`. */
@@ -169,13 +169,13 @@ export type Trace =
 export type Role = 'follower' | 'pre_candidate' | 'candidate' | 'leader';
 
 /** The state that a core starts with, as read from disk. */
-export interface Restored {
+export interface RestoredState {
   readonly hard: HardState;
   /** The entry before the start of the log: the last entry of the snapshot, or index 0. */
-  readonly floor: Place;
+  readonly floor: EntryId;
   /** The first entry of each term above the floor, in ascending order. */
-  readonly terms: readonly Place[];
-  readonly last: Place;
+  readonly terms: readonly EntryId[];
+  readonly last: EntryId;
   /** The index up to which entries are already committed and applied. */
   readonly applied: number;
   /** The configuration at the floor and every later configuration in the log, sorted by index. */
@@ -193,7 +193,7 @@ export interface CoreOptions {
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly frames: FrameMaker;
-  readonly restored: Restored;
+  readonly restored: RestoredState;
 }
 
 /** Timing parameters. Durations are in milliseconds. */

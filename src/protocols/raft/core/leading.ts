@@ -5,15 +5,15 @@
  * Counting commits only entries of the leader's own term. Earlier entries commit along with them (§5.4.2). The leader
  * counts its own log only up to the last durable entry, and not at all if it is not a voter.
  */
-import { appendOwn, followMembers } from './appending.ts';
+import { appendOwn, trackMembers } from './appending.ts';
 import { commitTo } from './commit.ts';
-import { isJoint, isMember, isVoter, leave, type Member } from './configuration.ts';
+import { isJoint, isMember, isVoter, finalConfiguration, type Member } from './configuration.ts';
 import { promoteWhenAnswered } from './membership.ts';
 import type { Progress } from './progress.ts';
 import { nextBeat } from './quiescence.ts';
 import { jointReached } from './quorum.ts';
 import { ReadRounds } from './read-rounds.ts';
-import { answerReader, became, becomeFollower, settleAll } from './roles.ts';
+import { respondToReader, traceRole, becomeFollower, settleAll } from './roles.ts';
 import { configurationOf, type Leader, type Raft } from './state.ts';
 import { resign } from './transfer.ts';
 
@@ -36,8 +36,8 @@ export function becomeLeader(raft: Raft): void {
   };
   raft.role = leader;
   raft.elections = 0;
-  became(raft, 'a majority voted for it');
-  followMembers(raft, leader, leader.termStart);
+  traceRole(raft, 'a majority voted for it');
+  trackMembers(raft, leader, leader.termStart);
   const { frames } = options;
   for (const frame of frames.opening?.(log.last.index) ?? []) appendOwn(raft, leader, frame);
   appendOwn(raft, leader, frames.noOp());
@@ -46,7 +46,7 @@ export function becomeLeader(raft: Raft): void {
 /**
  * Runs after every step. On a leader, advances the commit index, releases confirmed reads and continues a promotion.
  */
-export function conclude(raft: Raft): void {
+export function finishStep(raft: Raft): void {
   while (raft.role.kind === 'leader' && raft.role.recount) count(raft, raft.role);
   if (raft.role.kind !== 'leader') return;
   releaseReads(raft, raft.role);
@@ -54,7 +54,7 @@ export function conclude(raft: Raft): void {
 }
 
 /** Steps down if no majority has responded within the quorum timeout, because another leader may exist. */
-export function lookForQuorum(raft: Raft, leader: Leader): void {
+export function checkQuorum(raft: Raft, leader: Leader): void {
   const { quorum_timeout: timeout } = raft.options.timing;
   const heard = quorumMark(raft, leader, (progress) => progress.lastContact, raft.now);
   if (raft.now - heard < timeout) leader.quorumDue = heard + timeout;
@@ -73,13 +73,13 @@ function count(raft: Raft, leader: Leader): void {
   const reached = quorumMark(raft, leader, ({ match }) => match, raft.disk.persisted);
   if (reached <= raft.commit || raft.log.termOf(reached) !== raft.term) return;
   commitTo(raft, reached);
-  carryThrough(raft, leader);
+  advanceConfiguration(raft, leader);
 }
 
 /**
  * Acts on a committed configuration. Leaves it if it is joint, and otherwise steps down if the leader is not a voter.
  */
-function carryThrough(raft: Raft, leader: Leader): void {
+function advanceConfiguration(raft: Raft, leader: Leader): void {
   const { index, configuration } = raft.history.current;
   if (index > raft.commit) return;
   if (isJoint(configuration)) leaveJoint(raft, leader);
@@ -89,7 +89,7 @@ function carryThrough(raft: Raft, leader: Leader): void {
 /** Appends the final configuration. If the disk has failed, the next leader does this instead. */
 function leaveJoint(raft: Raft, leader: Leader): void {
   if (raft.disk.failed) return;
-  const newer = leave(configurationOf(raft));
+  const newer = finalConfiguration(configurationOf(raft));
   appendOwn(raft, leader, raft.options.frames.configuration(newer), newer);
 }
 
@@ -106,7 +106,8 @@ function stepAside(raft: Raft, leader: Leader): void {
 function releaseReads(raft: Raft, leader: Leader): void {
   if (leader.reads.size === 0) return;
   const reached = quorumMark(raft, leader, ({ round }) => round, leader.reads.newest);
-  for (const { reader, index } of leader.reads.release(reached)) answerReader(raft, reader, index);
+  for (const { reader, index } of leader.reads.release(reached))
+    respondToReader(raft, reader, index);
 }
 
 /** Returns the highest value that a quorum has reached, using `own` for the leader and `markOf` for its followers. */

@@ -15,20 +15,20 @@
  * from disk.
  */
 import { invariant } from './bug.ts';
-import type { Entry, Place } from './entry.ts';
+import type { Entry, EntryId } from './entry.ts';
 import { TermRuns } from './term-runs.ts';
 
 /** The cache is trimmed only once it exceeds its limit by this factor, so that trimming a long cache is rare. */
 const CACHE_SLACK = 1.25;
 
-export interface Stretch {
+export interface SliceLimits {
   readonly entries: number;
   readonly bytes: number;
 }
 
 export class RaftLog {
-  #floor: Place;
-  #last: Place;
+  #floor: EntryId;
+  #last: EntryId;
   readonly #runs: TermRuns;
   #entries: Entry[] = [];
   /** The running total of bytes up to and including each entry of `#entries`. `#base` is the total before the first. */
@@ -36,7 +36,7 @@ export class RaftLog {
   #base = 0;
   #first: number;
 
-  constructor(floor: Place, last: Place, terms: readonly Place[]) {
+  constructor(floor: EntryId, last: EntryId, terms: readonly EntryId[]) {
     invariant(floor.index <= last.index, 'the log ends before its floor');
     this.#floor = floor;
     this.#last = last;
@@ -45,11 +45,11 @@ export class RaftLog {
   }
 
   /** The last compacted entry, which is the last entry of the snapshot that the log continues from. */
-  get floor(): Place {
+  get floor(): EntryId {
     return this.#floor;
   }
 
-  get last(): Place {
+  get last(): EntryId {
     return this.#last;
   }
 
@@ -71,7 +71,7 @@ export class RaftLog {
 
   append(entry: Entry): void {
     invariant(entry.index === this.#last.index + 1, 'an entry left a gap in the log');
-    this.#weights.push(this.#weigh(this.#last.index) + entry.frame.length);
+    this.#weights.push(this.#bytesUpTo(this.#last.index) + entry.frame.length);
     this.#entries.push(entry);
     this.#runs.append(entry.term, entry.index);
     this.#last = entry;
@@ -84,13 +84,13 @@ export class RaftLog {
     this.#entries.length = Math.min(this.#entries.length, kept);
     this.#weights.length = this.#entries.length;
     this.#first = Math.min(this.#first, from);
-    this.#last = this.placeOf(from - 1);
+    this.#last = this.entryIdAt(from - 1);
     this.#runs.truncate(from);
   }
 
   /** Discards all entries and continues after the given snapshot. */
-  replace({ term, index }: Place): void {
-    this.#forgetTo(this.#last.index);
+  replace({ term, index }: EntryId): void {
+    this.#evictTo(this.#last.index);
     this.#floor = { term, index };
     this.#last = this.#floor;
     this.#first = index + 1;
@@ -98,10 +98,10 @@ export class RaftLog {
   }
 
   /** Raises the floor after the disk has dropped the entries up to it, and evicts those entries from memory. */
-  compact({ term, index }: Place): void {
+  compact({ term, index }: EntryId): void {
     if (index <= this.#floor.index) return;
     invariant(this.termOf(index) === term, 'the floor is not a place of this log');
-    this.#forgetTo(index);
+    this.#evictTo(index);
     this.#floor = { term, index };
     this.#runs.compact(index);
   }
@@ -109,14 +109,14 @@ export class RaftLog {
   /** Evicts the oldest entries at or below `index` from memory if their total size exceeds the cache limit. */
   trim(index: number, cacheBytes: number): void {
     if (this.bytesBetween(this.#first - 1, index) <= cacheBytes * CACHE_SLACK) return;
-    const enough = this.#weigh(index) - cacheBytes;
-    this.#forgetTo(this.#first - 1 + this.#countWithin(this.#first, enough));
+    const enough = this.#bytesUpTo(index) - cacheBytes;
+    this.#evictTo(this.#first - 1 + this.#countWithin(this.#first, enough));
   }
 
   /** Returns the entries that start at `from` and fit the limits, at least one. `from` must be in memory. */
-  slice(from: number, most: Stretch): Entry[] {
+  slice(from: number, most: SliceLimits): Entry[] {
     const start = from - this.#first;
-    const within = this.#countWithin(from, this.#weigh(from - 1) + most.bytes);
+    const within = this.#countWithin(from, this.#bytesUpTo(from - 1) + most.bytes);
     const count = Math.max(1, Math.min(within, most.entries));
     return this.#entries.slice(start, start + count);
   }
@@ -128,24 +128,24 @@ export class RaftLog {
 
   /** Returns the bytes of the in-memory entries in the range (after, to]. */
   bytesBetween(after: number, to: number): number {
-    return this.#weigh(to) - this.#weigh(after);
+    return this.#bytesUpTo(to) - this.#bytesUpTo(after);
   }
 
   /** Returns the newest entry at or below `index` whose term is at most `term`, or the floor if there is none. */
-  newestAtMost({ term, index }: Place): Place {
+  newestAtMost({ term, index }: EntryId): EntryId {
     const from = Math.min(index, this.#last.index);
     const newest = Math.max(this.#runs.newestAtMost(term, from), this.#floor.index);
-    return this.placeOf(newest);
+    return this.entryIdAt(newest);
   }
 
   /** Returns the term and index of an entry. The index must be in the log or at its floor. */
-  placeOf(index: number): Place {
+  entryIdAt(index: number): EntryId {
     const term = this.termOf(index);
     invariant(typeof term === 'number', 'the log has no such place');
     return { term, index };
   }
 
-  #weigh(index: number): number {
+  #bytesUpTo(index: number): number {
     if (index < this.#first) return this.#base;
     return this.#weights[index - this.#first] ?? this.#base;
   }
@@ -163,7 +163,7 @@ export class RaftLog {
     return low - start;
   }
 
-  #forgetTo(index: number): void {
+  #evictTo(index: number): void {
     const count = Math.min(index - this.#first + 1, this.#entries.length);
     if (count <= 0) return;
     this.#base = this.#weights[count - 1] ?? this.#base;

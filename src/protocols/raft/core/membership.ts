@@ -15,8 +15,8 @@
  * A leader must commit an entry in its own term before it changes the members. Until then it may not have the newest
  * configuration, and the changes of two leaders could conflict (Ongaro, raft-dev, 2015).
  */
-import { appendOwn, unfitness } from './appending.ts';
-import { enter, isJoint, isValid, isVoter, type Member } from './configuration.ts';
+import { appendOwn, appendRefusalOf } from './appending.ts';
+import { nextConfiguration, isJoint, isValid, isVoter, type Member } from './configuration.ts';
 import type { Refusal, WantedMembers } from './input.ts';
 import type { Progress } from './progress.ts';
 import { refuse } from './roles.ts';
@@ -43,12 +43,12 @@ export function promoteWhenAnswered(raft: Raft, leader: Leader): void {
   const { id, wanted } = promotion;
   const refusal = refusalOf(raft, leader, wanted);
   if (refusal !== undefined) return refuse(raft, id, refusal);
-  const configuration = enter(configurationOf(raft), wanted);
+  const configuration = nextConfiguration(configurationOf(raft), wanted);
   const frame = raft.options.frames.configuration(configuration);
   raft.waiting.add(id, appendOwn(raft, leader, frame, configuration));
 }
 
-export function giveUpPromotion(raft: Raft, leader: Leader): void {
+export function expirePromotion(raft: Raft, leader: Leader): void {
   const { promotion } = leader;
   if (promotion === undefined || raft.now < promotion.deadline) return;
   leader.promotion = undefined;
@@ -56,7 +56,7 @@ export function giveUpPromotion(raft: Raft, leader: Leader): void {
 }
 
 function refusalOf(raft: Raft, leader: Leader, wanted: WantedMembers): Refusal | undefined {
-  const unfit = unfitness(raft, leader);
+  const unfit = appendRefusalOf(raft, leader);
   return unfit ?? REFUSALS.find(({ applies }) => applies(raft, leader, wanted))?.reason;
 }
 

@@ -3,7 +3,7 @@
  * Quorate replaces. The transport adds the cluster, the group and the group's incarnation.
  */
 import type { Configuration } from './configuration.ts';
-import type { Entry, Place } from './entry.ts';
+import type { Entry, EntryId } from './entry.ts';
 
 interface Addressed {
   readonly from: string;
@@ -24,7 +24,7 @@ export interface RequestVote extends Addressed {
   readonly pre: boolean;
   /** Whether this election is a leadership transfer. If so, nodes vote even if they have a live leader (§6). */
   readonly transfer: boolean;
-  readonly last: Place;
+  readonly last: EntryId;
 }
 
 export interface RequestVoteResponse extends Addressed {
@@ -44,7 +44,7 @@ export const EASED_BEATS = 2;
 /** Carries the entries after `previous`. A message without entries is a heartbeat. */
 export interface AppendEntries extends Addressed {
   readonly kind: 'append_entries';
-  readonly previous: Place;
+  readonly previous: EntryId;
   readonly entries: readonly Entry[];
   readonly commit: number;
   /**
@@ -70,17 +70,17 @@ export type AppendEntriesResponse = Addressed & {
     | {
         readonly success: false;
         readonly previous: number;
-        readonly conflict: Place;
+        readonly conflict: EntryId;
       }
   );
 
 /** Requests that the core install a snapshot that has arrived through a separate transfer. */
 export interface InstallSnapshot extends Addressed {
   readonly kind: 'install_snapshot';
-  readonly snapshot: SnapshotPlace;
+  readonly snapshot: SnapshotMetadata;
 }
 
-export interface SnapshotPlace extends Place {
+export interface SnapshotMetadata extends EntryId {
   readonly configuration: Configuration;
 }
 

@@ -1,15 +1,15 @@
 /** Collects the effects of a core until the host takes them. */
-import type { Effects, Fetch, Settled, Trace } from './input.ts';
+import type { Effects, Fetch, RequestResult, Trace } from './input.ts';
 import type { Message } from './messages.ts';
 
-export type Gathered = Pick<Effects, 'send' | 'settled' | 'fetch' | 'need_snapshot' | 'trace'>;
+export type OutboxEffects = Pick<Effects, 'send' | 'settled' | 'fetch' | 'need_snapshot' | 'trace'>;
 
 /** A shared empty list. Most turns produce only one or two kinds of effect, so this saves allocations. */
 const NONE: readonly never[] = Object.freeze([]);
 
 export class Outbox {
   #send: Message[] = [];
-  #settled: Settled[] = [];
+  #settled: RequestResult[] = [];
   #fetch: Fetch[] = [];
   #needSnapshot: { readonly peer: string; readonly at_least: number }[] = [];
   #trace: Trace[] = [];
@@ -18,7 +18,7 @@ export class Outbox {
     this.#send.push(message);
   }
 
-  settle(settled: Settled): void {
+  settle(settled: RequestResult): void {
     this.#settled.push(settled);
   }
 
@@ -34,7 +34,7 @@ export class Outbox {
     this.#trace.push(trace);
   }
 
-  drain(): Gathered {
+  drain(): OutboxEffects {
     const gathered = {
       send: drained(this.#send),
       settled: drained(this.#settled),

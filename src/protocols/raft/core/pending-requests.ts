@@ -5,10 +5,10 @@
  * figure 8). A commit at (term, index) does. A proposal at or below that index is either in the log or never will be,
  * and a proposal from an older term can no longer commit after that entry.
  */
-import type { Place } from './entry.ts';
-import type { Settled } from './input.ts';
+import type { EntryId } from './entry.ts';
+import type { RequestResult } from './input.ts';
 
-type Fate = (id: number, place: Place) => Settled;
+type ResultOf = (id: number, place: EntryId) => RequestResult;
 
 /** Settled proposals are removed from the front of the arrays once there are this many, or none is pending. */
 const CUT_AT = 4096;
@@ -19,35 +19,35 @@ export class PendingRequests {
   #indexes: number[] = [];
   #head = 0;
 
-  add(id: number, { term, index }: Place): void {
+  add(id: number, { term, index }: EntryId): void {
     this.#ids.push(id);
     this.#terms.push(term);
     this.#indexes.push(index);
   }
 
   /** Removes the proposals that a commit up to `upTo` decides, and returns the result of `settle` for each. */
-  committed(upTo: Place, settle: Fate): readonly Settled[] {
-    const settled: Settled[] = [];
+  committed(upTo: EntryId, settle: ResultOf): readonly RequestResult[] {
+    const settled: RequestResult[] = [];
     while (this.#isDecided(upTo)) settled.push(this.#next(settle));
     this.#cut();
     return settled;
   }
 
   /** Removes all proposals and returns an `unknown` result for each. */
-  abandon(): readonly Settled[] {
+  abandon(): readonly RequestResult[] {
     const ids = this.#ids.slice(this.#head);
     this.#head = this.#ids.length;
     this.#cut();
     return ids.map((id) => ({ kind: 'unknown', id }));
   }
 
-  #isDecided({ term, index }: Place): boolean {
+  #isDecided({ term, index }: EntryId): boolean {
     const waitingTerm = this.#terms[this.#head];
     if (waitingTerm === undefined) return false;
     return waitingTerm < term || (this.#indexes[this.#head] ?? 0) <= index;
   }
 
-  #next(settle: Fate): Settled {
+  #next(settle: ResultOf): RequestResult {
     const at = this.#head;
     this.#head += 1;
     const place = { term: this.#terms[at] ?? 0, index: this.#indexes[at] ?? 0 };

@@ -63,12 +63,12 @@ export class Progress {
   }
 
   /** Records that the follower has all entries up to `match`. Returns whether `match` advanced. */
-  accepted(match: number): boolean {
+  acknowledge(match: number): boolean {
     const news = match > this.match;
     this.match = Math.max(this.match, match);
     this.believedFrom = undefined;
     this.next = Math.max(this.next, match + 1);
-    this.flight.landed(match);
+    this.flight.acknowledge(match);
     if (this.#connects()) this.state = REPLICATE;
     return news;
   }
@@ -77,7 +77,7 @@ export class Progress {
    * Handles a mismatch at `previous` by probing further back. Entries up to `hint` may match. Stale rejections are
    * ignored.
    */
-  rejected(previous: number, hint: number): void {
+  handleRejection(previous: number, hint: number): void {
     if (this.#isLate(previous)) return;
     this.probe(Math.min(previous, hint + 1));
   }
@@ -85,7 +85,7 @@ export class Progress {
   /**
    * Resets the progress after the follower's disk lost its newest entries, and probes whether the logs match at `hint`.
    */
-  forgot(hint: number): void {
+  handleLostEntries(hint: number): void {
     this.match = 0;
     this.countsFrom = this.believedFrom ?? this.countsFrom;
     this.believedFrom = undefined;
@@ -93,7 +93,7 @@ export class Progress {
   }
 
   /** Returns to probing, because the messages in flight may be lost. */
-  lost(): void {
+  handleUnreachable(): void {
     if (this.state.kind === 'replicate') this.probe(this.match + 1);
   }
 
@@ -119,12 +119,12 @@ export class Progress {
   }
 
   /** Reports whether enough messages are in flight that new entries should wait for a full message or a response. */
-  gathers({ eager_messages: eager }: Bounds): boolean {
+  isBatching({ eager_messages: eager }: Bounds): boolean {
     return this.state.kind === 'replicate' && this.flight.messages >= eager;
   }
 
   /** Records that a message with entries up to `last` was sent. */
-  sent(last: number, bytes: number): void {
+  recordSent(last: number, bytes: number): void {
     if (this.state.kind === 'probe') {
       this.state.asked = true;
       return;

@@ -20,10 +20,10 @@
  * The period in which a follower refuses votes after a leader's message is unchanged, so safety does not depend on the
  * longer timeout. The only cost is that a leader that freezes while idle is detected later.
  */
-import type { Place } from './entry.ts';
+import type { EntryId } from './entry.ts';
 import { type AppendEntriesResponse, EASED_BEATS, type Message } from './messages.ts';
 import type { Progress } from './progress.ts';
-import { drawDeadline, post } from './roles.ts';
+import { randomDeadline, post } from './roles.ts';
 import type { Follower, Leader, Raft, RoleState } from './state.ts';
 
 /** A round number that belongs to no forwarded read, so that the response is ignored. */
@@ -33,14 +33,14 @@ const NO_ROUND = 0;
  * Records activity, and wakes the core if it is quiesced. A woken follower resets its time of last leader contact,
  * because it has not missed any heartbeats.
  */
-export function stir(raft: Raft): void {
+export function markActive(raft: Raft): void {
   const { role } = raft;
-  if (role.kind === 'leader') hasten(raft, role);
+  if (role.kind === 'leader') resetIdleBeats(raft, role);
   if (isQuiesced(role)) WAKE[role.kind](raft);
 }
 
 /** Returns to the normal heartbeat rate, even if the last heartbeat announced a longer interval. */
-function hasten(raft: Raft, leader: Leader): void {
+function resetIdleBeats(raft: Raft, leader: Leader): void {
   if (isEased(raft, leader)) leader.heartbeatDue = Math.min(leader.heartbeatDue, nextBeat(raft, 1));
   leader.idleBeats = 0;
 }
@@ -69,7 +69,7 @@ export function nextBeat({ now, options }: Raft, beats: number): number {
  * if it is from the current term and shows that the follower lacks entries. Messages from the leader wake a follower
  * through their `quiesce` flag instead.
  */
-export function stirs(raft: Raft, message: Message): boolean {
+export function wakesGroup(raft: Raft, message: Message): boolean {
   if (message.kind === 'append_entries_response') return reportsLack(raft, message);
   return message.kind === 'request_vote' || message.kind === 'read_index';
 }
@@ -79,18 +79,18 @@ export function stirs(raft: Raft, message: Message): boolean {
  */
 export function mayQuiesce(raft: Raft, leader: Leader): boolean {
   if (leader.idleBeats <= raft.options.timing.quiesce_after) return false;
-  return !isBusy(raft, leader) && isLevel(raft, leader);
+  return !isBusy(raft, leader) && isFullyReplicated(raft, leader);
 }
 
 /** Reports whether the core is quiesced and no follower is known to lack entries, so that the group can be unloaded. */
-export function isAtRest({ role, log }: Raft): boolean {
+export function canUnload({ role, log }: Raft): boolean {
   if (!isQuiesced(role)) return false;
   return role.kind !== 'leader' || [...role.progress.values()].every((one) => has(one, log.last));
 }
 
 /** Wakes a quiesced leader when a peer that lacks entries reconnects. */
-export function meet(raft: Raft, peer: string): void {
-  if (isQuiesced(raft.role) && isLacking(raft, peer)) stir(raft);
+export function handleReconnect(raft: Raft, peer: string): void {
+  if (isQuiesced(raft.role) && isLacking(raft, peer)) markActive(raft);
 }
 
 function isLacking({ role, log }: Raft, peer: string): boolean {
@@ -112,13 +112,13 @@ function isBusy({ disk }: Raft, { transfer, promotion, reads }: Leader): boolean
   return isOpen || reads.size > 0 || disk.writesUnderWay > 0;
 }
 
-function isLevel(raft: Raft, { progress }: Leader): boolean {
+function isFullyReplicated(raft: Raft, { progress }: Leader): boolean {
   const { last } = raft.log;
   if (raft.commit !== last.index) return false;
   return [...progress.values()].every((one) => has(one, last) || isGone(raft, one));
 }
 
-function has({ match }: Progress, { index }: Place): boolean {
+function has({ match }: Progress, { index }: EntryId): boolean {
   return match === index;
 }
 
@@ -138,7 +138,7 @@ const WAKE: Record<'follower' | 'leader', (raft: Raft) => void> = {
     if (role.kind !== 'follower') return;
     role.quiesced = false;
     role.heard = raft.now;
-    role.deadline = drawDeadline(raft);
+    role.deadline = randomDeadline(raft);
     wakeLeader(raft, role);
   },
   leader: (raft) => {

@@ -23,7 +23,7 @@ interface Round {
   readonly readers: readonly Reader[];
 }
 
-export interface Readable {
+export interface ConfirmedRead {
   readonly index: number;
   readonly reader: Reader;
 }
@@ -66,7 +66,7 @@ export class ReadRounds {
   }
 
   /** Removes and returns the readers of the rounds up to `reached`, which a majority has confirmed. */
-  release(reached: number): readonly Readable[] {
+  release(reached: number): readonly ConfirmedRead[] {
     const proven = this.#open.filter(({ number }) => number <= reached);
     this.#open = this.#open.filter(({ number }) => number > reached);
     const readable = proven.flatMap(({ index, readers }) =>

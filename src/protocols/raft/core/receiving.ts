@@ -3,44 +3,50 @@
  * A handler may assume `message.term <= term`, except for the messages whose term is not adopted (`RAISES`), such as
  * pre-votes.
  */
-import { appendEntries, installSnapshot } from './following.ts';
-import { readIndex, readIndexResponse } from './asking.ts';
+import { handleAppendEntries, handleInstallSnapshot } from './following.ts';
+import { handleReadIndex, handleReadIndexResponse } from './asking.ts';
 import { isMember } from './configuration.ts';
 import { dispatch, type Rules } from './dispatch.ts';
-import { mayCampaign, raisesTerm, requestVote, requestVoteResponse, stand } from './election.ts';
+import {
+  mayCampaign,
+  raisesTerm,
+  handleRequestVote,
+  handleRequestVoteResponse,
+  becomeCandidate,
+} from './election.ts';
 import type { Input } from './input.ts';
 import type { Message, TimeoutNow } from './messages.ts';
-import { stir, stirs } from './quiescence.ts';
-import { appendResponse } from './replication.ts';
+import { markActive, wakesGroup } from './quiescence.ts';
+import { handleAppendResponse } from './replication.ts';
 import { adoptTerm } from './roles.ts';
 import { configurationOf, type Raft } from './state.ts';
 
 type Received = Extract<Input, { readonly kind: 'message' }>;
 
 export function receive(raft: Raft, { message }: Received): void {
-  if (isDeaf(raft, message)) return;
+  if (shouldDrop(raft, message)) return;
   raft.suspected.delete(message.from);
-  if (stirs(raft, message)) stir(raft);
+  if (wakesGroup(raft, message)) markActive(raft);
   if (message.term > raft.term) considerTerm(raft, message);
   dispatch<Message>(RULES, raft, message);
 }
 
 const RULES: Rules<Message> = {
-  request_vote: requestVote,
-  request_vote_response: requestVoteResponse,
-  append_entries: appendEntries,
-  append_entries_response: appendResponse,
-  install_snapshot: installSnapshot,
-  timeout_now: timeoutNow,
-  read_index: readIndex,
-  read_index_response: readIndexResponse,
+  request_vote: handleRequestVote,
+  request_vote_response: handleRequestVoteResponse,
+  append_entries: handleAppendEntries,
+  append_entries_response: handleAppendResponse,
+  install_snapshot: handleInstallSnapshot,
+  timeout_now: handleTimeoutNow,
+  read_index: handleReadIndex,
+  read_index_response: handleReadIndexResponse,
 };
 
 /**
  * Reports whether to drop a message because it is for another node or from this node. After a disk failure a node drops
  * all messages, because it can persist nothing. A leader is exempt, so that it can finish transferring leadership.
  */
-function isDeaf({ id, disk, role }: Raft, { from, to }: Message): boolean {
+function shouldDrop({ id, disk, role }: Raft, { from, to }: Message): boolean {
   return to !== id || from === id || (disk.failed && role.kind !== 'leader');
 }
 
@@ -57,12 +63,13 @@ const always = (): boolean => true;
  */
 const RAISES: { readonly [Kind in Message['kind']]?: (raft: Raft, message: Message) => boolean } = {
   request_vote: (raft, message) => message.kind === 'request_vote' && raisesTerm(raft, message),
-  request_vote_response: (raft, message) => !isPromise(message) && isFromMember(raft, message),
+  request_vote_response: (raft, message) =>
+    !isGrantedPreVote(message) && isFromMember(raft, message),
   append_entries_response: isFromMember,
 };
 
 /** Reports whether the message grants a pre-vote. Such a message carries the proposed term, not the sender's term. */
-function isPromise(message: Message): boolean {
+function isGrantedPreVote(message: Message): boolean {
   return message.kind === 'request_vote_response' && message.pre && message.granted;
 }
 
@@ -71,7 +78,8 @@ function isFromMember(raft: Raft, { from: id, store }: Message): boolean {
 }
 
 /** Starts an election immediately, because the leader is transferring leadership to this node. */
-function timeoutNow(raft: Raft, { term, from, why }: TimeoutNow): void {
+function handleTimeoutNow(raft: Raft, { term, from, why }: TimeoutNow): void {
   if (term !== raft.term || raft.role.kind !== 'follower') return;
-  if (mayCampaign(raft)) stand(raft, `leadership was handed to it by ${from}: ${why}`, true);
+  if (mayCampaign(raft))
+    becomeCandidate(raft, `leadership was handed to it by ${from}: ${why}`, true);
 }

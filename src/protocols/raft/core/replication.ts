@@ -15,16 +15,16 @@
  * new round, so that a late rejection is not mistaken for a loss, and then resends the entries. A check at every start
  * would be worse, because after a power cut of all nodes it could keep the cluster from electing a leader.
  */
-import type { Entry, Place } from './entry.ts';
+import type { Entry, EntryId } from './entry.ts';
 import type { Input } from './input.ts';
 import type { AppendEntriesResponse } from './messages.ts';
 import type { Progress } from './progress.ts';
 import { isEased } from './quiescence.ts';
 import type { Leader, Raft } from './state.ts';
-import { isRecent, proceed } from './transfer.ts';
+import { isRecent, advanceTransfer } from './transfer.ts';
 
 /** The position before the first entry. It matches every log. */
-const ORIGIN: Place = { term: 0, index: 0 };
+const ORIGIN: EntryId = { term: 0, index: 0 };
 
 const HEARTBEAT: readonly Entry[] = [];
 
@@ -45,12 +45,12 @@ interface Recipient {
 export function replicate(raft: Raft, leader: Leader): void {
   for (const [to, progress] of leader.progress) sendEntries(raft, leader, { to, progress });
   for (const [to, progress] of leader.progress)
-    if (mustSpeak(leader, progress)) sendEmpty(raft, leader, { to, progress });
-  tellCommit(raft, leader);
+    if (needsHeartbeat(leader, progress)) sendEmpty(raft, leader, { to, progress });
+  announceCommit(raft, leader);
 }
 
 /** Sends an empty message to followers that lack the commit index, at most once per `timing.news`. */
-function tellCommit(raft: Raft, leader: Leader): void {
+function announceCommit(raft: Raft, leader: Leader): void {
   const untold = [...leader.progress].filter(([, progress]) => lacksCommit(raft, progress));
   waitAfterBurst(raft, leader, untold);
   leader.isUntold = untold.length > 0;
@@ -71,7 +71,7 @@ function waitAfterBurst(
 }
 
 /** Returns the lowest `match` of the active followers. None of them needs the entries up to that index again. */
-export function heldByAll(raft: Raft, leader: Leader): number {
+export function lowestMatch(raft: Raft, leader: Leader): number {
   let least = Number.POSITIVE_INFINITY;
   for (const progress of leader.progress.values())
     if (isSentTo(raft, progress)) least = Math.min(least, progress.match);
@@ -87,22 +87,22 @@ function isSentTo(raft: Raft, progress: Progress): boolean {
   return kind === 'replicate' || (kind === 'probe' && isRecent(raft, progress));
 }
 
-export function appendResponse(raft: Raft, message: AppendEntriesResponse): void {
-  const known = knownAs(raft, message.from);
-  if (known === undefined || !isOfNow(raft, known.progress, message)) return;
+export function handleAppendResponse(raft: Raft, message: AppendEntriesResponse): void {
+  const known = findFollower(raft, message.from);
+  if (known === undefined || !isCurrent(raft, known.progress, message)) return;
   const { leader, progress } = known;
   progress.lastContact = raft.now;
   progress.round = Math.max(progress.round, message.round);
-  if (message.success) matched(raft, known, message);
-  else refused(raft, known, message);
-  proceed(raft, leader);
+  if (message.success) handleSuccess(raft, known, message);
+  else handleRejection(raft, known, message);
+  advanceTransfer(raft, leader);
 }
 
 type Fetched = Extract<Input, { readonly kind: 'fetched' }>;
 
 /** Sends entries that were read from disk, if the follower still needs them next. */
-export function fetched(raft: Raft, { peer, from, entries }: Fetched): void {
-  const known = knownAs(raft, peer);
+export function handleFetched(raft: Raft, { peer, from, entries }: Fetched): void {
+  const known = findFollower(raft, peer);
   if (known === undefined) return;
   const { leader, progress } = known;
   progress.fetching = false;
@@ -112,8 +112,8 @@ export function fetched(raft: Raft, { peer, from, entries }: Fetched): void {
 
 type SnapshotSent = Extract<Input, { readonly kind: 'snapshot_sent' }>;
 
-export function snapshotSent(raft: Raft, { peer, index, ok }: SnapshotSent): void {
-  const known = knownAs(raft, peer);
+export function handleSnapshotSent(raft: Raft, { peer, index, ok }: SnapshotSent): void {
+  const known = findFollower(raft, peer);
   if (known?.progress.state.kind !== 'snapshot') return;
   if (ok) known.progress.probe(index + 1);
   else known.progress.snapshotFailed();
@@ -124,20 +124,20 @@ export function snapshotSent(raft: Raft, { peer, index, ok }: SnapshotSent): voi
  * in flight do not count and the peer must confirm again in a new round. That is unnecessary if the peer has already
  * acknowledged the entire log.
  */
-export function unreachable(raft: Raft, peer: string): void {
-  const known = knownAs(raft, peer);
+export function handleUnreachable(raft: Raft, peer: string): void {
+  const known = findFollower(raft, peer);
   if (known === undefined) return;
   const { leader, progress } = known;
-  progress.lost();
+  progress.handleUnreachable();
   if (progress.match < raft.log.last.index) progress.countsFrom = leader.reads.begin();
 }
 
 /** Reports whether the response is from the current term and from the member's store. */
-function isOfNow({ term }: Raft, { store }: Progress, message: AppendEntriesResponse): boolean {
+function isCurrent({ term }: Raft, { store }: Progress, message: AppendEntriesResponse): boolean {
   return message.term === term && message.store === store;
 }
 
-function knownAs({ role: leader }: Raft, peer: string): Known | undefined {
+function findFollower({ role: leader }: Raft, peer: string): TrackedFollower | undefined {
   if (leader.kind !== 'leader') return undefined;
   const progress = leader.progress.get(peer);
   return progress && { leader, progress };
@@ -147,9 +147,13 @@ type Confirmed = Extract<AppendEntriesResponse, { readonly success: true }>;
 type Refused = Extract<AppendEntriesResponse, { readonly success: false }>;
 
 /** Records that the follower's log is durable up to `message.match`. */
-function matched(raft: Raft, { leader, progress }: Known, message: Confirmed): void {
+function handleSuccess(
+  raft: Raft,
+  { leader, progress }: TrackedFollower,
+  message: Confirmed,
+): void {
   if (provesNothing(raft, progress, message)) return;
-  if (progress.accepted(message.match)) leader.recount = true;
+  if (progress.acknowledge(message.match)) leader.recount = true;
 }
 
 /**
@@ -165,16 +169,16 @@ function provesNothing(
 }
 
 /** The progress of a follower, together with the leader state that tracks it. */
-interface Known {
+interface TrackedFollower {
   readonly leader: Leader;
   readonly progress: Progress;
 }
 
-function refused(raft: Raft, known: Known, message: Refused): void {
+function handleRejection(raft: Raft, known: TrackedFollower, message: Refused): void {
   const { progress } = known;
   const { index: hint } = raft.log.newestAtMost(message.conflict);
-  if (message.previous > progress.match) progress.rejected(message.previous, hint);
-  else if (progress.state.kind === 'probe') contradicted(raft, known, message, hint);
+  if (message.previous > progress.match) progress.handleRejection(message.previous, hint);
+  else if (progress.state.kind === 'probe') checkForLostEntries(raft, known, message, hint);
 }
 
 /**
@@ -182,16 +186,16 @@ function refused(raft: Raft, known: Known, message: Refused): void {
  * disk lost its newest writes. The leader probes again in a new round, and resends the entries if that probe is
  * rejected too. Otherwise this leader would consider the follower up to date, and the follower would never catch up.
  */
-function contradicted(
+function checkForLostEntries(
   { outbox }: Raft,
-  { leader, progress }: Known,
+  { leader, progress }: TrackedFollower,
   { from: peer, round }: Refused,
   has: number,
 ): void {
   progress.believedFrom ??= leader.reads.begin();
   if (round < progress.believedFrom) return;
   outbox.trace({ kind: 'lost_entries', peer, had: progress.match, has });
-  progress.forgot(has);
+  progress.handleLostEntries(has);
 }
 
 function sendEntries(raft: Raft, leader: Leader, recipient: Recipient): void {
@@ -210,7 +214,7 @@ function maySend(raft: Raft, progress: Progress): boolean {
   // Read from disk in few large chunks, each while the previous chunk is in flight.
   if (progress.next < raft.log.inMemoryFrom)
     return progress.flight.bytes <= bounds.in_flight_bytes / 2;
-  return !progress.gathers(bounds) || isFull(raft, progress.next);
+  return !progress.isBatching(bounds) || isFull(raft, progress.next);
 }
 
 /** Reports whether the entries from `next` on fill a message. */
@@ -226,7 +230,7 @@ function sendNext(raft: Raft, leader: Leader, recipient: Recipient): void {
   const { log, options, outbox } = raft;
   const { to, progress } = recipient;
   const { message_bytes: bytes, message_entries: most } = options.bounds;
-  if (placeBefore(raft, progress.next) === undefined)
+  if (entryIdBefore(raft, progress.next) === undefined)
     return awaitSnapshot(raft, recipient, log.floor.index);
   const entries = Math.min(most, sendable(raft) - progress.next + 1);
   if (progress.next >= log.inMemoryFrom)
@@ -279,10 +283,10 @@ function sendThese(
   recipient: Recipient,
   entries: readonly Entry[],
 ): void {
-  const previous = placeBefore(raft, recipient.progress.next) ?? ORIGIN;
+  const previous = entryIdBefore(raft, recipient.progress.next) ?? ORIGIN;
   send(raft, leader, recipient, { previous, entries });
   const bytes = entries.reduce((sum, { frame }) => sum + frame.length, 0);
-  recipient.progress.sent(previous.index + entries.length, bytes);
+  recipient.progress.recordSent(previous.index + entries.length, bytes);
 }
 
 function awaitSnapshot({ outbox }: Raft, { to, progress }: Recipient, atLeast: number): void {
@@ -290,7 +294,7 @@ function awaitSnapshot({ outbox }: Raft, { to, progress }: Recipient, atLeast: n
   outbox.needSnapshot(to, atLeast);
 }
 
-function mustSpeak({ reads }: Leader, progress: Progress): boolean {
+function needsHeartbeat({ reads }: Leader, progress: Progress): boolean {
   return progress.beatDue || progress.toldRound < reads.newest;
 }
 
@@ -300,7 +304,7 @@ function lacksCommit({ commit }: Raft, { state, toldCommit }: Progress): boolean
 
 /** Sends a message without entries. For a follower that waits for a snapshot, it serves only as a heartbeat. */
 function sendEmpty(raft: Raft, leader: Leader, recipient: Recipient): void {
-  const previous = placeBefore(raft, recipient.progress.next);
+  const previous = entryIdBefore(raft, recipient.progress.next);
   if (previous === undefined && recipient.progress.state.kind !== 'snapshot')
     awaitSnapshot(raft, recipient, raft.log.floor.index);
   send(raft, leader, recipient, { previous: previous ?? ORIGIN, entries: HEARTBEAT });
@@ -310,7 +314,7 @@ function send(
   raft: Raft,
   leader: Leader,
   { to, progress }: Recipient,
-  { previous, entries }: { readonly previous: Place; readonly entries: readonly Entry[] },
+  { previous, entries }: { readonly previous: EntryId; readonly entries: readonly Entry[] },
 ): void {
   const { id, store, term, commit, outbox } = raft;
   const round = leader.reads.newest;
@@ -333,7 +337,7 @@ function send(
 }
 
 /** Returns the id of the entry before `next`, or undefined if that entry is compacted. */
-function placeBefore({ log }: Raft, next: number): Place | undefined {
+function entryIdBefore({ log }: Raft, next: number): EntryId | undefined {
   const term = log.termOf(next - 1);
   return typeof term === 'number' ? { term, index: next - 1 } : undefined;
 }

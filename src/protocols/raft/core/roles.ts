@@ -3,7 +3,7 @@
  * to candidate and leader are in `election.ts` and `leader.ts`.
  */
 import { isVoter } from './configuration.ts';
-import type { Refusal, Settled } from './input.ts';
+import type { Refusal, RequestResult } from './input.ts';
 import type { Message } from './messages.ts';
 import {
   configurationOf,
@@ -30,7 +30,7 @@ export function isEligible(raft: Raft): boolean {
  * Returns a randomized election deadline, so that few nodes campaign at once (§5.2). Returns Infinity if this node is
  * not eligible.
  */
-export function drawDeadline(raft: Raft, beats = 1): number {
+export function randomDeadline(raft: Raft, beats = 1): number {
   if (!isEligible(raft)) return Number.POSITIVE_INFINITY;
   const { least, most } = raft.options.timing.election;
   return raft.now + (least + raft.options.random() * (most - least)) * beats;
@@ -43,8 +43,8 @@ const BACKOFF_MAX = 8;
  * Returns the deadline of an election. The timeout doubles after each election without a winner, so that votes
  * eventually arrive in time over slow disks or links.
  */
-export function drawElectionEnd(raft: Raft): number {
-  return drawDeadline(raft, Math.min(2 ** Math.max(raft.elections - 1, 0), BACKOFF_MAX));
+export function randomElectionEnd(raft: Raft): number {
+  return randomDeadline(raft, Math.min(2 ** Math.max(raft.elections - 1, 0), BACKOFF_MAX));
 }
 
 /** The interval in milliseconds over which nodes spread their campaigns when they detect a failure at the same time. */
@@ -53,7 +53,7 @@ const SPREAD = 10;
 const SPREAD_OF_LATENCY = 0.25;
 
 /** Returns a deadline in the near future, with just enough jitter to avoid a split vote. */
-export function soon({ now, disk, options }: Raft): number {
+export function earlyDeadline({ now, disk, options }: Raft): number {
   const latency = disk.latency(options.timing.disk_timeout);
   return now + options.random() * Math.max(SPREAD, latency * SPREAD_OF_LATENCY);
 }
@@ -68,8 +68,8 @@ export function becomeFollower(raft: Raft, leader: string | undefined, why: stri
     quiesced: false,
   };
   raft.role = follower;
-  if (before.kind !== 'follower') became(raft, why);
-  if (before.kind === 'leader') leaveOffice(raft, before);
+  if (before.kind !== 'follower') traceRole(raft, why);
+  if (before.kind === 'leader') endLeadership(raft, before);
   refuseForwarded(raft);
   return follower;
 }
@@ -82,11 +82,11 @@ export function adoptTerm(raft: Raft, term: number): void {
   becomeFollower(raft, undefined, 'a higher term was seen');
 }
 
-export function became(raft: Raft, why: string): void {
+export function traceRole(raft: Raft, why: string): void {
   raft.outbox.trace({ kind: 'became', role: raft.role.kind, term: raft.term, why });
 }
 
-export function settleAll(raft: Raft, settled: readonly Settled[]): void {
+export function settleAll(raft: Raft, settled: readonly RequestResult[]): void {
   for (const each of settled) raft.outbox.settle(each);
 }
 
@@ -101,7 +101,7 @@ export function refuseAsFollower(raft: Raft, id: number): void {
 }
 
 /** Sends the read index to a local or remote reader. An undefined index rejects the read. */
-export function answerReader(raft: Raft, reader: Reader, index: number | undefined): void {
+export function respondToReader(raft: Raft, reader: Reader, index: number | undefined): void {
   if (reader.kind === 'remote') {
     const { id: from, store, term } = raft;
     const { from: to, round } = reader;
@@ -113,15 +113,15 @@ export function answerReader(raft: Raft, reader: Reader, index: number | undefin
 
 /** Sends a message once the current term and vote are durable. */
 export function post({ disk, outbox }: Raft, message: Message): void {
-  if (disk.answer(message)) outbox.send(message);
+  if (disk.holdForHardState(message)) outbox.send(message);
 }
 
 /**
  * Settles the leader's pending reads, transfer and promotion. A transfer counts as successful if `timeout_now` was
  * sent.
  */
-function leaveOffice(raft: Raft, office: Leader): void {
-  for (const reader of office.reads.abandon()) answerReader(raft, reader, undefined);
+function endLeadership(raft: Raft, office: Leader): void {
+  for (const reader of office.reads.abandon()) respondToReader(raft, reader, undefined);
   endTransfer(raft, office);
   if (office.promotion !== undefined) refuseAsFollower(raft, office.promotion.id);
   if (raft.disk.failed) settleAll(raft, raft.waiting.abandon());
@@ -143,5 +143,5 @@ export function refuseForwarded(raft: Raft): void {
  */
 function nextDeadline(raft: Raft, before: RoleState, leader: string | undefined): number {
   if (before.kind === 'follower' && leader === undefined) return before.deadline;
-  return drawDeadline(raft);
+  return randomDeadline(raft);
 }

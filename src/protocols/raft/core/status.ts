@@ -1,6 +1,6 @@
 /** The status of a core, as plain data. */
 import type { Configuration } from './configuration.ts';
-import type { Place } from './entry.ts';
+import type { EntryId } from './entry.ts';
 import type { Role } from './input.ts';
 import type { Progress, ProgressState } from './progress.ts';
 import { isQuiesced } from './quiescence.ts';
@@ -17,8 +17,8 @@ export interface CoreStatus {
   readonly configuration: Configuration;
   readonly commit: number;
   readonly applied: number;
-  readonly last: Place;
-  readonly floor: Place;
+  readonly last: EntryId;
+  readonly floor: EntryId;
   /** The index up to which the local log is durable. */
   readonly persisted: number;
   /** The progress of the other members. Empty unless this node is the leader. */

@@ -10,12 +10,12 @@
  * Each run is two numbers. There is at most one run per election since the process started, plus the runs restored at
  * startup. Those are at most 256, or more if needed to cover all entries not known to be committed.
  */
-import type { Place } from './entry.ts';
+import type { EntryId } from './entry.ts';
 
 export class TermRuns {
-  #runs: Place[];
+  #runs: EntryId[];
 
-  constructor(runs: readonly Place[]) {
+  constructor(runs: readonly EntryId[]) {
     this.#runs = [...runs];
   }
 

@@ -42,12 +42,12 @@ export function resign(raft: Raft, leader: Leader, why: string): void {
   const to = mostCaughtUp(raft, leader);
   if (leader.transfer?.resigns === true) return;
   if (to === undefined) return stepDown(raft, why);
-  supersede(raft, leader);
+  abortTransfer(raft, leader);
   begin(raft, leader, { id: undefined, to, why, resigns: true });
 }
 
 /** Sends `timeout_now` to the target of the transfer once the target has acknowledged the last entry. */
-export function proceed(raft: Raft, leader: Leader): void {
+export function advanceTransfer(raft: Raft, leader: Leader): void {
   const { transfer } = leader;
   if (transfer === undefined || !hasEverything(raft, leader, transfer.to)) return;
   transfer.told = true;
@@ -58,11 +58,11 @@ export function proceed(raft: Raft, leader: Leader): void {
 }
 
 /** Aborts a transfer whose deadline has passed. The leader continues, unless it is resigning. */
-export function giveUp(raft: Raft, leader: Leader): void {
+export function expireTransfer(raft: Raft, leader: Leader): void {
   const { transfer } = leader;
   if (transfer === undefined || raft.now < transfer.deadline) return;
   if (transfer.resigns) return stepDown(raft, 'nobody could take over');
-  supersede(raft, leader);
+  abortTransfer(raft, leader);
 }
 
 function stepDown(raft: Raft, why: string): void {
@@ -72,11 +72,11 @@ function stepDown(raft: Raft, why: string): void {
 function begin(raft: Raft, leader: Leader, aim: Omit<Transfer, 'deadline' | 'told'>): void {
   const deadline = raft.now + raft.options.timing.election.most;
   leader.transfer = { ...aim, deadline, told: false };
-  proceed(raft, leader);
+  advanceTransfer(raft, leader);
 }
 
 /** Ends the current transfer while this node remains the leader, and settles its request. */
-function supersede(raft: Raft, leader: Leader): void {
+function abortTransfer(raft: Raft, leader: Leader): void {
   const { transfer } = leader;
   leader.transfer = undefined;
   if (transfer?.id === undefined) return;

@@ -1,11 +1,11 @@
 /** Runs the timeouts that have expired at a wake-up, and computes the next wake-up time. Deadlines are plain data. */
 import { campaign } from './election.ts';
-import { lookForQuorum } from './leading.ts';
-import { giveUpPromotion } from './membership.ts';
+import { checkQuorum } from './leading.ts';
+import { expirePromotion } from './membership.ts';
 import { beatsApart, mayQuiesce, nextBeat } from './quiescence.ts';
-import { drawDeadline, refuse } from './roles.ts';
+import { randomDeadline, refuse } from './roles.ts';
 import type { Follower, Leader, Raft, RoleState } from './state.ts';
-import { giveUp, handOver, proceed } from './transfer.ts';
+import { expireTransfer, handOver, advanceTransfer } from './transfer.ts';
 
 export function wake(raft: Raft): void {
   DUE[raft.role.kind](raft);
@@ -26,7 +26,7 @@ const DUE: Record<RoleState['kind'], (raft: Raft) => void> = {
   pre_candidate: (raft) => campaignWhenDue(raft, 'no majority answered'),
   candidate: (raft) => campaignWhenDue(raft, 'no majority voted'),
   leader: (raft) => {
-    for (const duty of [giveUp, lookWhenDue, beatWhenDue])
+    for (const duty of [expireTransfer, checkQuorumWhenDue, beatWhenDue])
       if (raft.role.kind === 'leader') duty(raft, raft.role);
   },
 };
@@ -39,17 +39,17 @@ function campaignWhenDue(raft: Raft, why: string): void {
   const { role, now, disk } = raft;
   if (role.kind === 'leader' || now < role.deadline) return;
   if (disk.hasHardState) campaign(raft, why);
-  else role.deadline = drawDeadline(raft);
+  else role.deadline = randomDeadline(raft);
 }
 
 /** Rejects the forwarded reads that got no response within an election timeout. Their callers may retry. */
 function expireReads(raft: Raft): void {
   const before = raft.now - raft.options.timing.election.most;
-  for (const id of raft.forwarded.expired(before)) refuse(raft, id, 'no_leader');
+  for (const id of raft.forwarded.takeExpired(before)) refuse(raft, id, 'no_leader');
 }
 
-function lookWhenDue(raft: Raft, leader: Leader): void {
-  if (!leader.quiesced && raft.now >= leader.quorumDue) lookForQuorum(raft, leader);
+function checkQuorumWhenDue(raft: Raft, leader: Leader): void {
+  if (!leader.quiesced && raft.now >= leader.quorumDue) checkQuorum(raft, leader);
 }
 
 /**
@@ -62,26 +62,26 @@ function beatWhenDue(raft: Raft, leader: Leader): void {
   leader.heartbeatDue = nextBeat(raft, beatsApart(raft, leader));
   for (const progress of leader.progress.values()) progress.beatDue = true;
   leader.quiesced = mayQuiesce(raft, leader);
-  giveUpPromotion(raft, leader);
-  lookAtDisk(raft, leader);
+  expirePromotion(raft, leader);
+  checkDisk(raft, leader);
 }
 
 /** Starts a leadership transfer if the disk is stalled. Also resends `timeout_now` in case it was lost. */
-function lookAtDisk(raft: Raft, leader: Leader): void {
+function checkDisk(raft: Raft, leader: Leader): void {
   const { disk, now, options } = raft;
   if (disk.isStalled(now, options.timing.disk_timeout))
     handOver(raft, leader, 'its disk does not answer');
-  proceed(raft, leader);
+  advanceTransfer(raft, leader);
 }
 
 function leaderDeadline(leader: Leader): number {
   if (leader.quiesced) return Number.POSITIVE_INFINITY;
-  const due = Math.min(leader.heartbeatDue, leader.quorumDue, newsDue(leader));
+  const due = Math.min(leader.heartbeatDue, leader.quorumDue, commitNoticeDue(leader));
   return leader.transfer === undefined ? due : Math.min(due, leader.transfer.deadline);
 }
 
 /** Returns the time at which to wake up and send a pending commit notice, or Infinity if there is none. */
-function newsDue({ isUntold, newsFrom }: Leader): number {
+function commitNoticeDue({ isUntold, newsFrom }: Leader): number {
   return isUntold ? newsFrom : Number.POSITIVE_INFINITY;
 }
 

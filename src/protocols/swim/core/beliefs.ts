@@ -11,7 +11,7 @@
  * network connection therefore cannot get other members declared dead before they can refute the suspicion.
  */
 import type { Member, Members } from './members.ts';
-import { type Claim, isLiving, MEMBER_STATES, OBSERVERS_MAX } from './messages.ts';
+import { type MemberClaim, isLiving, MEMBER_STATES, OBSERVERS_MAX } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
 /** The timeout multiplier for a suspicion with a single observer, relative to a fully confirmed suspicion. */
@@ -26,10 +26,10 @@ const REFUSED_FACTOR = 0.2;
  */
 const REMEMBERED_MS = 3_600_000;
 
-export class Beliefs {
+export class MemberStateTracker {
   /** The state changes, and the members rejected because the list was full. The caller drains both arrays. */
-  readonly events: Claim[] = [];
-  readonly rejected: Claim[] = [];
+  readonly events: MemberClaim[] = [];
+  readonly rejected: MemberClaim[] = [];
   readonly #members: Members;
   readonly #outbox: Outbox;
   readonly #timeout: number;
@@ -41,26 +41,26 @@ export class Beliefs {
   }
 
   /** Applies a claim about another member, and queues it for broadcast if it changed the local state. */
-  hear(claim: Claim, now: number): void {
-    const news = this.learn(claim, now);
-    if (news !== undefined) this.#outbox.spread(news);
+  applyAndBroadcast(claim: MemberClaim, now: number): void {
+    const news = this.apply(claim, now);
+    if (news !== undefined) this.#outbox.broadcast(news);
   }
 
   /**
    * Applies a claim about another member without broadcasting it. Returns the updated claim, or undefined if unchanged.
    */
-  learn(claim: Claim, now: number): Claim | undefined {
+  apply(claim: MemberClaim, now: number): MemberClaim | undefined {
     const member = this.#members.get(claim.id);
     if (member === undefined) return this.#add(claim, now);
-    const next = merged(member.claim, doubted(member.claim, claim));
-    return next === undefined ? undefined : this.#believe(member, next, now);
+    const next = mergeClaim(member.claim, downgradeDeath(member.claim, claim));
+    return next === undefined ? undefined : this.#update(member, next, now);
   }
 
   /** Updates the local member, raises its incarnation and queues the change for broadcast. */
-  announce(change: Partial<Claim>): void {
+  announce(change: Partial<MemberClaim>): void {
     const { self } = this.#members;
     this.#members.self = { ...self, incarnation: self.incarnation + 1, ...change };
-    this.#outbox.spread(this.#members.self);
+    this.#outbox.broadcast(this.#members.self);
   }
 
   /** The time at which the next suspicion times out. */
@@ -72,12 +72,12 @@ export class Beliefs {
     const { suspects, gone } = this.#members;
     const due = [...suspects].filter((member) => this.#deadlineOf(member) <= now);
     for (const member of due)
-      this.#outbox.spread(this.#believe(member, { ...member.claim, state: 'dead' }, now));
+      this.#outbox.broadcast(this.#update(member, { ...member.claim, state: 'dead' }, now));
     const [oldest] = gone;
     if (oldest !== undefined && now - oldest.since > REMEMBERED_MS) this.#members.forget(oldest);
   }
 
-  #believe(member: Member, claim: Claim, now: number): Claim {
+  #update(member: Member, claim: MemberClaim, now: number): MemberClaim {
     if (claim.state !== member.claim.state) this.events.push(claim);
     this.#members.update(member, claim, now);
     return claim;
@@ -87,7 +87,7 @@ export class Beliefs {
    * Adds an unknown member unless it is dead or has left. Otherwise members would keep re-adding it to each other's
    * lists.
    */
-  #add(claim: Claim, now: number): Claim | undefined {
+  #add(claim: MemberClaim, now: number): MemberClaim | undefined {
     if (!isLiving(claim)) return undefined;
     const isAdded = this.#members.add(claim, now);
     (isAdded ? this.events : this.rejected).push(claim);
@@ -101,7 +101,7 @@ export class Beliefs {
   }
 }
 
-function factorOf({ observers }: Claim, possible: number): number {
+function factorOf({ observers }: MemberClaim, possible: number): number {
   const wanted = Math.min(OBSERVERS_MAX, possible);
   const seen = Math.max(1, observers.length);
   if (seen >= wanted) return 1;
@@ -112,25 +112,25 @@ function factorOf({ observers }: Claim, possible: number): number {
  * Downgrades a reported death of a living member to a suspicion, so that each member runs its own timeout. When a
  * partition heals, each side reports the other side as dead.
  */
-function doubted(known: Claim, claim: Claim): Claim {
+function downgradeDeath(known: MemberClaim, claim: MemberClaim): MemberClaim {
   return claim.state === 'dead' && isLiving(known) ? { ...claim, state: 'suspect' } : claim;
 }
 
 /** Merges a claim into the known claim. Returns undefined if the claim adds no information. */
-function merged(known: Claim, claim: Claim): Claim | undefined {
+function mergeClaim(known: MemberClaim, claim: MemberClaim): MemberClaim | undefined {
   const order = precedence(claim, known);
-  if (order === 0) return confirmed(known, claim);
+  if (order === 0) return mergeObservers(known, claim);
   return order > 0 ? claim : undefined;
 }
 
-function precedence(one: Claim, other: Claim): number {
+function precedence(one: MemberClaim, other: MemberClaim): number {
   return (
     one.incarnation - other.incarnation ||
     MEMBER_STATES.indexOf(one.state) - MEMBER_STATES.indexOf(other.state)
   );
 }
 
-function confirmed(known: Claim, claim: Claim): Claim | undefined {
+function mergeObservers(known: MemberClaim, claim: MemberClaim): MemberClaim | undefined {
   const observers = [...new Set([...known.observers, ...claim.observers])].slice(0, OBSERVERS_MAX);
   const refused = known.refused || claim.refused;
   const isNews = observers.length > known.observers.length || refused !== known.refused;

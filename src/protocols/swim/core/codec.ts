@@ -15,7 +15,7 @@ import { unpack } from '../../../log/format/message-pack.ts';
 import { IDENTIFIER } from '../../../projections/machine/identifier.ts';
 import {
   ADDRESSES_MAX,
-  type Claim,
+  type MemberClaim,
   MEMBER_ID_MAX,
   MEMBER_STATES,
   type Message,
@@ -65,12 +65,12 @@ const packr = new Packr({ useRecords: false });
 
 export function encode(message: Message): Uint8Array {
   const claims = message.claims.map((claim) =>
-    listed(CLAIM, { ...claim, state: MEMBER_STATES.indexOf(claim.state) }),
+    toFieldList(CLAIM, { ...claim, state: MEMBER_STATES.indexOf(claim.state) }),
   );
   return packr.pack([
     KINDS.indexOf(message.kind),
     claims,
-    ...listed(BODIES[message.kind], message),
+    ...toFieldList(BODIES[message.kind], message),
   ]);
 }
 
@@ -80,27 +80,30 @@ export function decode(bytes: Uint8Array): Message | undefined {
     const [place, claims, ...fields] = ENVELOPE.parse(unpack(bytes));
     const kind = KINDS[place];
     if (kind === undefined) return undefined;
-    const body = BODIES[kind].parse(named(BODIES[kind], fields));
-    return { kind, ...body, claims: claims.map(claimIn) } as Message;
+    const body = BODIES[kind].parse(fromFieldList(BODIES[kind], fields));
+    return { kind, ...body, claims: claims.map(decodeClaim) } as Message;
   } catch {
     return undefined;
   }
 }
 
 /** Returns an upper bound on the encoded size of a claim. All strings in a claim are ASCII. */
-export function bytesOf({ node_id, addresses, observers }: Claim): number {
+export function bytesOf({ node_id, addresses, observers }: MemberClaim): number {
   return [node_id, ...addresses, ...observers].reduce((sum, text) => sum + text.length + 2, 32);
 }
 
-function claimIn(values: readonly unknown[]): Claim {
-  const fields = named(CLAIM, values);
+function decodeClaim(values: readonly unknown[]): MemberClaim {
+  const fields = fromFieldList(CLAIM, values);
   return CLAIM.parse({ ...fields, state: MEMBER_STATES[fields['state'] as number] });
 }
 
-function listed({ shape }: z.ZodObject, value: object): readonly unknown[] {
+function toFieldList({ shape }: z.ZodObject, value: object): readonly unknown[] {
   return Object.keys(shape).map((name) => value[name as keyof object]);
 }
 
-function named({ shape }: z.ZodObject, values: readonly unknown[]): Record<string, unknown> {
+function fromFieldList(
+  { shape }: z.ZodObject,
+  values: readonly unknown[],
+): Record<string, unknown> {
   return Object.fromEntries(Object.keys(shape).map((name, place) => [name, values[place]]));
 }

@@ -1,5 +1,5 @@
 /** The local list of gossip members and the network paths to them. */
-import { type Claim, isLiving, type MemberId, NOBODY, RELAY_PATH } from './messages.ts';
+import { type MemberClaim, isLiving, type MemberId, NO_MEMBER, RELAY_PATH } from './messages.ts';
 
 /**
  * The maximum number of tracked processes, including dead ones. Allows four per machine in the largest supported fleet.
@@ -7,7 +7,7 @@ import { type Claim, isLiving, type MemberId, NOBODY, RELAY_PATH } from './messa
 export const MEMBERS_MAX = 4096;
 
 export interface Member {
-  claim: Claim;
+  claim: MemberClaim;
   /** The time of the last change of state or incarnation. */
   since: number;
   /** The path on which the last ack was received. */
@@ -16,7 +16,7 @@ export interface Member {
 
 export class Members {
   /** The local member. It is not included in any of the collections. */
-  self: Claim;
+  self: MemberClaim;
   readonly suspects = new Set<Member>();
   /** The members that are dead or have left, oldest first. */
   readonly gone = new Set<Member>();
@@ -27,7 +27,7 @@ export class Members {
   #turn = 0;
   #digest = 0;
 
-  constructor(self: Claim, random: () => number) {
+  constructor(self: MemberClaim, random: () => number) {
     this.self = self;
     this.#random = random;
   }
@@ -49,7 +49,7 @@ export class Members {
    * Adds a member, evicting the oldest dead or left member if necessary. Returns false if the list is full of living
    * members.
    */
-  add(claim: Claim, now: number): boolean {
+  add(claim: MemberClaim, now: number): boolean {
     const [oldest] = this.gone;
     if (this.#isFull && oldest !== undefined) this.forget(oldest);
     if (this.#isFull) return false;
@@ -59,7 +59,7 @@ export class Members {
     return true;
   }
 
-  update(member: Member, claim: Claim, now: number): void {
+  update(member: Member, claim: MemberClaim, now: number): void {
     const before = member.claim;
     member.claim = claim;
     this.#digest ^= hashOf(before) ^ hashOf(claim);
@@ -89,7 +89,7 @@ export class Members {
   }
 
   /** Returns up to `count` random members in the `alive` state. */
-  sample(count: number, except: MemberId = NOBODY): readonly Member[] {
+  sample(count: number, except: MemberId = NO_MEMBER): readonly Member[] {
     const start = this.#below(this.#living.length);
     const window = 4 * count;
     const near = new Set([
@@ -102,9 +102,9 @@ export class Members {
   }
 
   /** Returns all paths to a member, best first. */
-  pathsTo(claim: Claim): readonly string[] {
+  pathsTo(claim: MemberClaim): readonly string[] {
     if (this.self.addresses.length === 0) return [RELAY_PATH];
-    const isLinked = this.self.via !== NOBODY || claim.via === this.self.id;
+    const isLinked = this.self.via !== NO_MEMBER || claim.via === this.self.id;
     return [...claim.addresses, ...this.#addressesOf(claim.via), ...(isLinked ? [RELAY_PATH] : [])];
   }
 
@@ -132,7 +132,7 @@ function keepIf(set: Set<Member>, member: Member, belongs: boolean): void {
   else set.delete(member);
 }
 
-function hashOf(claim: Claim): number {
+function hashOf(claim: MemberClaim): number {
   if (!isLiving(claim)) return 0;
   const mixed = Math.imul(claim.id ^ Math.imul(claim.incarnation, 0x9e3779b1), 0x85ebca6b);
   return Math.imul(mixed ^ (mixed >>> 15), 0xc2b2ae35);

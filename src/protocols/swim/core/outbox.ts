@@ -1,7 +1,7 @@
 /** Collects the outgoing messages of one step of the core, and piggybacks queued broadcasts on them. */
 import { bytesOf, DATAGRAM_BYTES_MAX, OVERHEAD_BYTES, STREAM_BYTES_MAX } from './codec.ts';
 import type { Members } from './members.ts';
-import type { Body, Claim, MemberId, Message, Peer } from './messages.ts';
+import type { Body, MemberClaim, MemberId, Message, Peer } from './messages.ts';
 
 /**
  * The minimum fleet size used to compute the retransmit limit. A newly started member has only one peer in its list,
@@ -10,45 +10,45 @@ import type { Body, Claim, MemberId, Message, Peer } from './messages.ts';
 const EXPECTED_MEMBERS = 50;
 const REPEATS_PER_DECADE = 5;
 /** The maximum number of queued broadcasts. On overflow the oldest is dropped, and a later sync repairs the loss. */
-const NEWS_MAX = 256;
+const BROADCASTS_MAX = 256;
 
-export interface Sending {
+export interface OutgoingMessage {
   readonly to: Peer;
   readonly message: Message;
   /** Whether to send over a new TCP connection. Applies only if the path is an address. */
   readonly stream: boolean;
 }
 
-interface News {
-  readonly claim: Claim;
+interface Broadcast {
+  readonly claim: MemberClaim;
   sent: number;
 }
 
 export class Outbox {
   readonly #members: Members;
-  readonly #news = new Map<MemberId, News>();
-  #sendings: Sending[] = [];
+  readonly #news = new Map<MemberId, Broadcast>();
+  #sendings: OutgoingMessage[] = [];
 
   constructor(members: Members) {
     this.#members = members;
   }
 
-  get hasNews(): boolean {
+  get hasBroadcasts(): boolean {
     return this.#news.size > 0;
   }
 
-  spread(claim: Claim): void {
+  broadcast(claim: MemberClaim): void {
     this.#news.delete(claim.id);
     this.#news.set(claim.id, { claim, sent: 0 });
     const [oldest = claim.id] = this.#news.keys();
-    if (this.#news.size > NEWS_MAX) this.#news.delete(oldest);
+    if (this.#news.size > BROADCASTS_MAX) this.#news.delete(oldest);
   }
 
   /**
    * Queues a message with piggybacked broadcasts. Sending on several paths to one member counts as one transmission.
    */
   send(id: MemberId, paths: readonly string[], body: Body): void {
-    const message = { ...body, claims: this.#withNews(this.#accusation(id)) };
+    const message = { ...body, claims: this.#withBroadcasts(this.#claimToRefute(id)) };
     for (const path of paths) this.#sendings.push({ to: { id, path }, message, stream: false });
   }
 
@@ -56,7 +56,7 @@ export class Outbox {
    * Queues a message without broadcasts, so that a message that is likely to be lost does not use up retransmissions.
    */
   sendBare(to: Peer, body: Body, stream = false): void {
-    this.#sendings.push({ to, message: { ...body, claims: this.#accusation(to.id) }, stream });
+    this.#sendings.push({ to, message: { ...body, claims: this.#claimToRefute(to.id) }, stream });
   }
 
   sendSelf(to: Peer): void {
@@ -69,14 +69,14 @@ export class Outbox {
 
   sendSync(to: Peer, is_answer: boolean): void {
     const { self, living, gone } = this.#members;
-    const claims = fitting(
+    const claims = takeFitting(
       [self, ...[...living, ...gone].map(({ claim }) => claim)],
       STREAM_BYTES_MAX,
     );
     this.#sendings.push({ to, message: { kind: 'sync', is_answer, claims }, stream: true });
   }
 
-  take(): readonly Sending[] {
+  take(): readonly OutgoingMessage[] {
     const sendings = this.#sendings;
     this.#sendings = [];
     return sendings;
@@ -86,15 +86,15 @@ export class Outbox {
    * Returns the claim about the recipient unless it is alive. Including this claim lets the recipient refute
    * immediately.
    */
-  #accusation(id: MemberId): readonly Claim[] {
+  #claimToRefute(id: MemberId): readonly MemberClaim[] {
     const member = this.#members.get(id);
     return member === undefined || member.claim.state === 'alive' ? [] : [member.claim];
   }
 
-  #withNews(first: readonly Claim[]): readonly Claim[] {
-    if (!this.hasNews) return first;
+  #withBroadcasts(first: readonly MemberClaim[]): readonly MemberClaim[] {
+    if (!this.hasBroadcasts) return first;
     const news = [...this.#news.values()].sort((one, other) => one.sent - other.sent);
-    const claims = fitting([...first, ...news.map(({ claim }) => claim)], DATAGRAM_BYTES_MAX);
+    const claims = takeFitting([...first, ...news.map(({ claim }) => claim)], DATAGRAM_BYTES_MAX);
     const repeats =
       REPEATS_PER_DECADE * Math.log10(Math.max(EXPECTED_MEMBERS, this.#members.living.length));
     for (const each of news.slice(0, claims.length - first.length))
@@ -103,7 +103,7 @@ export class Outbox {
   }
 }
 
-function fitting(claims: readonly Claim[], packetBytes: number): readonly Claim[] {
+function takeFitting(claims: readonly MemberClaim[], packetBytes: number): readonly MemberClaim[] {
   let bytes = OVERHEAD_BYTES;
   const end = claims.findIndex((claim) => (bytes += bytesOf(claim)) > packetBytes);
   return end < 0 ? claims : claims.slice(0, end);

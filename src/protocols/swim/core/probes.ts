@@ -13,9 +13,15 @@
  * TCP works on networks that block UDP, and it distinguishes a closed port from a timeout. A helper that sends a nack
  * counts as an observer.
  */
-import type { Beliefs } from './beliefs.ts';
+import type { MemberStateTracker } from './beliefs.ts';
 import type { Member, Members } from './members.ts';
-import { type Claim, type MemberId, type MessageOf, OBSERVERS_MAX, type Peer } from './messages.ts';
+import {
+  type MemberClaim,
+  type MemberId,
+  type MessageOf,
+  OBSERVERS_MAX,
+  type Peer,
+} from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
 const HELPERS = 3;
@@ -31,7 +37,7 @@ type Step = (probe: Probe, now: number) => void;
 interface Probe {
   readonly seq: number;
   /** The target's claim at the start of the probe. A later incarnation overrides the probe's result. */
-  readonly target: Claim;
+  readonly target: MemberClaim;
   readonly paths: readonly string[];
   readonly steps: Step[];
   readonly onAck: () => void;
@@ -45,7 +51,7 @@ interface Probe {
 export interface CoreParts {
   readonly members: Members;
   readonly outbox: Outbox;
-  readonly beliefs: Beliefs;
+  readonly beliefs: MemberStateTracker;
 }
 
 export class Probes {
@@ -78,7 +84,7 @@ export class Probes {
     this.#start(member, { steps, onAck: () => this.slowBy(-1) }, now);
   }
 
-  help({ seq, target }: MessageOf<'ping_request'>, from: Peer, now: number): void {
+  handlePingRequest({ seq, target }: MessageOf<'ping_request'>, from: Peer, now: number): void {
     const { members, outbox } = this.#parts;
     const member = members.get(target);
     if (member === undefined) return;
@@ -99,13 +105,13 @@ export class Probes {
     this.#pingEverywhere(claim, UNTRACKED);
   }
 
-  answer({ seq, path, retry }: MessageOf<'ping'>, from: Peer): void {
+  handlePing({ seq, path, retry }: MessageOf<'ping'>, from: Peer): void {
     const { members, outbox } = this.#parts;
     const paths = retry ? this.#everyPathBack(from) : [from.path];
     outbox.send(from.id, paths, { kind: 'ack', seq, path, digest: members.digest });
   }
 
-  acked({ seq, path }: MessageOf<'ack'>, from: Peer): void {
+  handleAck({ seq, path }: MessageOf<'ack'>, from: Peer): void {
     const probe = this.#open.get(seq);
     if (probe === undefined) return;
     this.#open.delete(seq);
@@ -114,7 +120,7 @@ export class Probes {
     probe.onAck();
   }
 
-  nacked({ seq, refused }: MessageOf<'nack'>, from: Peer): void {
+  handleNack({ seq, refused }: MessageOf<'nack'>, from: Peer): void {
     this.#open.get(seq)?.nacks.set(from.id, refused);
   }
 
@@ -164,7 +170,7 @@ export class Probes {
     });
   }
 
-  #pingEverywhere(target: Claim, seq: number): void {
+  #pingEverywhere(target: MemberClaim, seq: number): void {
     const { members, outbox } = this.#parts;
     for (const [place, path] of members.pathsTo(target).entries())
       outbox.sendBare({ id: target.id, path }, { kind: 'ping', seq, path: place, retry: true });
@@ -202,7 +208,7 @@ export class Probes {
     const names = new Set([members.self, ...witnesses].map(({ node_id }) => node_id));
     const observers = [...names].slice(0, OBSERVERS_MAX);
     const refused = [isRefused(probe), ...nacks.values()].filter(Boolean).length >= 2;
-    beliefs.hear({ ...target, state: 'suspect', observers, refused }, now);
+    beliefs.applyAndBroadcast({ ...target, state: 'suspect', observers, refused }, now);
   }
 
   /** Returns all paths to the sender, because the path on which its packet arrived may work in only one direction. */

@@ -6,17 +6,17 @@
  * timeouts of other members.
  */
 import { StallAdjustedClock } from '../../../base/stall-adjusted-clock.ts';
-import { Beliefs } from './beliefs.ts';
+import { MemberStateTracker } from './beliefs.ts';
 import { type Member, Members } from './members.ts';
 import {
-  type Claim,
+  type MemberClaim,
   type MemberId,
   type Message,
   type MessageOf,
-  NOBODY,
+  NO_MEMBER,
   type Peer,
 } from './messages.ts';
-import { Outbox, type Sending } from './outbox.ts';
+import { Outbox, type OutgoingMessage } from './outbox.ts';
 import { Probes } from './probes.ts';
 import { Syncs } from './syncs.ts';
 
@@ -35,23 +35,23 @@ export interface SwimTiming {
   readonly suspicion_ms: number;
 }
 
-export interface SwimOptions extends Pick<Claim, 'id' | 'node_id' | 'addresses'> {
+export interface SwimOptions extends Pick<MemberClaim, 'id' | 'node_id' | 'addresses'> {
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly timing: SwimTiming;
 }
 
 export interface Effects {
-  readonly send: readonly Sending[];
+  readonly send: readonly OutgoingMessage[];
   /** The members that were added or changed state. */
-  readonly events: readonly Claim[];
+  readonly events: readonly MemberClaim[];
   /** The members that were not added because `MEMBERS_MAX` members are alive. */
-  readonly rejected: readonly Claim[];
+  readonly rejected: readonly MemberClaim[];
   /** The time at which to call `wake`. It replaces the time returned by the previous step. */
   readonly wake_at: number;
 }
 
-export interface MemberView extends Claim {
+export interface MemberView extends MemberClaim {
   /** The time since the member entered its current state. */
   readonly age_ms: number;
 }
@@ -65,7 +65,7 @@ export class Swim {
   readonly #clock: StallAdjustedClock;
   readonly #members: Members;
   readonly #outbox: Outbox;
-  readonly #beliefs: Beliefs;
+  readonly #beliefs: MemberStateTracker;
   readonly #probes: Probes;
   readonly #syncs: Syncs;
   readonly #startedAt: number;
@@ -73,26 +73,26 @@ export class Swim {
   #gossipAt: number;
 
   readonly #handlers: Handlers = {
-    ping: (message, from) => this.#probes.answer(message, from),
+    ping: (message, from) => this.#probes.handlePing(message, from),
     ack: (message, from, now) => {
-      this.#probes.acked(message, from);
+      this.#probes.handleAck(message, from);
       this.#syncs.compare(message, from, now);
     },
-    ping_request: (message, from, now) => this.#probes.help(message, from, now),
-    nack: (message, from) => this.#probes.nacked(message, from),
+    ping_request: (message, from, now) => this.#probes.handlePingRequest(message, from, now),
+    nack: (message, from) => this.#probes.handleNack(message, from),
     gossip: () => undefined,
     sync: (message, from, now) => this.#syncs.receive(message, from, now),
   };
 
   constructor(options: SwimOptions, now: number) {
     const { id, node_id, addresses, random, timing } = options;
-    const self: Claim = {
+    const self: MemberClaim = {
       id,
       node_id,
       incarnation: 0,
       state: 'alive',
       addresses,
-      via: NOBODY,
+      via: NO_MEMBER,
       observers: [],
       refused: false,
     };
@@ -103,17 +103,17 @@ export class Swim {
     );
     this.#members = new Members(self, random);
     this.#outbox = new Outbox(this.#members);
-    this.#beliefs = new Beliefs(this.#members, this.#outbox, timing.suspicion_ms);
+    this.#beliefs = new MemberStateTracker(this.#members, this.#outbox, timing.suspicion_ms);
     const parts = { members: this.#members, outbox: this.#outbox, beliefs: this.#beliefs };
     this.#probes = new Probes(parts, PROBE_INTERVALS * timing.interval_ms);
     this.#syncs = new Syncs(parts, this.#probes);
     this.#probeAt = now + random() * timing.interval_ms;
     this.#gossipAt = now;
     this.#startedAt = now;
-    this.#outbox.spread(self);
+    this.#outbox.broadcast(self);
   }
 
-  get self(): Claim {
+  get self(): MemberClaim {
     return this.#members.self;
   }
 
@@ -140,10 +140,10 @@ export class Swim {
   /**
    * Joins the fleet through a seed member discovered outside gossip. Does nothing if the seed is already marked alive.
    */
-  introduce(seed: Claim, now: number): Effects {
+  introduce(seed: MemberClaim, now: number): Effects {
     return this.#step(now, (at) => {
       if (seed.id === this.self.id || this.#members.get(seed.id)?.claim.state === 'alive') return;
-      this.#beliefs.learn(seed, at);
+      this.#beliefs.apply(seed, at);
       this.#syncs.begin(seed, at);
     });
   }
@@ -152,9 +152,9 @@ export class Swim {
    * Makes `relay` the relay of the local member. `RELAY_PATH` then leads to the relay, which forwards in both
    * directions.
    */
-  relayBy(relay: Claim, now: number): Effects {
+  relayBy(relay: MemberClaim, now: number): Effects {
     return this.#step(now, (at) => {
-      this.#beliefs.learn(relay, at);
+      this.#beliefs.apply(relay, at);
       this.#beliefs.announce({ via: relay.id });
       this.#syncs.begin(relay, at);
     });
@@ -165,7 +165,8 @@ export class Swim {
       const own = message.claims.find(({ id }) => id === this.self.id);
       const claims = message.claims.filter(({ id }) => id !== this.self.id);
       if (own !== undefined) this.#refute(own, from);
-      if (message.kind !== 'sync') for (const claim of claims) this.#beliefs.hear(claim, at);
+      if (message.kind !== 'sync')
+        for (const claim of claims) this.#beliefs.applyAndBroadcast(claim, at);
       this.#handlers[message.kind]({ ...message, claims } as never, from, at);
     });
   }
@@ -213,13 +214,13 @@ export class Swim {
 
   get #nextGossip(): number {
     const hasListeners = this.#members.living.length > 0;
-    return this.#outbox.hasNews && hasListeners ? this.#gossipAt : Number.POSITIVE_INFINITY;
+    return this.#outbox.hasBroadcasts && hasListeners ? this.#gossipAt : Number.POSITIVE_INFINITY;
   }
 
   #gossip(now: number): void {
     this.#gossipAt = now + this.#options.timing.interval_ms / ROUNDS_PER_INTERVAL;
     for (const { claim } of this.#members.sample(FANOUT))
-      if (this.#outbox.hasNews)
+      if (this.#outbox.hasBroadcasts)
         this.#outbox.send(claim.id, this.#members.pathsTo(claim), { kind: 'gossip' });
   }
 
@@ -245,7 +246,7 @@ export class Swim {
     if (member !== undefined) this.#probes.contact(member);
   }
 
-  #refute({ state, incarnation }: Claim, from: Peer): void {
+  #refute({ state, incarnation }: MemberClaim, from: Peer): void {
     if (state === 'alive') return;
     if (incarnation >= this.self.incarnation) {
       this.#beliefs.announce({ incarnation: incarnation + 1 });

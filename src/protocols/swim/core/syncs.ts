@@ -6,7 +6,14 @@
  * so a stable fleet performs no syncs.
  */
 import type { Member } from './members.ts';
-import { type Claim, isLiving, type MessageOf, NOBODY, type Peer, RELAY_PATH } from './messages.ts';
+import {
+  type MemberClaim,
+  isLiving,
+  type MessageOf,
+  NO_MEMBER,
+  type Peer,
+  RELAY_PATH,
+} from './messages.ts';
 import type { CoreParts, Probes } from './probes.ts';
 
 /**
@@ -37,12 +44,12 @@ export class Syncs {
     if (member !== undefined && this.#isDue(now)) this.begin(member.claim, now);
   }
 
-  begin(partner: Claim, now: number): void {
+  begin(partner: MemberClaim, now: number): void {
     const { members, outbox } = this.#parts;
     const { via } = members.self;
     // A relay forwards only datagrams, so a relayed member syncs with the relay itself.
     const peers =
-      via === NOBODY
+      via === NO_MEMBER
         ? partner.addresses.map((path) => ({ id: partner.id, path }))
         : [{ id: via, path: RELAY_PATH }];
     for (const peer of peers) outbox.sendSync(peer, false);
@@ -56,8 +63,9 @@ export class Syncs {
    */
   receive({ claims, is_answer }: MessageOf<'sync'>, from: Peer, now: number): void {
     const { beliefs, outbox } = this.#parts;
-    for (const claim of claims.filter(({ id }) => id === from.id)) beliefs.hear(claim, now);
-    for (const claim of claims.filter(isOwnWord)) beliefs.learn(claim, now);
+    for (const claim of claims.filter(({ id }) => id === from.id))
+      beliefs.applyAndBroadcast(claim, now);
+    for (const claim of claims.filter(isSelfAnnounced)) beliefs.apply(claim, now);
     this.#settleDisputes(claims, now);
     if (is_answer) return;
     outbox.sendSync(from, true);
@@ -75,20 +83,20 @@ export class Syncs {
   }
 
   /** Pings each member on whose liveness the two lists disagree, because the partner may have been partitioned. */
-  #settleDisputes(claims: readonly Claim[], now: number): void {
+  #settleDisputes(claims: readonly MemberClaim[], now: number): void {
     for (const member of claims.flatMap((claim) => this.#disputed(claim)).slice(0, DISPUTES_MAX)) {
       if (isLiving(member.claim)) this.#probes.begin(member, now);
       else this.#probes.contact(member);
     }
   }
 
-  #disputed(claim: Claim): readonly Member[] {
+  #disputed(claim: MemberClaim): readonly Member[] {
     const member = this.#parts.members.get(claim.id);
     return member !== undefined && isLiving(member.claim) !== isLiving(claim) ? [member] : [];
   }
 }
 
 /** Reports whether the state is one that only the member itself can announce. */
-function isOwnWord({ state }: Claim): boolean {
+function isSelfAnnounced({ state }: MemberClaim): boolean {
   return state === 'alive' || state === 'left';
 }

@@ -13,8 +13,8 @@ import {
   MEMBER_STATES,
   type Message,
 } from '../../../../src/protocols/swim/core/messages.ts';
-import { ReplayWindow, Seal } from '../../../../src/protocols/swim/seal.ts';
-import { framed, PacketReader } from '../../../../src/protocols/swim/sockets.ts';
+import { ReplayWindow, PacketCipher } from '../../../../src/protocols/swim/seal.ts';
+import { framePackets, PacketReader } from '../../../../src/protocols/swim/sockets.ts';
 import { KEY } from '../../../support/protocols/simulated-fleet.ts';
 
 const SEEDED = { seed: 7947, numRuns: 200 };
@@ -50,7 +50,7 @@ const messages: fc.Arbitrary<Message> = fc.oneof(
 );
 const bytes = fc.uint8Array().map((array) => Buffer.from(array));
 
-const seal = new Seal(5, 0);
+const seal = new PacketCipher(5, 0);
 seal.useKeys([KEY]);
 
 function flipped(original: Uint8Array, bit: number): Buffer {
@@ -63,8 +63,8 @@ test('a message reads back, and its packet is no longer than reckoned', () => {
   fc.assert(
     fc.property(messages, (message) => {
       const plain = Buffer.from(encode(message));
-      const [packet] = seal.close(9, plain);
-      expect(seal.open(packet!)).toMatchObject({ from: 5, to: 9, message: plain });
+      const [packet] = seal.encrypt(9, plain);
+      expect(seal.decrypt(packet!)).toMatchObject({ from: 5, to: 9, message: plain });
       expect(decode(plain)).toEqual(message);
       expect(packet!.length).toBeLessThanOrEqual(
         message.claims.reduce((sum, claim) => sum + bytesOf(claim), OVERHEAD_BYTES),
@@ -89,9 +89,9 @@ test('a message that is cut is refused; one that is changed is refused or valid'
 test('a packet that is cut, changed in one bit, or made up does not open', () => {
   fc.assert(
     fc.property(bytes, fc.nat(), (plain, at) => {
-      const packet = seal.close(9, plain)[0]!;
+      const packet = seal.encrypt(9, plain)[0]!;
       for (const bad of [plain, flipped(packet, at), packet.subarray(0, at % packet.length)])
-        expect(seal.open(bad)).toBeTypeOf('string');
+        expect(seal.decrypt(bad)).toBeTypeOf('string');
     }),
     SEEDED,
   );
@@ -122,7 +122,7 @@ test('a stream gives the same packets however it is split', () => {
     fc.property(fc.array(bytes), fc.integer({ min: 1, max: 30 }), (packets, size) => {
       const read: Buffer[] = [];
       const reader = new PacketReader((packet) => read.push(packet));
-      const stream = framed(packets);
+      const stream = framePackets(packets);
       for (let at = 0; at < stream.length; at += size) reader.read(stream.subarray(at, at + size));
       expect(read).toEqual(packets);
     }),
@@ -131,6 +131,6 @@ test('a stream gives the same packets however it is split', () => {
 });
 
 test('a stream that announces too much is refused at its first four bytes', () => {
-  const length = framed([Buffer.alloc(STREAM_BYTES_MAX + 1)]).subarray(0, 4);
+  const length = framePackets([Buffer.alloc(STREAM_BYTES_MAX + 1)]).subarray(0, 4);
   expect(new PacketReader(() => undefined).read(length)).toBe(false);
 });

@@ -1,17 +1,17 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
-  enter,
+  nextConfiguration,
   isJoint,
   isMember,
   isReplaced,
   isValid,
   isVoter,
-  leave,
+  finalConfiguration,
   LEARNERS_MAX,
   membersOf,
   nameOf,
-  NOBODY,
+  EMPTY_CONFIGURATION,
   VOTERS_MAX,
 } from '../../../../src/protocols/raft/core/configuration.ts';
 import { ConfigurationHistory } from '../../../../src/protocols/raft/core/configuration-history.ts';
@@ -40,16 +40,18 @@ test('1 to 7 voters and up to 16 learners make a group, each id once', () => {
 test('other voters are reached through a joint configuration, other learners at once', () => {
   const now = members(['a', 'b', 'c']);
   const voters = members(['a', 'b', 'd']);
-  expect(enter(now, voters)).toEqual({ ...voters, outgoing: now.voters });
-  expect(enter(now, members(['c', 'b', 'a'], ['d']))).toEqual(members(['c', 'b', 'a'], ['d']));
-  expect(isJoint(enter(now, voters))).toBe(true);
-  expect(leave(enter(now, voters))).toEqual(voters);
+  expect(nextConfiguration(now, voters)).toEqual({ ...voters, outgoing: now.voters });
+  expect(nextConfiguration(now, members(['c', 'b', 'a'], ['d']))).toEqual(
+    members(['c', 'b', 'a'], ['d']),
+  );
+  expect(isJoint(nextConfiguration(now, voters))).toBe(true);
+  expect(finalConfiguration(nextConfiguration(now, voters))).toEqual(voters);
 });
 
 test('the same id with another store is another voter', () => {
   const now = members(['a', 'b', 'c']);
   const wanted = { voters: [member('a'), member('b'), member('c', 'c2')], learners: [] };
-  expect(isJoint(enter(now, wanted))).toBe(true);
+  expect(isJoint(nextConfiguration(now, wanted))).toBe(true);
   expect(isVoter(now, member('c', 'c2'))).toBe(false);
   expect(isReplaced(now, member('c', 'c2'))).toBe(true);
   expect(isReplaced(now, member('d'))).toBe(false);
@@ -59,7 +61,7 @@ test('the same id with another store is another voter', () => {
 test('new addresses of a voter are no change of voters', () => {
   const now = members(['a', 'b', 'c']);
   const moved = { ...now, voters: now.voters.map((voter) => ({ ...voter, addresses: ['x:1'] })) };
-  expect(isJoint(enter(now, moved))).toBe(false);
+  expect(isJoint(nextConfiguration(now, moved))).toBe(false);
 });
 
 test('voters of either half vote; learners are members that do not', () => {
@@ -94,10 +96,10 @@ test('a configuration is in force from its entry on, until that entry is taken b
 
 test('a core that knows of no members yet has nobody, also after what told it was taken back', () => {
   const history = new ConfigurationHistory(0, []);
-  expect(history.current.configuration).toEqual(NOBODY);
+  expect(history.current.configuration).toEqual(EMPTY_CONFIGURATION);
   history.append({ index: 3, configuration: members(['a']) });
   history.truncate(2);
-  expect(history.current.configuration).toEqual(NOBODY);
+  expect(history.current.configuration).toEqual(EMPTY_CONFIGURATION);
 });
 
 test('what is asked of the history is as if every change were kept: truncation and compaction lose nothing above', () => {

@@ -11,8 +11,8 @@ import type {
   Effects,
   Fetch,
   Input,
-  Restored,
-  Settled,
+  RestoredState,
+  RequestResult,
   Timing,
   Write,
 } from '../../../../src/protocols/raft/core/input.ts';
@@ -45,7 +45,7 @@ export const BOUNDS: Bounds = {
 
 export const ORIGIN = { term: 0, index: 0 };
 
-export const EMPTY: Restored = {
+export const EMPTY: RestoredState = {
   hard: { term: 0, vote: '', commit: 0 },
   floor: ORIGIN,
   terms: [],
@@ -61,7 +61,7 @@ export interface Setting {
   readonly strangers?: readonly string[];
   readonly timing?: Partial<Timing>;
   readonly bounds?: Partial<Bounds>;
-  readonly restored?: (id: string, configuration: Configuration) => Restored;
+  readonly restored?: (id: string, configuration: Configuration) => RestoredState;
 }
 
 export function member(id: string, store = `${id}1`): Member {
@@ -92,7 +92,7 @@ export function holding(
   terms: readonly number[],
   configuration: Configuration,
   term = terms.at(-1) ?? 0,
-): Restored {
+): RestoredState {
   const begins = entries(terms).filter(({ index }) => terms[index - 1] !== terms[index - 2]);
   return {
     ...EMPTY,
@@ -111,7 +111,7 @@ export class Cores {
   readonly ids: readonly string[];
   /** On their way. */
   messages: Message[] = [];
-  readonly settled = new Map<string, Settled[]>();
+  readonly settled = new Map<string, RequestResult[]>();
   readonly writes = new Map<string, Write[]>();
   readonly effects = new Map<string, Effects>();
   readonly traces: string[] = [];
@@ -147,7 +147,7 @@ export class Cores {
     id: string,
     store: string,
     options: {
-      readonly restored: Restored;
+      readonly restored: RestoredState;
       readonly timing?: Timing;
       readonly bounds?: Bounds;
       readonly random?: () => number;
@@ -176,7 +176,7 @@ export class Cores {
   }
 
   isAtRest(id: string): boolean {
-    return this.#core(id).isAtRest;
+    return this.#core(id).canUnload;
   }
 
   entry(id: string, index: number): Entry | undefined {
@@ -305,7 +305,7 @@ export class Cores {
   }
 
   /** What became of an id; undefined: nothing yet. */
-  outcome(id: string, asked: number): Settled | undefined {
+  outcome(id: string, asked: number): RequestResult | undefined {
     return this.settled.get(id)?.find((settled) => settled.id === asked);
   }
 

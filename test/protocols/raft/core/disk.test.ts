@@ -28,7 +28,7 @@ test('a write holds all that is new, and a promise made with it leaves with it',
   const { log, disk } = started();
   append(log, [1, 1]);
   disk.changeHardState();
-  expect(disk.promise(message('b'), log)).toBe(false);
+  expect(disk.holdForLog(message('b'), log)).toBe(false);
   const [write] = disk.write(log, HARD, 0);
   expect(write).toMatchObject({ seq: 1, hard: HARD, then: [message('b')] });
   expect(write?.entries.map(({ index }) => index)).toEqual([1, 2]);
@@ -41,19 +41,19 @@ test('a promise that rests on a write under way is held until the disk has it', 
   const { log, disk } = started();
   append(log, [1]);
   disk.write(log, HARD, 0);
-  expect(disk.promise(message('b'), log)).toBe(false);
+  expect(disk.holdForLog(message('b'), log)).toBe(false);
   expect(disk.write(log, HARD, 0)).toEqual([]);
   expect(disk.complete(1, 0)).toEqual([message('b')]);
-  expect(disk.promise(message('b'), log)).toBe(true);
+  expect(disk.holdForLog(message('b'), log)).toBe(true);
 });
 
 test('an answer waits for term and vote only, not for entries', () => {
   const { log, disk } = started();
   append(log, [1]);
   disk.write(log, HARD, 0);
-  expect(disk.answer(message('b'))).toBe(true);
+  expect(disk.holdForHardState(message('b'))).toBe(true);
   disk.changeHardState();
-  expect(disk.answer(message('c'))).toBe(false);
+  expect(disk.holdForHardState(message('c'))).toBe(false);
 });
 
 test('a write that ends late proves nothing about entries that have replaced those it held', () => {
@@ -118,11 +118,11 @@ test('a snapshot in place of the log proves its place once it is on the disk', (
 test('after a failure nothing that promises leaves, and nothing is written', () => {
   const { log, disk } = started();
   append(log, [1]);
-  disk.promise(message('b'), log);
+  disk.holdForLog(message('b'), log);
   disk.fail();
   expect(disk.write(log, HARD, 0)).toEqual([]);
-  expect(disk.promise(message('b'), log)).toBe(false);
-  expect(disk.answer(message('b'))).toBe(false);
+  expect(disk.holdForLog(message('b'), log)).toBe(false);
+  expect(disk.holdForHardState(message('b'))).toBe(false);
 });
 
 test('a disk is stalled when a write is under way and none has ended for too long', () => {
@@ -144,7 +144,7 @@ test('held answers are bounded: the oldest is dropped', () => {
   const { log, disk } = started();
   disk.changeHardState();
   disk.write(log, HARD, 0);
-  for (let count = 0; count < 5_000; count += 1) disk.answer(message(`n${count}`));
+  for (let count = 0; count < 5_000; count += 1) disk.holdForHardState(message(`n${count}`));
   const left = disk.complete(1, 0);
   expect(left.length).toBeLessThan(2_000);
   expect(left.at(-1)).toEqual(message('n4999'));

@@ -126,7 +126,7 @@ test('after any appends, truncations, compactions and trims, a log answers as a 
           log.truncate(last - by);
         } else if (kind === 'compact' && plain.floor + by <= last) {
           plain.floor += by;
-          log.compact(log.placeOf(plain.floor));
+          log.compact(log.entryIdAt(plain.floor));
         } else if (kind === 'trim') {
           log.trim(Math.min(plain.floor + by, last), by);
         }

@@ -57,15 +57,15 @@ test('an answer to a question settles those who asked it, once; a foreign one no
   const forwarded = new ForwardedReads(100);
   forwarded.add(1);
   forwarded.add(2);
-  const question = forwarded.ask(0)!;
+  const question = forwarded.openRequest(0)!;
   forwarded.add(3);
-  expect(forwarded.answered(question + 1)).toEqual([]);
-  expect(forwarded.answered(question)).toEqual([1, 2]);
-  expect(forwarded.answered(question)).toEqual([]);
+  expect(forwarded.takeAnswered(question + 1)).toEqual([]);
+  expect(forwarded.takeAnswered(question)).toEqual([1, 2]);
+  expect(forwarded.takeAnswered(question)).toEqual([]);
   expect(forwarded.size).toBe(1);
-  forwarded.ask(10);
-  expect(forwarded.expired(9)).toEqual([]);
-  expect(forwarded.expired(10)).toEqual([3]);
+  forwarded.openRequest(10);
+  expect(forwarded.takeExpired(9)).toEqual([]);
+  expect(forwarded.takeExpired(10)).toEqual([3]);
   expect(forwarded.abandon()).toEqual([]);
 });
 

@@ -11,69 +11,69 @@ function probing(next = 5): Progress {
 
 function replicating(match = 4): Progress {
   const progress = probing();
-  progress.accepted(match);
+  progress.acknowledge(match);
   return progress;
 }
 
 test('a probe is sent once, and again only after an answer', () => {
   const progress = probing();
   expect(progress.isPaused(bounds)).toBe(false);
-  progress.sent(7, 30);
+  progress.recordSent(7, 30);
   expect(progress.isPaused(bounds)).toBe(true);
   expect(progress.next).toBe(5);
-  progress.rejected(4, 2);
+  progress.handleRejection(4, 2);
   expect(progress.isPaused(bounds)).toBe(false);
   expect(progress.next).toBe(3);
 });
 
 test('an answer that matches opens the stream', () => {
   const progress = probing();
-  expect(progress.accepted(4)).toBe(true);
+  expect(progress.acknowledge(4)).toBe(true);
   expect(progress.state.kind).toBe('replicate');
   expect(progress).toMatchObject({ match: 4, next: 5 });
-  expect(progress.accepted(4)).toBe(false);
+  expect(progress.acknowledge(4)).toBe(false);
 });
 
 test('a stream is bounded in messages and in bytes, and goes on as answers come', () => {
   const progress = replicating();
-  for (const last of [5, 6, 7]) progress.sent(last, 10);
+  for (const last of [5, 6, 7]) progress.recordSent(last, 10);
   expect(progress.isPaused(bounds)).toBe(true);
   expect(progress.next).toBe(8);
-  progress.accepted(6);
+  progress.acknowledge(6);
   expect(progress.isPaused(bounds)).toBe(false);
   expect(progress.flight).toMatchObject({ messages: 1, bytes: 10 });
-  progress.sent(8, 95);
+  progress.recordSent(8, 95);
   expect(progress.isPaused(bounds)).toBe(true);
 });
 
 test('late and repeated answers never lower what a follower is known to have', () => {
   const progress = replicating(10);
-  progress.sent(15, 10);
-  expect(progress.accepted(7)).toBe(false);
+  progress.recordSent(15, 10);
+  expect(progress.acknowledge(7)).toBe(false);
   expect(progress).toMatchObject({ match: 10, next: 16 });
-  progress.rejected(9, 3);
+  progress.handleRejection(9, 3);
   expect(progress).toMatchObject({ match: 10, next: 16, state: { kind: 'replicate' } });
 });
 
 test('a refusal within the stream goes back to probing, above what matches', () => {
   const progress = replicating(10);
-  progress.sent(15, 10);
-  progress.sent(20, 10);
-  progress.rejected(15, 4);
+  progress.recordSent(15, 10);
+  progress.recordSent(20, 10);
+  progress.handleRejection(15, 4);
   expect(progress).toMatchObject({ match: 10, next: 11, state: { kind: 'probe', asked: false } });
   expect(progress.flight).toMatchObject({ messages: 0, bytes: 0 });
 });
 
 test('a refusal of an earlier probe is late, and changes nothing', () => {
   const progress = probing(20);
-  progress.rejected(12, 3);
+  progress.handleRejection(12, 3);
   expect(progress.next).toBe(20);
 });
 
 test('what was in flight to a follower that was lost is sent again, after one probe', () => {
   const progress = replicating(10);
-  progress.sent(15, 10);
-  progress.lost();
+  progress.recordSent(15, 10);
+  progress.handleUnreachable();
   expect(progress).toMatchObject({ next: 11, state: { kind: 'probe' } });
   expect(progress.flight.messages).toBe(0);
 });
@@ -82,10 +82,10 @@ test('to who waits for a snapshot nothing is sent, until its log is one that goe
   const progress = probing(5);
   progress.awaitSnapshot(30);
   expect(progress.isPaused(bounds)).toBe(true);
-  progress.rejected(4, 0);
-  progress.accepted(12);
+  progress.handleRejection(4, 0);
+  progress.acknowledge(12);
   expect(progress.state.kind).toBe('snapshot');
-  progress.accepted(30);
+  progress.acknowledge(30);
   expect(progress.state.kind).toBe('replicate');
   expect(progress.next).toBe(31);
 });
@@ -111,12 +111,12 @@ test('whatever happens in whatever order: match never falls, and stays below nex
     hint: fc.nat(40),
   });
   const run: Record<string, (progress: Progress, index: number, hint: number) => void> = {
-    accepted: (progress, index) => progress.accepted(index),
-    rejected: (progress, index, hint) => progress.rejected(index, Math.min(hint, index)),
+    accepted: (progress, index) => progress.acknowledge(index),
+    rejected: (progress, index, hint) => progress.handleRejection(index, Math.min(hint, index)),
     sent: (progress, index) => {
-      if (!progress.isPaused(bounds)) progress.sent(progress.next + (index % 5), index);
+      if (!progress.isPaused(bounds)) progress.recordSent(progress.next + (index % 5), index);
     },
-    lost: (progress) => progress.lost(),
+    lost: (progress) => progress.handleUnreachable(),
     snapshot: (progress, index) => progress.awaitSnapshot(index),
     failed: (progress) => progress.snapshotFailed(),
     probe: (progress, index) => progress.probe(index),

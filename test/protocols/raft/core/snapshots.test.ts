@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { RaftBug } from '../../../../src/protocols/raft/core/bug.ts';
-import type { SnapshotPlace } from '../../../../src/protocols/raft/core/messages.ts';
+import type { SnapshotMetadata } from '../../../../src/protocols/raft/core/messages.ts';
 import { among, Cores, members, without } from './cores.ts';
 
 const PEOPLE = members(['a', 'b', 'c']);
@@ -11,7 +11,7 @@ function applied(cores: Cores): void {
     cores.tell(id, { kind: 'applied', index: cores.effects.get(id)!.commit });
 }
 
-function install(cores: Cores, to: string, snapshot: SnapshotPlace, term = 1): void {
+function install(cores: Cores, to: string, snapshot: SnapshotMetadata, term = 1): void {
   const message = { from: 'a', store: 'a1', to, term, snapshot } as const;
   cores.tell(to, { kind: 'message', message: { ...message, kind: 'install_snapshot' } });
 }

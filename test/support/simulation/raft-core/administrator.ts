@@ -7,7 +7,7 @@ import {
   type Member,
   VOTERS_MAX,
 } from '../../../../src/protocols/raft/core/configuration.ts';
-import type { Settled, WantedMembers } from '../../../../src/protocols/raft/core/input.ts';
+import type { RequestResult, WantedMembers } from '../../../../src/protocols/raft/core/input.ts';
 import type { Asked } from './asked.ts';
 import { Chance } from './chance.ts';
 import type { Host } from './host.ts';
@@ -63,7 +63,7 @@ export class Administrator {
     return this.#pending !== undefined;
   }
 
-  settled(asked: Asked, settled: Settled): void {
+  settled(asked: Asked, settled: RequestResult): void {
     if (asked !== this.#pending) return;
     this.#pending = undefined;
     this.#world.note(() => `change ${asked.id}: ${JSON.stringify(settled)}`);

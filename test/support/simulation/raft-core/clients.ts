@@ -3,7 +3,7 @@
  * then, and not know yet that it does not lead any more. One that hears nothing for a while gives up
  * waiting and asks elsewhere; what it asked may still be settled later.
  */
-import type { Settled } from '../../../../src/protocols/raft/core/input.ts';
+import type { RequestResult } from '../../../../src/protocols/raft/core/input.ts';
 import type { Asked } from './asked.ts';
 import type { Chance } from './chance.ts';
 import type { Host } from './host.ts';
@@ -47,7 +47,7 @@ export class Clients {
     return asked;
   }
 
-  settled(asked: Asked, settled: Settled): void {
+  settled(asked: Asked, settled: RequestResult): void {
     if (settled.kind !== 'readable') {
       this.#free(asked, false);
       return;

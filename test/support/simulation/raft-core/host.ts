@@ -14,13 +14,13 @@
  * everything late, messages first.
  */
 import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
-import { NOBODY as NO_MEMBERS } from '../../../../src/protocols/raft/core/configuration.ts';
+import { EMPTY_CONFIGURATION as NO_MEMBERS } from '../../../../src/protocols/raft/core/configuration.ts';
 import type {
   Bounds,
   Effects,
   Fetch,
   Input,
-  Settled,
+  RequestResult,
   Write,
 } from '../../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
@@ -333,7 +333,7 @@ export class Host {
     return snapshot;
   }
 
-  #settle(settled: Settled): void {
+  #settle(settled: RequestResult): void {
     this.#world.settled(this, settled);
   }
 

@@ -2,7 +2,12 @@
  * A law watches what happens in a simulated world and says when it was broken. Laws never change
  * anything and never look into a core: they see what a host sees, and the disks.
  */
-import type { Effects, Role, Settled, Write } from '../../../../src/protocols/raft/core/input.ts';
+import type {
+  Effects,
+  Role,
+  RequestResult,
+  Write,
+} from '../../../../src/protocols/raft/core/input.ts';
 import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Asked } from './asked.ts';
@@ -31,7 +36,7 @@ export interface Law {
   applied?(host: Host, entry: Entry): void;
   installed?(host: Host, snapshot: Snapshot): void;
   asked?(asked: Asked): void;
-  settled?(asked: Asked, settled: Settled): void;
+  settled?(asked: Asked, settled: RequestResult): void;
   /** A read was answered from a machine that had applied up to here. */
   served?(asked: Asked, applied: number): void;
   /** After each turn of the host's loop. */

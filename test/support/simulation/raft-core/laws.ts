@@ -1,6 +1,11 @@
 /** All laws together: each moment is told to those that watch for it, and what they find broken is collected. */
 import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
-import type { Effects, Role, Settled, Write } from '../../../../src/protocols/raft/core/input.ts';
+import type {
+  Effects,
+  Role,
+  RequestResult,
+  Write,
+} from '../../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Asked } from './asked.ts';
 import type { Host } from './host.ts';
@@ -111,7 +116,7 @@ export class Laws {
     for (const law of this.#watching.asked) law.asked?.(asked);
   }
 
-  settled(asked: Asked, settled: Settled): void {
+  settled(asked: Asked, settled: RequestResult): void {
     for (const law of this.#watching.settled) law.settled?.(asked, settled);
   }
 

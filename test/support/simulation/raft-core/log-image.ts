@@ -9,13 +9,13 @@
  * ```
  */
 import type { Configuration } from '../../../../src/protocols/raft/core/configuration.ts';
-import type { Entry, Place } from '../../../../src/protocols/raft/core/entry.ts';
-import type { HardState, Restored, Write } from '../../../../src/protocols/raft/core/input.ts';
-import type { SnapshotPlace } from '../../../../src/protocols/raft/core/messages.ts';
+import type { Entry, EntryId } from '../../../../src/protocols/raft/core/entry.ts';
+import type { HardState, RestoredState, Write } from '../../../../src/protocols/raft/core/input.ts';
+import type { SnapshotMetadata } from '../../../../src/protocols/raft/core/messages.ts';
 
 /** A snapshot of the machine; `digest` stands for everything that was applied up to its place. */
 export interface Snapshot {
-  readonly place: SnapshotPlace;
+  readonly place: SnapshotMetadata;
   readonly digest: number;
 }
 
@@ -28,7 +28,7 @@ const NOTHING: HardState = { term: 0, vote: '', commit: 0 };
 
 export class LogImage {
   hard: HardState = NOTHING;
-  floor: Place = { term: 0, index: 0 };
+  floor: EntryId = { term: 0, index: 0 };
   /** `entries[0]` has the index after the floor's. */
   entries: Entry[] = [];
   /** Ascending; the first is what holds at the floor. */
@@ -52,7 +52,7 @@ export class LogImage {
     return image;
   }
 
-  get last(): Place {
+  get last(): EntryId {
     return this.entries.at(-1) ?? this.floor;
   }
 
@@ -64,7 +64,7 @@ export class LogImage {
     return index === this.floor.index ? this.floor.term : this.entry(index)?.term;
   }
 
-  holds(place: Place): boolean {
+  holds(place: EntryId): boolean {
     return place.index < this.floor.index || this.termOf(place.index) === place.term;
   }
 
@@ -94,7 +94,7 @@ export class LogImage {
     this.configurations = this.configurations.filter(stays);
   }
 
-  compact(floor: Place): void {
+  compact(floor: EntryId): void {
     if (floor.index <= this.floor.index) return;
     const holding = this.configurationAt(floor.index);
     this.entries = this.entries.slice(floor.index - this.floor.index);
@@ -104,8 +104,8 @@ export class LogImage {
       holding === undefined ? above : [{ index: floor.index, configuration: holding }, ...above];
   }
 
-  restored(): Restored {
-    const terms: Place[] = [];
+  restored(): RestoredState {
+    const terms: EntryId[] = [];
     for (const { term, index } of this.entries)
       if (terms.at(-1)?.term !== term) terms.push({ term, index });
     const { term, index } = this.last;

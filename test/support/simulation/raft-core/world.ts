@@ -3,7 +3,7 @@
  * follows from the plan; laws look on, and the first that is broken ends the run.
  */
 import type { Configuration } from '../../../../src/protocols/raft/core/configuration.ts';
-import type { Input, Settled } from '../../../../src/protocols/raft/core/input.ts';
+import type { Input, RequestResult } from '../../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import { Administrator } from './administrator.ts';
 import type { Asked, AskedKind } from './asked.ts';
@@ -115,7 +115,7 @@ export class World {
     return asked;
   }
 
-  settled(host: Host, settled: Settled): void {
+  settled(host: Host, settled: RequestResult): void {
     const asked = this.asked.get(settled.id);
     if (asked === undefined)
       throw new Error(`${host.id} settles ${settled.id}, which nobody asked`);

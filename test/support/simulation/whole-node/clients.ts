@@ -3,13 +3,13 @@
  * and writes down what it asked and heard. Who did not hear may ask again under the same key, elsewhere, and
  * gives up at last. What they want, and what replies mean, is as with real clients of real clusters.
  */
-import { type Command, type RetryMark } from '../../../../src/log/format/command.ts';
-import { answered } from '../../../../src/api/endpoint/proposal.ts';
+import { type Command, type DedupKey } from '../../../../src/log/format/command.ts';
+import { toWriteResult } from '../../../../src/api/endpoint/proposal.ts';
 import { now } from '../../../../src/api/endpoint/query.ts';
 import { problem } from '../../../../src/api/wire/problem.ts';
 import { lockView } from '../../../../src/projections/locks/lock-queries.ts';
 import { queueView, workView } from '../../../../src/projections/work-queue/queries.ts';
-import type { Answer } from '../../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../../src/protocols/group/answer.ts';
 import type { Operation } from '../../linearizability/history.ts';
 import {
   type Members,
@@ -39,7 +39,7 @@ interface Asked {
   readonly client: string;
   readonly key: string;
   readonly input: unknown;
-  readonly once: RetryMark | undefined;
+  readonly once: DedupKey | undefined;
 }
 
 export class Clients {
@@ -194,10 +194,10 @@ export class Clients {
     if (rule === undefined) throw new Error(`no command ${command.type}`);
     const data = rule.schema.parse(command.data);
     const complete = { ...command, data };
-    const answer: Answer = await main.propose(complete, rule.traffic);
+    const answer: ProposalResponse = await main.propose(complete, rule.traffic);
     if (!node.isUp) return new Promise(() => undefined);
     this.#world.answered(node, complete, answer);
-    const { kind, ...rest } = answered(answer);
+    const { kind, ...rest } = toWriteResult(answer);
     if (kind === 'written' && 'written' in rest)
       return { status: 200, members: rest.written as Members };
     const found = (rest as { readonly problem: ReturnType<typeof problem> }).problem;
@@ -236,7 +236,7 @@ class Marks {
     return this.#bySession && this.session === undefined;
   }
 
-  next(): RetryMark {
+  next(): DedupKey {
     this.#drawn += 1;
     return this.session === undefined
       ? { key: `${this.#client}-${this.#drawn}`, print: String(this.#drawn) }

@@ -13,8 +13,8 @@
  * A batch is there as a whole or not at all; a file that was not synced may be cut off anywhere; a name
  * whose directory was not synced may be the old one. All waiting goes through the life of the process.
  */
-import { faultOf } from '../../../../src/log/format/fault.ts';
-import type { Files, Note, OpenFile } from '../../../../src/log/store/files.ts';
+import { toLogError } from '../../../../src/log/format/fault.ts';
+import type { Files, InPlaceFile, OpenFile } from '../../../../src/log/store/files.ts';
 import type { Pair, Range, Store, StoreBatch } from '../../../../src/log/store/store.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { Latency } from '../raft-core/disk.ts';
@@ -221,7 +221,7 @@ export class SimulatedDisk {
           false,
         ).catch((error: unknown) => {
           // As the real store names it. A failed write during recovery is no damage.
-          throw faultOf(error);
+          throw toLogError(error);
         }),
       reclaim: () => soon(() => undefined),
       approximateSize: (range) =>
@@ -260,7 +260,7 @@ export class SimulatedDisk {
           return opened(inode, soon, isFull);
         }),
       open: (path) => soon(() => opened(at(path), soon, isFull)),
-      note: (path) =>
+      openInPlace: (path) =>
         soon(() => {
           return noteIn(at(path), soon);
         }),
@@ -393,7 +393,7 @@ async function* paged(soon: Soon, all: () => Pair[]): AsyncGenerator<readonly Pa
     yield pairs.slice(from, from + PAGE_PAIRS);
 }
 
-function noteIn(inode: Inode, soon: Soon): Note {
+function noteIn(inode: Inode, soon: Soon): InPlaceFile {
   return {
     write: (written) =>
       soon(() => {

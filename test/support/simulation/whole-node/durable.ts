@@ -8,7 +8,7 @@ import {
   groupKeys,
   groupOfKey,
   KIND,
-  numbered,
+  keyWithNumber,
 } from '../../../../src/log/store/keys.ts';
 import type { SimulatedDisk } from './disk.ts';
 
@@ -40,7 +40,10 @@ export function durableBounds(
   const keys = keysOf(group);
   const value = disk.durable(keys.floor);
   const floor = value === undefined ? 0 : (decodeFloor(keys.floor, value)?.index ?? 0);
-  const key = disk.lastKey(numbered(keys.block, 0), numbered(keys.block, Number.MAX_SAFE_INTEGER));
+  const key = disk.lastKey(
+    keyWithNumber(keys.block, 0),
+    keyWithNumber(keys.block, Number.MAX_SAFE_INTEGER),
+  );
   const block = key === undefined ? undefined : disk.durable(key);
   const last = key === undefined || block === undefined ? 0 : blockOf(key, block).last;
   return { floor, last: Math.max(floor, last) };
@@ -51,7 +54,7 @@ export function holdsDurably(disk: SimulatedDisk, group: GroupId, index: number)
   const { block, floor } = keysOf(group);
   const trimmed = disk.durable(floor);
   if (trimmed !== undefined && (decodeFloor(floor, trimmed)?.index ?? 0) >= index) return true;
-  const key = disk.lastKey(numbered(block, 0), numbered(block, index));
+  const key = disk.lastKey(keyWithNumber(block, 0), keyWithNumber(block, index));
   const value = key === undefined ? undefined : disk.durable(key);
   return key !== undefined && value !== undefined && blockOf(key, value).last >= index;
 }

@@ -5,7 +5,7 @@
  */
 import { WebSocket } from 'ws';
 import { Hub } from '../../../../src/api/stream/hub.ts';
-import { Outlet, type Socket } from '../../../../src/api/stream/outlet.ts';
+import { FrameSender, type Socket } from '../../../../src/api/stream/outlet.ts';
 import { Subscription, type SubscriptionEnd } from '../../../../src/api/stream/subscription.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { Told } from './law.ts';
@@ -74,7 +74,7 @@ export class Follower {
       group: main,
       memory: main.memory,
       hub: new Hub(main, (task) => life.clock.after(0, task)),
-      outlet: new Outlet(socket, {
+      outlet: new FrameSender(socket, {
         clock: life.clock,
         untaken: main.memory.answers,
         onRoom: () => subscription.pump(),

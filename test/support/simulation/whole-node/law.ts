@@ -6,7 +6,7 @@ import type { EntryJson } from '../../../../src/api/wire/entry.ts';
 import type { Command, Entry } from '../../../../src/log/format/command.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
 import type { Outcome } from '../../../../src/projections/machine/outcome.ts';
-import type { Answer } from '../../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../../src/protocols/group/answer.ts';
 import type { Group } from '../../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
@@ -50,7 +50,7 @@ export interface Law {
   /** The first node has applied it: what it led to is decided. */
   decided?(group: GroupId, entry: Entry, outcome: Outcome): void;
   /** A node answers a command of a group. */
-  answered?(node: SimulatedNode, command: Command, answer: Answer, group: GroupId): void;
+  answered?(node: SimulatedNode, command: Command, answer: ProposalResponse, group: GroupId): void;
   /** Somebody who follows main, and has seen it up to `cursor`, is told what comes next. */
   followed?(cursor: number, told: Told): void;
   /** The same is told how far he is. */

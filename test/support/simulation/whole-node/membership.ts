@@ -13,7 +13,7 @@ import { Fleet } from '../../../../src/protocols/fleet/fleet.ts';
 import { LOAD } from '../../../../src/protocols/fleet/report.ts';
 import { Reporter } from '../../../../src/protocols/fleet/reporter.ts';
 import { Gossip } from '../../../../src/protocols/swim/gossip.ts';
-import { answerWithSeed, askForSeed } from '../../../../src/protocols/swim/invitation.ts';
+import { registerSeedHandler, requestSeed } from '../../../../src/protocols/swim/invitation.ts';
 import type { Exchange } from '../../../../src/protocols/raft/exchange.ts';
 import { KEY, TIMING } from '../../protocols/simulated-fleet.ts';
 import type { Chance } from '../raft-core/chance.ts';
@@ -128,7 +128,7 @@ export class WatchedWorld {
       onError,
       gossip: mode === 'http' ? undefined : { mode, members: () => gossip!.members() },
     });
-    answerWithSeed(exchange, () => gossip?.self);
+    registerSeedHandler(exchange, () => gossip?.self);
     main.onApplied((applied) => {
       fleet.note(applied);
       const { entry, outcome } = applied;
@@ -151,7 +151,7 @@ export class WatchedWorld {
       const seed =
         main.isLeader || main.leader === undefined
           ? undefined
-          : await askForSeed(exchange, main.leader);
+          : await requestSeed(exchange, main.leader);
       if (seed !== undefined) gossip?.introduce(seed);
     };
     const loop = new Loop({

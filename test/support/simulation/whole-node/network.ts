@@ -10,7 +10,7 @@
  * ```
  */
 import {
-  AskTimeout,
+  RequestTimeout,
   LinkLost,
   type LinkStatus,
   type Network,
@@ -218,7 +218,7 @@ export class SimulatedNetworks {
         life.run(() => reject(error));
       };
       const waiting = { way: pairOf(identity.nodeId, to), by: life, fail };
-      const late = (): void => fail(new AskTimeout(`no answer within ${within} ms`));
+      const late = (): void => fail(new RequestTimeout(`no answer within ${within} ms`));
       const cancel = within === undefined ? () => undefined : life.after(within, late);
       const end = (): void => {
         this.#waiting.delete(waiting);

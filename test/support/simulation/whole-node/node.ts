@@ -14,12 +14,12 @@ import { Groups, type HostingTimes } from '../../../../src/protocols/hosting/gro
 import { Loop } from '../../../../src/base/loop.ts';
 import type { Bounds, Timing, Trace } from '../../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../../src/protocols/raft/exchange.ts';
-import { startFounded } from '../../../../src/protocols/raft/founding.ts';
-import { askToReturn } from '../../../../src/protocols/membership/returning.ts';
-import { Joining } from '../../../../src/protocols/membership/joining.ts';
+import { startFoundedEngine } from '../../../../src/protocols/raft/founding.ts';
+import { requestRejoin } from '../../../../src/protocols/membership/returning.ts';
+import { ClusterJoiner } from '../../../../src/protocols/membership/joining.ts';
 import { PeerClocks } from '../../../../src/protocols/membership/peer-clocks.ts';
 import { RaftEngine, type RaftOptions } from '../../../../src/protocols/raft/raft-engine.ts';
-import { hardStateIn } from '../../../../src/protocols/raft/restoring.ts';
+import { readHardState } from '../../../../src/protocols/raft/restoring.ts';
 import { RemovalCheck } from '../../../../src/protocols/membership/removal-check.ts';
 import type { Store } from '../../../../src/log/store/store.ts';
 import type { Chance } from '../raft-core/chance.ts';
@@ -88,7 +88,7 @@ export interface Running {
   readonly main: Group;
   readonly engine: RaftEngine;
   readonly groups: Groups;
-  readonly joining: Joining;
+  readonly joining: ClusterJoiner;
   readonly clocks: PeerClocks;
   /** Whether it still takes part. */
   readonly standing: RemovalCheck;
@@ -239,7 +239,7 @@ export class SimulatedNode {
       exchange,
       open: (group, row) =>
         this.#group(log, life, group, GROUP_PROJECTIONS[row.kind], (start) =>
-          startFounded({
+          startFoundedEngine({
             ...this.#raft({ log, life, exchange, clocks }, start),
             timing: { ...this.parts.timing, quiesce_after: 8 },
             voters: row.members,
@@ -248,7 +248,7 @@ export class SimulatedNode {
         ),
       askToReturn: (group, others) => {
         const self = { id, store: log.identity.storeId, addresses: [id] };
-        return askToReturn({ exchange, self, group, others });
+        return requestRejoin({ exchange, self, group, others });
       },
       onError: (group, error) => watcher.complained(this, `group ${group}`, error),
     });
@@ -260,10 +260,10 @@ export class SimulatedNode {
     seams.started?.(this, exchange);
   }
 
-  #joining(log: Log, life: Life, engine: RaftEngine, exchange: Exchange): Joining {
+  #joining(log: Log, life: Life, engine: RaftEngine, exchange: Exchange): ClusterJoiner {
     const { voters } = this;
     const { id } = this.parts;
-    return new Joining({
+    return new ClusterJoiner({
       self: { id, store: log.identity.storeId, addresses: [id] },
       voters: voters.map((voter) => ({ id: voter, addresses: [voter] })),
       join: voters.includes(id) ? [] : voters,
@@ -274,11 +274,11 @@ export class SimulatedNode {
       exchange,
       clock: life.clock,
       clusterId: () => log.identity.clusterId,
-      belong: (clusterId) => log.belongTo(clusterId),
+      belong: (clusterId) => log.joinCluster(clusterId),
       isJoining: () => log.identity.isJoining === true,
       isTaken: () => log.identity.isTaken === true,
-      taken: () => log.taken(),
-      arrived: () => log.arrived(),
+      taken: () => log.markAccepted(),
+      arrived: () => log.markJoined(),
       onProgress: () => undefined,
     });
   }
@@ -288,7 +288,7 @@ export class SimulatedNode {
       contacts: this.voters.filter((id) => id !== this.id).map((nodeId) => ({ nodeId })),
       self: { id: this.id, store: log.identity.storeId },
       exchange,
-      members: () => hardStateIn(log, MAIN).members,
+      members: () => readHardState(log, MAIN).members,
       commit: () => engine.status().commit_index,
       silence: () => engine.status().age_ms,
       isJoining: () => log.identity.isJoining === true,
@@ -332,7 +332,7 @@ export class SimulatedNode {
         this.parts.watcher.applied(this, group, frames);
       },
       install: (index) => group.install(index),
-      led: () => group.led(),
+      leaderChanged: () => group.leaderChanged(),
     };
   }
 

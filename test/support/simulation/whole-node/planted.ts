@@ -6,10 +6,10 @@ import { LOCKS } from '../../../../src/projections/locks/lock-table.ts';
 import type {
   CommandRule,
   Projection,
-  Ruling,
+  RuleContext,
 } from '../../../../src/projections/machine/projection.ts';
 import { KEYS } from '../../../../src/projections/machine/sessions.ts';
-import { placeOf } from '../../../../src/log/format/frame.ts';
+import { readStamp } from '../../../../src/log/format/frame.ts';
 import { History } from '../../../../src/protocols/group/history.ts';
 import type { Store, StoreBatch } from '../../../../src/log/store/store.ts';
 import type { Seams, SimulatedNode } from './node.ts';
@@ -160,7 +160,7 @@ export const PLANTED: readonly Planted[] = [
       sink: (node, sink) => ({
         ...sink,
         committed: (frames) => {
-          if (node.id !== 'n1' || placeOf(frames[0]!).index < 20) sink.committed(frames);
+          if (node.id !== 'n1' || readStamp(frames[0]!).index < 20) sink.committed(frames);
         },
       }),
     },
@@ -214,7 +214,7 @@ export const PLANTED: readonly Planted[] = [
 ];
 
 /** A ruling whose grants have this token. */
-function withToken(ruling: Ruling, token: number): Ruling {
+function withToken(ruling: RuleContext, token: number): RuleContext {
   return new Proxy(ruling, {
     get: (target, name) => {
       if (name === 'token') return token;

@@ -3,10 +3,10 @@
  * follows from the plan; laws look on, and the first that is broken ends the run.
  */
 import { type Command, encodeCommand } from '../../../../src/log/format/command.ts';
-import { placeOf } from '../../../../src/log/format/frame.ts';
+import { readStamp } from '../../../../src/log/format/frame.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
-import { LogFault } from '../../../../src/log/format/fault.ts';
-import type { Answer } from '../../../../src/protocols/group/answer.ts';
+import { LogError } from '../../../../src/log/format/fault.ts';
+import type { ProposalResponse } from '../../../../src/protocols/group/answer.ts';
 import type { Group } from '../../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../../src/protocols/raft/core/input.ts';
 import { decodeMessages } from '../../../../src/protocols/raft/wire.ts';
@@ -124,7 +124,7 @@ export class World implements Watcher {
   applied(node: SimulatedNode, group: Group, frames: readonly Buffer[]): void {
     for (const frame of frames) {
       this.story.bytes(this.loop.now, frame);
-      const { index } = placeOf(frame);
+      const { index } = readStamp(frame);
       this.note(() => `  ${node.id} applies ${index} of ${group.id.id}`);
       this.laws.applied(node, group, {
         index,
@@ -134,7 +134,12 @@ export class World implements Watcher {
     }
   }
 
-  answered(node: SimulatedNode, command: Command, answer: Answer, group: GroupId = MAIN): void {
+  answered(
+    node: SimulatedNode,
+    command: Command,
+    answer: ProposalResponse,
+    group: GroupId = MAIN,
+  ): void {
     this.story.bytes(this.loop.now, encodeCommand(command));
     this.story.figures.count(`answer ${answer.kind}`);
     this.story.figures.count(`answer under rules version ${rulesAt(node)}`);
@@ -150,7 +155,7 @@ export class World implements Watcher {
   failed(node: SimulatedNode, fault: Error): void {
     this.note(() => `${node.id} ends: ${fault.message}`);
     this.story.figures.count('a process ended by itself');
-    const isDamage = fault instanceof LogFault && fault.code === 'damaged';
+    const isDamage = fault instanceof LogError && fault.code === 'damaged';
     if (!this.trouble.excuses(node, isDamage)) {
       this.break('no node fails by itself', `${node.id}: ${told(fault)}`);
       return;

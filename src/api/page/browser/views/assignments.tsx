@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { type Assignment, ASSIGNMENT_STATUSES } from '../answers.ts';
 import { Badge, Choice, type Column, PagedTable, TextFilter } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { ago, moment } from '../words.ts';
+import { formatAgo, formatDateTime } from '../words.ts';
 
 const COLUMNS: readonly Column<Assignment>[] = [
   { title: 'Job', cell: ({ job_id: id }) => id },
@@ -12,7 +12,7 @@ const COLUMNS: readonly Column<Assignment>[] = [
   { title: 'Status', cell: ({ status }) => <Badge>{status}</Badge> },
   {
     title: 'Assigned',
-    cell: ({ assigned_at: at }) => <time title={moment(at)}>{ago(at)}</time>,
+    cell: ({ assigned_at: at }) => <time title={formatDateTime(at)}>{formatAgo(at)}</time>,
   },
   { title: 'Moved', cell: ({ reassigned_count: times }) => times, isNumber: true },
   { title: 'Error', cell: ({ error }) => error ?? '–' },

@@ -4,10 +4,10 @@
  */
 import type { JSX } from 'preact';
 import { type DcManager, type Job, JOB_STATUSES } from '../answers.ts';
-import { useAnswer } from '../hooks.ts';
-import { Answered, Badge, Choice, type Column, Fact, Json, PagedTable } from '../parts.tsx';
+import { usePolling } from '../hooks.ts';
+import { PollView, Badge, Choice, type Column, Fact, Json, PagedTable } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { ago, count, moment } from '../words.ts';
+import { formatAgo, formatCount, formatDateTime } from '../words.ts';
 import { Measurements } from './measurements.tsx';
 
 const JOBS: readonly Column<Job>[] = [
@@ -15,8 +15,8 @@ const JOBS: readonly Column<Job>[] = [
   { title: 'Status', cell: ({ status }) => <Badge>{status}</Badge> },
   { title: 'Leader', cell: ({ leader }) => leader?.leader_id ?? '–' },
   { title: 'Datacenters', cell: ({ target_dcs: targets }) => targets.join(', ') || '–' },
-  { title: 'Completed', cell: (job) => count(job.total_completed), isNumber: true },
-  { title: 'Failed', cell: (job) => count(job.total_failed), isNumber: true },
+  { title: 'Completed', cell: (job) => formatCount(job.total_completed), isNumber: true },
+  { title: 'Failed', cell: (job) => formatCount(job.total_failed), isNumber: true },
   { title: 'Created', cell: ({ created_at: at }) => <Time at={at} /> },
 ];
 
@@ -30,7 +30,7 @@ const MANAGERS: readonly Column<DcManager>[] = [
 ];
 
 function Time({ at }: { readonly at: number }): JSX.Element {
-  return <time title={moment(at)}>{ago(at)}</time>;
+  return <time title={formatDateTime(at)}>{formatAgo(at)}</time>;
 }
 
 export function JobsView({ route }: { readonly route: Route }): JSX.Element {
@@ -77,14 +77,14 @@ function Managers({ job }: { readonly job?: string }): JSX.Element {
 }
 
 function OneJob({ id }: { readonly id: string }): JSX.Element {
-  const answer = useAnswer<Job>(`/v1/jobs/${encodeURIComponent(id)}`);
+  const answer = usePolling<Job>(`/v1/jobs/${encodeURIComponent(id)}`);
   return (
     <>
       <p>
         <a href={linkTo('jobs')}>All jobs</a>
       </p>
       <h1>{id}</h1>
-      <Answered of={answer}>
+      <PollView of={answer}>
         {(job) => (
           <>
             <Facts job={job} />
@@ -96,7 +96,7 @@ function OneJob({ id }: { readonly id: string }): JSX.Element {
             <Json value={job} />
           </>
         )}
-      </Answered>
+      </PollView>
     </>
   );
 }
@@ -109,9 +109,9 @@ function Facts({ job }: { readonly job: Job }): JSX.Element {
       </Fact>
       <Fact name="Leader">{job.leader?.leader_id ?? 'nobody'}</Fact>
       <Fact name="Datacenters">{job.target_dcs.join(', ') || 'not set'}</Fact>
-      <Fact name="Completed">{count(job.total_completed)}</Fact>
-      <Fact name="Failed">{count(job.total_failed)}</Fact>
-      <Fact name="Created">{moment(job.created_at)}</Fact>
+      <Fact name="Completed">{formatCount(job.total_completed)}</Fact>
+      <Fact name="Failed">{formatCount(job.total_failed)}</Fact>
+      <Fact name="Created">{formatDateTime(job.created_at)}</Fact>
     </dl>
   );
 }

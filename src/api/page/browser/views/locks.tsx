@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { Lock } from '../answers.ts';
 import { Badge, type Column, PagedTable, TextFilter } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { span } from '../words.ts';
+import { formatDuration } from '../words.ts';
 
 const COLUMNS: readonly Column<Lock>[] = [
   { title: 'Lock', cell: ({ name }) => name },
@@ -12,7 +12,7 @@ const COLUMNS: readonly Column<Lock>[] = [
   {
     title: 'Free',
     cell: (lock) =>
-      `in ${span((lock.state === 'held' ? lock.expires_in : lock.retry_after_seconds) * 1000)}`,
+      `in ${formatDuration((lock.state === 'held' ? lock.expires_in : lock.retry_after_seconds) * 1000)}`,
   },
   { title: 'Token', cell: (lock) => (lock.state === 'held' ? lock.token : '–'), isNumber: true },
 ];

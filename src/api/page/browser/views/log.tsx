@@ -1,13 +1,13 @@
 /** The log view, which shows new entries live and older entries page by page, each with its outcome. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Agreement, Entry } from '../answers.ts';
+import type { RaftStatus, Entry } from '../answers.ts';
 import { withQuery } from '../api.ts';
-import { useAnswer } from '../hooks.ts';
-import { type LogPage, useLive } from '../live.ts';
-import { Answered, Badge, Json, TextFilter, Trouble } from '../parts.tsx';
+import { usePolling } from '../hooks.ts';
+import { type LogPage, useLiveLog } from '../live.ts';
+import { PollView, Badge, Json, TextFilter, ErrorMessage } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { moment, timeOfDay } from '../words.ts';
+import { formatDateTime, formatTimeOfDay } from '../words.ts';
 
 const PAGE_ENTRIES = 100;
 /** Number of existing entries that the live view shows when it opens. */
@@ -59,19 +59,19 @@ function beforeEntry(text: string): string {
 }
 
 export function LiveEntries({ type }: { readonly type: string }): JSX.Element {
-  const start = useAnswer<Agreement>('/v1/raft', NEVER_MS);
+  const start = usePolling<RaftStatus>('/v1/raft', NEVER_MS);
   const head = start.data?.applied_index;
   const after = head === undefined ? undefined : Math.max(0, head - RECENT);
-  const { entries, error } = useLive(after, type);
+  const { entries, error } = useLiveLog(after, type);
   return (
-    <Answered of={start}>
+    <PollView of={start}>
       {() => (
         <>
-          {error !== undefined && <Trouble>{error}</Trouble>}
+          {error !== undefined && <ErrorMessage>{error}</ErrorMessage>}
           <Entries entries={entries} />
         </>
       )}
-    </Answered>
+    </PollView>
   );
 }
 
@@ -82,11 +82,11 @@ function OlderEntries({
   readonly after: number;
   readonly type: string;
 }): JSX.Element {
-  const answer = useAnswer<LogPage>(withQuery('/v1/log', { after, type, limit: PAGE_ENTRIES }));
+  const answer = usePolling<LogPage>(withQuery('/v1/log', { after, type, limit: PAGE_ENTRIES }));
   const to = (index: number): string =>
     linkTo('log', '', { type, after: String(Math.max(0, index)) });
   return (
-    <Answered of={answer}>
+    <PollView of={answer}>
       {({ items, covered, head }) => (
         <>
           <Entries entries={items} />
@@ -97,7 +97,7 @@ function OlderEntries({
           </nav>
         </>
       )}
-    </Answered>
+    </PollView>
   );
 }
 
@@ -114,7 +114,7 @@ function Entries({ entries }: { readonly entries: readonly Entry[] }): JSX.Eleme
             onClick={() => setOpen(open === entry.index ? undefined : entry.index)}
           >
             <span class="index">{entry.index}</span>
-            <time title={moment(entry.at)}>{timeOfDay(entry.at)}</time>
+            <time title={formatDateTime(entry.at)}>{formatTimeOfDay(entry.at)}</time>
             <code>{entry.type}</code>
             <span class="subject">{entry.subject ?? ''}</span>
             {entry.outcome !== 'applied' && <Badge>{entry.outcome}</Badge>}

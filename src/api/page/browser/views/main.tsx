@@ -3,7 +3,7 @@ import { type JSX, render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { useSampling } from '../history.ts';
 import { type Route, linkTo, useRoute } from '../route.ts';
-import { SignedIn, WhoIsIn } from '../session.tsx';
+import { SessionProvider, UserMenu } from '../session.tsx';
 import '../style.css';
 import { AssignmentsView } from './assignments.tsx';
 import { JobsView } from './jobs.tsx';
@@ -66,7 +66,7 @@ function Page(): JSX.Element {
             </a>
           ))}
         </nav>
-        <WhoIsIn />
+        <UserMenu />
       </header>
       <main>
         <Shown route={route} />
@@ -81,8 +81,8 @@ function Page(): JSX.Element {
 const place = document.querySelector('#page');
 if (place !== null)
   render(
-    <SignedIn>
+    <SessionProvider>
       <Page />
-    </SignedIn>,
+    </SessionProvider>,
     place,
   );

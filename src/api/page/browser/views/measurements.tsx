@@ -6,10 +6,10 @@ import { useState } from 'preact/hooks';
 import type { Job, StatsStep } from '../answers.ts';
 import { withQuery } from '../api.ts';
 import { Chart, type Line } from '../chart.tsx';
-import { useAnswer } from '../hooks.ts';
-import { Answered, Choice, type Column, PagedTable, Table, TextFilter } from '../parts.tsx';
+import { usePolling } from '../hooks.ts';
+import { PollView, Choice, type Column, PagedTable, Table, TextFilter } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { amount, count, moment, span } from '../words.ts';
+import { formatAmount, formatCount, formatDateTime, formatDuration } from '../words.ts';
 
 /** Step length in seconds for each time range. A range has `STEPS` steps. Nodes close a window every 5 s. */
 const STEP_SECONDS = { '5 min': 5, '15 min': 15, '1 h': 60, '6 h': 360, '24 h': 1440 } as const;
@@ -27,18 +27,18 @@ const RATE: readonly Line<StatsStep>[] = [
 ];
 
 const COLUMNS: readonly Column<StatsStep>[] = [
-  { title: 'From', cell: ({ at }) => moment(at) },
-  { title: 'Count', cell: (step) => count(step.count), isNumber: true },
+  { title: 'From', cell: ({ at }) => formatDateTime(at) },
+  { title: 'Count', cell: (step) => formatCount(step.count), isNumber: true },
   ...(['min', 'mean', 'p50', 'p95', 'p99', 'max'] as const).map((title) => ({
     title,
-    cell: (step: StatsStep) => amount(step[title]),
+    cell: (step: StatsStep) => formatAmount(step[title]),
     isNumber: true,
   })),
 ];
 
 const JOBS: readonly Column<Job>[] = [
   { title: 'Job', cell: ({ job_id: id }) => <a href={linkTo('jobs', id)}>{id}</a> },
-  { title: 'Created', cell: ({ created_at: at }) => moment(at) },
+  { title: 'Created', cell: ({ created_at: at }) => formatDateTime(at) },
 ];
 
 /**
@@ -94,7 +94,7 @@ interface MeasurementsProps {
 export function Measurements({ job, group, endedAt }: MeasurementsProps): JSX.Element {
   const [range, setRange] = useState<Range>('5 min');
   const step = STEP_SECONDS[range];
-  const answer = useAnswer<{ readonly items: readonly StatsStep[] }>(
+  const answer = usePolling<{ readonly items: readonly StatsStep[] }>(
     withQuery('/v1/stats/windows', { job, group, step }),
     REFRESH_MS,
     (path) => `${path}&${boundsOf(endedAt ?? Date.now(), step * 1000)}`,
@@ -110,7 +110,7 @@ export function Measurements({ job, group, endedAt }: MeasurementsProps): JSX.El
           onChange={(chosen) => setRange(chosen as Range)}
         />
       </div>
-      <Answered of={answer}>{({ items }) => <Plots steps={items} seconds={step} />}</Answered>
+      <PollView of={answer}>{({ items }) => <Plots steps={items} seconds={step} />}</PollView>
     </>
   );
 }
@@ -139,7 +139,7 @@ function Plots({ steps, seconds }: PlotsProps): JSX.Element {
         <Chart title="Rate" lines={RATE} samples={samples} />
       </div>
       <details>
-        <summary>Numbers, in steps of {span(seconds * 1000)}</summary>
+        <summary>Numbers, in steps of {formatDuration(seconds * 1000)}</summary>
         <Table
           label="Measurements"
           columns={COLUMNS}

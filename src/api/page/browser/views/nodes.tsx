@@ -4,8 +4,8 @@ import { type FleetNode, NODE_STATES } from '../answers.ts';
 import { send } from '../api.ts';
 import { Action, Badge, Choice, type Column, PagedTable } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { useMay } from '../session.tsx';
-import { ago, count, moment } from '../words.ts';
+import { useHasRole } from '../session.tsx';
+import { formatAgo, formatCount, formatDateTime } from '../words.ts';
 
 const COLUMNS: readonly Column<FleetNode>[] = [
   {
@@ -15,14 +15,14 @@ const COLUMNS: readonly Column<FleetNode>[] = [
   { title: 'State', cell: (node) => <Badge>{stateOf(node)}</Badge> },
   {
     title: 'Since',
-    cell: ({ state_since: at }) => <time title={moment(at)}>{ago(at)}</time>,
+    cell: ({ state_since: at }) => <time title={formatDateTime(at)}>{formatAgo(at)}</time>,
   },
   { title: 'GPUs', cell: gpusOf },
-  { title: 'CPUs', cell: ({ cpu_milli: milli }) => count(milli / 1000), isNumber: true },
+  { title: 'CPUs', cell: ({ cpu_milli: milli }) => formatCount(milli / 1000), isNumber: true },
   { title: 'Busy', cell: ({ load }) => percent(load?.cpu_percent), isNumber: true },
   {
     title: 'Memory',
-    cell: ({ memory_mib: mib }) => `${count(Math.round(mib / 1024))} GiB`,
+    cell: ({ memory_mib: mib }) => `${formatCount(Math.round(mib / 1024))} GiB`,
     isNumber: true,
   },
   { title: 'Used', cell: ({ load }) => percent(load?.memory_percent), isNumber: true },
@@ -49,7 +49,7 @@ function gpusOf({ gpu_count: gpus, gpu_model: model }: FleetNode): string {
 function Drain({ node }: { readonly node: FleetNode }): JSX.Element | null {
   const { node_id, is_drained: isDrained } = node;
   const type = isDrained ? 'undrain_node' : 'drain_node';
-  if (!useMay('operator')) return null;
+  if (!useHasRole('operator')) return null;
   const act = (): Promise<unknown> => send('POST', '/v1/commands', { type, data: { node_id } });
   return <Action act={act}>{isDrained ? 'Give it work again' : 'Drain'}</Action>;
 }

@@ -1,26 +1,26 @@
 /** The overview, which shows cluster health, queue depths, the leases that expire next and the latest entries. */
 import type { JSX } from 'preact';
-import type { Agreement, List, Queue, Stats, Work } from '../answers.ts';
+import type { RaftStatus, List, Queue, Stats, Work } from '../answers.ts';
 import { QueueCharts } from '../chart.tsx';
 import { ALL_QUEUES } from '../history.ts';
-import { useAnswer } from '../hooks.ts';
-import { Action, Answered, Badge, type Column, Fact, Table } from '../parts.tsx';
+import { usePolling } from '../hooks.ts';
+import { Action, PollView, Badge, type Column, Fact, Table } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { runSample } from '../sample.ts';
-import { useMay } from '../session.tsx';
-import { count, span } from '../words.ts';
+import { useHasRole } from '../session.tsx';
+import { formatCount, formatDuration } from '../words.ts';
 import { LiveEntries } from './log.tsx';
 import { QUEUE_COLUMNS } from './queues.tsx';
 import { WorkLink } from './work.tsx';
 
 export function Overview(): JSX.Element {
-  const stats = useAnswer<Stats>('/v1/work/stats');
+  const stats = usePolling<Stats>('/v1/work/stats');
   const isEmpty = stats.data?.totals.added === 0;
   return (
     <>
       <h1>Overview</h1>
       <Nodes />
-      {isEmpty ? <Sample /> : <Busy />}
+      {isEmpty ? <Sample /> : <QueueSummary />}
       <h2>Latest entries</h2>
       <LiveEntries type="" />
     </>
@@ -40,15 +40,15 @@ const NODE_COLUMNS: readonly Column<NodeLine>[] = [
 ];
 
 function Nodes(): JSX.Element {
-  const answer = useAnswer<Agreement>('/v1/raft');
+  const answer = usePolling<RaftStatus>('/v1/raft');
   return (
-    <Answered of={answer}>
+    <PollView of={answer}>
       {(agreement) => (
         <>
           <dl class="facts">
             <Fact name="Leader">{agreement.leader_id ?? 'none: nothing can be decided'}</Fact>
-            <Fact name="Term">{count(agreement.term)}</Fact>
-            <Fact name="Entries">{count(agreement.applied_index)}</Fact>
+            <Fact name="Term">{formatCount(agreement.term)}</Fact>
+            <Fact name="Entries">{formatCount(agreement.applied_index)}</Fact>
             <Fact name="Cluster">
               <Badge>{HEALTH[agreement.cluster_health]}</Badge>
             </Fact>
@@ -62,18 +62,18 @@ function Nodes(): JSX.Element {
           />
         </>
       )}
-    </Answered>
+    </PollView>
   );
 }
 
-const HEALTH: Readonly<Record<Agreement['cluster_health'], string>> = {
+const HEALTH: Readonly<Record<RaftStatus['cluster_health'], string>> = {
   disabled: 'single node',
   healthy: 'healthy',
   partial: 'partial',
   unavailable: 'unavailable',
 };
 
-function nodesOf({ node_id: self, leader_id: leader, links, ...members }: Agreement): NodeLine[] {
+function nodesOf({ node_id: self, leader_id: leader, links, ...members }: RaftStatus): NodeLine[] {
   const stateOf = new Map(links.map((link) => [link.node_id, link.state]));
   const line = (id: string, role: string): NodeLine => ({
     id,
@@ -87,7 +87,7 @@ function nodesOf({ node_id: self, leader_id: leader, links, ...members }: Agreem
 }
 
 function Sample(): JSX.Element | null {
-  if (!useMay('worker'))
+  if (!useHasRole('worker'))
     return <p class="empty">There is no work yet. Add some with the command line or the API.</p>;
   return (
     <section class="sample">
@@ -105,13 +105,13 @@ const SHOWN = 5;
 /** The API's maximum page size. The API does not sort by lease expiry, so the view fetches a full page and sorts it. */
 const HELD_MAX = 1000;
 
-function Busy(): JSX.Element {
-  const queues = useAnswer<List<Queue>>('/v1/queues?limit=10');
+function QueueSummary(): JSX.Element {
+  const queues = usePolling<List<Queue>>('/v1/queues?limit=10');
   return (
     <>
       <h2>Queues</h2>
       <QueueCharts queue={ALL_QUEUES} />
-      <Answered of={queues}>
+      <PollView of={queues}>
         {({ items, cursor }) => (
           <>
             <Table
@@ -124,35 +124,35 @@ function Busy(): JSX.Element {
             {cursor !== null && <a href={linkTo('queues')}>All queues</a>}
           </>
         )}
-      </Answered>
-      <Ending />
+      </PollView>
+      <ExpiringLeases />
     </>
   );
 }
 
-const ENDING_COLUMNS: readonly Column<Work>[] = [
+const LEASE_COLUMNS: readonly Column<Work>[] = [
   { title: 'Item', cell: ({ work_id: id }) => <WorkLink id={id} /> },
   { title: 'Holder', cell: ({ claimed_by: holder }) => holder },
-  { title: 'Lease ends', cell: (item) => `in ${span(leftOf(item) * 1000)}` },
+  { title: 'Lease ends', cell: (item) => `in ${formatDuration(secondsLeftOf(item) * 1000)}` },
 ];
 
 /** Returns the remaining lease time in seconds. */
-function leftOf({ expires_in: left }: Work): number {
+function secondsLeftOf({ expires_in: left }: Work): number {
   return left ?? 0;
 }
 
 /** Lists the leases that expire next. Unless such a lease is extended, its item goes to another worker. */
-function Ending(): JSX.Element {
-  const claimed = useAnswer<List<Work>>(`/v1/work?status=claimed&limit=${HELD_MAX}`);
-  const running = useAnswer<List<Work>>(`/v1/work?status=running&limit=${HELD_MAX}`);
+function ExpiringLeases(): JSX.Element {
+  const claimed = usePolling<List<Work>>(`/v1/work?status=claimed&limit=${HELD_MAX}`);
+  const running = usePolling<List<Work>>(`/v1/work?status=running&limit=${HELD_MAX}`);
   const held = [claimed, running].flatMap(({ data }) => data?.items ?? []);
-  const soonest = held.toSorted((one, other) => leftOf(one) - leftOf(other));
+  const soonest = held.toSorted((one, other) => secondsLeftOf(one) - secondsLeftOf(other));
   return (
     <>
       <h2>Leases about to end</h2>
       <Table
         label="Leases about to end"
-        columns={ENDING_COLUMNS}
+        columns={LEASE_COLUMNS}
         rows={soonest.slice(0, SHOWN)}
         keyOf={({ work_id: id }) => id}
         empty="Nobody holds an item."

@@ -4,23 +4,27 @@ import type { Queue } from '../answers.ts';
 import { send } from '../api.ts';
 import { QueueCharts } from '../chart.tsx';
 import { ALL_QUEUES } from '../history.ts';
-import { useAnswer } from '../hooks.ts';
-import { Action, Answered, Badge, type Column, Fact, PagedTable, Table } from '../parts.tsx';
+import { usePolling } from '../hooks.ts';
+import { Action, PollView, Badge, type Column, Fact, PagedTable, Table } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { useMay } from '../session.tsx';
-import { count } from '../words.ts';
+import { useHasRole } from '../session.tsx';
+import { formatCount } from '../words.ts';
 
 export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   { title: 'Queue', cell: ({ queue }) => <a href={linkTo('queues', queue)}>{queue}</a> },
   { title: 'State', cell: (queue) => <Badge>{stateOf(queue)}</Badge> },
-  { title: 'Waiting', cell: ({ waiting }) => count(waiting), isNumber: true },
+  { title: 'Waiting', cell: ({ waiting }) => formatCount(waiting), isNumber: true },
   {
     title: 'Held',
-    cell: ({ by_status: status }) => count(status.claimed + status.running),
+    cell: ({ by_status: status }) => formatCount(status.claimed + status.running),
     isNumber: true,
   },
-  { title: 'Completed', cell: ({ totals }) => count(totals.completed), isNumber: true },
-  { title: 'Failed', cell: ({ totals }) => count(totals.failed + totals.dead), isNumber: true },
+  { title: 'Completed', cell: ({ totals }) => formatCount(totals.completed), isNumber: true },
+  {
+    title: 'Failed',
+    cell: ({ totals }) => formatCount(totals.failed + totals.dead),
+    isNumber: true,
+  },
 ];
 
 /** Returns the state to display. `paused` takes precedence over the backpressure level. */
@@ -48,7 +52,7 @@ export function QueuesView({ route }: { readonly route: Route }): JSX.Element {
 
 function OneQueue({ name }: { readonly name: string }): JSX.Element {
   const path = `/v1/queues/${encodeURIComponent(name)}`;
-  const answer = useAnswer<Queue>(path);
+  const answer = usePolling<Queue>(path);
   return (
     <>
       <p>
@@ -56,15 +60,15 @@ function OneQueue({ name }: { readonly name: string }): JSX.Element {
       </p>
       <h1>{name}</h1>
       <QueueCharts queue={name} />
-      <Answered of={answer}>
+      <PollView of={answer}>
         {(queue) => (
           <>
             <dl class="facts">
               <Fact name="State">
                 <Badge>{stateOf(queue)}</Badge>
               </Fact>
-              <Fact name="Waiting">{count(queue.waiting)}</Fact>
-              <Fact name="Refuses new items at">{count(queue.limits.hard)}</Fact>
+              <Fact name="Waiting">{formatCount(queue.waiting)}</Fact>
+              <Fact name="Refuses new items at">{formatCount(queue.limits.hard)}</Fact>
             </dl>
             <PauseOrResume queue={queue} onDone={answer.reload} />
             <h2>Items by status</h2>
@@ -77,7 +81,7 @@ function OneQueue({ name }: { readonly name: string }): JSX.Element {
             />
           </>
         )}
-      </Answered>
+      </PollView>
     </>
   );
 }
@@ -88,7 +92,7 @@ function statusColumns(queue: string): readonly Column<readonly [string, number]
       title: 'Status',
       cell: ([status]) => <a href={linkTo('work', '', { queue, status })}>{status}</a>,
     },
-    { title: 'Items', cell: ([, items]) => count(items), isNumber: true },
+    { title: 'Items', cell: ([, items]) => formatCount(items), isNumber: true },
   ];
 }
 
@@ -99,7 +103,7 @@ function PauseOrResume({
   readonly queue: Queue;
   readonly onDone: () => void;
 }): JSX.Element | null {
-  if (!useMay('operator')) return null;
+  if (!useHasRole('operator')) return null;
   const act = async (): Promise<void> => {
     const verb = paused ? 'resume' : 'pause';
     await send('POST', `/v1/queues/${encodeURIComponent(queue)}/${verb}`, {});

@@ -4,18 +4,19 @@ import type { TrainingView as Training } from '../../../../projections/training/
 import { send } from '../api.ts';
 import { Action, Badge, type Column, PagedTable } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { useMay } from '../session.tsx';
-import { count, moment } from '../words.ts';
+import { useHasRole } from '../session.tsx';
+import { formatCount, formatDateTime } from '../words.ts';
 
 const COLUMNS: readonly Column<Training>[] = [
   { title: 'Configuration', cell: ({ config }) => config },
   { title: 'State', cell: ({ state }) => <Badge>{state.replace('_', ' ')}</Badge> },
   {
     title: 'New games',
-    cell: ({ new_games, thresholds }) => `${count(new_games)} of ${count(thresholds.min_games)}`,
+    cell: ({ new_games, thresholds }) =>
+      `${formatCount(new_games)} of ${formatCount(thresholds.min_games)}`,
     isNumber: true,
   },
-  { title: 'Runs', cell: ({ completed_runs }) => count(completed_runs), isNumber: true },
+  { title: 'Runs', cell: ({ completed_runs }) => formatCount(completed_runs), isNumber: true },
   { title: 'Elo', cell: ({ elo }) => elo ?? '–', isNumber: true },
   { title: 'Model', cell: ({ model }) => model ?? '–' },
   {
@@ -23,7 +24,7 @@ const COLUMNS: readonly Column<Training>[] = [
     cell: ({ work_id }) =>
       work_id === null ? '–' : <a href={linkTo('work', work_id)}>{work_id}</a>,
   },
-  { title: 'Next run', cell: ({ due_at }) => (due_at === null ? '–' : moment(due_at)) },
+  { title: 'Next run', cell: ({ due_at }) => (due_at === null ? '–' : formatDateTime(due_at)) },
 ];
 
 const RESUME: Column<Training> = {
@@ -35,7 +36,7 @@ const RESUME: Column<Training> = {
 };
 
 export function TrainingView(): JSX.Element {
-  const columns = useMay('operator') ? [...COLUMNS, RESUME] : COLUMNS;
+  const columns = useHasRole('operator') ? [...COLUMNS, RESUME] : COLUMNS;
   return (
     <>
       <h1>Training</h1>

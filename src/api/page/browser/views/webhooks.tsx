@@ -3,18 +3,18 @@ import type { JSX } from 'preact';
 import type { WebhookView as Webhook } from '../../../../projections/webhooks/webhook-queries.ts';
 import { send } from '../api.ts';
 import { Action, Badge, type Column, PagedTable } from '../parts.tsx';
-import { useMay } from '../session.tsx';
-import { ago, count } from '../words.ts';
+import { useHasRole } from '../session.tsx';
+import { formatAgo, formatCount } from '../words.ts';
 
 const COLUMNS: readonly Column<Webhook>[] = [
   { title: 'Webhook', cell: ({ id }) => id },
   { title: 'Origin', cell: ({ origin }) => origin },
-  { title: 'Delivered', cell: ({ delivered }) => count(delivered), isNumber: true },
-  { title: 'Waiting', cell: ({ backlog }) => count(backlog), isNumber: true },
-  { title: 'Dropped', cell: ({ dropped }) => count(dropped), isNumber: true },
+  { title: 'Delivered', cell: ({ delivered }) => formatCount(delivered), isNumber: true },
+  { title: 'Waiting', cell: ({ backlog }) => formatCount(backlog), isNumber: true },
+  { title: 'Dropped', cell: ({ dropped }) => formatCount(dropped), isNumber: true },
   {
     title: 'Last delivery',
-    cell: ({ delivered_at }) => (delivered_at === null ? '–' : ago(delivered_at)),
+    cell: ({ delivered_at }) => (delivered_at === null ? '–' : formatAgo(delivered_at)),
   },
   {
     title: 'Error',
@@ -35,7 +35,7 @@ const TEST: Column<Webhook> = {
 };
 
 export function WebhooksView(): JSX.Element {
-  const columns = useMay('operator') ? [...COLUMNS, TEST] : COLUMNS;
+  const columns = useHasRole('operator') ? [...COLUMNS, TEST] : COLUMNS;
   return (
     <>
       <h1>Webhooks</h1>

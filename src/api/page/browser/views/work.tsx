@@ -2,10 +2,10 @@
 import type { JSX } from 'preact';
 import { type Work, WORK_STATUSES } from '../answers.ts';
 import { send } from '../api.ts';
-import { useAnswer } from '../hooks.ts';
+import { usePolling } from '../hooks.ts';
 import {
   Action,
-  Answered,
+  PollView,
   Badge,
   Choice,
   type Column,
@@ -15,8 +15,8 @@ import {
   TextFilter,
 } from '../parts.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { type Role, useMay } from '../session.tsx';
-import { ago, moment, span } from '../words.ts';
+import { type Role, useHasRole } from '../session.tsx';
+import { formatAgo, formatDateTime, formatDuration } from '../words.ts';
 
 export function WorkLink({ id }: { readonly id: string }): JSX.Element {
   return <a href={linkTo('work', id)}>{id}</a>;
@@ -31,16 +31,19 @@ const COLUMNS: readonly Column<Work>[] = [
   { title: 'Holder', cell: ({ claimed_by: holder }) => holder ?? '–' },
   {
     title: 'Lease ends',
-    cell: ({ expires_in: left }) => (left === null ? '–' : `in ${span(left * 1000)}`),
+    cell: ({ expires_in: left }) => (left === null ? '–' : `in ${formatDuration(left * 1000)}`),
   },
-  { title: 'Added', cell: ({ added_at: at }) => <time title={moment(at)}>{ago(at)}</time> },
+  {
+    title: 'Added',
+    cell: ({ added_at: at }) => <time title={formatDateTime(at)}>{formatAgo(at)}</time>,
+  },
 ];
 
 export function WorkView({ route }: { readonly route: Route }): JSX.Element {
   return route.id === '' ? <WorkList query={route.query} /> : <WorkItem id={route.id} />;
 }
 
-interface Asked {
+interface WorkFilters {
   readonly status: string;
   readonly queue: string;
   readonly holder: string;
@@ -65,8 +68,8 @@ function WorkList({ query }: { readonly query: URLSearchParams }): JSX.Element {
   );
 }
 
-function Filters({ asked }: { readonly asked: Asked }): JSX.Element {
-  const filter = (changed: Partial<Asked>): void => {
+function Filters({ asked }: { readonly asked: WorkFilters }): JSX.Element {
+  const filter = (changed: Partial<WorkFilters>): void => {
     location.hash = linkTo('work', '', { ...asked, ...changed });
   };
   return (
@@ -124,14 +127,14 @@ const VERBS: Readonly<Partial<Record<Work['status'], Verb>>> = {
 
 function WorkItem({ id }: { readonly id: string }): JSX.Element {
   // The tilde distinguishes an item named `stats` from the route `/v1/work/stats`.
-  const answer = useAnswer<Work>(`/v1/work/~${encodeURIComponent(id)}`);
+  const answer = usePolling<Work>(`/v1/work/~${encodeURIComponent(id)}`);
   return (
     <>
       <p>
         <a href={linkTo('work')}>All work</a>
       </p>
       <h1>{id}</h1>
-      <Answered of={answer}>
+      <PollView of={answer}>
         {(item) => (
           <>
             <Facts item={item} />
@@ -140,7 +143,7 @@ function WorkItem({ id }: { readonly id: string }): JSX.Element {
             <Json value={item} />
           </>
         )}
-      </Answered>
+      </PollView>
     </>
   );
 }
@@ -157,7 +160,7 @@ function Facts({ item }: { readonly item: Work }): JSX.Element {
       </Fact>
       <Fact name="Holder">{item.claimed_by ?? 'nobody'}</Fact>
       <Fact name="Attempts">{`${item.attempts} of ${item.max_attempts}`}</Fact>
-      <Fact name="Added">{moment(item.added_at)}</Fact>
+      <Fact name="Added">{formatDateTime(item.added_at)}</Fact>
       {item.error !== null && <Fact name="Error">{item.error}</Fact>}
     </dl>
   );
@@ -180,7 +183,7 @@ interface ChangeByProps {
 }
 
 function ChangeBy({ verb, id, onDone }: ChangeByProps): JSX.Element | null {
-  if (!useMay(verb.role)) return null;
+  if (!useHasRole(verb.role)) return null;
   const act = async (): Promise<void> => {
     await send('POST', `/v1/work/${encodeURIComponent(id)}/${verb.name}`, {});
     onDone();

@@ -7,7 +7,7 @@ import type {
   Configuration,
   Member,
 } from '../../../../../src/protocols/raft/core/configuration.ts';
-import type { Place } from '../../../../../src/protocols/raft/core/entry.ts';
+import type { EntryId } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Law, Observed } from '../law.ts';
 
 export function committedIsDurable(
@@ -15,11 +15,11 @@ export function committedIsDurable(
   broken: (how: string) => void,
 ): Law {
   let checked = 0;
-  const majorityHolds = (members: readonly Member[], place: Place): boolean => {
+  const majorityHolds = (members: readonly Member[], place: EntryId): boolean => {
     const holders = members.filter(({ store }) => stores.get(store)?.holds(place) === true);
     return holders.length * 2 > members.length;
   };
-  const durable = ({ voters, outgoing }: Configuration, place: Place): boolean =>
+  const durable = ({ voters, outgoing }: Configuration, place: EntryId): boolean =>
     majorityHolds(voters, place) && (outgoing.length === 0 || majorityHolds(outgoing, place));
   return {
     name: 'committed is durable',

@@ -2,14 +2,14 @@
  * A leader's log is at least as up to date as that of everybody who voted for it (Raft §5.4.1): the last entry
  * of a later term, or of the same term and no lower index. What counts is the log it has, not the one it claims.
  */
-import type { Place } from '../../../../../src/protocols/raft/core/entry.ts';
+import type { EntryId } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Law } from '../law.ts';
 import type { LogImage } from '../log-image.ts';
 
-const NOTHING: Place = { term: 0, index: 0 };
+const NOTHING: EntryId = { term: 0, index: 0 };
 
 export function leaderUpToDate(_observed: unknown, broken: (how: string) => void): Law {
-  const candidates = new Map<string, Place>();
+  const candidates = new Map<string, EntryId>();
   return {
     name: 'leader up to date',
     sent: (host, message) => {
@@ -29,14 +29,14 @@ export function leaderUpToDate(_observed: unknown, broken: (how: string) => void
 }
 
 /** The newest entry of an earlier term. */
-function lastBefore({ entries, floor }: LogImage, term: number): Place {
+function lastBefore({ entries, floor }: LogImage, term: number): EntryId {
   return entries.findLast((entry) => entry.term < term) ?? (floor.term < term ? floor : NOTHING);
 }
 
-function isBehind(one: Place, other: Place): boolean {
+function isBehind(one: EntryId, other: EntryId): boolean {
   return one.term < other.term || (one.term === other.term && one.index < other.index);
 }
 
-function told({ term, index }: Place): string {
+function told({ term, index }: EntryId): string {
   return `${term}.${index}`;
 }

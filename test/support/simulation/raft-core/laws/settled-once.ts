@@ -2,7 +2,7 @@
  * Every id is settled once, in the life that was asked, and truly: what is said to be committed stands
  * where it is said to; what was refused or superseded never does.
  */
-import type { Place } from '../../../../../src/protocols/raft/core/entry.ts';
+import type { EntryId } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Asked } from '../asked.ts';
 import { kindOf, numberOf } from '../frames.ts';
 import type { Law, Observed } from '../law.ts';
@@ -10,7 +10,7 @@ import type { Law, Observed } from '../law.ts';
 export function settledOnce({ chronicle }: Observed, broken: (how: string) => void): Law {
   const never = new Set<number>();
   const seen = new Set<number>();
-  const stands = (asked: Asked, place: Place): void => {
+  const stands = (asked: Asked, place: EntryId): void => {
     const entry = chronicle.at(place.index)?.entry;
     if (entry?.term !== place.term || numberOf(entry.frame) !== asked.number)
       broken(`${asked.host.id} says ${asked.id} is at ${place.term}.${place.index}, and it is not`);

@@ -1,7 +1,7 @@
 /** What a caller was told is what was agreed: the entry it was named is its command, on every node, for ever. */
 import { type Command, decodeEntry } from '../../../../../src/log/format/command.ts';
 import type { GroupId } from '../../../../../src/log/format/group.ts';
-import type { Answer } from '../../../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../../../src/protocols/group/answer.ts';
 import type { Law, Observed } from '../law.ts';
 import { MAIN } from '../node.ts';
 
@@ -42,7 +42,10 @@ export function acknowledgedIsKept(
   };
 }
 
-function isFromMemory({ replayed, outcome }: Extract<Answer, { kind: 'answered' }>): boolean {
+function isFromMemory({
+  replayed,
+  outcome,
+}: Extract<ProposalResponse, { kind: 'answered' }>): boolean {
   return replayed || (outcome.kind === 'refused' && outcome.code.startsWith('idempotency-'));
 }
 

@@ -4,7 +4,7 @@
  */
 import type { GroupId } from '../../../../../src/log/format/group.ts';
 import { type Member, type Members, NO_MEMBERS } from '../../../../../src/log/format/members.ts';
-import { GROUPS, isOver } from '../../../../../src/projections/groups/group-table.ts';
+import { GROUPS, hasGroupEnded } from '../../../../../src/projections/groups/group-table.ts';
 import { MAIN, type SimulatedNode } from '../node.ts';
 import { holdsDurably } from '../durable.ts';
 import type { Law, Observed } from '../law.ts';
@@ -50,6 +50,6 @@ function membersIn(nodes: readonly SimulatedNode[], { id }: GroupId): Members {
 function hasEnded(nodes: readonly SimulatedNode[], { id, incarnation }: GroupId): boolean {
   return nodes.some(({ running }) => {
     const row = running?.main.machine.tables.of(GROUPS).get(id);
-    return row?.incarnation === incarnation && isOver(row);
+    return row?.incarnation === incarnation && hasGroupEnded(row);
   });
 }

@@ -1,6 +1,6 @@
 /** I4: a command that was asked more than once is applied once, and answered with the same. */
 import { packr } from '../../../../../src/log/format/command.ts';
-import type { RetryMark } from '../../../../../src/log/format/command.ts';
+import type { DedupKey } from '../../../../../src/log/format/command.ts';
 import type { Law } from '../law.ts';
 
 export function exactlyOnce(_observed: unknown, broken: (how: string) => void): Law {
@@ -30,6 +30,6 @@ export function exactlyOnce(_observed: unknown, broken: (how: string) => void): 
   };
 }
 
-function markOf(actor = '', once: RetryMark): string {
+function markOf(actor = '', once: DedupKey): string {
   return `${actor} ${'key' in once ? once.key : Object.values(once).join('/')}`;
 }

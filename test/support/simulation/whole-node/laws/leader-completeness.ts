@@ -1,5 +1,5 @@
 /** I2: leader completeness (Raft, figure 3): a new leader's log has everything that was committed before its term. */
-import { placeOf } from '../../../../../src/log/format/frame.ts';
+import { readStamp } from '../../../../../src/log/format/frame.ts';
 import type { Chronicle } from '../chronicle.ts';
 import type { Law, Observed } from '../law.ts';
 
@@ -24,5 +24,5 @@ export function leaderCompleteness({ chronicles }: Observed, broken: (how: strin
 /** 0, where nothing is agreed. */
 function termAt(chronicle: Chronicle, index: number): number {
   const decided = chronicle.at(index);
-  return decided === undefined ? 0 : placeOf(decided.frame).term;
+  return decided === undefined ? 0 : readStamp(decided.frame).term;
 }
