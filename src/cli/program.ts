@@ -6,7 +6,7 @@ import { Command, CommanderError, Option } from 'commander';
 import { isSettingName, type SettingName } from '../config/settings.ts';
 import { VERSION } from '../base/version.ts';
 import { addAgentCommand, addCheckCommand, addWorkerCommand } from './worker/commands.ts';
-import { applyValueRules } from './terminal/as-typed.ts';
+import { applyValueRules } from './terminal/value-rules.ts';
 import { addBackupCommands } from './backup/commands.ts';
 import { type ConfigOptions, SETTING_FLAGS, showConfig } from './node/config.ts';
 import {
@@ -23,7 +23,7 @@ import { addCompletion } from './completion.ts';
 import { type Invocation, Screen, type Streams } from './terminal/screen.ts';
 import { addClusterCommands } from './cluster/commands.ts';
 import { addLogCommands } from './log/commands.ts';
-import { addResourceCommands } from './service/holdings.ts';
+import { addResourceCommands } from './service/resources.ts';
 import { addNodeCommands } from './service/nodes.ts';
 import { addGroupCommands } from './service/groups.ts';
 import { addJobCommands } from './service/jobs.ts';

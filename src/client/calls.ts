@@ -2,7 +2,7 @@
 import { checkOptions } from './checks.ts';
 import type { Call, CallOptions, CommandCall, Requests } from './requests.ts';
 import { QuorateError } from './errors.ts';
-import type { Shortcut } from './proposal.ts';
+import type { Shortcut } from './shortcut.ts';
 import type { Page, Written } from './types.ts';
 
 export interface WriteOptions extends CallOptions {

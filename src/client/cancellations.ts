@@ -4,7 +4,7 @@ import type { Clock, Milliseconds } from '../base/time.ts';
 import type { Lease } from './lease.ts';
 import type { SubscribeOptions } from './subscription.ts';
 import type { LogEntry } from './types.ts';
-import { pauseUnlessAborted } from './waiting.ts';
+import { pauseUnlessAborted } from './deadlines.ts';
 
 const RESUBSCRIBE_MS: Milliseconds = 2_000;
 /** The number of early cancellations to keep. The worker finds evicted ones at the next lease extension. */

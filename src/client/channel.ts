@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Milliseconds } from '../base/time.ts';
 import type { Socket } from './environment.ts';
 import { toQuorateError, tryParseJson } from './failures.ts';
-import { CONNECT_MS, DECLINED, NodeConnection } from './line.ts';
+import { CONNECT_MS, DECLINED, NodeConnection } from './node-connection.ts';
 import type { Message } from './stream.ts';
 import { connectionEndedError } from './subscription.ts';
 import { type Attempt, jsonOverHttp, type Transport, type TransportOptions } from './transport.ts';

@@ -5,7 +5,7 @@
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { CommandOptions } from './calls.ts';
 import { QuorateError } from './errors.ts';
-import { TIMEOUT_MS_MAX } from './trial.ts';
+import { TIMEOUT_MS_MAX } from './retrying-call.ts';
 import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
 
 const TAKE_BACK_MS: Milliseconds = 300;

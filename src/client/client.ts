@@ -38,7 +38,7 @@ import { jsonOverHttp } from './transport.ts';
 import type { FollowedEntry, Written } from './types.ts';
 import { QueueCalls, WorkCalls } from './work-calls.ts';
 import { WorkerChannel } from './worker-channel.ts';
-import { QueueWorker, type QueueWorkerParts, type WorkOptions } from './working.ts';
+import { QueueWorker, type QueueWorkerParts, type WorkOptions } from './queue-worker.ts';
 import { TrainingCalls } from './training-calls.ts';
 import { WebhookCalls } from './webhook-calls.ts';
 
@@ -211,7 +211,7 @@ export type { Call, CallOptions, Reply } from './requests.ts';
 export { type WorkContext, type WorkEvent, WorkFailure, type WorkHandler } from './reporting.ts';
 export { WorkStopped } from './lease.ts';
 export type { WorkFilter } from './capacity.ts';
-export type { WorkOptions } from './working.ts';
+export type { WorkOptions } from './queue-worker.ts';
 export type { Training, TrainingReport, TrainingSetup } from './training-calls.ts';
 export type { Webhook, WebhookSetup } from './webhook-calls.ts';
 export type { Measuring } from './measuring.ts';

@@ -1,6 +1,6 @@
 /** Classifies failed attempts: whether the request was sent, whether a server responded, and what the caller can do. */
 import { parseProblem, QuorateError } from './errors.ts';
-import { DeadlineError } from './waiting.ts';
+import { DeadlineError } from './deadlines.ts';
 
 /** Error codes which mean that no connection was established. */
 const NOT_CONNECTED: ReadonlySet<string> = new Set([

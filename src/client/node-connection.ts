@@ -17,7 +17,7 @@ import { parseProblem } from './errors.ts';
 import { unexpectedResponseError } from './failures.ts';
 import type { Message } from './stream.ts';
 import type { Attempt } from './transport.ts';
-import { DeadlineError } from './waiting.ts';
+import { DeadlineError } from './deadlines.ts';
 
 /** How long requests wait for the websocket to open. Some proxies never respond to an upgrade. */
 export const CONNECT_MS: Milliseconds = 2_000;

@@ -27,9 +27,9 @@ import {
   type WorkEvent,
   type WorkHandler,
 } from './reporting.ts';
-import { shouldWorkerRetry } from './retrying.ts';
+import { shouldWorkerRetry } from './retry-policy.ts';
 import type { ClaimedWork } from './types.ts';
-import { pauseUnlessAborted } from './waiting.ts';
+import { pauseUnlessAborted } from './deadlines.ts';
 import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
 
 export interface WorkOptions {

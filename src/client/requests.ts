@@ -16,8 +16,8 @@ import type { Milliseconds } from '../base/time.ts';
 import type { Addresses } from './addresses.ts';
 import { QuorateError } from './errors.ts';
 import { toQuorateError } from './failures.ts';
-import type { Shortcut } from './proposal.ts';
-import { isTransient } from './retrying.ts';
+import type { Shortcut } from './shortcut.ts';
+import { isTransient } from './retry-policy.ts';
 import { Session, type Ticket, type TicketRequest } from './session.ts';
 import {
   jsonOverHttp,
@@ -27,8 +27,8 @@ import {
   type Transport,
   type TransportOptions,
 } from './transport.ts';
-import { RetryingCall } from './trial.ts';
-import { pause, DeadlineError } from './waiting.ts';
+import { RetryingCall } from './retrying-call.ts';
+import { pause, DeadlineError } from './deadlines.ts';
 
 export type { Reply };
 

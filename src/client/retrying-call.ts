@@ -3,9 +3,9 @@ import type { Clock, Milliseconds } from '../base/time.ts';
 import { checkHeaders, serializeBody } from './checks.ts';
 import { QuorateError } from './errors.ts';
 import { isNeverSent, reasonOf } from './failures.ts';
-import { encodeProposal, type Shortcut } from './proposal.ts';
+import { encodeProposal, type Shortcut } from './shortcut.ts';
 import type { Call, CallOptions, RequestsOptions } from './requests.ts';
-import { Backoff, isTransient } from './retrying.ts';
+import { Backoff, isTransient } from './retry-policy.ts';
 import type { Attempt } from './transport.ts';
 
 /**

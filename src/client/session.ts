@@ -11,8 +11,8 @@ import { Deque } from '../base/deque.ts';
 import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
 import { QuorateError } from './errors.ts';
-import { isTransientError } from './retrying.ts';
-import { withDeadline } from './waiting.ts';
+import { isTransientError } from './retry-policy.ts';
+import { withDeadline } from './deadlines.ts';
 
 const KEYS_BEFORE_SESSION = 16;
 /** The limit on commands in flight. Further commands are queued. Long-polling claims do not count. */

@@ -11,11 +11,11 @@ import type { Milliseconds } from '../base/time.ts';
 import { checkOptions } from './checks.ts';
 import { parseProblem, QuorateError } from './errors.ts';
 import type { RequestsOptions } from './requests.ts';
-import { Backoff, isTransientError } from './retrying.ts';
+import { Backoff, isTransientError } from './retry-policy.ts';
 import type { Message, StreamAddress } from './stream.ts';
-import { formatQuery } from './trial.ts';
+import { formatQuery } from './retrying-call.ts';
 import type { FollowedEntry, LogEntry } from './types.ts';
-import { pause } from './waiting.ts';
+import { pause } from './deadlines.ts';
 
 const UNSERVED_MS_MAX: Milliseconds = 10 * 60_000;
 

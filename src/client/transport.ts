@@ -2,7 +2,7 @@
 import type { Milliseconds } from '../base/time.ts';
 import type { Environment } from './environment.ts';
 import { unexpectedResponseError, tryParseJson, parseErrorResponse } from './failures.ts';
-import { withDeadline } from './waiting.ts';
+import { withDeadline } from './deadlines.ts';
 
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 

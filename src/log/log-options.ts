@@ -3,7 +3,7 @@
  * replace.
  */
 import { setImmediate } from 'node:timers/promises';
-import type { LogError } from './format/fault.ts';
+import type { LogError } from './format/log-error.ts';
 import { type Files, fileSystem } from './store/files.ts';
 import { scanStore } from './leveldb/scanner.ts';
 import { openStore } from './leveldb/open-store.ts';

@@ -30,7 +30,7 @@ import {
   planTrim,
   planTruncate,
 } from './write/edit.ts';
-import { Compacted, isDamage, LogError } from './format/fault.ts';
+import { Compacted, isDamage, LogError } from './format/log-error.ts';
 import type { Files } from './store/files.ts';
 import type { Position } from './store/floor.ts';
 import { GroupLog, type GroupLogs } from './read/group-log.ts';
@@ -52,7 +52,7 @@ import {
   snapshotDirectory,
 } from './recovery/open.ts';
 import { CHUNK_BYTES, toChunks } from './read/reader.ts';
-import { OutcomePageReader } from './read/recorded-pages.ts';
+import { OutcomePageReader } from './read/outcome-page-reader.ts';
 import { SnapshotStore } from './snapshots/snapshot-file.ts';
 import type { Store } from './store/store.ts';
 import { blockAt, blocksBetween } from './read/stored-blocks.ts';

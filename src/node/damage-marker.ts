@@ -8,7 +8,7 @@
  * ```
  */
 import { type PeerSettings, canRepairFromPeers } from './engines/known-peers.ts';
-import { isDamage } from '../log/format/fault.ts';
+import { isDamage } from '../log/format/log-error.ts';
 import { type Damage, markDamaged } from '../log/recovery/quarantine.ts';
 import { DivergenceError } from '../protocols/group/digest-check.ts';
 import { realClock } from '../base/real-clock.ts';

@@ -25,7 +25,7 @@ import { Emitter } from '../base/emitter.ts';
 import { FleetService } from './services/fleet.ts';
 import { markDamage } from './damage-marker.ts';
 import { makeDirectory } from '../log/store/directory.ts';
-import { toLogError } from '../log/format/fault.ts';
+import { toLogError } from '../log/format/log-error.ts';
 import { Log } from '../log/log.ts';
 import { removeNodeFile, writeNodeFile } from '../log/store/node-file.ts';
 import { listQuarantined } from '../log/recovery/quarantine.ts';

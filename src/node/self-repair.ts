@@ -25,7 +25,7 @@ import { startNetwork } from './engines/cluster-network.ts';
 import type { ClusterConfig } from '../config/cluster.ts';
 import type { Config } from '../config/config.ts';
 import { verifyStore } from '../log/recovery/store-check.ts';
-import { isDamage, LogError } from '../log/format/fault.ts';
+import { isDamage, LogError } from '../log/format/log-error.ts';
 import {
   readDamageMark,
   markDamaged,
@@ -35,7 +35,10 @@ import {
 import type { Milliseconds } from '../base/time.ts';
 import { Node } from './node.ts';
 import { Loop } from '../base/loop.ts';
-import { requestConfirmation, type Confirmation } from '../protocols/membership/confirming.ts';
+import {
+  requestConfirmation,
+  type Confirmation,
+} from '../protocols/membership/quorum-confirmation.ts';
 import { getSoloUpgrade } from '../protocols/upgrade/upgrade.ts';
 import { realClock } from '../base/real-clock.ts';
 import { VERSION } from '../base/version.ts';

@@ -5,7 +5,7 @@ import { gpuPowers } from './placement/gpu-power.ts';
 import { COMMON_GROUP_PROJECTIONS } from './groups/group-projections.ts';
 import { GROUP_KINDS, type GroupKind } from './groups/group-table.ts';
 import { groups } from './groups/groups.ts';
-import { releaseJobClaimsOf } from './groups/gone-holders.ts';
+import { releaseJobClaimsOf } from './groups/release-claims.ts';
 import { jobs } from './jobs/jobs.ts';
 import { locks } from './locks/locks.ts';
 import { histories } from './machine/histories.ts';
@@ -17,16 +17,16 @@ import { createNodesProjection } from './nodes/nodes.ts';
 import { stats } from './stats/stats.ts';
 import { RUN_REACTIONS } from './training/runs.ts';
 import { training } from './training/training.ts';
-import { WEBHOOK_REACTIONS, withLeaderEvents } from './webhooks/announcing.ts';
+import { WEBHOOK_REACTIONS, withLeaderEvents } from './webhooks/reactions.ts';
 import { webhooks } from './webhooks/webhooks.ts';
-import { endClaimsOf } from './work-queue/expiring.ts';
+import { endClaimsOf } from './work-queue/duties.ts';
 import { workQueue } from './work-queue/work-queue.ts';
 
 /** Releases or reassigns the work and jobs of a node that died or left. */
-function reassignWorkOf(ruling: RuleContext, node_id: string): void {
-  endClaimsOf(ruling, node_id);
-  moveJobsOf(ruling, node_id);
-  releaseJobClaimsOf(ruling, node_id);
+function reassignWorkOf(ctx: RuleContext, node_id: string): void {
+  endClaimsOf(ctx, node_id);
+  moveJobsOf(ctx, node_id);
+  releaseJobClaimsOf(ctx, node_id);
 }
 
 /** The projections of the group `main`, in the order in which their duties are proposed. */

@@ -11,7 +11,7 @@ import {
   formatSize,
 } from '../../src/cli/terminal/layout.ts';
 import { truncateToWidth } from '../../src/cli/terminal/text.ts';
-import { LogError } from '../../src/log/format/fault.ts';
+import { LogError } from '../../src/log/format/log-error.ts';
 import { asked, quorate } from './command.ts';
 import { temporaryDirectory } from './log/written-directory.ts';
 

@@ -1,7 +1,7 @@
 /** Variables of the source systems that a node does not read. */
 import { expect, test } from 'vitest';
 import { loadConfig } from '../../src/config/config.ts';
-import { findIgnoredVariables } from '../../src/config/source-flags.ts';
+import { findIgnoredVariables } from '../../src/config/legacy-variables.ts';
 
 test('known flags without effect and slips are named, and those of other programs are not', () => {
   const env = {

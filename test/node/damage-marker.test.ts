@@ -1,7 +1,7 @@
 /** What a node that ends of a fault leaves for its next start. */
 import { expect, test } from 'vitest';
 import { markDamage } from '../../src/node/damage-marker.ts';
-import { LogError } from '../../src/log/format/fault.ts';
+import { LogError } from '../../src/log/format/log-error.ts';
 import { readDamageMark } from '../../src/log/recovery/quarantine.ts';
 import { DivergenceError } from '../../src/protocols/group/digest-check.ts';
 import { temporaryDirectory } from '../support/log/fixtures.ts';

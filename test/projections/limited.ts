@@ -1,5 +1,5 @@
 import type { Machine } from '../../src/projections/machine/machine.ts';
-import type { ProposalResponse } from '../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../src/protocols/group/proposal-response.ts';
 import { NodeMemory } from '../../src/protocols/group/node-memory.ts';
 
 /** The refusals of a node that has only this machine, and a memory limit of so many bytes. */

@@ -71,31 +71,31 @@ const putSchema = z.object({
   ttl_seconds: z.int().min(1).max(86_400).default(60),
 });
 
-function put(ruling: RuleContext, { id, text, ttl_seconds }: z.output<typeof putSchema>): Decision {
-  const notes = ruling.tables.of(NOTES);
+function put(ctx: RuleContext, { id, text, ttl_seconds }: z.output<typeof putSchema>): Decision {
+  const notes = ctx.tables.of(NOTES);
   if (notes.size >= NOTES_MAX && !notes.has(id))
     return refuse('backpressure', 'the board is full', { limit: NOTES_MAX });
-  const expires_at = ruling.at + ttl_seconds * 1000;
-  ruling.emit<Facts>({ type: 'note_put', id, text, author: ruling.actor, expires_at });
+  const expires_at = ctx.at + ttl_seconds * 1000;
+  ctx.emit<Facts>({ type: 'note_put', id, text, author: ctx.actor, expires_at });
   return undefined;
 }
 
-function remove(ruling: RuleContext, { id }: { readonly id: string }): Decision {
-  const note = ruling.tables.of(NOTES).get(id);
+function remove(ctx: RuleContext, { id }: { readonly id: string }): Decision {
+  const note = ctx.tables.of(NOTES).get(id);
   if (note === undefined) return refuse('not-found', 'no such note', { id });
-  if (note.author !== ruling.actor)
+  if (note.author !== ctx.actor)
     return refuse('forbidden', 'a note is removed by its author', { author: note.author });
-  ruling.emit<Facts>({ type: 'note_removed', id });
+  ctx.emit<Facts>({ type: 'note_removed', id });
   return undefined;
 }
 
 /** Origin `duty`: only the leader proposes it. It may come late, or twice, so it looks again. */
-function expire(ruling: RuleContext, { ids }: { readonly ids: readonly string[] }): Decision {
-  const notes = ruling.tables.of(NOTES);
+function expire(ctx: RuleContext, { ids }: { readonly ids: readonly string[] }): Decision {
+  const notes = ctx.tables.of(NOTES);
   for (const id of ids) {
     const note = notes.get(id);
-    if (note !== undefined && note.expires_at <= ruling.at)
-      ruling.emit<Facts>({ type: 'note_removed', id });
+    if (note !== undefined && note.expires_at <= ctx.at)
+      ctx.emit<Facts>({ type: 'note_removed', id });
   }
   return undefined;
 }

@@ -14,7 +14,7 @@ import {
 import { pauseAfter } from '../../src/protocols/webhooks/deliveries.ts';
 import { Keyring } from '../../src/protocols/webhooks/keyring.ts';
 import { isSigningSecret, buildMessage } from '../../src/protocols/webhooks/message.ts';
-import { post } from '../../src/protocols/webhooks/posting.ts';
+import { post } from '../../src/protocols/webhooks/post.ts';
 import { answering, KEY, Receiver, SECRET } from './receiver.ts';
 
 test.each([

@@ -57,7 +57,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     bugs: ['B71'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: 'match: Math.min(match, raft.disk.persisted) });',
         replace: 'match });',
       },
@@ -141,7 +141,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/waking.ts',
+        file: 'protocols/raft/core/wake.ts',
         find: '  if (disk.hasHardState) campaign(raft, why);',
         replace: '  if (disk.nextSeq > 0) campaign(raft, why);',
       },
@@ -177,7 +177,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     bugs: ['B25'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '({ match }) => match, raft.disk.persisted);',
         replace: '({ match }) => match, raft.log.last.index);',
       },
@@ -230,7 +230,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
         replace: '  if (stale) return false;',
       },
       {
-        file: 'protocols/raft/core/receiving.ts',
+        file: 'protocols/raft/core/receive.ts',
         find: "(disk.failed && role.kind !== 'leader')",
         replace: "(disk.failed && role.kind === 'leader' && to === '')",
       },
@@ -247,7 +247,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
         replace: '    if (this.#failed) return true;\n',
       },
       {
-        file: 'protocols/raft/core/receiving.ts',
+        file: 'protocols/raft/core/receive.ts',
         find: "(disk.failed && role.kind !== 'leader')",
         replace: "(disk.failed && role.kind === 'leader' && to === '')",
       },
@@ -271,7 +271,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     bugs: ['B16'],
     patches: [
       {
-        file: 'protocols/raft/core/waking.ts',
+        file: 'protocols/raft/core/wake.ts',
         find: '  if (disk.isStalled(now, options.timing.disk_timeout))\n    handOver',
         replace: '  if (disk.isStalled(now, Infinity * options.timing.disk_timeout))\n    handOver',
       },

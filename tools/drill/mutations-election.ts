@@ -20,7 +20,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B01'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  raft.stale = false;\n',
         replace: "  raft.stale = false;\n  raft.vote = '';\n",
       },
@@ -157,15 +157,15 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/waking.ts',
+        file: 'protocols/raft/core/wake.ts',
         find: "  if (role.kind === 'leader' || now < role.deadline) return;",
         replace:
-          "  if (role.kind === 'follower' && role.leader !== undefined && raft.suspected.has(role.leader)) return stand(raft, why, true);\n  if (role.kind === 'leader' || now < role.deadline) return;",
+          "  if (role.kind === 'follower' && role.leader !== undefined && raft.suspected.has(role.leader)) return becomeCandidate(raft, why, true);\n  if (role.kind === 'leader' || now < role.deadline) return;",
       },
       {
-        file: 'protocols/raft/core/waking.ts',
+        file: 'protocols/raft/core/wake.ts',
         find: "import { campaign } from './election.ts';",
-        replace: "import { campaign, stand } from './election.ts';",
+        replace: "import { campaign, becomeCandidate } from './election.ts';",
       },
     ],
   },
@@ -187,7 +187,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B15'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  if (raft.now - heard < timeout) leader.quorumDue = heard + timeout;',
         replace: '  if (raft.now - heard < Infinity) leader.quorumDue = raft.now + timeout;',
       },
@@ -199,7 +199,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  if (message.term < raft.term) refuse(raft, message, message.previous);',
         replace: '  if (message.term < raft.term - 1) refuse(raft, message, message.previous);',
       },
@@ -236,7 +236,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B06'],
     patches: [
       {
-        file: 'protocols/raft/core/receiving.ts',
+        file: 'protocols/raft/core/receive.ts',
         find: '  request_vote_response: (raft, message) =>\n    !isGrantedPreVote(message) && isFromMember(raft, message),',
         replace: '  request_vote_response: () => false,',
       },
@@ -248,7 +248,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/receiving.ts',
+        file: 'protocols/raft/core/receive.ts',
         find: '!isGrantedPreVote(message) && isFromMember(raft, message)',
         replace: 'isFromMember(raft, message) || isGrantedPreVote(message)',
       },
@@ -309,7 +309,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B63'],
     patches: [
       {
-        file: 'protocols/raft/core/receiving.ts',
+        file: 'protocols/raft/core/receive.ts',
         find: "  if (term !== raft.term || raft.role.kind !== 'follower') return;",
         replace: "  if (term > raft.term || raft.role.kind !== 'follower') return;",
       },
@@ -388,7 +388,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B12', 'B59'],
     patches: [
       {
-        file: 'protocols/raft/core/receiving.ts',
+        file: 'protocols/raft/core/receive.ts',
         find: '  if (mayCampaign(raft))\n    becomeCandidate(',
         replace: '  if (mayCampaign(raft) || raft.term > 0) becomeCandidate(',
       },
@@ -413,7 +413,7 @@ export const ELECTION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B15'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  const heard = quorumMark(raft, leader, (progress) => progress.lastContact, raft.now);',
         replace:
           '  const contacts = [...leader.progress.values()].map(({ lastContact }) => lastContact);\n  const heard = contacts.length < 2 ? raft.now : Math.max(...contacts);',

@@ -20,7 +20,7 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B33'],
     patches: [
       {
-        file: 'protocols/raft/applying.ts',
+        file: 'protocols/raft/applier.ts',
         find: 'log.read(group, this.#applied + 1, {',
         replace: 'log.read(group, Math.max(1, this.#applied), {',
       },
@@ -32,7 +32,7 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B33'],
     patches: [
       {
-        file: 'protocols/raft/applying.ts',
+        file: 'protocols/raft/applier.ts',
         find: 'log.read(group, this.#applied + 1, {',
         replace: 'log.read(group, this.#applied + 2, {',
       },
@@ -44,7 +44,7 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B75'],
     patches: [
       {
-        file: 'protocols/raft/applying.ts',
+        file: 'protocols/raft/applier.ts',
         find: '    this.#applied = options.applied;\n',
         replace: '    this.#applied = Math.max(0, options.applied - 1);\n',
       },
@@ -69,12 +69,12 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B50'],
     patches: [
       {
-        file: 'protocols/raft/applying.ts',
+        file: 'protocols/raft/applier.ts',
         find: '    this.#committed = Math.max(this.#committed, index);\n    this.#options.onApplied(index);',
         replace: '    this.#committed = Math.max(this.#committed, index);',
       },
     ],
-    tests: ['test/protocols/raft/applying.test.ts'],
+    tests: ['test/protocols/raft/applier.test.ts'],
   },
   {
     name: 'log-during-a-snapshot-is-not-counted',
@@ -108,7 +108,7 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B62'],
     patches: [
       {
-        file: 'protocols/raft/writing.ts',
+        file: 'protocols/raft/persister.ts',
         find: '  return sinceCommitted([...members, ...(changes as MembersAt[])], committed);',
         replace:
           '  return sinceCommitted(members.length > 0 ? members : (changes as MembersAt[]), committed);',
@@ -121,11 +121,11 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B49', 'B62'],
     patches: [
       {
-        file: 'protocols/raft/writing.ts',
+        file: 'protocols/raft/persister.ts',
         find: '  if (snapshot !== undefined)\n    return [{',
         replace: '  if (snapshot !== undefined && members.length === 0)\n    return [{',
       },
     ],
-    tests: ['test/protocols/raft/writing.test.ts'],
+    tests: ['test/protocols/raft/persister.test.ts'],
   },
 ];

@@ -148,7 +148,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: ['B56'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  if (isJoint(configuration)) leaveJoint(raft, leader);\n  else if',
         replace: '  if (isJoint(configuration)) leaveJoint;\n  else if',
       },
@@ -160,7 +160,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  if (index > raft.commit) return;\n',
         replace: '  if (index < 0) return;\n',
       },
@@ -172,7 +172,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  if (raft.history.truncate(from))\n',
         replace: '  if (from < 0 && raft.history.truncate(from))\n',
       },
@@ -184,7 +184,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  if (entry.configuration !== undefined)\n    activateConfiguration(raft, entry.index, entry.configuration);',
         replace:
           '  if (entry.configuration !== undefined && entry.index <= raft.commit) activateConfiguration(raft, entry.index, entry.configuration);',
@@ -197,7 +197,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: ['B39'],
     patches: [
       {
-        file: 'protocols/raft/core/appending.ts',
+        file: 'protocols/raft/core/append.ts',
         find: '  leader.recount = true;\n',
         replace: '',
       },
@@ -211,7 +211,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: ['B21'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '    if (member.id === raft.id) return member.store === raft.store ? own : 0;\n    return markOfStore(progress.get(member.id), member, markOf);',
         replace:
           '    if (member.id === raft.id) return own;\n    const mark = markOfStore(progress.get(member.id), member, markOf);\n    return isVoter(configurationOf(raft), raft) ? mark : Math.max(mark, own);',
@@ -224,7 +224,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: "  resign(raft, leader, 'its removal is committed');",
         replace: "  if (leader.quorumDue < 0) resign(raft, leader, 'its removal is committed');",
       },
@@ -260,7 +260,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/appending.ts',
+        file: 'protocols/raft/core/append.ts',
         find: "  return leader.transfer === undefined ? undefined : 'transferring';",
         replace: "  return leader.quorumDue >= 0 ? undefined : 'transferring';",
       },
@@ -284,7 +284,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: ['B56'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  if (isJoint(configuration)) leaveJoint(raft, leader);\n',
         replace:
           '  if (isJoint(configuration) && index >= leader.termStart) leaveJoint(raft, leader);\n',
@@ -297,7 +297,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     bugs: ['B56'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  appendOwn(raft, leader, raft.options.frames.configuration(newer), newer);\n',
         replace:
           '  appendOwn(raft, leader, raft.options.frames.configuration(newer), newer);\n  appendOwn(raft, leader, raft.options.frames.configuration(newer), newer);\n',

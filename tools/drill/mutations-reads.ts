@@ -20,7 +20,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: "request.kind === 'append_entries' && request.term === term ? request.round : NO_ROUND;",
         replace: "request.kind === 'append_entries' && term > 0 ? request.round : NO_ROUND;",
       },
@@ -45,7 +45,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     bugs: ['B65'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  if (raft.commit < leader.termStart) return;\n',
         replace: '',
       },
@@ -57,7 +57,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     bugs: ['B67'],
     patches: [
       {
-        file: 'protocols/raft/core/asking.ts',
+        file: 'protocols/raft/core/requests.ts',
         find: "  if (handingOver !== undefined) return 'transferring';\n",
         replace: "  if (handingOver !== undefined && reads.size < 0) return 'transferring';\n",
       },
@@ -69,7 +69,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     bugs: ['B64'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  return progress?.store === store ? markOf(progress) : 0;',
         replace: "  return progress !== undefined && store !== '' ? markOf(progress) : 0;",
       },
@@ -94,7 +94,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/waking.ts',
+        file: 'protocols/raft/core/wake.ts',
         find: "  for (const id of raft.forwarded.takeExpired(before)) refuse(raft, id, 'no_leader');",
         replace:
           "  for (const id of raft.forwarded.takeExpired(before - 1e9)) refuse(raft, id, 'no_leader');",
@@ -119,7 +119,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     bugs: ['B68'],
     patches: [
       {
-        file: 'protocols/raft/core/asking.ts',
+        file: 'protocols/raft/core/requests.ts',
         find: '  if (leads && readRefusal(raft, role) === undefined) role.reads.add(reader);\n  else respondToReader(raft, reader, undefined);',
         replace:
           '  if (leads && readRefusal(raft, role) === undefined) role.reads.add(reader);\n  else respondToReader(raft, reader, raft.commit);',
@@ -157,7 +157,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  if (message.quiesce && isComplete(raft, message)) quiesce(follower);',
         replace: '  if (message.quiesce || isComplete(raft, message)) quiesce(follower);',
       },
@@ -181,7 +181,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: 'randomDeadline(raft, message.eased ? EASED_BEATS : 1)',
         replace: 'randomDeadline(raft, message.eased ? 1 : 1)',
       },

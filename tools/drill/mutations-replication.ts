@@ -8,7 +8,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B20'],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  if (reached <= raft.commit || raft.log.termOf(reached) !== raft.term) return;',
         replace: '  if (reached <= raft.commit) return;',
       },
@@ -92,7 +92,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/leading.ts',
+        file: 'protocols/raft/core/leader.ts',
         find: '  appendOwn(raft, leader, frames.noOp());',
         replace: '  leader.recount = frames !== undefined;',
       },
@@ -104,7 +104,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  return index < commit || log.termOf(index) === term;',
         replace: "  return index < commit || (log.termOf(index) !== 'beyond' && term >= 0);",
       },
@@ -116,7 +116,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B29'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  return index < commit || log.termOf(index) === term;',
         replace:
           "  return index < commit || log.termOf(index) === term || log.termOf(index) === 'beyond';",
@@ -129,7 +129,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B26'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  return first === -1 ? [] : entries.slice(first);',
         replace: '  return entries.slice(committed);',
       },
@@ -141,7 +141,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B26'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  adopt(raft, end - fresh.length + 1, fresh);',
         replace:
           '  adopt(raft, end - fresh.length + 1, fresh);\n  if (end > raft.commit && end < raft.log.last.index) truncateLog(raft, end + 1);',
@@ -154,7 +154,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '    ({ index, term }, at) => at >= committed && log.termOf(index) !== term,',
         replace: "    ({ index }, at) => at >= committed && log.termOf(index) === 'beyond',",
       },
@@ -166,7 +166,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B35'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  commitTo(raft, Math.min(message.commit, match));',
         replace: '  commitTo(raft, Math.min(message.commit, raft.log.last.index));',
       },
@@ -178,7 +178,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  const match = Math.max(raft.commit, end);',
         replace: '  const match = raft.log.last.index;',
       },
@@ -313,7 +313,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/asking.ts',
+        file: 'protocols/raft/core/requests.ts',
         find: '  if (waiting === 0 || waiting + frame.length <= room) return undefined;',
         replace: '  if (waiting >= 0 || frame.length <= room) return undefined;',
       },
@@ -325,7 +325,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B60'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  raft.disk.truncate(from);\n',
         replace:
           "  raft.disk.truncate(from);\n  for (const { id } of raft.waiting.abandon()) raft.outbox.settle({ kind: 'superseded', id });\n",
@@ -351,7 +351,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B45'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  if (raft.log.termOf(index) !== term) {',
         replace: '  if (term >= 0) {',
       },
@@ -363,7 +363,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  if (snapshot.index > raft.commit) restoreSnapshot(raft, snapshot);',
         replace: '  if (snapshot.index > 0) restoreSnapshot(raft, snapshot);',
       },
@@ -375,7 +375,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B49'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '    raft.history.replace({ index, configuration });\n',
         replace: '',
       },
@@ -387,7 +387,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B71'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  if (raft.commit <= raft.disk.persisted) respond(raft, message, outcome);\n  else respondWhenDurable(raft, message, outcome);',
         replace: '  respond(raft, message, outcome);',
       },
@@ -461,13 +461,13 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B36'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '    ({ index, term }, at) => at >= committed && log.termOf(index) !== term,',
         replace:
           '    ({ index, term }, at) => at >= Math.min(committed, 0) && log.termOf(index) !== term,',
       },
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: "  invariant(from > raft.commit, 'a committed entry was contradicted');\n",
         replace: "  invariant(from > 0, 'a committed entry was contradicted');\n",
       },
@@ -479,7 +479,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     bugs: ['B30'],
     patches: [
       {
-        file: 'protocols/raft/core/following.ts',
+        file: 'protocols/raft/core/follower.ts',
         find: '  const conflict = hint.index < commit ? log.entryIdAt(commit) : hint;',
         replace:
           '  const conflict = hint.index < commit ? log.entryIdAt(Math.min(previous.index, commit)) : hint;',

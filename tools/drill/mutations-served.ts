@@ -21,7 +21,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B79'],
     patches: [
       {
-        file: 'projections/work-queue/holding.ts',
+        file: 'projections/work-queue/holder-commands.ts',
         find: ' : token === row.token;',
         replace: ' : token <= row.token;',
       },
@@ -72,7 +72,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B76'],
     patches: [
       {
-        file: 'api/stream/ahead.ts',
+        file: 'api/stream/cursor-wait.ts',
         find: '  if (isKnown(group, cursor)) return undefined;',
         replace: '  if (isKnown(group, cursor) || cursor.index >= 0) return undefined;',
       },
@@ -98,7 +98,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B76'],
     patches: [
       {
-        file: 'api/stream/ahead.ts',
+        file: 'api/stream/cursor-wait.ts',
         find: "  if (point.kind === 'refused')\n    return problem(",
         replace:
           "  if (point.kind === 'refused') return undefined;\n  if (point.kind === 'refused')\n    return problem(",

@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import { Sessions } from '../../src/api/access/sessions.ts';
 import { parseTokens } from '../../src/api/access/tokens.ts';
-import { AuthThrottle } from '../../src/api/access/wrong-tokens.ts';
+import { AuthThrottle } from '../../src/api/access/auth-throttle.ts';
 import { TYPE_FILTER } from '../../src/api/validation/type-filter.ts';
 import { QUEUE_BYTES_MAX } from '../../src/log/write/backpressure.ts';
 import { ASSIGNMENTS } from '../../src/projections/assignments/assignment-table.ts';
@@ -14,9 +14,9 @@ import {
   GroupRejoiner,
   type GroupRejoinerOptions,
   type SharedGroup,
-} from '../../src/protocols/hosting/group-returns.ts';
+} from '../../src/protocols/hosting/group-rejoiner.ts';
 import { LeaderWait } from '../../src/protocols/group/leader-wait.ts';
-import { ErrorThrottle } from '../../src/protocols/transport/complaints.ts';
+import { ErrorThrottle } from '../../src/protocols/transport/error-throttle.ts';
 import { QueueWorld } from '../../test/support/projections/queue-world.ts';
 import { add, asked, hosted, levelDisk, sumOf } from '../../test/support/protocols/hosted-group.ts';
 import { type Hosting, LocalGroups } from '../../test/support/protocols/local-groups.ts';

@@ -21,7 +21,7 @@ const SUITE = {
   tokens: ['api/access/{tokens,tokens-file}', 'api/admin/session'],
   retriesAndHistories: ['projections/machine/{sessions,histories}'],
   work: [
-    'projections/work-queue/{adding,dependency-failures,expiring,holding,operating,trimming,weights}',
+    'projections/work-queue/{add-work,dependency-failures,duties,holder-commands,operator-commands,trimming,weights}',
     'projections/{assignments,locks,jobs,dc-jobs,stats,nodes}/*',
     'projections/placement/gpu-power',
     'cli/worker/item-process',
@@ -45,11 +45,11 @@ const SUITE = {
     'end-to-end/storage/{backpressure,write-failure}',
   ],
   betweenNodes: [
-    'protocols/transport/{asks,frames,links,refusals,transfers,websockets}',
+    'protocols/transport/{pending-requests,frames,links,refusals,transfers,websockets}',
     'protocols/catch-up/backfill',
     'protocols/raft/slow-disk',
     'protocols/raft/core/{configuration,elections,roles,disk}',
-    'protocols/membership/{joining,peer-clocks,clock-skew-handover}',
+    'protocols/membership/{cluster-joiner,peer-clocks,clock-skew-handover}',
   ],
   otherPages: [
     'projections/{training,webhooks}/*',

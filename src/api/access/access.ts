@@ -17,7 +17,7 @@ import { checkLocalHost, type HostCheck } from './host.ts';
 import { type Caller, LOCAL_CALLER, permits } from './roles.ts';
 import { Sessions } from './sessions.ts';
 import { type Credential, type KnownCredential, TokenTable } from './tokens.ts';
-import { AuthThrottle } from './wrong-tokens.ts';
+import { AuthThrottle } from './auth-throttle.ts';
 
 /** The parts of a request that access control reads. */
 export interface AccessRequest {

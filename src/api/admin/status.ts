@@ -7,7 +7,7 @@ import type { RecoveryReport } from '../../log/recovery/open.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { loopsOf } from '../state/background-loops.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { alivePeers, hasQuorum, quorumOf } from '../state/alive.ts';
+import { alivePeers, hasQuorum, quorumOf } from '../state/quorum.ts';
 import { swimRaftOf } from './swim-raft.ts';
 import { withTimeout } from '../../base/deadline.ts';
 import { nodeRoleOf, removalOf } from '../state/node-role.ts';

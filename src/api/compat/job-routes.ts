@@ -20,7 +20,7 @@ import {
   LegacyJobResponse,
   LegacyRaftJobs,
   LegacySubmitResponse,
-} from './answers.ts';
+} from './responses.ts';
 import {
   findEndpoint,
   type Fields,
@@ -31,8 +31,8 @@ import {
   type LegacyRequest,
   legacyRoute,
   type LegacyRoute,
-} from './source-route.ts';
-import { toLegacyStatus } from './old-work.ts';
+} from './legacy-route.ts';
+import { toLegacyStatus } from './legacy-work.ts';
 import { replicationFields } from './work-reads.ts';
 
 const ADD = findEndpoint(WORK, 'POST /v1/work');

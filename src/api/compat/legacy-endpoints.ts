@@ -5,9 +5,9 @@
 import { JOB_ROUTES } from './job-routes.ts';
 import { LOCK_ROUTES } from './lock-routes.ts';
 import { NODE_ROUTES } from './node-routes.ts';
-import type { LegacyRoute } from './source-route.ts';
+import type { LegacyRoute } from './legacy-route.ts';
 import { SWIM_ROUTES } from './swim-routes.ts';
-import { TROUBLESHOOTING_ROUTES } from './trouble-routes.ts';
+import { TROUBLESHOOTING_ROUTES } from './troubleshooting-routes.ts';
 import { WORK_READS } from './work-reads.ts';
 import { WORK_WRITES } from './work-writes.ts';
 

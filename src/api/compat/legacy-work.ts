@@ -1,8 +1,8 @@
 /** Converts work items to the format of the legacy API. */
 import type { WorkView } from '../../projections/work-queue/queries.ts';
 import type { Status } from '../../projections/work-queue/work-table.ts';
-import type { LegacyStatus } from './answers.ts';
-import { seconds } from './source-route.ts';
+import type { LegacyStatus } from './responses.ts';
+import { seconds } from './legacy-route.ts';
 
 const LEGACY_STATUS: Readonly<Partial<Record<Status, LegacyStatus>>> = {
   scheduled: 'pending',

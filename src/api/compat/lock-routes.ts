@@ -6,7 +6,7 @@ import { INDEX } from '../endpoint/fields.ts';
 import { LOCKS } from '../routes/locks.ts';
 import { now } from '../endpoint/query.ts';
 import type { Problem } from '../wire/problem.ts';
-import { LegacyLockResponse, LegacyUnlockResponse } from './answers.ts';
+import { LegacyLockResponse, LegacyUnlockResponse } from './responses.ts';
 import { relayAsHolder } from './named-holder.ts';
 import {
   findEndpoint,
@@ -17,7 +17,7 @@ import {
   type LegacyRequest,
   legacyRoute,
   type LegacyRoute,
-} from './source-route.ts';
+} from './legacy-route.ts';
 
 const ACQUIRE = findEndpoint(LOCKS, 'PUT /v1/locks/{name}');
 const RELEASE = findEndpoint(LOCKS, 'DELETE /v1/locks/{name}');

@@ -3,7 +3,7 @@ import type { QueryMoment, ReadonlyTables } from '../../projections/machine/proj
 import { type Endpoint, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { WRITE } from '../endpoint/fields.ts';
 import { now, waitUntilFresh } from '../endpoint/query.ts';
-import { type Fields, relay } from './source-route.ts';
+import { type Fields, relay } from './legacy-route.ts';
 
 const CURRENT = { consistency: 'linearizable', timeout: WRITE.timeout.parse(undefined) } as const;
 

@@ -6,14 +6,14 @@ import { NODES_MAX } from '../../projections/nodes/node-table.ts';
 import { isUnhealthy, type LoopSummary, loopsOf } from '../state/background-loops.ts';
 import { content, ok } from '../endpoint/endpoint.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { alivePeers } from '../state/alive.ts';
+import { alivePeers } from '../state/quorum.ts';
 import {
   LegacyClusterHealth,
   LegacyGpuRankings,
   LegacyLoopHealth,
   LegacyLoops,
-} from './answers.ts';
-import { seconds, legacyRoute, type LegacyRoute } from './source-route.ts';
+} from './responses.ts';
+import { seconds, legacyRoute, type LegacyRoute } from './legacy-route.ts';
 
 /** The GPU models that the legacy API ranks. Operators can add others. */
 const MODELS = ['GH200', 'H100', 'A100', 'RTX_5090', 'RTX_4090', 'A10', 'CPU'];

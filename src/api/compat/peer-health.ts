@@ -12,7 +12,7 @@ import { listNodes } from '../../projections/nodes/node-queries.ts';
 import type { NodeRow } from '../../projections/nodes/node-table.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { seconds } from './source-route.ts';
+import { seconds } from './legacy-route.ts';
 
 /** The maximum number of fleet nodes in the response. `GET /v1/nodes` lists all of them. */
 const NODES_SHOWN = 1000;

@@ -6,8 +6,8 @@ import { PROBE_INTERVALS } from '../../protocols/swim/core/swim.ts';
 import { COUNT } from '../responses/parts.ts';
 import { ok } from '../endpoint/endpoint.ts';
 import type { ServedNode, ServedSwim } from '../state/served-node.ts';
-import { SECONDS } from './answers.ts';
-import { seconds, legacyRoute, type LegacyRoute } from './source-route.ts';
+import { SECONDS } from './responses.ts';
+import { seconds, legacyRoute, type LegacyRoute } from './legacy-route.ts';
 import { memberCounts, type ObservedNode, observedNodes } from '../admin/swim-raft.ts';
 
 const ALIVE = COUNT.describe('Nodes that are alive.');

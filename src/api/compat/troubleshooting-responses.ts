@@ -1,7 +1,7 @@
 /** Response schemas of the legacy troubleshooting routes. */
 import { z } from 'zod';
 import { COUNT } from '../responses/parts.ts';
-import { CLOCK, COUNTS } from './answers.ts';
+import { CLOCK, COUNTS } from './responses.ts';
 
 export const LegacyFlushResponse = z.object({
   status: z.literal('flushed').describe('It was done.'),

@@ -17,13 +17,13 @@ import {
   type LegacyRequest,
   legacyRoute,
   type LegacyRoute,
-} from './source-route.ts';
+} from './legacy-route.ts';
 import {
   LegacyDispatchStats,
   LegacyFlushResponse,
   LegacyPeerHealth,
   LegacyWebhookTestResponse,
-} from './trouble-answers.ts';
+} from './troubleshooting-responses.ts';
 import { toLegacyCounts } from './work-reads.ts';
 
 const PURGE = findEndpoint(QUEUES, 'POST /v1/queues/{queue}/purge');

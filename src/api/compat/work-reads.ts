@@ -29,10 +29,10 @@ import {
   LegacyRaftWork,
   LegacyWorkMetrics,
   LegacyWorkStatus,
-} from './answers.ts';
-import { listRecentlyEnded } from './newest-ended.ts';
-import { toLegacyStatus, toLegacyWork } from './old-work.ts';
-import { takeWithinBytes, seconds, legacyRoute, type LegacyRoute } from './source-route.ts';
+} from './responses.ts';
+import { listRecentlyEnded } from './recently-ended.ts';
+import { toLegacyStatus, toLegacyWork } from './legacy-work.ts';
+import { takeWithinBytes, seconds, legacyRoute, type LegacyRoute } from './legacy-route.ts';
 
 const QUEUE = 'default';
 const NODE_ID = z.string().min(1).describe('The id of the node.');

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { parseList } from '../../base/quantities.ts';
 import { type WorkView, workView } from '../../projections/work-queue/queries.ts';
 import { type Endpoint, refusal, type Reply } from '../endpoint/endpoint.ts';
-import { EMPTY_BODY } from '../endpoint/exact-request.ts';
+import { EMPTY_BODY } from '../endpoint/strict-request.ts';
 import { WORK } from '../routes/work.ts';
 import { validationProblem } from '../wire/problem.ts';
 import {
@@ -13,9 +13,9 @@ import {
   LegacyClaimResponse,
   itemStatusResponse,
   LegacyAddResponse,
-} from './answers.ts';
+} from './responses.ts';
 import { relayAsHolder } from './named-holder.ts';
-import { toLegacyWork } from './old-work.ts';
+import { toLegacyWork } from './legacy-work.ts';
 import {
   findEndpoint,
   type Fields,
@@ -24,7 +24,7 @@ import {
   type LegacyRequest,
   legacyRoute,
   type LegacyRoute,
-} from './source-route.ts';
+} from './legacy-route.ts';
 
 /** Legacy workers never extend a lease, so the lease is long and the item's own timeout ends the claim. */
 const LEASE_SECONDS = 24 * 60 * 60;

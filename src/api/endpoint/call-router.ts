@@ -23,7 +23,7 @@ import {
   type ServerContext,
   unescapeParams,
 } from './endpoint.ts';
-import { renderReply } from './sending.ts';
+import { renderReply } from './fastify-adapter.ts';
 
 export const CALL_METHODS = ['POST', 'PUT', 'DELETE'] as const;
 

@@ -8,7 +8,7 @@ import type { Fact, Outcome } from '../../projections/machine/outcome.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import { isKeysFull } from '../../projections/machine/sessions.ts';
-import type { ProposalResponse } from '../../protocols/group/answer.ts';
+import type { ProposalResponse } from '../../protocols/group/proposal-response.ts';
 import { nodesBehind } from '../../protocols/upgrade/upgrade.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { authorize } from '../access/access.ts';

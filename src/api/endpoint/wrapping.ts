@@ -3,7 +3,7 @@
  * rejection of that item becomes the error of the request.
  */
 import type { z } from 'zod';
-import type { ItemResult } from '../../projections/work-queue/adding.ts';
+import type { ItemResult } from '../../projections/work-queue/add-work.ts';
 import type { WriteResult } from './proposal.ts';
 import { problem } from '../wire/problem.ts';
 

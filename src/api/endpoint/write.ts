@@ -18,7 +18,7 @@ import type { Milliseconds } from '../../base/time.ts';
 import type { CommandRule } from '../../projections/machine/projection.ts';
 import { fieldsOf } from './remedies.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
-import type { ProposalResponse } from '../../protocols/group/answer.ts';
+import type { ProposalResponse } from '../../protocols/group/proposal-response.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { actorOf, type Caller } from '../access/roles.ts';
 import { type Locate, pointerTo } from '../validation/field-errors.ts';

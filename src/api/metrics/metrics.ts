@@ -10,7 +10,7 @@ import { DurationHistogram } from './histogram.ts';
 import { measureTraining, measureWebhooks } from './event-metrics.ts';
 import { measureFleet } from './fleet-metrics.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { quorumOf } from '../state/alive.ts';
+import { quorumOf } from '../state/quorum.ts';
 import { measureWork } from './work-metrics.ts';
 
 /** The sampling interval for event-loop delay. It is long, so that an idle node uses little CPU. */

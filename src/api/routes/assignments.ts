@@ -22,7 +22,7 @@ import {
   Placement,
 } from '../responses/assignments.ts';
 import { type Endpoint, type EndpointRequest, ok } from '../endpoint/endpoint.ts';
-import { withStrictChecks } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { list, LIST, singleItemPage } from '../endpoint/list.ts';
 import { notFound, query, resourceOr404 } from '../endpoint/query.ts';
 import { objectIn } from '../endpoint/request.ts';

@@ -13,8 +13,8 @@
  */
 import { z } from 'zod';
 import type { Command } from '../../log/format/command.ts';
-import type { Claim, ClaimRequest } from '../../projections/work-queue/claiming.ts';
-import { hasClaimableWork } from '../../projections/work-queue/claiming.ts';
+import type { Claim, ClaimRequest } from '../../projections/work-queue/claim-work.ts';
+import { hasClaimableWork } from '../../projections/work-queue/claim-work.ts';
 import { stillHeld } from '../../projections/work-queue/queries.ts';
 import { claimerOf } from '../../projections/work-queue/shape.ts';
 import { CLAIM_FILTER } from '../../projections/placement/claim-filter.ts';

@@ -21,7 +21,7 @@ import {
   WorkflowDcResultPage,
 } from '../responses/jobs.ts';
 import { type Endpoint, type Method, ok } from '../endpoint/endpoint.ts';
-import { withStrictChecks } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { INDEX } from '../endpoint/fields.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { GROUP_QUERY } from '../endpoint/target-group.ts';

@@ -3,7 +3,7 @@ import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { listLocks, lockView } from '../../projections/locks/lock-queries.ts';
 import { Lock, LockPage } from '../responses/locks.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
-import { withStrictChecks } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { INDEX } from '../endpoint/fields.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { now, query, resourceOr404 } from '../endpoint/query.ts';

@@ -8,7 +8,7 @@
  */
 import { z } from 'zod';
 import { decodeEntry, type Entry, packr } from '../../log/format/command.ts';
-import { Compacted } from '../../log/format/fault.ts';
+import { Compacted } from '../../log/format/log-error.ts';
 import type { Fact, Outcome } from '../../projections/machine/outcome.ts';
 import {
   NODE_LEVELS,

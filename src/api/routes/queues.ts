@@ -3,7 +3,7 @@ import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { Queue, QueuePage, WorkPurged } from '../responses/work.ts';
 import { listQueues, queueView } from '../../projections/work-queue/queries.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
-import { withStrictChecks } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { notFound, query } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';

@@ -7,7 +7,7 @@ import type { Group } from '../../protocols/group/group.ts';
 import { COUNT, INDEX, OBJECT, pageOf, TIME } from '../responses/parts.ts';
 import { Requirements } from '../responses/work.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
-import { withStrictChecks } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { notFound, now, query } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';

@@ -5,7 +5,7 @@ import { listWebhooks, webhookView } from '../../projections/webhooks/webhook-qu
 import { NEW_WEBHOOK, PUT_WEBHOOK } from '../../projections/webhooks/webhooks.ts';
 import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
-import { withStrictChecks } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { notFound, query } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';

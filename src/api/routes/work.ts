@@ -13,7 +13,7 @@ import { STATUSES } from '../../projections/work-queue/work-table.ts';
 import type { ProblemCode } from '../wire/problem.ts';
 import { CLAIM } from './claim.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
-import { withStrictChecks, requireBody } from '../endpoint/exact-request.ts';
+import { withStrictChecks, requireBody } from '../endpoint/strict-request.ts';
 import { list, LIST, singleItemPage } from '../endpoint/list.ts';
 import { now, query, resourceOr404 } from '../endpoint/query.ts';
 import { onlyItemOf } from '../endpoint/wrapping.ts';

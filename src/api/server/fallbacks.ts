@@ -3,7 +3,7 @@
  * rejects, exceptions from endpoints, and input that is not valid HTTP.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { Compacted, toLogError } from '../../log/format/fault.ts';
+import { Compacted, toLogError } from '../../log/format/log-error.ts';
 import {
   type ErrorLog,
   problem,
@@ -21,7 +21,7 @@ import {
   refusal,
   routePattern,
 } from '../endpoint/endpoint.ts';
-import { send } from '../endpoint/sending.ts';
+import { send } from '../endpoint/fastify-adapter.ts';
 import { STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 

@@ -12,16 +12,16 @@ import { fastify, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Group } from '../../protocols/group/group.ts';
 import { type Access, LOCAL_ACCESS } from '../access/access.ts';
 import { Guard } from './guard.ts';
-import { createAuthorizedReads } from '../endpoint/permitted-reads.ts';
+import { createAuthorizedReads } from '../endpoint/authorized-reads.ts';
 import { SESSION_ENDPOINTS } from '../admin/session.ts';
 import { AppliedIndexWaiter } from '../state/applied-index.ts';
-import { ContactMonitor } from '../state/contacts.ts';
+import { ContactMonitor } from '../state/contact-monitor.ts';
 import type { ErrorLog, Problem } from '../wire/problem.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { PAGE } from '../page/page.ts';
 import { ParkedClaims } from '../state/parked-claims.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { LEGACY_ENDPOINTS } from '../compat/source-endpoints.ts';
+import { LEGACY_ENDPOINTS } from '../compat/legacy-endpoints.ts';
 import {
   NOT_AN_UPGRADE,
   STREAM_PATH,
@@ -44,7 +44,7 @@ import {
   type RequestContext,
   type ServerContext,
 } from '../endpoint/endpoint.ts';
-import { withStrictChecks } from '../endpoint/exact-request.ts';
+import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { JOBS } from '../routes/jobs.ts';
 import { LOCKS } from '../routes/locks.ts';
 import { LOG } from '../routes/log.ts';
@@ -55,7 +55,7 @@ import { PEERS_PATH, servePeers } from './peers.ts';
 import { QUEUES } from '../routes/queues.ts';
 import { RAFT } from '../admin/raft.ts';
 import { serveRelay } from './relay.ts';
-import { type Exchange, FastifyEndpointRequest, send } from '../endpoint/sending.ts';
+import { type Exchange, FastifyEndpointRequest, send } from '../endpoint/fastify-adapter.ts';
 import { SERVICE } from '../admin/service.ts';
 import { NODES } from '../routes/nodes.ts';
 import { UPGRADE } from '../admin/upgrade.ts';

@@ -29,13 +29,13 @@ import {
   parseFrameText,
   unknownMember,
 } from './messages.ts';
-import { FrameSender, STALL_MS_MAX } from './outlet.ts';
+import { FrameSender, STALL_MS_MAX } from './frame-sender.ts';
 import { type ResponseDetail, Proposals } from './proposals.ts';
 import { Reads } from './reads.ts';
 import { Replies } from './replies.ts';
-import type { TimeSlicer } from './slices.ts';
+import type { TimeSlicer } from './time-slicer.ts';
 import { Subscription, type SubscriptionEnd, type SubscriptionOptions } from './subscription.ts';
-import { type SubscriptionHandle, NullSubscription } from './unsubscribed.ts';
+import { type SubscriptionHandle, NullSubscription } from './null-subscription.ts';
 
 /** The close codes that the server sends. Clients choose their next action by the code. */
 export const CLOSE = {

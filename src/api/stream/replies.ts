@@ -10,7 +10,7 @@
  */
 import { problem, type Problem } from '../wire/problem.ts';
 import type { Ref } from './messages.ts';
-import type { FrameSender } from './outlet.ts';
+import type { FrameSender } from './frame-sender.ts';
 
 /** The maximum number of in-flight messages per connection. Further messages are rejected with `backpressure`. */
 const UNDER_WAY_MAX = 4096;

@@ -19,10 +19,10 @@ import { formatMib } from '../../base/byte-budget.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { rowBytes } from '../../protocols/group/node-memory.ts';
 import type { Access } from '../access/access.ts';
-import type { ReadHandlerFactory } from '../endpoint/permitted-reads.ts';
+import type { ReadHandlerFactory } from '../endpoint/authorized-reads.ts';
 import type { Caller } from '../access/roles.ts';
 import type { AppliedIndexWaiter } from '../state/applied-index.ts';
-import type { ContactMonitor } from '../state/contacts.ts';
+import type { ContactMonitor } from '../state/contact-monitor.ts';
 import { CUT_OFF } from '../state/group-contact.ts';
 import { HISTORY_HEADER } from '../wire/history.ts';
 import type { Metrics } from '../metrics/metrics.ts';
@@ -34,11 +34,11 @@ import { unknownGroup } from '../endpoint/query.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { TYPE_FILTER } from '../validation/type-filter.ts';
 import { FRAME_BYTES_MAX } from '../../base/json.ts';
-import { catchUpToCursor } from './ahead.ts';
+import { catchUpToCursor } from './cursor-wait.ts';
 import type { Filter } from './batch.ts';
 import { CLOSE, Connection } from './connection.ts';
 import { GROUP_RING_BYTES_MAX, Hub } from './hub.ts';
-import { TimeSlicer } from './slices.ts';
+import { TimeSlicer } from './time-slicer.ts';
 
 /** The maximum number of open websockets. Further upgrades are rejected with `backpressure`. */
 const CONNECTIONS_MAX = 10_000;

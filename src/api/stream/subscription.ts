@@ -16,7 +16,7 @@
  * A node limits the number of subscribers that read the log concurrently. At that limit, a subscriber with a slow
  * client stops reading and resumes later.
  */
-import { Compacted } from '../../log/format/fault.ts';
+import { Compacted } from '../../log/format/log-error.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
@@ -26,7 +26,7 @@ import type { NodeMemory } from '../../protocols/group/node-memory.ts';
 import { entryText } from '../endpoint/entry-text.ts';
 import { type Batch, type Filter, BatchBuilder, type Item } from './batch.ts';
 import type { Hub } from './hub.ts';
-import type { FrameSender } from './outlet.ts';
+import type { FrameSender } from './frame-sender.ts';
 
 /** The id of the subscription that the URL's query creates. */
 const IMPLICIT = 1;

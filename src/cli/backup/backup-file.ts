@@ -15,11 +15,11 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
-import { damageError } from '../../log/format/fault.ts';
+import { damageError } from '../../log/format/log-error.ts';
 import { groupBytes } from '../../log/format/group.ts';
 import { keyWithNumber } from '../../log/store/keys.ts';
 import type { AuditRecord } from '../../log/format/audit-record.ts';
-import type { AuditSource, AuditSnapshot } from '../../projections/history/evidence.ts';
+import type { AuditSource, AuditSnapshot } from '../../projections/history/audit-source.ts';
 import { projectionsOf } from '../../projections/registry.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { decodeRecords } from '../log/recorded-bytes.ts';

@@ -16,7 +16,7 @@ import { syncDirectory } from '../../log/store/directory.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import { readUint64 } from '../../log/format/integer.ts';
 import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
-import type { AuditSource } from '../../projections/history/evidence.ts';
+import type { AuditSource } from '../../projections/history/audit-source.ts';
 import { type GroupRow, GROUPS } from '../../projections/groups/group-table.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
@@ -30,7 +30,7 @@ import type { Report } from '../terminal/report.ts';
 import { withNode, type Service } from '../terminal/connection.ts';
 import { MAIN } from './backup-file.ts';
 import { BackupWriter } from './backup-writer.ts';
-import { wrapDiskError } from './disk-fault.ts';
+import { wrapDiskError } from './disk-error.ts';
 import { type VerifiedBackup, withVerifiedBackup } from './verified-backup.ts';
 
 const STATUS = z.object({ cluster: z.object({ cluster_id: z.string() }) });

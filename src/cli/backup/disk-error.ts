@@ -1,5 +1,5 @@
 /** Converts file system write errors into messages for the user. */
-import { codeOf } from '../../log/format/fault.ts';
+import { codeOf } from '../../log/format/log-error.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 
 const REASONS: Readonly<Record<string, string>> = {

@@ -19,7 +19,7 @@ import { Log } from '../../log/log.ts';
 import { recordLocation } from '../../log/recovery/copy-detector.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
-import type { AuditSnapshot } from '../../projections/history/evidence.ts';
+import type { AuditSnapshot } from '../../projections/history/audit-source.ts';
 import {
   baseHistory,
   historyFrames,
@@ -36,7 +36,7 @@ import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
 import { ownCommand, shellQuote } from '../terminal/this-command.ts';
 import { requireIntact, liveGroups } from './backup.ts';
-import { wrapDiskError } from './disk-fault.ts';
+import { wrapDiskError } from './disk-error.ts';
 import {
   type VerifiedBackup,
   type VerifiedSection,

@@ -7,7 +7,7 @@ import { formatColumns } from '../terminal/layout.ts';
 import { type Report, printReport } from '../terminal/report.ts';
 import { LocalCluster, type NodePlan } from './local-cluster.ts';
 import type { LocalNode, NodeExit } from './local-node.ts';
-import { ensureLocalSecret } from './own-secret.ts';
+import { ensureLocalSecret } from './local-secret.ts';
 import { allocatePorts } from './ports.ts';
 import { ownCommand } from '../terminal/this-command.ts';
 

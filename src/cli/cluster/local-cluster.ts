@@ -13,7 +13,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Screen } from '../terminal/screen.ts';
 import { LocalNode, type LocalNodeOptions, type NodeExit } from './local-node.ts';
-import { summarizeLine } from './node-line.ts';
+import { summarizeLine } from './log-summary.ts';
 
 /** Timeout from launch until every node is ready. */
 const READY_MS_MAX = 60_000;

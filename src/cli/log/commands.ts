@@ -18,7 +18,7 @@ import { logRepair, type RepairCommandOptions } from './repair.ts';
 import { logReplay, type ReplayCommandOptions } from './replay.ts';
 import { logStat } from './stat.ts';
 import { logVerify } from './verify.ts';
-import type { LogOptions } from './choose.ts';
+import type { LogOptions } from './open-log.ts';
 import type { Exit } from '../terminal/exit.ts';
 import { parseNames } from '../terminal/arguments.ts';
 import type { FollowOptions } from './follow.ts';

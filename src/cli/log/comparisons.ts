@@ -1,5 +1,5 @@
 /** Compares the result of a replay with the running node, the newest agreed root and the newest snapshot. */
-import type { AuditSnapshot } from '../../projections/history/evidence.ts';
+import type { AuditSnapshot } from '../../projections/history/audit-source.ts';
 import type { ReplayResult } from '../../projections/history/replay.ts';
 import { diffRoots, verifySnapshotRoots } from '../../projections/history/verify.ts';
 import type { SnapshotRoots } from '../../projections/machine/snapshot.ts';

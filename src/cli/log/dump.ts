@@ -6,7 +6,7 @@ import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import { truncateToWidth, escapeControls } from '../terminal/text.ts';
 import type { Format } from '../terminal/report.ts';
-import { withLog, type LogOptions } from './choose.ts';
+import { withLog, type LogOptions } from './open-log.ts';
 import { formatEntryLine } from './entry-line.ts';
 import { formatDamage } from './findings.ts';
 import { type Selection, selectEntries } from './selection.ts';

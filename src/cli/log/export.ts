@@ -3,12 +3,12 @@
  * `recorded-bytes.ts`). An export to a file can be interrupted and resumed.
  */
 import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
-import type { AuditSource } from '../../projections/history/evidence.ts';
+import type { AuditSource } from '../../projections/history/audit-source.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import { formatCount, formatSize } from '../terminal/layout.ts';
 import { type Progress, createProgress } from '../terminal/progress.ts';
-import { withLog, type LogOptions } from './choose.ts';
+import { withLog, type LogOptions } from './open-log.ts';
 import { formatEntryLine } from './entry-line.ts';
 import {
   ExportFile,

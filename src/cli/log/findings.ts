@@ -1,6 +1,6 @@
 /** Formats audit findings with their location, byte offset and problem, and provides the repair advice. */
 import type { AuditDamage } from '../../log/format/audit-record.ts';
-import type { Finding } from '../../projections/history/evidence.ts';
+import type { Finding } from '../../projections/history/audit-source.ts';
 import { formatColumns } from '../terminal/layout.ts';
 import type { Screen } from '../terminal/screen.ts';
 

@@ -8,11 +8,11 @@ import { cloneStopped } from '../../log/offline/clone.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import { storeDirectory } from '../../log/recovery/open.ts';
 import type { SnapshotStore } from '../../log/snapshots/snapshot-file.ts';
-import type { AuditSnapshot } from '../../projections/history/evidence.ts';
+import type { AuditSnapshot } from '../../projections/history/audit-source.ts';
 import { projectionsOf } from '../../projections/registry.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
-import { isNodeRunning } from '../terminal/living-node.ts';
-import { removeOnExit } from './removed-with-us.ts';
+import { isNodeRunning } from '../terminal/node-liveness.ts';
+import { removeOnExit } from './remove-on-exit.ts';
 import type { LogSource } from './source.ts';
 
 /**

@@ -5,7 +5,7 @@
 import { fromEnvironment } from '../../config/sources.ts';
 import { path } from '../../config/values.ts';
 import type { StoreDefect } from '../../log/offline/archive.ts';
-import type { Finding } from '../../projections/history/evidence.ts';
+import type { Finding } from '../../projections/history/audit-source.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { addressesIn, type ConnectionFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';

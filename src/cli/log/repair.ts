@@ -5,10 +5,10 @@ import { REPAIR_FILE, repairLog, type RepairRecord } from '../../log/offline/rep
 import { EXIT } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns } from '../terminal/layout.ts';
-import { isNodeRunning } from '../terminal/living-node.ts';
+import { isNodeRunning } from '../terminal/node-liveness.ts';
 import type { Report } from '../terminal/report.ts';
 import { assertLog } from './offline.ts';
-import { removeOnExit } from './removed-with-us.ts';
+import { removeOnExit } from './remove-on-exit.ts';
 import { ownCommand, shellQuote } from '../terminal/this-command.ts';
 
 export interface RepairCommandOptions {

@@ -5,13 +5,13 @@
 import { performance } from 'node:perf_hooks';
 import { replay, type ReplayResult, type ReplayStop } from '../../projections/history/replay.ts';
 import { firstStart } from '../../projections/history/verify.ts';
-import type { AuditSnapshot } from '../../projections/history/evidence.ts';
+import type { AuditSnapshot } from '../../projections/history/audit-source.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns, formatNumber, formatSeconds } from '../terminal/layout.ts';
 import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import { storeFindings, withLog, type LogOptions } from './choose.ts';
+import { storeFindings, withLog, type LogOptions } from './open-log.ts';
 import { type Comparison, compareReplay } from './comparisons.ts';
 import { REPAIR_ADVICE } from './findings.ts';
 import type { LogSource } from './source.ts';

@@ -2,7 +2,7 @@
 import { TYPE_FILTER } from '../../api/validation/type-filter.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import type { AuditRecord } from '../../log/format/audit-record.ts';
-import type { AuditSource } from '../../projections/history/evidence.ts';
+import type { AuditSource } from '../../projections/history/audit-source.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 
 export interface Selection {

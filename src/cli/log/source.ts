@@ -2,7 +2,7 @@
  * The source of a log, which is either the directory of a stopped node or a running node. Both provide the same
  * `AuditSource` interface, so every audit runs on either.
  */
-import type { AuditSource } from '../../projections/history/evidence.ts';
+import type { AuditSource } from '../../projections/history/audit-source.ts';
 import type { StoreDefect } from '../../log/offline/archive.ts';
 
 /** A log, open for reading. */

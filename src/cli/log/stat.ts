@@ -1,13 +1,13 @@
 /** `quorate log stat` summarizes the contents of a log without folding it. */
 import type { Entry } from '../../log/format/command.ts';
-import type { AuditSource } from '../../projections/history/evidence.ts';
+import type { AuditSource } from '../../projections/history/audit-source.ts';
 import { survey, type Survey } from '../../projections/history/survey.ts';
 import { EXIT } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns, formatNumber, formatTime, formatSize } from '../terminal/layout.ts';
 import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import { storeFindings, withLog, type LogOptions } from './choose.ts';
+import { storeFindings, withLog, type LogOptions } from './open-log.ts';
 import type { LogSource } from './source.ts';
 
 export function logStat(invocation: Invocation, options: LogOptions): Promise<Report> {

@@ -1,12 +1,12 @@
 /** `quorate log verify` cross-checks the frames, digests, snapshots and agreed roots of a log. */
 import { verify, type VerifyResult } from '../../projections/history/verify.ts';
-import type { Finding } from '../../projections/history/evidence.ts';
+import type { Finding } from '../../projections/history/audit-source.ts';
 import { EXIT } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns, formatCount } from '../terminal/layout.ts';
 import { MultiPassProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import { storeFindings, withLog, type LogOptions } from './choose.ts';
+import { storeFindings, withLog, type LogOptions } from './open-log.ts';
 import { REPAIR_ADVICE, formatFindings } from './findings.ts';
 import type { LogSource } from './source.ts';
 

@@ -8,7 +8,12 @@ import { formatRelativeTime, formatNumber } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
 import { setServiceAction, type Service, type CommandContext } from '../terminal/connection.ts';
 import { listCall, listReport, type ListFlags, addListOptions } from '../terminal/listing.ts';
-import { writeCall, addWriteOptions, type WriteFlags, writeReport } from '../terminal/writing.ts';
+import {
+  writeCall,
+  addWriteOptions,
+  type WriteFlags,
+  writeReport,
+} from '../terminal/write-options.ts';
 
 export function addGroupCommands(
   program: Command,

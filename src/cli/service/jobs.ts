@@ -20,7 +20,12 @@ import {
   type ListFlags,
   addListOptions,
 } from '../terminal/listing.ts';
-import { writeCall, addWriteOptions, type WriteFlags, writeReport } from '../terminal/writing.ts';
+import {
+  writeCall,
+  addWriteOptions,
+  type WriteFlags,
+  writeReport,
+} from '../terminal/write-options.ts';
 
 /** The job statuses of the API. */
 const STATUSES = [

@@ -21,7 +21,12 @@ import {
   type ListFlags,
   addListOptions,
 } from '../terminal/listing.ts';
-import { writeCall, addWriteOptions, type WriteFlags, writeReport } from '../terminal/writing.ts';
+import {
+  writeCall,
+  addWriteOptions,
+  type WriteFlags,
+  writeReport,
+} from '../terminal/write-options.ts';
 
 const MIB = 2 ** 20;
 /** The node states of the API. */

@@ -20,7 +20,12 @@ import {
 } from '../terminal/listing.ts';
 import { addResourceOptions } from './work-commands.ts';
 import { formatRequirements, requirementsOf, type ResourceFlags } from './work.ts';
-import { writeCall, addWriteOptions, type WriteFlags, writeReport } from '../terminal/writing.ts';
+import {
+  writeCall,
+  addWriteOptions,
+  type WriteFlags,
+  writeReport,
+} from '../terminal/write-options.ts';
 
 export function addTrainingCommands(
   program: Command,

@@ -22,7 +22,12 @@ import {
   type ListFlags,
   addListOptions,
 } from '../terminal/listing.ts';
-import { writeCall, addWriteOptions, type WriteFlags, writeReport } from '../terminal/writing.ts';
+import {
+  writeCall,
+  addWriteOptions,
+  type WriteFlags,
+  writeReport,
+} from '../terminal/write-options.ts';
 
 export function addWebhookCommands(
   program: Command,

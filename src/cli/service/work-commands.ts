@@ -24,7 +24,7 @@ import {
   retryWork,
   showWork,
 } from './work.ts';
-import { addWriteOptions } from '../terminal/writing.ts';
+import { addWriteOptions } from '../terminal/write-options.ts';
 
 /** The item statuses of the API. */
 export const STATUSES = [

@@ -7,7 +7,7 @@ import type { Report } from '../terminal/report.ts';
 import { escapeControls } from '../terminal/text.ts';
 import type { Service } from '../terminal/connection.ts';
 import { formatFields, listCall, listReport, type ListFlags } from '../terminal/listing.ts';
-import { factText, writeCall, type WriteFlags, writeReport } from '../terminal/writing.ts';
+import { factText, writeCall, type WriteFlags, writeReport } from '../terminal/write-options.ts';
 
 export interface ResourceFlags {
   readonly gpu?: { readonly model: string; readonly count: number };

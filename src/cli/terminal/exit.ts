@@ -2,7 +2,7 @@
  * Defines the exit codes, and maps errors to them. An error that the user can fix is printed as a short message. Only
  * internal errors are printed with a stack trace.
  */
-import { type LogErrorCode, LogError } from '../../log/format/fault.ts';
+import { type LogErrorCode, LogError } from '../../log/format/log-error.ts';
 
 export const EXIT = {
   fine: 0,

@@ -2,7 +2,7 @@
  * `quorate agent` registers a machine that stores no log as a fleet node, and sends its heartbeats until it is stopped.
  */
 import { connect, type QuorateError } from '../../client/client.ts';
-import { isTransient } from '../../client/retrying.ts';
+import { isTransient } from '../../client/retry-policy.ts';
 import { HostMonitor } from '../../node/services/host-load.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
@@ -10,9 +10,9 @@ import type { Registration } from '../../protocols/fleet/registration.ts';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
-import { wrapClientError } from './fault.ts';
-import { type GossipFlags, GossipRunner } from './gossiping.ts';
-import { HeartbeatLoop } from './reporting.ts';
+import { wrapClientError } from './client-error.ts';
+import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
+import { HeartbeatLoop } from './heartbeat-loop.ts';
 import { onTerminate } from './signals.ts';
 
 export interface MachineOptions {

@@ -9,8 +9,8 @@
  */
 import type { Client, NewNode } from '../../client/client.ts';
 import { QuorateError } from '../../client/client.ts';
-import { isTransient } from '../../client/retrying.ts';
-import { pauseUnlessAborted } from '../../client/waiting.ts';
+import { isTransient } from '../../client/retry-policy.ts';
+import { pauseUnlessAborted } from '../../client/deadlines.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { HostMonitor } from '../../node/services/host-load.ts';
 import type { HeartbeatResult } from '../../protocols/fleet/fleet.ts';
@@ -18,7 +18,7 @@ import { type Registration, mergeRegistration } from '../../protocols/fleet/regi
 import { Reporter } from '../../protocols/fleet/reporter.ts';
 import type { Report } from '../../protocols/fleet/report.ts';
 import type { Invitation } from '../../protocols/swim/invitation.ts';
-import type { GossipRunner } from './gossiping.ts';
+import type { GossipRunner } from './gossip-runner.ts';
 
 /** The heartbeat interval until the service has returned one. */
 const INTERVAL_MS: Milliseconds = 5_000;

@@ -19,10 +19,10 @@ import type { Invocation, Screen } from '../terminal/screen.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
 import { escapeControls } from '../terminal/text.ts';
 import { registrationOf } from './agent.ts';
-import { wrapClientError } from './fault.ts';
-import { type GossipFlags, GossipRunner } from './gossiping.ts';
+import { wrapClientError } from './client-error.ts';
+import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
 import { runItem } from './item-process.ts';
-import { HeartbeatLoop } from './reporting.ts';
+import { HeartbeatLoop } from './heartbeat-loop.ts';
 import { onTerminate } from './signals.ts';
 
 export interface WorkerOptions extends ConnectionFlags, GossipFlags {

@@ -23,7 +23,7 @@
  * 6, and compactions take a ninth of the CPU time of three busy nodes. Only `interleaved-store.ts` uses physical keys.
  * A store of format 1 is not interleaved.
  */
-import { damageError } from '../format/fault.ts';
+import { damageError } from '../format/log-error.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import { PAGE_ENTRIES } from '../format/outcome-page.ts';
 

@@ -4,9 +4,9 @@
  */
 import { type Iterator, type IteratorOptions, Level } from 'level';
 import { makeDirectory } from '../store/directory.ts';
-import { toLogError } from '../format/fault.ts';
+import { toLogError } from '../format/log-error.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { DirectorySync } from './name-sync.ts';
+import { DirectorySync } from './directory-sync.ts';
 import {
   type Pair,
   type Range,

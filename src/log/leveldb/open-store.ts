@@ -2,7 +2,7 @@
  * Opens the store of a log. Keys are interleaved unless the store has format 1, which writes them to LevelDB unchanged.
  * The format is read from the store's identity. If the identity is lost, format 1 is recognized by its keys.
  */
-import { toLogError } from '../format/fault.ts';
+import { toLogError } from '../format/log-error.ts';
 import { FORMAT_VERSION, readIdentity } from '../store/identity.ts';
 import { InterleavedStore } from './interleaved-store.ts';
 import { EVERY_LINK, everyGroup, KIND } from '../store/keys.ts';

@@ -10,7 +10,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { namesIn } from '../store/directory.ts';
-import { damageError } from '../format/fault.ts';
+import { damageError } from '../format/log-error.ts';
 import { CLEAN_EXIT_KEY } from '../store/keys.ts';
 import { parseManifest, oldestLogFileOf } from './manifest.ts';
 import { eraseDamage, payloadsIn, type RecordScan, scanRecords } from './records.ts';

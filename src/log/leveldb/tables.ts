@@ -16,9 +16,9 @@
 import { open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isNotFound } from '../store/directory.ts';
-import { toLogError } from '../format/fault.ts';
+import { toLogError } from '../format/log-error.ts';
 import { fileNumber, type LiveTable } from './manifest.ts';
-import { rebuildTable, readerOf } from './mending.ts';
+import { rebuildTable, readerOf } from './table-repair.ts';
 import { readWithZeroFill, describeReadError } from './unreadable.ts';
 import { dataFlaws, readTableMetadata, type TableFlaw, type TableMetadata } from './table.ts';
 

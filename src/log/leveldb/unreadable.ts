@@ -1,6 +1,6 @@
 /** Handles files that the disk can no longer read completely. */
 import { type FileHandle, open, readFile } from 'node:fs/promises';
-import { codeOf, damageError, toLogError } from '../format/fault.ts';
+import { codeOf, damageError, toLogError } from '../format/log-error.ts';
 
 /** The error codes for a bad sector and for a checksum mismatch in ext4, XFS or btrfs. */
 const CODES: ReadonlySet<unknown> = new Set(['EIO', 'EBADMSG', 'EUCLEAN']);

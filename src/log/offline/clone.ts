@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { Level } from 'level';
 import { namesIn, ignoreNotFound } from '../store/directory.ts';
-import { toLogError, LogError } from '../format/fault.ts';
+import { toLogError, LogError } from '../format/log-error.ts';
 import { isUnreadable, readWithZeroFill } from '../leveldb/unreadable.ts';
 import { readNodeFile, type RunningNode } from '../store/node-file.ts';
 import { snapshotDirectory, storeDirectory } from '../recovery/open.ts';

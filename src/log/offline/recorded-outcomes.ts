@@ -10,7 +10,7 @@ import {
   pageDigest,
   pageOf,
 } from '../format/outcome-page.ts';
-import type { OutcomePageReader } from '../read/recorded-pages.ts';
+import type { OutcomePageReader } from '../read/outcome-page-reader.ts';
 import type {
   BareAuditRecord,
   AuditDamage,

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { type Chain, readChain, groupMapKey } from '../recovery/chain-check.ts';
 import { cloneStopped, type IsRunning, type TempDirectoryFactory } from './clone.ts';
 import { contentsOf, syncDirectory, syncFiles } from '../store/directory.ts';
-import { findingOf, LogError } from '../format/fault.ts';
+import { findingOf, LogError } from '../format/log-error.ts';
 import { fileSystem } from '../store/files.ts';
 import { type GroupLog, GroupLogs } from '../read/group-log.ts';
 import { createIdentity, type Identity, readIdentity } from '../store/identity.ts';
@@ -29,7 +29,7 @@ import { Rewriter } from './rewriter.ts';
 import { type Salvage, salvage } from './salvage.ts';
 import { copySnapshots, type SkippedSnapshot } from './salvage-snapshots.ts';
 import type { Store } from '../store/store.ts';
-import { TruncatedBlocks } from './taken-back.ts';
+import { TruncatedBlocks } from './truncated-blocks.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { assertNoLostBatches } from '../store/last-batch-marker.ts';
 

@@ -1,5 +1,5 @@
 /** Copies the snapshots that the salvaged logs cover, and verifies the SHA-256 of each while copying. */
-import { toLogError } from '../format/fault.ts';
+import { toLogError } from '../format/log-error.ts';
 import type { GroupId } from '../format/group.ts';
 import type { Salvage } from './salvage.ts';
 import { SnapshotStore } from '../snapshots/snapshot-file.ts';

@@ -13,7 +13,7 @@ import {
   slice,
 } from '../store/block.ts';
 import type { LastTouch } from '../recovery/chain-check.ts';
-import { findingOf } from '../format/fault.ts';
+import { findingOf } from '../format/log-error.ts';
 import { decodeFloor, encodeFloor, ORIGIN, type Position } from '../store/floor.ts';
 import type { GroupLog } from '../read/group-log.ts';
 import type { GroupId } from '../format/group.ts';
@@ -25,7 +25,7 @@ import type { Rewriter } from './rewriter.ts';
 import { storedChecksumOf } from '../format/checked-value.ts';
 import { type Pair, pairs, type Store } from '../store/store.ts';
 import { blockKey } from '../read/stored-blocks.ts';
-import type { TruncatedBlocks } from './taken-back.ts';
+import type { TruncatedBlocks } from './truncated-blocks.ts';
 
 /** The result of salvaging one group. */
 export interface Salvage {

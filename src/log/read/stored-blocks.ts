@@ -3,7 +3,7 @@
  * against their key and their neighbours. A gap is reported as damage and never shortens the result silently.
  */
 import { type Chunk, decodeBlock } from '../store/block.ts';
-import { Compacted, damageError, type LogError } from '../format/fault.ts';
+import { Compacted, damageError, type LogError } from '../format/log-error.ts';
 import { groupName } from '../format/group.ts';
 import type { GroupLog } from './group-log.ts';
 import { keyWithNumber, numberedRange, numberOf } from '../store/keys.ts';

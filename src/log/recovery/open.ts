@@ -10,7 +10,7 @@
 import { join } from 'node:path';
 import type { ChainEnd } from '../store/batch-chain.ts';
 import { wasCleanExit } from '../store/clean-exit.ts';
-import { damageError, LogError } from '../format/fault.ts';
+import { damageError, LogError } from '../format/log-error.ts';
 import type { Files } from '../store/files.ts';
 import { GroupLogs } from '../read/group-log.ts';
 import {

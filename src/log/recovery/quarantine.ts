@@ -18,7 +18,7 @@
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isNotFound, namesIn, syncDirectory } from '../store/directory.ts';
-import { toLogError, LogError } from '../format/fault.ts';
+import { toLogError, LogError } from '../format/log-error.ts';
 import { snapshotDirectory, storeDirectory } from './open.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { lastBatchFile } from '../store/last-batch-marker.ts';

@@ -8,7 +8,7 @@
 import { type BlockCheck, checkBlock, type Chunk, decodeBlock } from '../store/block.ts';
 import { type Chain, readChain, type LastTouch, groupMapKey } from './chain-check.ts';
 import { groupRangesOf } from '../write/edit.ts';
-import { damageError } from '../format/fault.ts';
+import { damageError } from '../format/log-error.ts';
 import { decodeFloor, type Position } from '../store/floor.ts';
 import { GroupLog, type GroupLogs } from '../read/group-log.ts';
 import type { GroupId } from '../format/group.ts';

@@ -26,7 +26,7 @@ import assert from 'node:assert/strict';
 import { createHash, type Hash } from 'node:crypto';
 import { join } from 'node:path';
 import { isNotFound, ignoreNotFound } from '../store/directory.ts';
-import { codeOf, toLogError, LogError } from '../format/fault.ts';
+import { codeOf, toLogError, LogError } from '../format/log-error.ts';
 import { type Files, fileSystem, type OpenFile } from '../store/files.ts';
 import { type GroupId, groupBytes } from '../format/group.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';

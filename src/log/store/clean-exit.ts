@@ -7,7 +7,7 @@
  * value  [4: crc32 of key ‖ rest][8: number of the last batch]
  * ```
  */
-import { damageError } from '../format/fault.ts';
+import { damageError } from '../format/log-error.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import { CLEAN_EXIT_KEY } from './keys.ts';
 import { writeChecksum, CHECKSUM_BYTES, readCheckedValue } from '../format/checked-value.ts';

@@ -2,7 +2,7 @@
 import { mkdir, open, readdir } from 'node:fs/promises';
 import { platform } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { toLogError } from '../format/fault.ts';
+import { toLogError } from '../format/log-error.ts';
 
 /** Returns the names in a directory, or an empty list if the directory does not exist. */
 export async function namesIn(directory: string): Promise<readonly string[]> {

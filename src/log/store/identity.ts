@@ -11,7 +11,7 @@
  * the votes and acknowledgements of the old store do not count for it. The node needs no special recovery mode: it
  * joins as a learner and becomes a voter again once it has caught up.
  */
-import { damageError, LogError } from '../format/fault.ts';
+import { damageError, LogError } from '../format/log-error.ts';
 import { IDENTITY_KEY } from './keys.ts';
 import { withChecksum, readCheckedValue } from '../format/checked-value.ts';
 import type { Store } from './store.ts';

@@ -14,7 +14,7 @@
  *
  * See `group.ts` for the encoding of `[group]`, and `interleaving.ts` for the mapping to physical keys in LevelDB.
  */
-import { damageError, type LogError } from '../format/fault.ts';
+import { damageError, type LogError } from '../format/log-error.ts';
 import { type GroupId, groupBytes, readGroup } from '../format/group.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import type { Range } from './store.ts';

@@ -20,7 +20,7 @@
  * store.
  */
 import { join } from 'node:path';
-import { damageError } from '../format/fault.ts';
+import { damageError } from '../format/log-error.ts';
 import type { Files, InPlaceFile } from './files.ts';
 import { readUint64, writeUint64 } from '../format/integer.ts';
 import { CHECKSUM_BYTES, writeChecksum, readCheckedValue } from '../format/checked-value.ts';

@@ -9,7 +9,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isNotFound } from './directory.ts';
-import { toLogError } from '../format/fault.ts';
+import { toLogError } from '../format/log-error.ts';
 
 export interface RunningNode {
   readonly pid: number;

@@ -7,7 +7,7 @@ import type { TlsSource } from '../../protocols/transport/certificates.ts';
 import { TcpNetwork } from '../../protocols/transport/tcp-network.ts';
 import { yieldTurn, realClock } from '../../base/real-clock.ts';
 import { WebSocket } from 'ws';
-import type { Route } from '../../protocols/transport/names.ts';
+import type { Route } from '../../protocols/transport/host-resolver.ts';
 import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
 
 export interface ClusterNetworkOptions {

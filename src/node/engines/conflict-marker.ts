@@ -7,7 +7,7 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { isNotFound, syncDirectory } from '../../log/store/directory.ts';
-import { toLogError, LogError } from '../../log/format/fault.ts';
+import { toLogError, LogError } from '../../log/format/log-error.ts';
 
 const FILE_NAME = 'second-cluster.json';
 

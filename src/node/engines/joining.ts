@@ -4,7 +4,10 @@ import type { ClusterConfig } from '../../config/cluster.ts';
 import type { Config } from '../../config/config.ts';
 import type { Log } from '../../log/log.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { ClusterJoiner, type ClusterJoinerOptions } from '../../protocols/membership/joining.ts';
+import {
+  ClusterJoiner,
+  type ClusterJoinerOptions,
+} from '../../protocols/membership/cluster-joiner.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
 import { addressesOf, markMustJoin } from './known-peers.ts';
 import { realClock } from '../../base/real-clock.ts';

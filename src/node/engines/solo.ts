@@ -1,6 +1,6 @@
 /** Starts the engine of a standalone node, whose log has no other members. */
 import type { Config } from '../../config/config.ts';
-import { LogError } from '../../log/format/fault.ts';
+import { LogError } from '../../log/format/log-error.ts';
 import type { Log } from '../../log/log.ts';
 import { NO_MEMBERS } from '../../log/format/members.ts';
 import type { StartEngine } from '../../protocols/engine.ts';

@@ -16,7 +16,7 @@ import {
   requestSeed,
   type Invitation,
 } from '../../protocols/swim/invitation.ts';
-import { deriveGossipKey } from '../../protocols/swim/seal.ts';
+import { deriveGossipKey } from '../../protocols/swim/packet-cipher.ts';
 import { isLoopback, parseAddress } from '../../protocols/transport/address.ts';
 import type { NodeRpc } from '../../protocols/transport/router.ts';
 import { realClock } from '../../base/real-clock.ts';

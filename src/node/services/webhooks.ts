@@ -19,7 +19,7 @@ import type { Group } from '../../protocols/group/group.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { Deliveries } from '../../protocols/webhooks/deliveries.ts';
 import { Keyring } from '../../protocols/webhooks/keyring.ts';
-import { post } from '../../protocols/webhooks/posting.ts';
+import { post } from '../../protocols/webhooks/post.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 

@@ -100,10 +100,10 @@ function checkAssignable({ job_id }: JobFields, tables: ReadonlyTables): Refusal
 
 const assignSchema = jobSchema.extend({ node_id: IDENTIFIER });
 
-function assign(ruling: RuleContext, job: z.output<typeof assignSchema>): Decision {
-  const obstacle = checkAssignable(job, ruling.tables);
+function assign(ctx: RuleContext, job: z.output<typeof assignSchema>): Decision {
+  const obstacle = checkAssignable(job, ctx.tables);
   if (obstacle !== undefined) return obstacle;
-  ruling.emit<Facts>({ type: 'job_assigned', ...job, token: ruling.token });
+  ctx.emit<Facts>({ type: 'job_assigned', ...job, token: ctx.token });
   return undefined;
 }
 
@@ -115,20 +115,17 @@ const placeSchema = jobSchema.extend({
 /** Used under rules version 1, which has no `nodes` table and rules out no candidate. */
 const NONE_RULED_OUT: { readonly ruled_out?: readonly RuledOutNode[] } = {};
 
-function place(
-  ruling: RuleContext,
-  { candidates, ...job }: z.output<typeof placeSchema>,
-): Decision {
+function place(ctx: RuleContext, { candidates, ...job }: z.output<typeof placeSchema>): Decision {
   // Rules version 1 uses only the candidate data in the command.
   const known =
-    ruling.rules < 2 ? NONE_RULED_OUT : { ruled_out: findRuledOut(ruling.tables, candidates) };
+    ctx.rules < 2 ? NONE_RULED_OUT : { ruled_out: findRuledOut(ctx.tables, candidates) };
   const chosen = firstFit(candidates, known.ruled_out);
   if (chosen === undefined) return refuseNoCandidate(candidates, known.ruled_out);
   const { node_id } = chosen;
-  const obstacle = assign(ruling, Object.assign({}, job, { node_id }));
+  const obstacle = assign(ctx, Object.assign({}, job, { node_id }));
   if (obstacle !== undefined) return obstacle;
   const placed = { job_id: job.job_id, chosen: node_id, candidates };
-  ruling.emit<Facts>({ type: 'job_placed', ...placed, ...known });
+  ctx.emit<Facts>({ type: 'job_placed', ...placed, ...known });
   return undefined;
 }
 
@@ -149,8 +146,8 @@ const MOVED_MAX = 1000;
  * Reassigns the jobs of a node that died or left to the next best nodes. A job that no node can take stays assigned
  * until its node returns.
  */
-export function moveJobsOf(ruling: RuleContext, from_node_id: string): void {
-  const { tables, token } = ruling;
+export function moveJobsOf(ctx: RuleContext, from_node_id: string): void {
+  const { tables, token } = ctx;
   const jobs = ['assigned', 'running'].flatMap((status) => [
     ...tables.of(ASSIGNMENTS).select('by_node', [from_node_id, status]),
   ]);
@@ -161,7 +158,7 @@ export function moveJobsOf(ruling: RuleContext, from_node_id: string): void {
     const node_id = chooseNextNode(tables, job_id, takers);
     if (node_id === undefined) continue;
     const moved = { job_id, node_id, token, from_node_id, reassigned_count: count + 1 };
-    ruling.emit<Facts>({ type: 'job_reassigned', ...moved });
+    ctx.emit<Facts>({ type: 'job_reassigned', ...moved });
   }
 }
 
@@ -188,52 +185,52 @@ function refuseEnded({ status }: AssignmentRow): Refusal {
 
 /** Calls `decide` if the caller holds the assignment, and refuses the command otherwise. */
 function decideAsHolder(
-  ruling: RuleContext,
+  ctx: RuleContext,
   claim: Claim,
   decide: (row: AssignmentRow) => Decision,
 ): Decision {
-  const grip = checkHolder(ruling, claim);
+  const grip = checkHolder(ctx, claim);
   return grip.kind === 'refused' ? grip : decide(grip.row);
 }
 
-function start(ruling: RuleContext, claim: Claim): Decision {
-  return decideAsHolder(ruling, claim, ({ job_id, node_id, token, status }) => {
+function start(ctx: RuleContext, claim: Claim): Decision {
+  return decideAsHolder(ctx, claim, ({ job_id, node_id, token, status }) => {
     if (status !== 'assigned')
       return refuse('illegal-transition', 'the job runs already', { status });
-    ruling.emit<Facts>({ type: 'job_started', job_id, node_id, token });
+    ctx.emit<Facts>({ type: 'job_started', job_id, node_id, token });
     return undefined;
   });
 }
 
 const completeSchema = heldSchema.extend({ result: OBJECT.default({}) });
 
-function complete(ruling: RuleContext, claim: z.output<typeof completeSchema>): Decision {
-  return decideAsHolder(ruling, claim, ({ job_id, node_id, token }) => {
+function complete(ctx: RuleContext, claim: z.output<typeof completeSchema>): Decision {
+  return decideAsHolder(ctx, claim, ({ job_id, node_id, token }) => {
     const { result } = claim;
-    ruling.emit<Facts>({ type: 'job_assignment_completed', job_id, node_id, token, result });
+    ctx.emit<Facts>({ type: 'job_assignment_completed', job_id, node_id, token, result });
     return undefined;
   });
 }
 
 const failSchema = heldSchema.extend({ error: z.string().max(10_000).default('') });
 
-function fail(ruling: RuleContext, claim: z.output<typeof failSchema>): Decision {
-  return decideAsHolder(ruling, claim, ({ job_id, node_id, token }) => {
+function fail(ctx: RuleContext, claim: z.output<typeof failSchema>): Decision {
+  return decideAsHolder(ctx, claim, ({ job_id, node_id, token }) => {
     const { error } = claim;
-    ruling.emit<Facts>({ type: 'job_assignment_failed', job_id, node_id, token, error });
+    ctx.emit<Facts>({ type: 'job_assignment_failed', job_id, node_id, token, error });
     return undefined;
   });
 }
 
 const reassignSchema = heldSchema.extend({ node_id: IDENTIFIER });
 
-function reassign(ruling: RuleContext, claim: z.output<typeof reassignSchema>): Decision {
-  return decideAsHolder(ruling, claim, (row) => {
-    ruling.emit<Facts>({
+function reassign(ctx: RuleContext, claim: z.output<typeof reassignSchema>): Decision {
+  return decideAsHolder(ctx, claim, (row) => {
+    ctx.emit<Facts>({
       type: 'job_reassigned',
       job_id: row.job_id,
       node_id: claim.node_id,
-      token: ruling.token,
+      token: ctx.token,
       from_node_id: row.node_id,
       reassigned_count: row.reassigned_count + 1,
     });

@@ -28,12 +28,12 @@ interface Ended {
   readonly ended_at: number | null;
 }
 
-function cleanUp(ruling: RuleContext, seconds: number): undefined {
-  const until = ruling.at - seconds * 1000;
-  for (const { job_id } of endedBy(ruling.tables.of(JOBS).select('by_end', []), until))
-    ruling.emit<JobDeleted>({ type: 'job_deleted', job_id });
-  for (const { job_id, dc_id } of endedBy(ruling.tables.of(DC_JOBS).select('by_end', []), until))
-    ruling.emit<DcJobForgotten>({ type: 'dc_job_forgotten', job_id, dc_id });
+function cleanUp(ctx: RuleContext, seconds: number): undefined {
+  const until = ctx.at - seconds * 1000;
+  for (const { job_id } of endedBy(ctx.tables.of(JOBS).select('by_end', []), until))
+    ctx.emit<JobDeleted>({ type: 'job_deleted', job_id });
+  for (const { job_id, dc_id } of endedBy(ctx.tables.of(DC_JOBS).select('by_end', []), until))
+    ctx.emit<DcJobForgotten>({ type: 'dc_job_forgotten', job_id, dc_id });
 }
 
 /** Returns up to `DELETED_MAX` rows that ended at or before `until`. `rows` must be sorted by end time. */
@@ -63,5 +63,5 @@ export const cleanupOldJobs = command({
   traffic: 'control',
   since: 2,
   schema: z.object({ max_age_seconds: z.int().min(0).default(KEPT_SECONDS) }),
-  decide: (ruling, { max_age_seconds }) => cleanUp(ruling, max_age_seconds),
+  decide: (ctx, { max_age_seconds }) => cleanUp(ctx, max_age_seconds),
 });

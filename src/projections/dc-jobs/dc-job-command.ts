@@ -49,7 +49,7 @@ interface Spec<Schema extends z.ZodType<DcJobKey>> {
   readonly traffic: Traffic;
   readonly fenced?: boolean;
   readonly schema: Schema;
-  readonly decide: (ruling: RuleContext, data: z.output<Schema>) => Decision;
+  readonly decide: (ctx: RuleContext, data: z.output<Schema>) => Decision;
 }
 
 /** Defines a command that runs only if the job's state allows it and the token, if given, is the current leader's. */
@@ -62,10 +62,8 @@ export function dcJobCommand<Schema extends z.ZodType<DcJobKey>>(
     since: 2,
     grows: spec.traffic !== 'control',
     changed: dcJobChanged,
-    decide: (ruling, data) =>
-      checkState(ruling.tables, data, name) ??
-      checkLeaderToken(ruling, data) ??
-      decide(ruling, data),
+    decide: (ctx, data) =>
+      checkState(ctx.tables, data, name) ?? checkLeaderToken(ctx, data) ?? decide(ctx, data),
   });
 }
 
@@ -76,10 +74,10 @@ export function workflowCommand<Schema extends z.ZodType<WorkflowKey>>(
 ): CommandRule {
   return dcJobCommand<Schema>(name, {
     ...spec,
-    decide: (ruling, data) => {
-      const status = ruling.tables.of(WORKFLOWS).get(workflowKey(data))?.status ?? 'absent';
+    decide: (ctx, data) => {
+      const status = ctx.tables.of(WORKFLOWS).get(workflowKey(data))?.status ?? 'absent';
       const about = { command: name, what: `workflow ${data.workflow_id}` };
-      return checkLegal(LEGAL_WORKFLOW_COMMANDS, status, about) ?? decide(ruling, data);
+      return checkLegal(LEGAL_WORKFLOW_COMMANDS, status, about) ?? decide(ctx, data);
     },
   });
 }
@@ -101,11 +99,11 @@ export function dcJobLeader({ job_id, dc_id }: DcJobKey): ClaimKey {
 }
 
 function checkLeaderToken(
-  ruling: RuleContext,
+  ctx: RuleContext,
   data: DcJobKey & { readonly token?: number | null },
 ): Refusal | undefined {
   if (typeof data.token !== 'number') return undefined;
-  return checkToken(ruling, dcJobLeader(data), data.token);
+  return checkToken(ctx, dcJobLeader(data), data.token);
 }
 
 /** Returns the `changed_index` of the job or of its leader claim, whichever is greater. */

@@ -69,22 +69,22 @@ function keyOf({ job_id, dc_id }: DcJobKey): DcJobKey {
 }
 
 function add(
-  ruling: RuleContext,
+  ctx: RuleContext,
   place: DcJobKey,
   type: 'dc_job_created' | 'dc_job_tracked',
 ): Refusal | undefined {
-  const refusal = makeRoom(ruling);
-  if (refusal === undefined) ruling.emit<Facts>({ type, ...keyOf(place) });
+  const refusal = makeRoom(ctx);
+  if (refusal === undefined) ctx.emit<Facts>({ type, ...keyOf(place) });
   return refusal;
 }
 
 /** Evicts the job that ended first if the table is full. Returns a refusal if no job can be evicted. */
-function makeRoom(ruling: RuleContext): Refusal | undefined {
-  const jobs = ruling.tables.of(DC_JOBS);
+function makeRoom(ctx: RuleContext): Refusal | undefined {
+  const jobs = ctx.tables.of(DC_JOBS);
   if (jobs.size < DC_JOBS_MAX) return undefined;
   const [oldest] = jobs.select('by_end', []);
   if (oldest === undefined) return refuse('backpressure', 'too many jobs', { limit: DC_JOBS_MAX });
-  ruling.emit<Facts>({ type: 'dc_job_forgotten', ...keyOf(oldest) });
+  ctx.emit<Facts>({ type: 'dc_job_forgotten', ...keyOf(oldest) });
   return undefined;
 }
 
@@ -95,23 +95,23 @@ interface LeadershipRequest extends DcJobKey {
 }
 
 function lead(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { leader_id, leader_addr, ...data }: LeadershipRequest,
 ): Refusal | undefined {
   const { seen_token = null } = data;
   const leader = { holder: leader_id, address: leader_addr, lease_ms: null };
-  return claim(ruling, { ...dcJobLeader(data), ...leader, seen_token });
+  return claim(ctx, { ...dcJobLeader(data), ...leader, seen_token });
 }
 
-function track(ruling: RuleContext, data: LeadershipRequest): Decision {
-  const isKnown = ruling.tables.of(DC_JOBS).has(dcJobKey(data));
-  const refusal = isKnown ? undefined : add(ruling, data, 'dc_job_tracked');
-  return refusal ?? lead(ruling, data);
+function track(ctx: RuleContext, data: LeadershipRequest): Decision {
+  const isKnown = ctx.tables.of(DC_JOBS).has(dcJobKey(data));
+  const refusal = isKnown ? undefined : add(ctx, data, 'dc_job_tracked');
+  return refusal ?? lead(ctx, data);
 }
 
-function moveJob(ruling: RuleContext, place: DcJobKey, status: JobStatus): undefined {
-  if (dcJobIn(ruling.tables, place).status === status) return;
-  ruling.emit<Facts>({ type: 'dc_job_moved', ...keyOf(place), status });
+function moveJob(ctx: RuleContext, place: DcJobKey, status: JobStatus): undefined {
+  if (dcJobIn(ctx.tables, place).status === status) return;
+  ctx.emit<Facts>({ type: 'dc_job_moved', ...keyOf(place), status });
 }
 
 /**
@@ -119,12 +119,9 @@ function moveJob(ruling: RuleContext, place: DcJobKey, status: JobStatus): undef
  */
 const STATUS = z.enum(JOB_STATUSES).exclude(['cancelling', 'cancelled']);
 
-function updateStatus(
-  ruling: RuleContext,
-  data: DcJobKey & { readonly status: JobStatus },
-): Decision {
-  const { status: from, job_id } = dcJobIn(ruling.tables, data);
-  if (isForward(from, data.status)) return moveJob(ruling, data, data.status);
+function updateStatus(ctx: RuleContext, data: DcJobKey & { readonly status: JobStatus }): Decision {
+  const { status: from, job_id } = dcJobIn(ctx.tables, data);
+  if (isForward(from, data.status)) return moveJob(ctx, data, data.status);
   return refuse(
     'illegal-transition',
     `job ${job_id} is ${from}: update_job_status cannot make it ${data.status}`,
@@ -135,17 +132,17 @@ function updateStatus(
 /**
  * Records a confirmation, and dispatches the job on the last required one. Ignores duplicate and extra confirmations.
  */
-function confirm(ruling: RuleContext, place: DcJobKey, node_id: string): Decision {
-  const { confirmations, confirmed_by } = dcJobIn(ruling.tables, place);
+function confirm(ctx: RuleContext, place: DcJobKey, node_id: string): Decision {
+  const { confirmations, confirmed_by } = dcJobIn(ctx.tables, place);
   const missing = confirmations - confirmed_by.length;
   if (missing <= 0 || confirmed_by.includes(node_id)) return undefined;
-  ruling.emit<Facts>({ type: 'dc_job_confirmed', ...keyOf(place), node_id });
-  return missing === 1 ? dispatch(ruling, place) : undefined;
+  ctx.emit<Facts>({ type: 'dc_job_confirmed', ...keyOf(place), node_id });
+  return missing === 1 ? dispatch(ctx, place) : undefined;
 }
 
 /** Moves a queued job to `dispatching`. Does nothing if the manager has already advanced the job. */
-function dispatch(ruling: RuleContext, place: DcJobKey): undefined {
-  if (dcJobIn(ruling.tables, place).status === 'queued') moveJob(ruling, place, 'dispatching');
+function dispatch(ctx: RuleContext, place: DcJobKey): undefined {
+  if (dcJobIn(ctx.tables, place).status === 'queued') moveJob(ctx, place, 'dispatching');
 }
 
 type Json = DcJobRow['context'];
@@ -157,14 +154,14 @@ function mergeContext(context: Json, updates: Json): Json {
 }
 
 function updateContext(
-  ruling: RuleContext,
+  ctx: RuleContext,
   data: DcJobKey & { readonly context_updates: Json },
 ): Decision {
-  const { context, layer_version: before } = dcJobIn(ruling.tables, data);
+  const { context, layer_version: before } = dcJobIn(ctx.tables, data);
   if (!isBounded(mergeContext(context, data.context_updates)))
     return refuse('conflict', 'the context of the job would be too large');
   const layer_version = before + 1;
-  ruling.emit<Facts>({ type: 'dc_job_context_updated', ...keyOf(data), layer_version });
+  ctx.emit<Facts>({ type: 'dc_job_context_updated', ...keyOf(data), layer_version });
   return { results: [{ layer_version }] };
 }
 
@@ -172,18 +169,18 @@ function workflowsOf({ tables }: RuleContext, { job_id, dc_id }: DcJobKey): read
   return [...tables.of(WORKFLOWS).select('by_job', [job_id, dc_id])];
 }
 
-function cancel(ruling: RuleContext, place: DcJobKey): Decision {
-  moveJob(ruling, place, 'cancelling');
-  const workflows = workflowsOf(ruling, place);
-  for (const row of workflows) if (row.status === 'pending') moveWorkflow(ruling, row, 'cancelled');
+function cancel(ctx: RuleContext, place: DcJobKey): Decision {
+  moveJob(ctx, place, 'cancelling');
+  const workflows = workflowsOf(ctx, place);
+  for (const row of workflows) if (row.status === 'pending') moveWorkflow(ctx, row, 'cancelled');
   const running = workflows.filter(({ status }) => status === 'assigned' || status === 'running');
   return { results: [{ pending_workflows: running.map(({ workflow_id }) => workflow_id) }] };
 }
 
-function completeCancellation(ruling: RuleContext, place: DcJobKey): Decision {
-  const unfinished = workflowsOf(ruling, place).filter(({ status }) => isUnfinished(status));
-  for (const row of unfinished) moveWorkflow(ruling, row, 'cancelled');
-  moveJob(ruling, place, 'cancelled');
+function completeCancellation(ctx: RuleContext, place: DcJobKey): Decision {
+  const unfinished = workflowsOf(ctx, place).filter(({ status }) => isUnfinished(status));
+  for (const row of unfinished) moveWorkflow(ctx, row, 'cancelled');
+  moveJob(ctx, place, 'cancelled');
   return undefined;
 }
 
@@ -255,7 +252,7 @@ export const dcJobs = projection<Facts>({
       summary: 'Add a job to a datacenter.',
       traffic: 'dispatch',
       schema: NEW_JOB,
-      decide: (ruling, data) => add(ruling, data, 'dc_job_created'),
+      decide: (ctx, data) => add(ctx, data, 'dc_job_created'),
     }),
     track_remote_job: dcJobCommand('track_remote_job', {
       summary: 'Record the manager that leads a job. Adds the job if it is not known yet.',
@@ -274,7 +271,7 @@ export const dcJobs = projection<Facts>({
       traffic: 'control',
       fenced: true,
       schema: DC_JOB,
-      decide: (ruling, data) => moveJob(ruling, data, 'completed'),
+      decide: (ctx, data) => moveJob(ctx, data, 'completed'),
     }),
     update_job_status: dcJobCommand('update_job_status', {
       summary: 'Update the status of a job. It never moves back.',
@@ -305,7 +302,7 @@ export const dcJobs = projection<Facts>({
       traffic: 'control',
       fenced: true,
       schema: DC_JOB_KEY.extend({ token: TOKEN }),
-      decide: (ruling, data) => release(ruling, dcJobLeader(data), data.token),
+      decide: (ctx, data) => release(ctx, dcJobLeader(data), data.token),
     }),
     initiate_cancellation: dcJobCommand('initiate_cancellation', {
       summary: 'Start to cancel a job. The answer names the workflows that still run.',
@@ -324,7 +321,7 @@ export const dcJobs = projection<Facts>({
         'Confirm that a node has free capacity for a job. The last required confirmation dispatches the job.',
       traffic: 'control',
       schema: DC_JOB_KEY.extend({ confirming_node_id: IDENTIFIER }),
-      decide: (ruling, data) => confirm(ruling, data, data.confirming_node_id),
+      decide: (ctx, data) => confirm(ctx, data, data.confirming_node_id),
     }),
   },
   folds,

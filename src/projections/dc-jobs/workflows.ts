@@ -68,15 +68,15 @@ function partOf({ worker_id, ...workflow }: SubWorkflowKey): SubWorkflowKey {
 }
 
 /** Registers a workflow. Does nothing if the workflow already exists. */
-function register(ruling: RuleContext, data: WorkflowKey): Decision {
-  const workflows = ruling.tables.of(WORKFLOWS);
+function register(ctx: RuleContext, data: WorkflowKey): Decision {
+  const workflows = ctx.tables.of(WORKFLOWS);
   if (workflows.has(workflowKey(data))) return undefined;
   const refusal = checkLimits('workflows', [
-    [dcJobIn(ruling.tables, data).workflows_total, WORKFLOWS_MAX],
+    [dcJobIn(ctx.tables, data).workflows_total, WORKFLOWS_MAX],
     [workflows.size, ALL_WORKFLOWS_MAX],
   ]);
   if (refusal !== undefined) return refusal;
-  ruling.emit<WorkflowFacts>({ type: 'workflow_registered', ...keyOf(data) });
+  ctx.emit<WorkflowFacts>({ type: 'workflow_registered', ...keyOf(data) });
   return undefined;
 }
 
@@ -87,16 +87,16 @@ function checkLimits(what: string, bounds: readonly Bound[]): Refusal | undefine
   return reached && refuse('backpressure', `there are too many ${what}`, { limit: reached[1] });
 }
 
-function allocate(ruling: RuleContext, data: SubWorkflowKey): Decision {
-  const parts = ruling.tables.of(SUB_WORKFLOWS);
+function allocate(ctx: RuleContext, data: SubWorkflowKey): Decision {
+  const parts = ctx.tables.of(SUB_WORKFLOWS);
   if (parts.has(subWorkflowKey(data))) return undefined;
   const refusal = checkLimits('workers', [
     [parts.count('workflow', workflowKey(data)), WORKERS_MAX],
     [parts.size, ALL_SUB_WORKFLOWS_MAX],
   ]);
   if (refusal !== undefined) return refusal;
-  ruling.emit<WorkflowFacts>({ type: 'sub_workflow_registered', ...partOf(data) });
-  advance(ruling, data, { from: 'pending', to: 'assigned' });
+  ctx.emit<WorkflowFacts>({ type: 'sub_workflow_registered', ...partOf(data) });
+  advance(ctx, data, { from: 'pending', to: 'assigned' });
   return undefined;
 }
 
@@ -106,18 +106,18 @@ interface Step {
 }
 
 /** Moves a workflow to `to` if its status is `from`. */
-function advance(ruling: RuleContext, place: WorkflowKey, { from, to }: Step): void {
-  const row = ruling.tables.of(WORKFLOWS).get(workflowKey(place));
-  if (row?.status === from) moveWorkflow(ruling, place, to);
+function advance(ctx: RuleContext, place: WorkflowKey, { from, to }: Step): void {
+  const row = ctx.tables.of(WORKFLOWS).get(workflowKey(place));
+  if (row?.status === from) moveWorkflow(ctx, place, to);
 }
 
 export function moveWorkflow(
-  ruling: RuleContext,
+  ctx: RuleContext,
   place: WorkflowKey,
   status: WorkflowStatus,
   error: string | null = null,
 ): undefined {
-  ruling.emit<WorkflowFacts>({ type: 'workflow_moved', ...keyOf(place), status, error });
+  ctx.emit<WorkflowFacts>({ type: 'workflow_moved', ...keyOf(place), status, error });
 }
 
 function partIn({ tables }: RuleContext, data: SubWorkflowKey): SubWorkflowRow | Refusal {
@@ -126,12 +126,12 @@ function partIn({ tables }: RuleContext, data: SubWorkflowKey): SubWorkflowRow |
   return row ?? refuse('not-found', `${worker_id} has no part of workflow ${workflow_id}`);
 }
 
-function progress(ruling: RuleContext, data: z.output<typeof PROGRESS>): Decision {
-  const part = partIn(ruling, data);
+function progress(ctx: RuleContext, data: z.output<typeof PROGRESS>): Decision {
+  const part = partIn(ctx, data);
   if ('kind' in part) return part;
   if (data.sequence <= part.progress_sequence || part.result !== null) return undefined;
-  ruling.emit<WorkflowFacts>({ type: 'workflow_progressed', ...partOf(data) });
-  advance(ruling, data, { from: 'assigned', to: 'running' });
+  ctx.emit<WorkflowFacts>({ type: 'workflow_progressed', ...partOf(data) });
+  advance(ctx, data, { from: 'assigned', to: 'running' });
   return undefined;
 }
 
@@ -139,12 +139,12 @@ function progress(ruling: RuleContext, data: z.output<typeof PROGRESS>): Decisio
  * Records the first result of a sub-workflow. The response reports whether this result was recorded and whether all
  * sub-workflows have finished.
  */
-function record(ruling: RuleContext, data: z.output<typeof RESULT>): Decision {
-  const part = partIn(ruling, data);
+function record(ctx: RuleContext, data: z.output<typeof RESULT>): Decision {
+  const part = partIn(ctx, data);
   if ('kind' in part) return part;
   const recorded = part.result === null;
-  if (recorded) ruling.emit<WorkflowFacts>({ type: 'sub_workflow_ended', ...partOf(data) });
-  const unfinished = ruling.tables.of(SUB_WORKFLOWS).count('unfinished', workflowKey(data));
+  if (recorded) ctx.emit<WorkflowFacts>({ type: 'sub_workflow_ended', ...partOf(data) });
+  const unfinished = ctx.tables.of(SUB_WORKFLOWS).count('unfinished', workflowKey(data));
   return { results: [{ recorded, parent_complete: unfinished === 0 }] };
 }
 
@@ -153,11 +153,11 @@ const UPDATE = WORKFLOW.extend({
   error: TEXT.nullable().default(null),
 });
 
-function update(ruling: RuleContext, data: z.output<typeof UPDATE>): Decision {
-  const { status: from } = workflowIn(ruling.tables, data);
+function update(ctx: RuleContext, data: z.output<typeof UPDATE>): Decision {
+  const { status: from } = workflowIn(ctx.tables, data);
   if (from === data.status) return undefined;
-  return canBecome(ruling, from, data)
-    ? moveWorkflow(ruling, data, data.status, data.error)
+  return canBecome(ctx, from, data)
+    ? moveWorkflow(ctx, data, data.status, data.error)
     : refuse(
         'illegal-transition',
         `workflow ${data.workflow_id} is ${from}: update_workflow_status cannot make it ${data.status}`,
@@ -207,20 +207,20 @@ export const WORKFLOW_RULES = {
     traffic: 'control',
     fenced: true,
     schema: WORKFLOW,
-    decide: (ruling, data) => moveWorkflow(ruling, data, 'completed'),
+    decide: (ctx, data) => moveWorkflow(ctx, data, 'completed'),
   }),
   mark_workflow_failed: workflowCommand('mark_workflow_failed', {
     summary: 'Mark a workflow as failed.',
     traffic: 'control',
     fenced: true,
     schema: WORKFLOW.extend({ error: TEXT }),
-    decide: (ruling, data) => moveWorkflow(ruling, data, 'failed', data.error),
+    decide: (ctx, data) => moveWorkflow(ctx, data, 'failed', data.error),
   }),
   mark_aggregation_failed: workflowCommand('mark_aggregation_failed', {
     summary: 'Mark a completed workflow whose results could not be aggregated.',
     traffic: 'control',
     schema: WORKFLOW.extend({ error: TEXT }),
-    decide: (ruling, data) => moveWorkflow(ruling, data, 'aggregation_failed', data.error),
+    decide: (ctx, data) => moveWorkflow(ctx, data, 'aggregation_failed', data.error),
   }),
   update_workflow_status: workflowCommand('update_workflow_status', {
     summary: 'Update the status of a workflow. A failed one can run again.',

@@ -1,6 +1,6 @@
 /** The projections of every group other than `main`. */
 import { dcJobs } from '../dc-jobs/dc-jobs.ts';
-import { releaseNodeClaims } from './gone-holders.ts';
+import { releaseNodeClaims } from './release-claims.ts';
 import { jobs } from '../jobs/jobs.ts';
 import { locks } from '../locks/locks.ts';
 import { histories } from '../machine/histories.ts';

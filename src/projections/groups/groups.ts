@@ -88,12 +88,12 @@ interface GroupSpec {
   readonly voters: readonly string[];
 }
 
-function create(ruling: RuleContext, { id, kind, voters }: GroupSpec): Decision {
-  const obstacle = checkCreatable(id, ruling.tables);
+function create(ctx: RuleContext, { id, kind, voters }: GroupSpec): Decision {
+  const obstacle = checkCreatable(id, ctx.tables);
   if (obstacle !== undefined) return obstacle;
   // Use the token, not the index: a lost history may have created a group of this name at the same index.
-  const incarnation = ruling.token;
-  ruling.emit<Facts>({
+  const incarnation = ctx.token;
+  ctx.emit<Facts>({
     type: 'group_created',
     id,
     incarnation,
@@ -114,10 +114,10 @@ function checkCreatable(id: string, tables: ReadonlyTables): Refusal | undefined
   });
 }
 
-function destroy(ruling: RuleContext, id: string): Decision {
-  const row = liveGroup(ruling.tables, id);
+function destroy(ctx: RuleContext, id: string): Decision {
+  const row = liveGroup(ctx.tables, id);
   if (row === undefined) return noSuchGroup(id);
-  ruling.emit<Facts>({ type: 'group_destroyed', id, incarnation: row.incarnation });
+  ctx.emit<Facts>({ type: 'group_destroyed', id, incarnation: row.incarnation });
   return undefined;
 }
 
@@ -142,13 +142,13 @@ const FOUND = z.object({
 
 /** Records the founding members of a group. Only the first such command takes effect. */
 function foundGroup(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { group: id, incarnation, members }: z.output<typeof FOUND>,
 ): Decision {
-  const row = findIncarnation(ruling, { id, incarnation });
+  const row = findIncarnation(ctx, { id, incarnation });
   if (row === undefined) return noSuchGroup(id);
   if (row.state !== 'created') return undefined;
-  ruling.emit<Facts>({ type: 'group_founded', id, incarnation, members });
+  ctx.emit<Facts>({ type: 'group_founded', id, incarnation, members });
   return undefined;
 }
 
@@ -167,28 +167,28 @@ const SEALED = z.object({
 });
 
 /** Records that the log of a group was sealed. A repeated command changes nothing. */
-function recordSeal(ruling: RuleContext, said: z.output<typeof SEALED>): Decision {
+function recordSeal(ctx: RuleContext, said: z.output<typeof SEALED>): Decision {
   const { group: id, incarnation, index: sealed_index, root: sealed_root } = said;
-  const row = findIncarnation(ruling, { id, incarnation });
+  const row = findIncarnation(ctx, { id, incarnation });
   if (row === undefined) return noSuchGroup(id);
   if (row.state !== 'founded') return undefined;
-  ruling.emit<Facts>({ type: 'group_sealed', id, incarnation, sealed_index, sealed_root });
-  retainSealedLog(ruling, said);
+  ctx.emit<Facts>({ type: 'group_sealed', id, incarnation, sealed_index, sealed_root });
+  retainSealedLog(ctx, said);
   return undefined;
 }
 
 function retainSealedLog(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { group: id, incarnation, index, root, kept }: z.output<typeof SEALED>,
 ): void {
-  if (ruling.rules < 2 || kept === undefined) return;
+  if (ctx.rules < 2 || kept === undefined) return;
   const seal = {
     sealed_index: index,
     sealed_term: kept.term,
     sealed_root: root,
-    sealed_at: ruling.at,
+    sealed_at: ctx.at,
   };
-  keepLog(ruling, { id, incarnation, ...seal, kept_until: ruling.at + kept.retention_ms });
+  keepLog(ctx, { id, incarnation, ...seal, kept_until: ctx.at + kept.retention_ms });
 }
 
 function groupChanged(tables: ReadonlyTables, { id }: { readonly id: string }): number {
@@ -234,7 +234,7 @@ export const groups = projection<Facts>({
       summary: 'Destroy a group and its log.',
       schema: z.object({ id: GROUP_ID }),
       changed: groupChanged,
-      decide: (ruling, { id }) => destroy(ruling, id),
+      decide: (ctx, { id }) => destroy(ctx, id),
     }),
     create_job_raft: command({
       ...OPERATORS,
@@ -242,15 +242,14 @@ export const groups = projection<Facts>({
       summary: 'Create the group `job/<job_id>`, under the name that the source system uses.',
       schema: z.object({ job_id: IDENTIFIER }),
       changed: jobChanged,
-      decide: (ruling, { job_id }) =>
-        create(ruling, { id: jobGroup(job_id), kind: 'job', voters: [] }),
+      decide: (ctx, { job_id }) => create(ctx, { id: jobGroup(job_id), kind: 'job', voters: [] }),
     }),
     destroy_job_raft: command({
       ...OPERATORS,
       summary: 'Destroy the group `job/<job_id>`, under the name that the source system uses.',
       schema: z.object({ job_id: IDENTIFIER }),
       changed: jobChanged,
-      decide: (ruling, { job_id }) => destroy(ruling, jobGroup(job_id)),
+      decide: (ctx, { job_id }) => destroy(ctx, jobGroup(job_id)),
     }),
     found_group: command({
       ...ENGINES,

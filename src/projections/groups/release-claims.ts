@@ -19,14 +19,10 @@ import { DC_RESULTS, resultKey } from '../jobs/result-table.ts';
  * @param gone_at the time of the death or departure. Later claims are kept, because the node made them after it
  * returned.
  */
-export function releaseJobClaimsOf(
-  ruling: RuleContext,
-  node_id: string,
-  gone_at = ruling.at,
-): undefined {
-  const held = [...ruling.tables.of(JOB_CLAIMS).select('by_holder', [node_id])];
-  const lost = held.filter((row) => row.claimed_at <= gone_at && isOpen(ruling.tables, row));
-  for (const row of lost) emitRelease(ruling, claimKey(row));
+export function releaseJobClaimsOf(ctx: RuleContext, node_id: string, gone_at = ctx.at): undefined {
+  const held = [...ctx.tables.of(JOB_CLAIMS).select('by_holder', [node_id])];
+  const lost = held.filter((row) => row.claimed_at <= gone_at && isOpen(ctx.tables, row));
+  for (const row of lost) emitRelease(ctx, claimKey(row));
 }
 
 /** Returns the holders of claims on unfinished jobs, each with the time of its oldest claim. */
@@ -63,5 +59,5 @@ export const releaseNodeClaims = command({
     node_id: IDENTIFIER,
     gone_at: z.int().min(0).describe('When `main` recorded it, in milliseconds since 1970.'),
   }),
-  decide: (ruling, { node_id, gone_at }) => releaseJobClaimsOf(ruling, node_id, gone_at),
+  decide: (ctx, { node_id, gone_at }) => releaseJobClaimsOf(ctx, node_id, gone_at),
 });

@@ -55,8 +55,8 @@ export const seal = projection<LogSealed>({
       role: 'operator',
       traffic: 'control',
       schema: z.object({}),
-      decide: (ruling) => {
-        ruling.emit<LogSealed>({ type: 'log_sealed', actor: ruling.actor });
+      decide: (ctx) => {
+        ctx.emit<LogSealed>({ type: 'log_sealed', actor: ctx.actor });
         return undefined;
       },
     }),

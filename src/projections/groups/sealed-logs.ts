@@ -79,17 +79,17 @@ export type SealedLogFacts =
   | ({ readonly type: 'sealed_log_kept' } & SealedLogRow)
   | ({ readonly type: 'sealed_log_deleted' } & GroupId);
 
-export function keepLog(ruling: RuleContext, row: SealedLogRow): void {
-  const logs = ruling.tables.of(SEALED_LOGS);
+export function keepLog(ctx: RuleContext, row: SealedLogRow): void {
+  const logs = ctx.tables.of(SEALED_LOGS);
   const [first] = logs.select('by_end', []);
-  if (first !== undefined && logs.size >= SEALED_LOGS_MAX) deleteLog(ruling, first);
-  ruling.emit<SealedLogFacts>({ type: 'sealed_log_kept', ...row });
+  if (first !== undefined && logs.size >= SEALED_LOGS_MAX) deleteLog(ctx, first);
+  ctx.emit<SealedLogFacts>({ type: 'sealed_log_kept', ...row });
 }
 
-function deleteLog(ruling: RuleContext, { id, incarnation }: GroupId): Decision {
-  if (sealedLog(ruling.tables, { id, incarnation }) === undefined)
+function deleteLog(ctx: RuleContext, { id, incarnation }: GroupId): Decision {
+  if (sealedLog(ctx.tables, { id, incarnation }) === undefined)
     return refuse('not-found', `there is no sealed log ${id}@${incarnation}`);
-  ruling.emit<SealedLogFacts>({ type: 'sealed_log_deleted', id, incarnation });
+  ctx.emit<SealedLogFacts>({ type: 'sealed_log_deleted', id, incarnation });
   return undefined;
 }
 

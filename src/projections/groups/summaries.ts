@@ -83,10 +83,10 @@ export interface GroupSummarized extends SummaryRow {
   readonly type: 'group_summarized';
 }
 
-function summarize(ruling: RuleContext, summaries: readonly SummaryRow[]): undefined {
+function summarize(ctx: RuleContext, summaries: readonly SummaryRow[]): undefined {
   for (const summary of summaries)
-    if (isNewSummary(ruling.tables, summary))
-      ruling.emit<GroupSummarized>({ type: 'group_summarized', ...summary });
+    if (isNewSummary(ctx.tables, summary))
+      ctx.emit<GroupSummarized>({ type: 'group_summarized', ...summary });
 }
 
 export const summarizeGroups = command({
@@ -98,7 +98,7 @@ export const summarizeGroups = command({
   schema: z.object({
     summaries: z.array(SUMMARY).min(1).max(SUMMARIES_MAX).describe('One for each group.'),
   }),
-  decide: (ruling, { summaries }) => summarize(ruling, summaries),
+  decide: (ctx, { summaries }) => summarize(ctx, summaries),
 });
 
 export const SUMMARY_FOLDS: FoldsOf<GroupSummarized> = {

@@ -23,7 +23,7 @@ import {
   type SnapshotRoots,
 } from '../machine/snapshot.ts';
 import { type AgreedRoot, agreedRoot } from './agreed-root.ts';
-import type { AuditSource, Progress, AuditSnapshot } from './evidence.ts';
+import type { AuditSource, Progress, AuditSnapshot } from './audit-source.ts';
 
 export interface ReplayOptions {
   /** The snapshot to start from, or undefined to start at the first entry. */

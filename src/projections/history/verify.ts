@@ -13,7 +13,7 @@
 import { Machine } from '../machine/machine.ts';
 import { restoreSnapshot, type SnapshotRoots } from '../machine/snapshot.ts';
 import type { AgreedRoot } from './agreed-root.ts';
-import type { AuditSource, Finding, Findings, Progress, AuditSnapshot } from './evidence.ts';
+import type { AuditSource, Finding, Findings, Progress, AuditSnapshot } from './audit-source.ts';
 import { AUDIT_OPTIONS, replay, type ReplayResult, stateRoots, type ReplayStop } from './replay.ts';
 import { type Survey, survey } from './survey.ts';
 

@@ -27,18 +27,18 @@ interface LeadershipRequest {
 }
 
 function lead(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { job_id, leader_id, leader_addr, seen_token }: LeadershipRequest,
 ): Decision {
   const place = { ...gateLeader(job_id), seen_token: seen_token ?? null, lease_ms: null };
-  return claim(ruling, { ...place, holder: leader_id, address: leader_addr });
+  return claim(ctx, { ...place, holder: leader_id, address: leader_addr });
 }
 
 /** Releases the manager claims of a job in all datacenters. */
-function releaseManagers(ruling: RuleContext, job_id: string): undefined {
-  const managers = ruling.tables.of(JOB_CLAIMS).select('by_job', [job_id, 'dc_manager']);
+function releaseManagers(ctx: RuleContext, job_id: string): undefined {
+  const managers = ctx.tables.of(JOB_CLAIMS).select('by_job', [job_id, 'dc_manager']);
   const keys = [...managers].map(claimKey);
-  for (const key of keys) emitRelease(ruling, key);
+  for (const key of keys) emitRelease(ctx, key);
 }
 
 export const CLAIM_COMMANDS = {
@@ -59,7 +59,7 @@ export const CLAIM_COMMANDS = {
     traffic: 'control',
     fenced: true,
     schema: JOB.extend({ token: TOKEN }),
-    decide: (ruling, { job_id, token }) => release(ruling, gateLeader(job_id), token),
+    decide: (ctx, { job_id, token }) => release(ctx, gateLeader(job_id), token),
   }),
   process_leadership_claim: jobCommand('process_leadership_claim', {
     summary:
@@ -78,17 +78,17 @@ export const CLAIM_COMMANDS = {
         .default(null)
         .describe('The token of the claim to take over; null: claim only if no manager holds it.'),
     }),
-    decide: (ruling, { job_id, dc_id, seen_token, ...manager }) => {
+    decide: (ctx, { job_id, dc_id, seen_token, ...manager }) => {
       const { manager_id: holder, manager_addr: address } = manager;
       const place = { kind: 'dc_manager', job_id, dc_id, seen_token, lease_ms: null } as const;
-      return claim(ruling, { ...place, holder, address });
+      return claim(ctx, { ...place, holder, address });
     },
   }),
   release_dc_managers: gateCommand('release_dc_managers', {
     summary: 'Release the claims of all managers of a job.',
     traffic: 'control',
     schema: JOB,
-    decide: (ruling, { job_id }) => releaseManagers(ruling, job_id),
+    decide: (ctx, { job_id }) => releaseManagers(ctx, job_id),
   }),
   create_lease: gateCommand('create_lease', {
     summary: 'Grant a gate the lease of one datacenter of a job, unless another gate holds it.',
@@ -97,8 +97,8 @@ export const CLAIM_COMMANDS = {
       lease_holder: IDENTIFIER,
       lease_seconds: z.int().min(1).max(LEASE_SECONDS_MAX).default(LEASE_SECONDS),
     }),
-    decide: (ruling, { job_id, dc_id, lease_holder: holder, lease_seconds }) =>
-      claim(ruling, {
+    decide: (ctx, { job_id, dc_id, lease_holder: holder, lease_seconds }) =>
+      claim(ctx, {
         kind: 'dc_lease',
         job_id,
         dc_id,
@@ -113,7 +113,7 @@ export const CLAIM_COMMANDS = {
     traffic: 'control',
     fenced: true,
     schema: DATACENTER.extend({ token: TOKEN }),
-    decide: (ruling, { job_id, dc_id, token }) =>
-      release(ruling, { kind: 'dc_lease', job_id, dc_id }, token),
+    decide: (ctx, { job_id, dc_id, token }) =>
+      release(ctx, { kind: 'dc_lease', job_id, dc_id }, token),
   }),
 };

@@ -48,24 +48,24 @@ export interface JobClaimRequest extends ClaimKey {
 }
 
 /** Grants a claim, or returns a refusal. The current holder may claim again and gets a new token. */
-export function claim(ruling: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
+export function claim(ctx: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
   const { seen_token, ...grant } = wanted;
-  const obstacle = seen_token === null ? checkFree(ruling, wanted) : checkSeenToken(ruling, wanted);
-  const refusal = obstacle ?? checkCapacity(ruling, wanted);
+  const obstacle = seen_token === null ? checkFree(ctx, wanted) : checkSeenToken(ctx, wanted);
+  const refusal = obstacle ?? checkCapacity(ctx, wanted);
   if (refusal !== undefined) return refusal;
-  const session = sessionOf(ruling, wanted);
-  ruling.emit<ClaimGranted>({ type: 'job_claimed', ...grant, token: ruling.token, session });
+  const session = sessionOf(ctx, wanted);
+  ctx.emit<ClaimGranted>({ type: 'job_claimed', ...grant, token: ctx.token, session });
   return undefined;
 }
 
 /** Returns the holder's session if the request is for a lease and the holder is a live gate, otherwise null. */
-function sessionOf(ruling: RuleContext, { holder, lease_ms }: JobClaimRequest): number | null {
-  const gate = lease_ms === null ? undefined : ruling.tables.of(GATES).get(holder);
-  return gate !== undefined && isLive(gate, ruling) ? gate.session : null;
+function sessionOf(ctx: RuleContext, { holder, lease_ms }: JobClaimRequest): number | null {
+  const gate = lease_ms === null ? undefined : ctx.tables.of(GATES).get(holder);
+  return gate !== undefined && isLive(gate, ctx) ? gate.session : null;
 }
 
-function checkFree(ruling: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
-  const row = heldClaim(ruling.tables, wanted, ruling);
+function checkFree(ctx: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
+  const row = heldClaim(ctx.tables, wanted, ctx);
   if (row === undefined || row.holder === wanted.holder) return undefined;
   return refuse('already-claimed', `${row.holder} holds it with token ${row.token}`, {
     holder: row.holder,
@@ -87,19 +87,15 @@ export function refuseStaleToken(row: ClaimRow | undefined): Refusal {
 }
 
 /** Returns a refusal unless the claim is currently held under `token`. */
-export function checkToken(
-  ruling: RuleContext,
-  place: ClaimKey,
-  token: number,
-): Refusal | undefined {
-  const row = heldClaim(ruling.tables, place, ruling);
+export function checkToken(ctx: RuleContext, place: ClaimKey, token: number): Refusal | undefined {
+  const row = heldClaim(ctx.tables, place, ctx);
   return row?.token === token ? undefined : refuseStaleToken(row);
 }
 
 /** Returns a refusal if `token` is greater than the token of the current entry. */
-export function checkTokenIssued(ruling: RuleContext, token: number): Refusal | undefined {
-  if (token <= ruling.token) return undefined;
-  return refuse('conflict', 'the log has not granted this token yet', { token: ruling.token });
+export function checkTokenIssued(ctx: RuleContext, token: number): Refusal | undefined {
+  if (token <= ctx.token) return undefined;
+  return refuse('conflict', 'the log has not granted this token yet', { token: ctx.token });
 }
 
 function checkCapacity({ tables }: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
@@ -112,21 +108,21 @@ function checkCapacity({ tables }: RuleContext, wanted: JobClaimRequest): Refusa
 }
 
 /** Releases a claim if it was granted with `token`. Otherwise returns a refusal. */
-export function release(ruling: RuleContext, place: ClaimKey, token: number): Refusal | undefined {
+export function release(ctx: RuleContext, place: ClaimKey, token: number): Refusal | undefined {
   const key = claimKey(place);
   // Rules version 2 also accepts the token of a claim that is fenced off or has expired.
-  const { tables, rules } = ruling;
-  const row = rules < 3 ? tables.of(JOB_CLAIMS).get(key) : heldClaim(tables, place, ruling);
+  const { tables, rules } = ctx;
+  const row = rules < 3 ? tables.of(JOB_CLAIMS).get(key) : heldClaim(tables, place, ctx);
   if (row?.token !== token) return refuseStaleToken(row);
-  emitRelease(ruling, key);
+  emitRelease(ctx, key);
   return undefined;
 }
 
-export function emitRelease(ruling: RuleContext, key: string): void {
-  const row = ruling.tables.of(JOB_CLAIMS).get(key);
+export function emitRelease(ctx: RuleContext, key: string): void {
+  const row = ctx.tables.of(JOB_CLAIMS).get(key);
   if (row === undefined) return;
   const { kind, job_id, dc_id, holder, token } = row;
-  ruling.emit<ClaimReleased>({ type: 'job_claim_released', kind, job_id, dc_id, holder, token });
+  ctx.emit<ClaimReleased>({ type: 'job_claim_released', kind, job_id, dc_id, holder, token });
 }
 
 /** Updates the job's `changed_index`, so that a claim change invalidates earlier reads of the job. */

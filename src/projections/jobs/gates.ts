@@ -64,19 +64,19 @@ interface GateForgotten {
 
 export type GateFacts = GateRenewed | GateStateChanged | GateForgotten;
 
-function observe(ruling: RuleContext, event: GateEvent): Refusal | undefined {
+function observe(ctx: RuleContext, event: GateEvent): Refusal | undefined {
   const state = STATE_AFTER[event.event];
-  return state === 'alive' ? renew(ruling, event) : setGateState(ruling, event.node_id, state);
+  return state === 'alive' ? renew(ctx, event) : setGateState(ctx, event.node_id, state);
 }
 
-function renew(ruling: RuleContext, event: GateEvent): Refusal | undefined {
+function renew(ctx: RuleContext, event: GateEvent): Refusal | undefined {
   const { node_id: gate_id, node_addr: address, lease_seconds } = event;
-  const row = ruling.tables.of(GATES).get(gate_id);
-  const refusal = row === undefined ? makeRoom(ruling) : undefined;
+  const row = ctx.tables.of(GATES).get(gate_id);
+  const refusal = row === undefined ? makeRoom(ctx) : undefined;
   if (refusal !== undefined) return refusal;
-  const session = isContinued(ruling, row, event) ? row.session : ruling.index;
+  const session = isContinued(ctx, row, event) ? row.session : ctx.index;
   const lease_ms = lease_seconds * 1000;
-  ruling.emit<GateFacts>({ type: 'gate_renewed', gate_id, address, session, lease_ms });
+  ctx.emit<GateFacts>({ type: 'gate_renewed', gate_id, address, session, lease_ms });
   return undefined;
 }
 
@@ -92,25 +92,25 @@ function isContinued(
   return event === 'alive' && row !== undefined && isLive(row, moment);
 }
 
-function setGateState(ruling: RuleContext, gate_id: string, state: GateState): undefined {
-  const row = ruling.tables.of(GATES).get(gate_id);
+function setGateState(ctx: RuleContext, gate_id: string, state: GateState): undefined {
+  const row = ctx.tables.of(GATES).get(gate_id);
   if (row === undefined || row.state === state) return;
-  ruling.emit<GateFacts>({ type: 'gate_state_changed', gate_id, state });
+  ctx.emit<GateFacts>({ type: 'gate_state_changed', gate_id, state });
 }
 
-function makeRoom(ruling: RuleContext): Refusal | undefined {
-  const gates = ruling.tables.of(GATES);
+function makeRoom(ctx: RuleContext): Refusal | undefined {
+  const gates = ctx.tables.of(GATES);
   if (gates.size < GATES_MAX) return undefined;
   const [gone] = gates.select('by_state', ['gone']);
   if (gone === undefined)
     return refuse('backpressure', 'too many gates are known', { limit: GATES_MAX });
-  ruling.emit<GateFacts>({ type: 'gate_forgotten', gate_id: gone.gate_id });
+  ctx.emit<GateFacts>({ type: 'gate_forgotten', gate_id: gone.gate_id });
   return undefined;
 }
 
-function observeAll(ruling: RuleContext, events: readonly GateEvent[]): Decision {
+function observeAll(ctx: RuleContext, events: readonly GateEvent[]): Decision {
   for (const event of events) {
-    const refusal = observe(ruling, event);
+    const refusal = observe(ctx, event);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
@@ -122,7 +122,7 @@ export const GATE_COMMANDS = {
     traffic: 'control',
     since: 2,
     schema: z.object({ events: z.array(EVENT).min(1).max(EVENTS_MAX) }),
-    decide: (ruling, { events }) => observeAll(ruling, events),
+    decide: (ctx, { events }) => observeAll(ctx, events),
   }),
 };
 

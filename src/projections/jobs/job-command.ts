@@ -51,7 +51,7 @@ interface Spec<Schema extends z.ZodType<Named>> {
   readonly role?: Role;
   readonly fenced?: boolean;
   readonly schema: Schema;
-  readonly decide: (ruling: RuleContext, data: z.output<Schema>) => Decision;
+  readonly decide: (ctx: RuleContext, data: z.output<Schema>) => Decision;
 }
 
 /** Defines a command that runs only if the job's state allows it. */
@@ -64,7 +64,7 @@ export function jobCommand<Schema extends z.ZodType<Named>>(
     since: 2,
     grows: spec.traffic !== 'control',
     changed: (tables, { job_id }) => tables.of(JOBS).get(job_id)?.changed_index ?? 0,
-    decide: (ruling, data) => checkState(ruling.tables, data.job_id, name) ?? decide(ruling, data),
+    decide: (ctx, data) => checkState(ctx.tables, data.job_id, name) ?? decide(ctx, data),
   });
 }
 
@@ -97,16 +97,16 @@ export function gateCommand<Schema extends z.ZodObject & z.ZodType<Named>>(
 ): CommandRule {
   const rule = jobCommand(name, {
     ...spec,
-    decide: (ruling, data) => checkGateToken(ruling, data) ?? spec.decide(ruling, data),
+    decide: (ctx, data) => checkGateToken(ctx, data) ?? spec.decide(ctx, data),
   });
   return { ...rule, ...withToken(spec.schema, GATE_TOKEN) };
 }
 
 function checkGateToken(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { job_id, token }: Named & { readonly token?: number | null },
 ): Refusal | undefined {
-  return typeof token === 'number' ? checkToken(ruling, gateLeader(job_id), token) : undefined;
+  return typeof token === 'number' ? checkToken(ctx, gateLeader(job_id), token) : undefined;
 }
 
 function checkState(tables: ReadonlyTables, job_id: string, name: JobCommand): Refusal | undefined {

@@ -23,7 +23,7 @@ import { DC_RESULTS, WORKFLOW_DC_RESULTS } from './result-table.ts';
 import { endJobIfReported, RESULT_COMMANDS, RESULT_FOLDS, type ResultFacts } from './results.ts';
 import { CLAIM_FOLDS, type ClaimGranted, type ClaimReleased, checkTokenIssued } from './claims.ts';
 import { BOUNDED_JSON, JOB, gateCommand } from './job-command.ts';
-import { applySetJob, DATACENTERS, checkSetJob, SET_JOB, type SetJob } from './job-setting.ts';
+import { applySetJob, DATACENTERS, checkSetJob, SET_JOB, type SetJob } from './set-job.ts';
 import { changeJob, DATACENTERS_MAX, type JobRow, JOBS, JOBS_MAX } from './job-table.ts';
 
 export interface JobDeleted {
@@ -53,41 +53,41 @@ type Facts =
   | GateFacts
   | ResultFacts;
 
-function setJob(ruling: RuleContext, said: SetJob): Decision {
+function setJob(ctx: RuleContext, said: SetJob): Decision {
   const { job_id, target_dcs } = said;
-  const row = ruling.tables.of(JOBS).get(job_id);
-  const refusal = row === undefined ? makeRoom(ruling) : checkSetJob(row, said);
+  const row = ctx.tables.of(JOBS).get(job_id);
+  const refusal = row === undefined ? makeRoom(ctx) : checkSetJob(row, said);
   if (refusal !== undefined) return refusal;
-  ruling.emit<Facts>({ type: 'job_set', job_id });
-  return target_dcs && setTargets(ruling, job_id, target_dcs);
+  ctx.emit<Facts>({ type: 'job_set', job_id });
+  return target_dcs && setTargets(ctx, job_id, target_dcs);
 }
 
 /** Evicts the job that ended first if the table is full. Returns a refusal if no job can be evicted. */
-function makeRoom(ruling: RuleContext): Refusal | undefined {
-  const jobs = ruling.tables.of(JOBS);
+function makeRoom(ctx: RuleContext): Refusal | undefined {
+  const jobs = ctx.tables.of(JOBS);
   if (jobs.size < JOBS_MAX) return undefined;
   const [oldest] = jobs.select('by_end', []);
   if (oldest === undefined) return refuse('backpressure', 'too many jobs', { limit: JOBS_MAX });
-  ruling.emit<Facts>({ type: 'job_deleted', job_id: oldest.job_id });
+  ctx.emit<Facts>({ type: 'job_deleted', job_id: oldest.job_id });
   return undefined;
 }
 
 function setTargets(
-  ruling: RuleContext,
+  ctx: RuleContext,
   job_id: string,
   wanted: readonly string[],
 ): Refusal | undefined {
   const target_dcs = [...new Set(wanted)].toSorted();
   if (target_dcs.length > DATACENTERS_MAX)
     return refuse('conflict', 'the job has too many datacenters', { limit: DATACENTERS_MAX });
-  ruling.emit<Facts>({ type: 'job_targets_set', job_id, target_dcs });
+  ctx.emit<Facts>({ type: 'job_targets_set', job_id, target_dcs });
   // The job may end here, if the datacenters that have not reported are no longer targets.
-  endJobIfReported(ruling, job_id);
+  endJobIfReported(ctx, job_id);
   return undefined;
 }
 
-function setCallback(ruling: RuleContext, job_id: string, callback_addr: string | null): undefined {
-  ruling.emit<Facts>({ type: 'job_callback_set', job_id, callback_addr });
+function setCallback(ctx: RuleContext, job_id: string, callback_addr: string | null): undefined {
+  ctx.emit<Facts>({ type: 'job_callback_set', job_id, callback_addr });
 }
 
 function targetsOf({ tables }: RuleContext, job_id: string): readonly string[] {
@@ -99,10 +99,10 @@ interface Fence {
   readonly fence_token: number | null;
 }
 
-function fence(ruling: RuleContext, { job_id, fence_token }: Fence): Decision {
-  const token = fence_token ?? ruling.token;
-  const refusal = checkFence(ruling, token, fenceOf(ruling.tables, job_id));
-  if (refusal === undefined) ruling.emit<Facts>({ type: 'job_fenced', job_id, fence_token: token });
+function fence(ctx: RuleContext, { job_id, fence_token }: Fence): Decision {
+  const token = fence_token ?? ctx.token;
+  const refusal = checkFence(ctx, token, fenceOf(ctx.tables, job_id));
+  if (refusal === undefined) ctx.emit<Facts>({ type: 'job_fenced', job_id, fence_token: token });
   return refusal;
 }
 
@@ -110,10 +110,10 @@ function fence(ruling: RuleContext, { job_id, fence_token }: Fence): Decision {
  * Checks a new fence token. It must exceed the old fence, but not the current entry's token, because it would then
  * fence off future claims.
  */
-function checkFence(ruling: RuleContext, token: number, before: number): Refusal | undefined {
+function checkFence(ctx: RuleContext, token: number, before: number): Refusal | undefined {
   if (token <= before)
     return refuse('stale-token', `the fence token is already ${before}`, { token: before });
-  return checkTokenIssued(ruling, token);
+  return checkTokenIssued(ctx, token);
 }
 
 function removeOf<Row>(table: WritableTable<Row>, job: readonly string[]): void {
@@ -178,8 +178,8 @@ export const jobs = projection<Facts>({
       summary: 'Delete a job and its claims.',
       traffic: 'control',
       schema: JOB,
-      decide: (ruling, { job_id }) => {
-        ruling.emit<Facts>({ type: 'job_deleted', job_id });
+      decide: (ctx, { job_id }) => {
+        ctx.emit<Facts>({ type: 'job_deleted', job_id });
         return undefined;
       },
     }),
@@ -187,14 +187,14 @@ export const jobs = projection<Facts>({
       summary: 'Set the datacenters in which a job is to run.',
       traffic: 'dispatch',
       schema: JOB.extend({ target_dcs: DATACENTERS }),
-      decide: (ruling, { job_id, target_dcs }) => setTargets(ruling, job_id, target_dcs),
+      decide: (ctx, { job_id, target_dcs }) => setTargets(ctx, job_id, target_dcs),
     }),
     add_target_dc: gateCommand('add_target_dc', {
       summary: 'Add one datacenter to those in which a job is to run.',
       traffic: 'dispatch',
       schema: JOB.extend({ dc_id: IDENTIFIER }),
-      decide: (ruling, { job_id, dc_id }) =>
-        setTargets(ruling, job_id, [...targetsOf(ruling, job_id), dc_id]),
+      decide: (ctx, { job_id, dc_id }) =>
+        setTargets(ctx, job_id, [...targetsOf(ctx, job_id), dc_id]),
     }),
     set_fence_token: gateCommand('set_fence_token', {
       summary:
@@ -207,20 +207,20 @@ export const jobs = projection<Facts>({
       summary: 'Set the address to notify when a job ends.',
       traffic: 'control',
       schema: JOB.extend({ callback_addr: z.string().min(1).max(255) }),
-      decide: (ruling, { job_id, callback_addr }) => setCallback(ruling, job_id, callback_addr),
+      decide: (ctx, { job_id, callback_addr }) => setCallback(ctx, job_id, callback_addr),
     }),
     remove_callback: gateCommand('remove_callback', {
       summary: 'Remove the address to notify when a job ends.',
       traffic: 'control',
       schema: JOB,
-      decide: (ruling, { job_id }) => setCallback(ruling, job_id, null),
+      decide: (ctx, { job_id }) => setCallback(ctx, job_id, null),
     }),
     set_job_submission: gateCommand('set_job_submission', {
       summary: 'Replace the submission of a job before the job is dispatched.',
       traffic: 'dispatch',
       schema: JOB.extend({ submission: BOUNDED_JSON }),
-      decide: (ruling, { job_id }) => {
-        ruling.emit<Facts>({ type: 'job_submission_set', job_id });
+      decide: (ctx, { job_id }) => {
+        ctx.emit<Facts>({ type: 'job_submission_set', job_id });
         return undefined;
       },
     }),

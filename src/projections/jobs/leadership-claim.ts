@@ -27,12 +27,12 @@ export const LEADERSHIP_CLAIM = JOB.extend({
 });
 type LeadershipClaim = z.output<typeof LEADERSHIP_CLAIM>;
 
-export function processLeadershipClaim(ruling: RuleContext, request: LeadershipClaim): Decision {
-  const leader = heldClaim(ruling.tables, gateLeader(request.job_id), ruling);
-  if (ruling.rules < 3) return acceptNewer(ruling, request, leader);
+export function processLeadershipClaim(ctx: RuleContext, request: LeadershipClaim): Decision {
+  const leader = heldClaim(ctx.tables, gateLeader(request.job_id), ctx);
+  if (ctx.rules < 3) return acceptNewer(ctx, request, leader);
   return (
-    checkTokenIssued(ruling, request.fencing_token) ??
-    (leader === undefined ? fillVacancy(ruling, request) : confirm(leader, request))
+    checkTokenIssued(ctx, request.fencing_token) ??
+    (leader === undefined ? fillVacancy(ctx, request) : confirm(leader, request))
   );
 }
 
@@ -42,10 +42,10 @@ function confirm(leader: ClaimRow, { claimer_id, fencing_token }: LeadershipClai
     : refuseStaleToken(leader);
 }
 
-function fillVacancy(ruling: RuleContext, request: LeadershipClaim): Decision {
-  const { tables } = ruling;
+function fillVacancy(ctx: RuleContext, request: LeadershipClaim): Decision {
+  const { tables } = ctx;
   const isCurrent = isLastChange(tables, request) || isFenceOfLastLeader(tables, request);
-  return isCurrent ? grant(ruling, request, null) : refuseStaleToken(undefined);
+  return isCurrent ? grant(ctx, request, null) : refuseStaleToken(undefined);
 }
 
 /**
@@ -71,21 +71,21 @@ function isFenceOfLastLeader(
 }
 
 /** Implements rules version 2, in which any token greater than the leader's wins. */
-function acceptNewer(ruling: RuleContext, request: LeadershipClaim, leader?: ClaimRow): Decision {
-  if (leader === undefined) return grantUnlessFuture(ruling, request, null);
-  if (leader.token < request.fencing_token) return grantUnlessFuture(ruling, request, leader.token);
+function acceptNewer(ctx: RuleContext, request: LeadershipClaim, leader?: ClaimRow): Decision {
+  if (leader === undefined) return grantUnlessFuture(ctx, request, null);
+  if (leader.token < request.fencing_token) return grantUnlessFuture(ctx, request, leader.token);
   return leader.holder === request.claimer_id ? undefined : refuseStaleToken(leader);
 }
 
 function grantUnlessFuture(
-  ruling: RuleContext,
+  ctx: RuleContext,
   request: LeadershipClaim,
   seen: number | null,
 ): Decision {
-  return checkTokenIssued(ruling, request.fencing_token) ?? grant(ruling, request, seen);
+  return checkTokenIssued(ctx, request.fencing_token) ?? grant(ctx, request, seen);
 }
 
-function grant(ruling: RuleContext, request: LeadershipClaim, seen_token: number | null): Decision {
+function grant(ctx: RuleContext, request: LeadershipClaim, seen_token: number | null): Decision {
   const { job_id, claimer_id: holder, claimer_addr: address } = request;
-  return claim(ruling, { ...gateLeader(job_id), holder, address, seen_token, lease_ms: null });
+  return claim(ctx, { ...gateLeader(job_id), holder, address, seen_token, lease_ms: null });
 }

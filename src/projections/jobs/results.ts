@@ -71,12 +71,12 @@ interface JobEnded {
 
 export type ResultFacts = ResultSet | WorkflowResultSet | JobEnded;
 
-function report(ruling: RuleContext, result: Result): Decision {
+function report(ctx: RuleContext, result: Result): Decision {
   const { job_id, dc_id, status } = result;
-  const refusal = checkFirstReport(ruling, result) ?? checkReporterToken(ruling, result);
+  const refusal = checkFirstReport(ctx, result) ?? checkReporterToken(ctx, result);
   if (refusal !== undefined) return refusal;
-  ruling.emit<ResultFacts>({ type: 'dc_result_set', job_id, dc_id, status });
-  endJobIfReported(ruling, job_id);
+  ctx.emit<ResultFacts>({ type: 'dc_result_set', job_id, dc_id, status });
+  endJobIfReported(ctx, job_id);
   return undefined;
 }
 
@@ -94,23 +94,23 @@ function checkFirstReport({ tables }: RuleContext, result: Result): Refusal | un
  * Checks an optional token. It must belong to the datacenter's manager or, since rules version 3, to the job's leader.
  */
 function checkReporterToken(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { job_id, dc_id, token }: Reporter,
 ): Refusal | undefined {
-  if (typeof token !== 'number' || isOfLeader(ruling, job_id, token)) return undefined;
-  return checkToken(ruling, { kind: 'dc_manager', job_id, dc_id }, token);
+  if (typeof token !== 'number' || isOfLeader(ctx, job_id, token)) return undefined;
+  return checkToken(ctx, { kind: 'dc_manager', job_id, dc_id }, token);
 }
 
-function isOfLeader(ruling: RuleContext, job_id: string, token: number): boolean {
-  return ruling.rules >= 3 && checkToken(ruling, gateLeader(job_id), token) === undefined;
+function isOfLeader(ctx: RuleContext, job_id: string, token: number): boolean {
+  return ctx.rules >= 3 && checkToken(ctx, gateLeader(job_id), token) === undefined;
 }
 
 /** Ends the job if all its target datacenters have reported. */
-export function endJobIfReported(ruling: RuleContext, job_id: string): void {
-  const job = ruling.tables.of(JOBS).get(job_id);
+export function endJobIfReported(ctx: RuleContext, job_id: string): void {
+  const job = ctx.tables.of(JOBS).get(job_id);
   if (job === undefined || isEnd(job.status)) return;
-  const status = endOf(ruling, job);
-  if (status !== undefined) ruling.emit<ResultFacts>({ type: 'job_ended', job_id, status });
+  const status = endOf(ctx, job);
+  if (status !== undefined) ctx.emit<ResultFacts>({ type: 'job_ended', job_id, status });
 }
 
 /** Returns the job's final status, or undefined if the job has no targets or a target has not reported. */
@@ -129,11 +129,11 @@ function finalStatusOf(job: JobRow, status: DcStatus): DcStatus {
   return status === 'failed' ? status : 'cancelled';
 }
 
-function reportWorkflow(ruling: RuleContext, result: WorkflowResult): Decision {
+function reportWorkflow(ctx: RuleContext, result: WorkflowResult): Decision {
   const { job_id, dc_id, workflow_id } = result;
-  const refusal = checkReporterToken(ruling, result) ?? checkCapacity(ruling, result);
+  const refusal = checkReporterToken(ctx, result) ?? checkCapacity(ctx, result);
   if (refusal === undefined)
-    ruling.emit<ResultFacts>({ type: 'workflow_dc_result_set', job_id, dc_id, workflow_id });
+    ctx.emit<ResultFacts>({ type: 'workflow_dc_result_set', job_id, dc_id, workflow_id });
   return refusal;
 }
 

@@ -70,10 +70,10 @@ const acquireSchema = z.object({
   lock_delay_seconds: z.int().min(0).max(LOCK_DELAY_SECONDS_MAX).default(0),
 });
 
-function acquire(ruling: RuleContext, wanted: z.output<typeof acquireSchema>): Decision {
+function acquire(ctx: RuleContext, wanted: z.output<typeof acquireSchema>): Decision {
   const { name, owner } = wanted;
-  const locks = ruling.tables.of(LOCKS);
-  const obstacle = checkAcquirable(owner, lockStateOf(locks.get(name), ruling), ruling);
+  const locks = ctx.tables.of(LOCKS);
+  const obstacle = checkAcquirable(owner, lockStateOf(locks.get(name), ctx), ctx);
   if (obstacle !== undefined) return obstacle;
   if (locks.size >= LOCKS_MAX && !locks.has(name))
     return refuse('backpressure', 'too many locks', {
@@ -81,12 +81,12 @@ function acquire(ruling: RuleContext, wanted: z.output<typeof acquireSchema>): D
       retry_after_seconds: RETRY_SECONDS,
     });
   const lease_ms = wanted.ttl_seconds * 1000;
-  ruling.emit<Facts>({
+  ctx.emit<Facts>({
     type: 'lock_acquired',
     name,
     owner,
-    token: ruling.token,
-    deadline_at: ruling.at + lease_ms,
+    token: ctx.token,
+    deadline_at: ctx.at + lease_ms,
     lease_ms,
     lock_delay_ms: wanted.lock_delay_seconds * 1000,
     acquired_count: consecutiveAcquisitions(locks.get(name), owner) + 1,
@@ -126,10 +126,10 @@ interface Claim {
 
 /** Returns the state of the lock if the caller holds it. Otherwise returns a refusal. */
 function checkHolder(
-  ruling: RuleContext,
+  ctx: RuleContext,
   claim: Claim,
 ): Extract<LockState, { kind: 'held' }> | Refusal {
-  const state = lockStateOf(ruling.tables.of(LOCKS).get(claim.name), ruling);
+  const state = lockStateOf(ctx.tables.of(LOCKS).get(claim.name), ctx);
   if (state.kind !== 'held') return refuseNotHeld(claim);
   return matches(state.row, claim) ? state : refuseStaleToken(state.row);
 }
@@ -159,20 +159,20 @@ function refuseStaleToken({ owner, token }: LockRow): Refusal {
 const held = z.object({ name: IDENTIFIER, owner: IDENTIFIER, token: TOKEN });
 const released = held.extend({ token: TOKEN.nullable().default(null) });
 
-function renew(ruling: RuleContext, claim: Claim): Decision {
-  const grip = checkHolder(ruling, claim);
+function renew(ctx: RuleContext, claim: Claim): Decision {
+  const grip = checkHolder(ctx, claim);
   if (grip.kind === 'refused') return grip;
   const { name, owner, token, lease_ms } = grip.row;
-  const deadline_at = ruling.at + lease_ms;
-  ruling.emit<Facts>({ type: 'lock_renewed', name, owner, token, deadline_at });
+  const deadline_at = ctx.at + lease_ms;
+  ctx.emit<Facts>({ type: 'lock_renewed', name, owner, token, deadline_at });
   return undefined;
 }
 
-function release(ruling: RuleContext, claim: Claim): Decision {
-  const grip = checkHolder(ruling, claim);
+function release(ctx: RuleContext, claim: Claim): Decision {
+  const grip = checkHolder(ctx, claim);
   if (grip.kind === 'refused') return grip;
   const { name, owner, token } = grip.row;
-  ruling.emit<Facts>({ type: 'lock_released', name, owner, token });
+  ctx.emit<Facts>({ type: 'lock_released', name, owner, token });
   return undefined;
 }
 
@@ -189,10 +189,10 @@ const expireSchema = z.object({
   locks: z.array(z.object({ name: IDENTIFIER, token: TOKEN })).max(DUTIES_MAX),
 });
 
-function emitExpiry(ruling: RuleContext, { name, token }: { name: string; token: number }): void {
-  const row = ruling.tables.of(LOCKS).get(name);
-  const end = row?.token === token ? endOf(row, ruling) : undefined;
-  if (end !== undefined) ruling.emit<Facts>(end);
+function emitExpiry(ctx: RuleContext, { name, token }: { name: string; token: number }): void {
+  const row = ctx.tables.of(LOCKS).get(name);
+  const end = row?.token === token ? endOf(row, ctx) : undefined;
+  if (end !== undefined) ctx.emit<Facts>(end);
 }
 
 function due(tables: ReadonlyTables, moment: Moment): Due {
@@ -272,8 +272,8 @@ export const locks = projection<Facts>({
       origin: 'duty',
       traffic: 'control',
       schema: expireSchema,
-      decide: (ruling, { locks: ended }) => {
-        for (const lock of ended) emitExpiry(ruling, lock);
+      decide: (ctx, { locks: ended }) => {
+        for (const lock of ended) emitExpiry(ctx, lock);
         return undefined;
       },
     }),

@@ -176,9 +176,9 @@ export const openClientSession = command({
   schema: z.object({
     nonce: z.int().min(0).describe('A random number. Each key of the session repeats it.'),
   }),
-  decide: (ruling, { nonce }) => {
-    const { token: client, actor } = ruling;
-    ruling.emit<ClientSessionOpened>({ type: 'client_session_opened', client, nonce, actor });
+  decide: (ctx, { nonce }) => {
+    const { token: client, actor } = ctx;
+    ctx.emit<ClientSessionOpened>({ type: 'client_session_opened', client, nonce, actor });
     return undefined;
   },
 });

@@ -147,17 +147,17 @@ const BEGIN = z.object({
   after: z.int().min(0).describe('The last entry that the new history shares with the former one.'),
 });
 
-function begin(ruling: RuleContext, { history, base, after }: z.output<typeof BEGIN>): Decision {
-  if (after >= ruling.index)
+function begin(ctx: RuleContext, { history, base, after }: z.output<typeof BEGIN>): Decision {
+  if (after >= ctx.index)
     return refuse('conflict', 'a new history must begin after an earlier entry', { after });
-  if (ruling.tables.of(HISTORIES).get(history) !== undefined)
+  if (ctx.tables.of(HISTORIES).get(history) !== undefined)
     return refuse('exists', `the history ${history} already exists`, { history });
-  const { index, token, at } = ruling;
+  const { index, token, at } = ctx;
   const token_offset = nextTokenOffset({ at, after, former: token - index });
   if (token_offset === undefined)
     return refuse('conflict', 'the clock is too far ahead for a new history', { at });
-  const former = currentHistory(ruling.tables, base);
-  ruling.emit<HistoryBegun>({
+  const former = currentHistory(ctx.tables, base);
+  ctx.emit<HistoryBegun>({
     type: 'history_begun',
     history,
     former,

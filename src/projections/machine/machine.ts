@@ -14,9 +14,9 @@
  * not depend on a clock, a disk or the number of nodes.
  */
 import type { Command, Entry } from '../../log/format/command.ts';
-import { LogError } from '../../log/format/fault.ts';
+import { LogError } from '../../log/format/log-error.ts';
 import { assert } from '../../base/assert.ts';
-import { EntryRuleContext } from './entry-ruling.ts';
+import { EntryRuleContext } from './entry-rule-context.ts';
 import { isNewHistory, tokenOffset } from './histories.ts';
 import { type ChainState, type FinishedPage, OutcomeChain } from './outcome-chain.ts';
 import { foldOf, RULES, RULES_VERSION, rulesInForce, type RulesRow } from './rules.ts';
@@ -344,8 +344,8 @@ export class Machine {
   #decide(rule: CommandRule, entry: Entry, moment: Moment): Outcome {
     const refusal = this.#closedFor(rule) ?? this.#staleCondition(rule, entry);
     if (refusal !== undefined) return refusal;
-    const ruling = new EntryRuleContext(this.#tables, entry, moment, this.#fold);
-    return this.#outcomeOf(rule.decide(ruling, entry.data), ruling.facts);
+    const ctx = new EntryRuleContext(this.#tables, entry, moment, this.#fold);
+    return this.#outcomeOf(rule.decide(ctx, entry.data), ctx.facts);
   }
 
   /** Returns a refusal if the group is closed. Engine commands are exempt. */

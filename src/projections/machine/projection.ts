@@ -107,7 +107,7 @@ export interface CommandRule {
   readonly summary: string;
   /** Returns the revision of the command's target, or 0 if the target does not exist. Used for conditional commands. */
   changed(tables: ReadonlyTables, data: unknown): number;
-  decide(ruling: RuleContext, data: unknown): Decision;
+  decide(ctx: RuleContext, data: unknown): Decision;
 }
 
 /** A command that the leader proposes when it becomes due. */
@@ -177,7 +177,7 @@ interface CommandSpec<Schema extends z.ZodType> {
   readonly fenced?: boolean;
   readonly summary: string;
   readonly changed?: (tables: ReadonlyTables, data: z.output<Schema>) => number;
-  readonly decide: (ruling: RuleContext, data: z.output<Schema>) => Decision;
+  readonly decide: (ctx: RuleContext, data: z.output<Schema>) => Decision;
 }
 
 /** Declares a command. By default, clients with the worker role can propose it, and it exists since rules version 1. */

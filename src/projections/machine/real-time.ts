@@ -89,8 +89,8 @@ export const correctClock = command({
   traffic: 'control',
   since: SINCE,
   schema: z.object({ ahead: z.int() }),
-  decide: (ruling, { ahead }) => {
-    ruling.emit<ClockCorrected>({ type: 'clock_corrected', ahead });
+  decide: (ctx, { ahead }) => {
+    ctx.emit<ClockCorrected>({ type: 'clock_corrected', ahead });
     return undefined;
   },
 });
@@ -99,9 +99,8 @@ export const correctClock = command({
  * Resets the clock offset in the first entry of a term. Otherwise work would be offered hours early after a suspend
  * followed by a restart.
  */
-export function catchUp(ruling: RuleContext): undefined {
-  if (realTime(ruling) > ruling.at)
-    ruling.emit<ClockCorrected>({ type: 'clock_corrected', ahead: 0 });
+export function catchUp(ctx: RuleContext): undefined {
+  if (realTime(ctx) > ctx.at) ctx.emit<ClockCorrected>({ type: 'clock_corrected', ahead: 0 });
 }
 
 export function foldCorrection(

@@ -125,12 +125,12 @@ export const rules = projection<Facts>({
       role: 'admin',
       traffic: 'control',
       schema: z.object({ version: z.int().min(2), build: z.string().optional() }),
-      decide: (ruling, { version }) => {
-        if (version !== ruling.rules + 1)
-          return refuse('conflict', `rules version ${ruling.rules} is in force`, {
-            version: ruling.rules,
+      decide: (ctx, { version }) => {
+        if (version !== ctx.rules + 1)
+          return refuse('conflict', `rules version ${ctx.rules} is in force`, {
+            version: ctx.rules,
           });
-        ruling.emit<Facts>({ type: 'rules_version_raised', version });
+        ctx.emit<Facts>({ type: 'rules_version_raised', version });
         return undefined;
       },
     }),
@@ -145,10 +145,10 @@ export const rules = projection<Facts>({
         roots: z.record(z.string(), HASH),
         rules: z.int().min(1),
       }),
-      decide: (ruling, root) => {
-        if (root.at_index >= ruling.index)
-          return refuse('conflict', 'a state root speaks of the past', { index: ruling.index });
-        ruling.emit<Facts>({ type: 'state_root_agreed', ...root });
+      decide: (ctx, root) => {
+        if (root.at_index >= ctx.index)
+          return refuse('conflict', 'a state root speaks of the past', { index: ctx.index });
+        ctx.emit<Facts>({ type: 'state_root_agreed', ...root });
         return undefined;
       },
     }),

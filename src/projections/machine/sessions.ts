@@ -313,11 +313,11 @@ export const sessions = projection<Facts>({
       traffic: 'dispatch',
       grows: true,
       schema: z.object({}),
-      decide: (ruling) => {
-        if (ruling.tables.of(SESSIONS).size >= SESSIONS_MAX)
+      decide: (ctx) => {
+        if (ctx.tables.of(SESSIONS).size >= SESSIONS_MAX)
           return refuse('backpressure', 'too many open sessions', { limit: SESSIONS_MAX });
-        const { token: session, actor } = ruling;
-        ruling.emit<Facts>({ type: 'session_opened', session, actor });
+        const { token: session, actor } = ctx;
+        ctx.emit<Facts>({ type: 'session_opened', session, actor });
         return undefined;
       },
     }),
@@ -325,11 +325,11 @@ export const sessions = projection<Facts>({
       summary: 'Close a session of the caller.',
       traffic: 'control',
       schema: z.object({ session: z.int().min(1) }),
-      decide: (ruling, { session }) => {
-        const row = ruling.tables.of(SESSIONS).get(String(session));
-        if (row?.actor !== ruling.actor)
+      decide: (ctx, { session }) => {
+        const row = ctx.tables.of(SESSIONS).get(String(session));
+        if (row?.actor !== ctx.actor)
           return refuse('not-found', 'no such session of yours', { session });
-        ruling.emit<Facts>({ type: 'session_closed', session });
+        ctx.emit<Facts>({ type: 'session_closed', session });
         return undefined;
       },
     }),
@@ -338,11 +338,11 @@ export const sessions = projection<Facts>({
       origin: 'duty',
       traffic: 'control',
       schema: z.object({ sessions: z.array(z.int().min(1)).max(SESSIONS_CLOSED_MAX) }),
-      decide: (ruling, { sessions: idle }) => {
+      decide: (ctx, { sessions: idle }) => {
         for (const session of idle) {
-          const row = ruling.tables.of(SESSIONS).get(String(session));
-          if (row !== undefined && row.last_at + SESSION_IDLE_MS <= ruling.at)
-            ruling.emit<Facts>({ type: 'session_closed', session });
+          const row = ctx.tables.of(SESSIONS).get(String(session));
+          if (row !== undefined && row.last_at + SESSION_IDLE_MS <= ctx.at)
+            ctx.emit<Facts>({ type: 'session_closed', session });
         }
         return undefined;
       },

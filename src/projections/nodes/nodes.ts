@@ -111,11 +111,11 @@ export type NodeFacts =
 
 type Facts = NodeFacts | { readonly type: 'node_forgotten'; readonly node_id: string };
 
-function register(ruling: RuleContext, { node_id }: Registration): Decision {
-  const refusal = makeRoom(ruling, node_id);
+function register(ctx: RuleContext, { node_id }: Registration): Decision {
+  const refusal = makeRoom(ctx, node_id);
   if (refusal !== undefined) return refusal;
-  const before = ruling.tables.of(NODES).get(node_id)?.entry_index ?? 0;
-  ruling.emit<Facts>({ type: 'node_registered', node_id, before });
+  const before = ctx.tables.of(NODES).get(node_id)?.entry_index ?? 0;
+  ctx.emit<Facts>({ type: 'node_registered', node_id, before });
   return undefined;
 }
 
@@ -123,8 +123,8 @@ function register(ruling: RuleContext, { node_id }: Registration): Decision {
  * Makes room for a new node in a full table by evicting a node that left or died.
  * @returns a refusal if no node can be evicted
  */
-function makeRoom(ruling: RuleContext, node_id: string): Refusal | undefined {
-  const nodes = ruling.tables.of(NODES);
+function makeRoom(ctx: RuleContext, node_id: string): Refusal | undefined {
+  const nodes = ctx.tables.of(NODES);
   if (nodes.has(node_id) || nodes.size < NODES_MAX) return undefined;
   const [gone] = [...nodes.select('by_state', ['left']), ...nodes.select('by_state', ['dead'])];
   if (gone === undefined)
@@ -136,20 +136,20 @@ function makeRoom(ruling: RuleContext, node_id: string): Refusal | undefined {
         node_id,
       },
     );
-  ruling.emit<Facts>({ type: 'node_forgotten', node_id: gone.node_id });
+  ctx.emit<Facts>({ type: 'node_forgotten', node_id: gone.node_id });
   return undefined;
 }
 
-type OnGone = (ruling: RuleContext, node_id: string) => void;
+type OnGone = (ctx: RuleContext, node_id: string) => void;
 
-function observe(ruling: RuleContext, event: MembershipEvent, onGone: OnGone): void {
+function observe(ctx: RuleContext, event: MembershipEvent, onGone: OnGone): void {
   const { node_id, incarnation } = event;
-  const row = ruling.tables.of(NODES).get(node_id);
+  const row = ctx.tables.of(NODES).get(node_id);
   if (row === undefined || !changesState(row, event)) return;
   const state = STATE_AFTER[event.event];
   const before = row.entry_index;
-  ruling.emit<Facts>({ type: 'node_state_changed', node_id, state, incarnation, before });
-  if (GONE.has(state)) onGone(ruling, node_id);
+  ctx.emit<Facts>({ type: 'node_state_changed', node_id, state, incarnation, before });
+  if (GONE.has(state)) onGone(ctx, node_id);
 }
 
 const GONE: ReadonlySet<NodeState> = new Set(['dead', 'left']);
@@ -165,21 +165,21 @@ function changesState(row: NodeRow, { event, incarnation }: MembershipEvent): bo
 type Draining = Extract<Facts, { readonly type: 'node_drained' | 'node_undrained' }>;
 
 /** Drains or undrains a node. Repeating the command changes nothing. */
-function drain(ruling: RuleContext, node_id: string, type: Draining['type']): Refusal | undefined {
-  const row = ruling.tables.of(NODES).get(node_id);
+function drain(ctx: RuleContext, node_id: string, type: Draining['type']): Refusal | undefined {
+  const row = ctx.tables.of(NODES).get(node_id);
   if (row === undefined) return refuse('not-found', `there is no node ${node_id}`, { node_id });
   if (row.is_drained !== (type === 'node_drained'))
-    ruling.emit<Facts>({ type, node_id, before: row.entry_index });
+    ctx.emit<Facts>({ type, node_id, before: row.entry_index });
   return undefined;
 }
 
 function setLevel(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { node_id, level }: { readonly node_id: string; readonly level: NodeLevel },
 ): undefined {
-  const row = ruling.tables.of(NODES).get(node_id);
+  const row = ctx.tables.of(NODES).get(node_id);
   if (row === undefined || row.level === level) return;
-  ruling.emit<Facts>({ type: 'node_level_set', node_id, level, before: row.entry_index });
+  ctx.emit<Facts>({ type: 'node_level_set', node_id, level, before: row.entry_index });
 }
 
 function nodeChanged(tables: ReadonlyTables, { node_id }: { readonly node_id: string }): number {
@@ -242,7 +242,7 @@ const commands = {
     since: SINCE,
     schema: NODE,
     changed: nodeChanged,
-    decide: (ruling, { node_id }) => drain(ruling, node_id, 'node_drained'),
+    decide: (ctx, { node_id }) => drain(ctx, node_id, 'node_drained'),
   }),
   undrain_node: command({
     summary: 'Let a drained node take work again.',
@@ -251,7 +251,7 @@ const commands = {
     since: SINCE,
     schema: NODE,
     changed: nodeChanged,
-    decide: (ruling, { node_id }) => drain(ruling, node_id, 'node_undrained'),
+    decide: (ctx, { node_id }) => drain(ctx, node_id, 'node_undrained'),
   }),
   node_level_changed: command({
     summary: 'Record that the load or health of a node reached another level.',
@@ -296,8 +296,8 @@ export function createNodesProjection(onGone: OnGone): Projection {
     traffic: 'control',
     since: SINCE,
     schema: z.object({ events: z.array(EVENT).min(1).max(EVENTS_MAX) }),
-    decide: (ruling, { events }) => {
-      for (const event of events) observe(ruling, event, onGone);
+    decide: (ctx, { events }) => {
+      for (const event of events) observe(ctx, event, onGone);
       return undefined;
     },
   });

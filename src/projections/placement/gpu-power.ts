@@ -218,11 +218,11 @@ export const gpuPowers = projection<Facts>({
           .describe('The power of one GPU, in thousandths of an H100.'),
       }),
       changed: (tables, { model }) => tables.of(GPU_POWER).get(model)?.changed_index ?? 0,
-      decide: (ruling, { model, power_milli }) => {
-        const powers = ruling.tables.of(GPU_POWER);
+      decide: (ctx, { model, power_milli }) => {
+        const powers = ctx.tables.of(GPU_POWER);
         if (powers.size >= GPU_POWER_ROWS_MAX && !powers.has(model))
           return refuse('backpressure', 'too many GPU models', { limit: GPU_POWER_ROWS_MAX });
-        ruling.emit<Facts>({ type: 'gpu_power_set', model, power_milli });
+        ctx.emit<Facts>({ type: 'gpu_power_set', model, power_milli });
         return undefined;
       },
     }),

@@ -114,10 +114,10 @@ interface Flushed {
   readonly node_id: string;
 }
 
-function flush(ruling: RuleContext, { node_id, boot, sequence }: Flush): Decision {
-  const last = ruling.tables.of(STATS_SOURCES).get(`${node_id}/${boot}`);
+function flush(ctx: RuleContext, { node_id, boot, sequence }: Flush): Decision {
+  const last = ctx.tables.of(STATS_SOURCES).get(`${node_id}/${boot}`);
   const isRepeated = last !== undefined && sequence <= last.sequence;
-  if (!isRepeated) ruling.emit<Flushed>({ type: 'stats_window_flushed', node_id });
+  if (!isRepeated) ctx.emit<Flushed>({ type: 'stats_window_flushed', node_id });
   return undefined;
 }
 

@@ -24,7 +24,7 @@ import {
 } from '../machine/projection.ts';
 import { bytesOf } from '../tables/row-bytes.ts';
 import { announce } from '../webhooks/outbox.ts';
-import { addWork } from '../work-queue/adding.ts';
+import { addWork } from '../work-queue/add-work.ts';
 import { JSON_OBJECT, NO_REQUIREMENTS, WORK_ITEM, type WorkItem } from '../work-queue/work-item.ts';
 import { ELO, rateModel, roundElo } from './runs.ts';
 import {
@@ -96,13 +96,13 @@ type Facts =
   | ({ readonly type: 'training_deleted' } & Named)
   | ({ readonly type: 'training_thresholds_set' } & Thresholds);
 
-function emitFact(ruling: RuleContext, fact: Facts): undefined {
-  ruling.emit(fact);
+function emitFact(ctx: RuleContext, fact: Facts): undefined {
+  ctx.emit(fact);
 }
 
 /** Emits a fact about a configuration, creating the configuration first if necessary. */
-function emitCreatingConfig(ruling: RuleContext, fact: Facts & Named): Decision {
-  const table = ruling.tables.of(TRAINING);
+function emitCreatingConfig(ctx: RuleContext, fact: Facts & Named): Decision {
+  const table = ctx.tables.of(TRAINING);
   const { config } = fact;
   if (!table.has(config)) {
     if (table.size >= CONFIGS_MAX)
@@ -111,28 +111,25 @@ function emitCreatingConfig(ruling: RuleContext, fact: Facts & Named): Decision 
         `there are ${CONFIGS_MAX} training configurations; delete one first`,
         { limit: CONFIGS_MAX },
       );
-    ruling.emit<Facts>({ type: 'training_config_added', config });
+    ctx.emit<Facts>({ type: 'training_config_added', config });
   }
-  return emitFact(ruling, fact);
+  return emitFact(ctx, fact);
 }
 
-function emitIfConfigExists(ruling: RuleContext, fact: Facts & Named): Decision {
+function emitIfConfigExists(ctx: RuleContext, fact: Facts & Named): Decision {
   const { config } = fact;
-  if (ruling.tables.of(TRAINING).has(config)) return emitFact(ruling, fact);
+  if (ctx.tables.of(TRAINING).has(config)) return emitFact(ctx, fact);
   return refuse('not-found', `there is no training configuration ${config}`, { config });
 }
 
-function trigger(
-  ruling: RuleContext,
-  { config, games, items }: z.output<typeof TRIGGER>,
-): Decision {
-  const row = ruling.tables.of(TRAINING).get(config);
-  if (row === undefined || stateOf(row, ruling) !== 'ready' || games > row.games)
+function trigger(ctx: RuleContext, { config, games, items }: z.output<typeof TRIGGER>): Decision {
+  const row = ctx.tables.of(TRAINING).get(config);
+  if (row === undefined || stateOf(row, ctx) !== 'ready' || games > row.games)
     return refuse('conflict', `no run of ${config} is due`, { config });
   const item = items[0] as WorkItem;
   const { work_id, priority } = item;
-  ruling.emit<Facts>({ type: 'training_triggered', config, work_id, games, priority });
-  return addWork(ruling, item);
+  ctx.emit<Facts>({ type: 'training_triggered', config, work_id, games, priority });
+  return addWork(ctx, item);
 }
 
 function due(tables: ReadonlyTables, moment: Moment): Due {
@@ -178,8 +175,8 @@ const commands = {
     since: 2,
     schema: REPORT,
     changed,
-    decide: (ruling, { config, games, elo }) =>
-      emitCreatingConfig(ruling, {
+    decide: (ctx, { config, games, elo }) =>
+      emitCreatingConfig(ctx, {
         type: 'training_reported',
         config,
         games,
@@ -191,22 +188,19 @@ const commands = {
     summary: 'Set the queue, the requirements and the parameters of future training runs.',
     grows: true,
     schema: SETUP,
-    decide: (ruling, { config }) =>
-      emitCreatingConfig(ruling, { type: 'training_configured', config }),
+    decide: (ctx, { config }) => emitCreatingConfig(ctx, { type: 'training_configured', config }),
   }),
   resume_training: command({
     ...OPERATING,
     summary: 'Resume training that was paused after stagnant runs.',
     schema: NAMED,
-    decide: (ruling, { config }) =>
-      emitIfConfigExists(ruling, { type: 'training_resumed', config }),
+    decide: (ctx, { config }) => emitIfConfigExists(ctx, { type: 'training_resumed', config }),
   }),
   delete_training: command({
     ...OPERATING,
     summary: 'Delete a training configuration. A run that was added stays in its queue.',
     schema: NAMED,
-    decide: (ruling, { config }) =>
-      emitIfConfigExists(ruling, { type: 'training_deleted', config }),
+    decide: (ctx, { config }) => emitIfConfigExists(ctx, { type: 'training_deleted', config }),
   }),
   training_triggered: command({
     ...DUTY,
@@ -218,8 +212,7 @@ const commands = {
     ...DUTY,
     summary: 'Put the training settings of the leader in force.',
     schema: THRESHOLDS,
-    decide: (ruling, thresholds) =>
-      emitFact(ruling, { type: 'training_thresholds_set', ...thresholds }),
+    decide: (ctx, thresholds) => emitFact(ctx, { type: 'training_thresholds_set', ...thresholds }),
   }),
 };
 

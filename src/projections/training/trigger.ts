@@ -1,6 +1,6 @@
 /** Computes when a training run is due, and its priority. Shared by the duty, its rule and the queries. */
 import type { ReadonlyTables } from '../machine/projection.ts';
-import { checkUniqueKey } from '../work-queue/adding.ts';
+import { checkUniqueKey } from '../work-queue/add-work.ts';
 import { checkQueueCapacity } from '../work-queue/queues.ts';
 import { runKey, type Thresholds, thresholdsIn, type TrainingRow } from './training-table.ts';
 

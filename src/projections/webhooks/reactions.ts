@@ -35,10 +35,10 @@ export const WEBHOOK_REACTIONS = reactions<WorkFacts | NodeFacts>({
   },
 });
 
-function beginTerm(ruling: RuleContext, { leader_id }: { readonly leader_id: string }): undefined {
-  catchUp(ruling);
-  if (subscribers(ruling.tables, 'leader_changed').length > 0)
-    ruling.emit<Facts>({ type: 'leader_changed', leader_id });
+function beginTerm(ctx: RuleContext, { leader_id }: { readonly leader_id: string }): undefined {
+  catchUp(ctx);
+  if (subscribers(ctx.tables, 'leader_changed').length > 0)
+    ctx.emit<Facts>({ type: 'leader_changed', leader_id });
 }
 
 /** Wraps `no_op`, the first command of a term, so that it also emits a fact that names the new leader. */

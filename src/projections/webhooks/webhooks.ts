@@ -87,50 +87,50 @@ export type Facts =
 
 type Named = z.output<typeof NAMED>;
 
-function emitFact(ruling: RuleContext, fact: Facts): undefined {
-  ruling.emit(fact);
+function emitFact(ctx: RuleContext, fact: Facts): undefined {
+  ctx.emit(fact);
 }
 
-function put(ruling: RuleContext, { id }: Named): Decision {
-  const table = ruling.tables.of(WEBHOOKS);
+function put(ctx: RuleContext, { id }: Named): Decision {
+  const table = ctx.tables.of(WEBHOOKS);
   if (table.size >= WEBHOOKS_MAX && !table.has(id))
     return refuse('conflict', `there are ${WEBHOOKS_MAX} webhooks; delete one first`, {
       limit: WEBHOOKS_MAX,
     });
-  return emitFact(ruling, { type: 'webhook_put', id });
+  return emitFact(ctx, { type: 'webhook_put', id });
 }
 
 /** Wraps a rule so that it receives the webhook's row. Rejects the command if the webhook does not exist. */
 function withWebhook<Data extends Named>(
-  decide: (ruling: RuleContext, row: WebhookRow, data: Data) => Decision,
+  decide: (ctx: RuleContext, row: WebhookRow, data: Data) => Decision,
 ) {
-  return (ruling: RuleContext, data: Data): Decision => {
+  return (ctx: RuleContext, data: Data): Decision => {
     const { id } = data;
-    const row = ruling.tables.of(WEBHOOKS).get(id);
+    const row = ctx.tables.of(WEBHOOKS).get(id);
     return row === undefined
       ? refuse('not-found', `there is no webhook ${id}`, { id })
-      : decide(ruling, row, data);
+      : decide(ctx, row, data);
   };
 }
 
 function skip(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { id, cursor, queued }: WebhookRow,
   { through }: Named & { readonly through: number },
 ): Decision {
   if (through > queued)
     return refuse('conflict', `the newest event of ${id} has the number ${queued}`, { queued });
   return through > cursor
-    ? emitFact(ruling, { type: 'webhook_events_skipped', id, through })
+    ? emitFact(ctx, { type: 'webhook_events_skipped', id, through })
     : undefined;
 }
 
-function record(ruling: RuleContext, row: WebhookRow, attempt: z.output<typeof ATTEMPT>): Decision {
+function record(ctx: RuleContext, row: WebhookRow, attempt: z.output<typeof ATTEMPT>): Decision {
   const { id, sequence, error } = attempt;
   if (!isNext(row, attempt))
     return refuse('conflict', 'this event is not the next one', { cursor: row.cursor });
   return emitFact(
-    ruling,
+    ctx,
     error === null
       ? { type: 'webhook_delivered', id, sequence }
       : { type: 'webhook_failed', id, error },
@@ -164,7 +164,7 @@ const commands = {
     role: 'admin',
     schema: NAMED,
     changed,
-    decide: withWebhook((ruling, { id }) => emitFact(ruling, { type: 'webhook_deleted', id })),
+    decide: withWebhook((ctx, { id }) => emitFact(ctx, { type: 'webhook_deleted', id })),
   }),
   test_webhook: command({
     ...CONTROL,
@@ -172,7 +172,7 @@ const commands = {
     role: 'operator',
     schema: NAMED,
     changed,
-    decide: withWebhook((ruling, { id }) => emitFact(ruling, { type: 'webhook_tested', id })),
+    decide: withWebhook((ctx, { id }) => emitFact(ctx, { type: 'webhook_tested', id })),
   }),
   skip_webhook_events: command({
     ...CONTROL,
@@ -193,7 +193,7 @@ const commands = {
     summary: 'Store the URL and the secrets of a webhook under the current key.',
     schema: NAMED.extend({ sealed: z.string().describe('The URL and the secrets, encrypted.') }),
     changed,
-    decide: withWebhook((ruling, { id }) => emitFact(ruling, { type: 'webhook_resealed', id })),
+    decide: withWebhook((ctx, { id }) => emitFact(ctx, { type: 'webhook_resealed', id })),
   }),
   report_divergence: command({
     ...DUTY,
@@ -207,7 +207,7 @@ const commands = {
         .enum(['right', 'wrong', 'unknown'])
         .describe('Whether a majority agrees with `node_id`.'),
     }),
-    decide: (ruling, found) => emitFact(ruling, { type: 'divergence_reported', ...found }),
+    decide: (ctx, found) => emitFact(ctx, { type: 'divergence_reported', ...found }),
   }),
 };
 

@@ -52,14 +52,14 @@ export function checkUniqueKey(
 }
 
 /** Adds the item, or returns the refusal of the first failed check. */
-function admit(ruling: RuleContext, item: WorkItem, position: number): Refusal | undefined {
+function admit(ctx: RuleContext, item: WorkItem, position: number): Refusal | undefined {
   for (const obstacle of ADMISSION_CHECKS) {
-    const refusal = obstacle(ruling.tables, item);
+    const refusal = obstacle(ctx.tables, item);
     if (refusal !== undefined) return refusal;
   }
-  const waiting_on = unmetDependenciesOf(ruling.tables, item);
-  const status = waitingStatus({ not_before: item.not_before, waiting_on }, ruling);
-  emitWorkFact(ruling, item.queue, {
+  const waiting_on = unmetDependenciesOf(ctx.tables, item);
+  const status = waitingStatus({ not_before: item.not_before, waiting_on }, ctx);
+  emitWorkFact(ctx, item.queue, {
     type: 'work_added',
     work_id: item.work_id,
     queue: item.queue,
@@ -70,8 +70,8 @@ function admit(ruling: RuleContext, item: WorkItem, position: number): Refusal |
   return undefined;
 }
 
-export function addWork(ruling: RuleContext, item: WorkItem): Decision {
-  return isCycle([item], [0]) ? refuseComponent([item], [0]) : admit(ruling, item, 0);
+export function addWork(ctx: RuleContext, item: WorkItem): Decision {
+  return isCycle([item], [0]) ? refuseComponent([item], [0]) : admit(ctx, item, 0);
 }
 
 function refuseComponent(items: readonly WorkItem[], places: Component): Refusal {
@@ -80,18 +80,17 @@ function refuseComponent(items: readonly WorkItem[], places: Component): Refusal
 }
 
 export function addWorkBatch(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { items }: { readonly items: readonly WorkItem[] },
 ): Decision {
   const results = new Map<number, ItemResult>();
   for (const component of inDependencyOrder(items))
-    for (const [place, result] of addComponent(ruling, items, component))
-      results.set(place, result);
+    for (const [place, result] of addComponent(ctx, items, component)) results.set(place, result);
   return { results: items.map((_item, place) => results.get(place)) };
 }
 
 function addComponent(
-  ruling: RuleContext,
+  ctx: RuleContext,
   items: readonly WorkItem[],
   component: Component,
 ): readonly (readonly [number, ItemResult])[] {
@@ -100,7 +99,7 @@ function addComponent(
     const item = items[place];
     return item === undefined
       ? []
-      : [[place, toItemResult(item, refusal ?? admit(ruling, item, place))]];
+      : [[place, toItemResult(item, refusal ?? admit(ctx, item, place))]];
   });
 }
 

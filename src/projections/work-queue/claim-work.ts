@@ -12,7 +12,7 @@ import { bytesOf } from '../tables/row-bytes.ts';
 import { isDrained } from '../nodes/node-table.ts';
 import { inClaimOrder } from './claim-order.ts';
 import { activateReady } from './dependencies.ts';
-import { expire } from './expiring.ts';
+import { expire } from './duties.ts';
 import { emitWorkFact } from './facts.ts';
 import { openQueues, queueRow } from './queues.ts';
 import { claimerOf, demandOfRow, fits, canClaim, nodeVetoOf, vetoOf } from './shape.ts';
@@ -62,11 +62,11 @@ export interface Claim {
   readonly deadline_at: number;
 }
 
-export function claimWork(ruling: RuleContext, request: ClaimRequest): Decision {
+export function claimWork(ctx: RuleContext, request: ClaimRequest): Decision {
   const { work_id, filter } = request;
   return work_id === null
-    ? claimNext(ruling, request, filter ?? ANYTHING)
-    : claimNamed(ruling, request, work_id);
+    ? claimNext(ctx, request, filter ?? ANYTHING)
+    : claimNamed(ctx, request, work_id);
 }
 
 /** Reports whether a claim with this filter would be granted an item now. Uses the same selection as the claim. */
@@ -85,29 +85,24 @@ export function hasClaimableWork(
     .some((row) => canClaim(claimer, row));
 }
 
-function claimNext(ruling: RuleContext, request: ClaimRequest, filter: ClaimFilter): Decision {
-  const claimer = claimerOf(ruling.tables, request.node_id, filter);
-  for (const queue of openQueues(ruling.tables, claimer.queues)) activateDueItems(ruling, queue);
+function claimNext(ctx: RuleContext, request: ClaimRequest, filter: ClaimFilter): Decision {
+  const claimer = claimerOf(ctx.tables, request.node_id, filter);
+  for (const queue of openQueues(ctx.tables, claimer.queues)) activateDueItems(ctx, queue);
   return {
-    results: grantInOrder(
-      ruling,
-      request,
-      inClaimOrder(ruling.tables, claimer, ruling),
-      filter.max,
-    ),
+    results: grantInOrder(ctx, request, inClaimOrder(ctx.tables, claimer, ctx), filter.max),
   };
 }
 
 function grantInOrder(
-  ruling: RuleContext,
+  ctx: RuleContext,
   request: ClaimRequest,
   rows: Iterable<WorkRow>,
   max: number,
 ): readonly Claim[] {
   const claims: Claim[] = [];
-  let room = roomOfClaim(ruling);
+  let room = roomOfClaim(ctx);
   for (const row of rows) {
-    claims.push(grant(ruling, request, { row, place: claims.length }));
+    claims.push(grant(ctx, request, { row, place: claims.length }));
     if (claims.length === max) break;
     room -= bytesOf(row.config);
     if (room <= 0) break;
@@ -129,25 +124,25 @@ function dueItemsIn(tables: ReadonlyTables, moment: Moment, queue: string): read
   return rows;
 }
 
-function activateDueItems(ruling: RuleContext, queue: string): void {
-  if (ruling.tables.of(WORK).count('status', 'scheduled') === 0) return;
-  const ripened = dueItemsIn(ruling.tables, ruling, queue);
+function activateDueItems(ctx: RuleContext, queue: string): void {
+  if (ctx.tables.of(WORK).count('status', 'scheduled') === 0) return;
+  const ripened = dueItemsIn(ctx.tables, ctx, queue);
   activateReady(
-    ruling,
+    ctx,
     ripened.map((row) => row.work_id),
   );
 }
 
 function grant(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { node_id, lease_seconds }: ClaimRequest,
   { row, place }: { readonly row: WorkRow; readonly place: number },
 ): Claim {
-  const { token } = ruling;
+  const { token } = ctx;
   const { work_id, timeout_seconds } = row;
   const lease_ms = lease_seconds * 1000;
-  const deadline_at = deadlineOf({ claimed_at: ruling.at, timeout_seconds }, lease_ms, ruling);
-  emitWorkFact(ruling, row.queue, {
+  const deadline_at = deadlineOf({ claimed_at: ctx.at, timeout_seconds }, lease_ms, ctx);
+  emitWorkFact(ctx, row.queue, {
     type: 'work_claimed',
     work_id,
     node_id,
@@ -168,26 +163,26 @@ export function deadlineOf(
   return Math.min(at + lease_ms, timeoutAt(held) ?? Number.POSITIVE_INFINITY);
 }
 
-function claimNamed(ruling: RuleContext, request: ClaimRequest, work_id: string): Decision {
-  const row = ruling.tables.of(WORK).get(work_id);
+function claimNamed(ctx: RuleContext, request: ClaimRequest, work_id: string): Decision {
+  const row = ctx.tables.of(WORK).get(work_id);
   if (row === undefined) return refuse('not-found', `there is no work ${work_id}`, { work_id });
-  const holder = holderAt(row, ruling);
+  const holder = holderAt(row, ctx);
   if (holder !== undefined)
     return refuse('already-claimed', `${holder.claimed_by} holds ${work_id}`, {
       holder: holder.claimed_by,
       token: holder.token,
-      expires_in: secondsLeft(holder, ruling, ruling.at),
+      expires_in: secondsLeft(holder, ctx, ctx.at),
     });
-  const offered = freshen(ruling, row);
-  const obstacle = checkClaimable(ruling.tables, offered, request);
-  return obstacle ?? { results: [grant(ruling, request, { row: offered, place: 0 })] };
+  const offered = freshen(ctx, row);
+  const obstacle = checkClaimable(ctx.tables, offered, request);
+  return obstacle ?? { results: [grant(ctx, request, { row: offered, place: 0 })] };
 }
 
 /** Expires the item's void claim and activates the item if it is due. Returns the updated row. */
-function freshen(ruling: RuleContext, row: WorkRow): WorkRow {
-  if (isGranted(row)) expire(ruling, row);
-  activateReady(ruling, [row.work_id]);
-  return workRow(ruling.tables, row.work_id);
+function freshen(ctx: RuleContext, row: WorkRow): WorkRow {
+  if (isGranted(row)) expire(ctx, row);
+  activateReady(ctx, [row.work_id]);
+  return workRow(ctx.tables, row.work_id);
 }
 
 function checkClaimable(

@@ -61,11 +61,11 @@ export function waitersFor(tables: ReadonlyTables, work_id: string): readonly st
 }
 
 /** Activates the given items that are ready to run. Skips missing ids, because an ended item may have been trimmed. */
-export function activateReady(ruling: RuleContext, work_ids: readonly string[]): void {
-  const work = ruling.tables.of(WORK);
+export function activateReady(ctx: RuleContext, work_ids: readonly string[]): void {
+  const work = ctx.tables.of(WORK);
   for (const work_id of work_ids.filter((id) => work.has(id))) {
-    const row = workRow(ruling.tables, work_id);
-    if (isReady(row, ruling)) emitWorkFact(ruling, row.queue, { type: 'work_activated', work_id });
+    const row = workRow(ctx.tables, work_id);
+    if (isReady(row, ctx)) emitWorkFact(ctx, row.queue, { type: 'work_activated', work_id });
   }
 }
 
@@ -80,16 +80,14 @@ interface Unmeetable {
  * Applies `on_dependency_failure` to the dependents of items that ended without completing. Dependents beyond
  * `SETTLED_MAX` are left to the next entry.
  */
-export function settleDependents(ruling: RuleContext, { items }: Unmeetable): undefined {
+export function settleDependents(ctx: RuleContext, { items }: Unmeetable): undefined {
   let left = SETTLED_MAX;
-  for (const { work_id } of items.filter((item) =>
-    ruling.tables.of(UNMEETABLE).has(item.work_id),
-  )) {
-    const told = dependentsToSettle(ruling.tables, work_id, left);
-    for (const row of told) settleDependent(ruling, row, work_id);
+  for (const { work_id } of items.filter((item) => ctx.tables.of(UNMEETABLE).has(item.work_id))) {
+    const told = dependentsToSettle(ctx.tables, work_id, left);
+    for (const row of told) settleDependent(ctx, row, work_id);
     left -= told.length;
     if (left === 0) break;
-    ruling.emit<Facts>({ type: 'work_dependents_settled', work_id });
+    ctx.emit<Facts>({ type: 'work_dependents_settled', work_id });
   }
   return undefined;
 }
@@ -111,14 +109,14 @@ function needsSettling({ status, on_dependency_failure }: WorkRow): boolean {
   return status === 'scheduled' && on_dependency_failure !== 'wait';
 }
 
-function settleDependent(ruling: RuleContext, row: WorkRow, dependency: string): void {
+function settleDependent(ctx: RuleContext, row: WorkRow, dependency: string): void {
   const { work_id, queue, not_before } = row;
   const waiting_on = row.waiting_on.filter((id) => id !== dependency);
   const status =
     row.on_dependency_failure === 'fail'
       ? 'failed'
-      : waitingStatus({ not_before, waiting_on }, ruling);
-  emitWorkFact(ruling, queue, { type: 'work_dependency_failed', work_id, dependency, status });
+      : waitingStatus({ not_before, waiting_on }, ctx);
+  emitWorkFact(ctx, queue, { type: 'work_dependency_failed', work_id, dependency, status });
 }
 
 /** The batch positions of a strongly connected component. Has a single element unless the items form a cycle. */

@@ -11,19 +11,19 @@ import { realTime } from '../machine/real-time.ts';
 import { activateReady } from './dependencies.ts';
 import { listUnmeetable } from './dependency-failures.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
-import { TEMPORARY_EXCLUSIONS, expiredExclusions } from './passing-by.ts';
+import { TEMPORARY_EXCLUSIONS, expiredExclusions } from './temporary-exclusions.ts';
 import { type HeldRow, isGranted, readyAt, timeoutAt, WORK, type WorkRow } from './work-table.ts';
 
 type Expired = Extract<Facts, { readonly type: 'work_expired' }>;
 
 /** Ends an expired claim. The item becomes pending again if it has attempts left and no cancellation was requested. */
-export function expire(ruling: RuleContext, row: HeldRow): void {
-  end(ruling, row, isOutOfTime(row, ruling) ? 'timeout' : 'lease-expired');
+export function expire(ctx: RuleContext, row: HeldRow): void {
+  end(ctx, row, isOutOfTime(row, ctx) ? 'timeout' : 'lease-expired');
 }
 
-function end(ruling: RuleContext, row: HeldRow, reason: Expired['reason']): void {
+function end(ctx: RuleContext, row: HeldRow, reason: Expired['reason']): void {
   const { work_id, token, queue } = row;
-  emitWorkFact(ruling, queue, {
+  emitWorkFact(ctx, queue, {
     type: 'work_expired',
     work_id,
     token,
@@ -33,16 +33,16 @@ function end(ruling: RuleContext, row: HeldRow, reason: Expired['reason']): void
 }
 
 /** Ends the claims of a machine that is gone. Claims beyond the first `DUTIES_MAX` end when their leases expire. */
-export function endClaimsOf(ruling: RuleContext, node_id: string): void {
-  const held = firstRows(ruling.tables, 'by_holder', [node_id]).filter(isGranted);
-  for (const row of held) end(ruling, row, 'node-gone');
+export function endClaimsOf(ctx: RuleContext, node_id: string): void {
+  const held = firstRows(ctx.tables, 'by_holder', [node_id]).filter(isGranted);
+  for (const row of held) end(ctx, row, 'node-gone');
 }
 
 /** Ends the claims of processes that are gone. Skips items that have since ended or been claimed again. */
-export function endClaims(ruling: RuleContext, { items }: Expiries): undefined {
+export function endClaims(ctx: RuleContext, { items }: Expiries): undefined {
   for (const { work_id, token } of items) {
-    const row = ruling.tables.of(WORK).get(work_id);
-    if (row !== undefined && isHeldUnder(row, token)) end(ruling, row, 'process-gone');
+    const row = ctx.tables.of(WORK).get(work_id);
+    if (row !== undefined && isHeldUnder(row, token)) end(ctx, row, 'process-gone');
   }
   return undefined;
 }
@@ -57,10 +57,10 @@ function statusAfterExpiry({ directive, attempts, max_attempts }: HeldRow): Expi
 }
 
 /** Expires the given claims. Rechecks each claim, because it may have been extended or replaced since the proposal. */
-export function expireWork(ruling: RuleContext, { items }: Expiries): undefined {
+export function expireWork(ctx: RuleContext, { items }: Expiries): undefined {
   for (const { work_id, token } of items) {
-    const row = ruling.tables.of(WORK).get(work_id);
-    if (row !== undefined && isOver(row, token, ruling)) expire(ruling, row);
+    const row = ctx.tables.of(WORK).get(work_id);
+    if (row !== undefined && isOver(row, token, ctx)) expire(ctx, row);
   }
   return undefined;
 }
@@ -78,12 +78,12 @@ function isHeldUnder(row: WorkRow, token: number): row is HeldRow {
 }
 
 export function activateWork(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { items }: { readonly items: readonly { readonly work_id: string }[] },
 ): undefined {
-  const known = items.map(({ work_id }) => work_id).filter((id) => ruling.tables.of(WORK).has(id));
-  activateReady(ruling, known);
-  for (const { work_id } of items) readmit(ruling, work_id);
+  const known = items.map(({ work_id }) => work_id).filter((id) => ctx.tables.of(WORK).has(id));
+  activateReady(ctx, known);
+  for (const { work_id } of items) readmit(ctx, work_id);
   return undefined;
 }
 
@@ -91,10 +91,10 @@ export function activateWork(
  * Ends the item's temporary exclusions. Rechecks the deadline, because the item may have failed on another machine
  * since.
  */
-function readmit(ruling: RuleContext, work_id: string): void {
-  const row = ruling.tables.of(TEMPORARY_EXCLUSIONS).get(work_id);
-  if (row !== undefined && row.until <= ruling.at)
-    ruling.emit<Facts>({ type: 'work_readmitted', work_id, node_ids: row.node_ids });
+function readmit(ctx: RuleContext, work_id: string): void {
+  const row = ctx.tables.of(TEMPORARY_EXCLUSIONS).get(work_id);
+  if (row !== undefined && row.until <= ctx.at)
+    ctx.emit<Facts>({ type: 'work_readmitted', work_id, node_ids: row.node_ids });
 }
 
 export function due(tables: ReadonlyTables, moment: Moment): Due {

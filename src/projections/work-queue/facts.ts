@@ -9,7 +9,7 @@ import {
   recordWaiting,
   UNMEETABLE,
 } from './dependency-failures.ts';
-import { nextToTrim, trimLimit } from './ended-bounds.ts';
+import { nextToTrim, trimLimit } from './retention.ts';
 import {
   changedAt,
   changeQueue,
@@ -25,7 +25,7 @@ import {
   recordExclusion,
   TEMPORARY_EXCLUSIONS,
   type TemporaryExclusion,
-} from './passing-by.ts';
+} from './temporary-exclusions.ts';
 import { copyOf, type Draft, sharedJson } from './row-layout.ts';
 import { shapeIn } from './shape.ts';
 import type { Json } from './work-item.ts';
@@ -124,11 +124,11 @@ export type Facts =
     };
 
 /** Emits a fact about a queue or its items, followed by `queue_level_changed` if the queue's level changes. */
-export function emitWorkFact(ruling: RuleContext, queue: string, fact: Facts): void {
-  ruling.emit<Facts>(fact);
-  const row = queueRow(ruling.tables, queue);
-  const level = levelOf(ruling.tables, row);
-  if (level !== row.level) ruling.emit<Facts>({ type: 'queue_level_changed', queue, level });
+export function emitWorkFact(ctx: RuleContext, queue: string, fact: Facts): void {
+  ctx.emit<Facts>(fact);
+  const row = queueRow(ctx.tables, queue);
+  const level = levelOf(ctx.tables, row);
+  if (level !== row.level) ctx.emit<Facts>({ type: 'queue_level_changed', queue, level });
 }
 
 /** Writes a row and updates the claim order. */

@@ -14,12 +14,12 @@ import { secondsUntil } from '../machine/grants.ts';
 import type { Decision, Moment, RuleContext } from '../machine/projection.ts';
 import { realTime } from '../machine/real-time.ts';
 import { isDrained } from '../nodes/node-table.ts';
-import { toItemRefusal } from './adding.ts';
+import { toItemRefusal } from './add-work.ts';
 import { backoffMs } from './backoff.ts';
-import { deadlineOf } from './claiming.ts';
+import { deadlineOf } from './claim-work.ts';
 import { activateReady, waitersFor } from './dependencies.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
-import { exclusionAfterFailure } from './passing-by.ts';
+import { exclusionAfterFailure } from './temporary-exclusions.ts';
 import type { Json } from './work-item.ts';
 import {
   type HeldRow,
@@ -41,12 +41,12 @@ interface ClaimRef {
 type Held = { readonly kind: 'held'; readonly row: HeldRow };
 
 /** Returns the item's row if the caller holds the item, otherwise a refusal. */
-function heldBy(ruling: RuleContext, grip: ClaimRef): Held | Refusal {
-  const row = ruling.tables.of(WORK).get(grip.work_id);
+function heldBy(ctx: RuleContext, grip: ClaimRef): Held | Refusal {
+  const row = ctx.tables.of(WORK).get(grip.work_id);
   if (row === undefined)
     return refuse('not-found', `there is no work ${grip.work_id}`, { work_id: grip.work_id });
   if (isEnded(row)) return refuseTransition(row);
-  const holder = holderAt(row, ruling);
+  const holder = holderAt(row, ctx);
   return holder === undefined ? refuseLostClaim(row) : compare(holder, grip);
 }
 
@@ -73,14 +73,14 @@ function compare(row: HeldRow, { token }: ClaimRef): Held | Refusal {
   });
 }
 
-export function startWork(ruling: RuleContext, grip: ClaimRef): Decision {
-  const held = heldBy(ruling, grip);
+export function startWork(ctx: RuleContext, grip: ClaimRef): Decision {
+  const held = heldBy(ctx, grip);
   if (held.kind === 'refused') return held;
   const { work_id, token, queue, status, directive } = held.row;
   if (status === 'running') return refuseTransition(held.row);
   if (directive === 'cancel')
     return refuse('illegal-transition', `${work_id} is to be cancelled`, { status, directive });
-  emitWorkFact(ruling, queue, { type: 'work_started', work_id, token });
+  emitWorkFact(ctx, queue, { type: 'work_started', work_id, token });
   return undefined;
 }
 
@@ -91,20 +91,20 @@ interface Extension {
   })[];
 }
 
-export function extendWork(ruling: RuleContext, { items }: Extension): Decision {
-  return { results: items.map((item) => extend(ruling, item)) };
+export function extendWork(ctx: RuleContext, { items }: Extension): Decision {
+  return { results: items.map((item) => extend(ctx, item)) };
 }
 
-function extend(ruling: RuleContext, item: Extension['items'][number]): unknown {
-  const held = heldBy(ruling, item);
+function extend(ctx: RuleContext, item: Extension['items'][number]): unknown {
+  const held = heldBy(ctx, item);
   if (held.kind === 'refused') return toItemRefusal(item.work_id, held);
   const { work_id, token, queue } = held.row;
-  const directive = directiveFor(ruling, held.row);
+  const directive = directiveFor(ctx, held.row);
   const lease_ms = item.lease_seconds === null ? held.row.lease_ms : item.lease_seconds * 1000;
-  const deadline_at = deadlineOf(held.row, lease_ms, ruling);
-  emitWorkFact(ruling, queue, { type: 'work_extended', work_id, token, lease_ms, deadline_at });
+  const deadline_at = deadlineOf(held.row, lease_ms, ctx);
+  emitWorkFact(ctx, queue, { type: 'work_extended', work_id, token, lease_ms, deadline_at });
   const extended = { work_id, ok: true, deadline_at, directive };
-  return ruling.rules < 2 ? extended : { ...extended, timeout_in: timeoutIn(held.row, ruling) };
+  return ctx.rules < 2 ? extended : { ...extended, timeout_in: timeoutIn(held.row, ctx) };
 }
 
 /**
@@ -121,15 +121,15 @@ function timeoutIn(row: HeldRow, { at }: Moment): number | null {
 }
 
 export function completeWork(
-  ruling: RuleContext,
+  ctx: RuleContext,
   grip: ClaimRef & { readonly result: Json },
 ): Decision {
-  const held = heldBy(ruling, grip);
+  const held = heldBy(ctx, grip);
   if (held.kind === 'refused') return held;
   const { work_id, token, queue } = held.row;
-  const waiters = waitersFor(ruling.tables, work_id);
-  emitWorkFact(ruling, queue, { type: 'work_completed', work_id, token, result: grip.result });
-  activateReady(ruling, waiters);
+  const waiters = waitersFor(ctx.tables, work_id);
+  emitWorkFact(ctx, queue, { type: 'work_completed', work_id, token, result: grip.result });
+  activateReady(ctx, waiters);
   return undefined;
 }
 
@@ -141,17 +141,16 @@ interface Failure {
 }
 
 export function failWork(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { work_id, token, ...failure }: ClaimRef & Failure,
 ): Decision {
-  const held = heldBy(ruling, { work_id, token });
+  const held = heldBy(ctx, { work_id, token });
   if (held.kind === 'refused') return held;
-  if (held.row.directive === 'cancel') return cancelHeld(ruling, held.row);
+  if (held.row.directive === 'cancel') return cancelHeld(ctx, held.row);
   const { error } = failure;
-  const leads = outcomeOfFailure(held.row, failure, ruling);
+  const leads = outcomeOfFailure(held.row, failure, ctx);
   // Rules version 1 does not exclude the node on which the attempt failed.
-  const passed =
-    ruling.rules < 2 ? {} : exclusionAfterFailure(ruling.tables, held.row, leads.not_before);
+  const passed = ctx.rules < 2 ? {} : exclusionAfterFailure(ctx.tables, held.row, leads.not_before);
   const { token: current } = held.row;
   const fact = {
     type: 'work_failed',
@@ -161,7 +160,7 @@ export function failWork(
     ...leads,
     ...passed,
   } as const;
-  emitWorkFact(ruling, held.row.queue, fact);
+  emitWorkFact(ctx, held.row.queue, fact);
   return undefined;
 }
 
@@ -179,25 +178,25 @@ function delayMs({ work_id, attempts }: HeldRow, delay_seconds: number | null): 
 function outcomeOfFailure(
   row: HeldRow,
   { retryable, delay_seconds }: Failure,
-  ruling: RuleContext,
+  ctx: RuleContext,
 ): Pick<Failed, 'status' | 'not_before'> {
   if (!retryable) return { status: 'failed', not_before: null };
   if (row.attempts >= row.max_attempts) return { status: 'dead', not_before: null };
-  const not_before = realTime(ruling) + delayMs(row, delay_seconds);
-  return { status: waitingStatus({ ...row, not_before }, ruling), not_before };
+  const not_before = realTime(ctx) + delayMs(row, delay_seconds);
+  return { status: waitingStatus({ ...row, not_before }, ctx), not_before };
 }
 
-export function releaseWork(ruling: RuleContext, grip: ClaimRef): Decision {
-  const held = heldBy(ruling, grip);
+export function releaseWork(ctx: RuleContext, grip: ClaimRef): Decision {
+  const held = heldBy(ctx, grip);
   if (held.kind === 'refused') return held;
   const { work_id, token, queue, directive } = held.row;
-  if (directive === 'cancel') return cancelHeld(ruling, held.row);
-  emitWorkFact(ruling, queue, { type: 'work_released', work_id, token });
+  if (directive === 'cancel') return cancelHeld(ctx, held.row);
+  emitWorkFact(ctx, queue, { type: 'work_released', work_id, token });
   return undefined;
 }
 
 /** Cancels an item whose holder failed or released it after a cancellation was requested. */
-function cancelHeld(ruling: RuleContext, { work_id, queue, error }: HeldRow): Decision {
-  emitWorkFact(ruling, queue, { type: 'work_cancelled', work_id, reason: error ?? '' });
+function cancelHeld(ctx: RuleContext, { work_id, queue, error }: HeldRow): Decision {
+  emitWorkFact(ctx, queue, { type: 'work_cancelled', work_id, reason: error ?? '' });
   return undefined;
 }

@@ -1,9 +1,9 @@
 /** Commands for operators and owners: cancel, retry and purge items, and pause, resume and limit queues. */
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
-import { checkUniqueKey } from './adding.ts';
+import { checkUniqueKey } from './add-work.ts';
 import { emitWorkFact } from './facts.ts';
-import { refuseTransition } from './holding.ts';
+import { refuseTransition } from './holder-commands.ts';
 import { type Limits, queueRow, checkQueueCapacity, checkQueueCount } from './queues.ts';
 import { BATCH_MAX } from './work-item.ts';
 import {
@@ -18,12 +18,8 @@ import {
 } from './work-table.ts';
 
 /** Runs `rule` on an item's row, or returns `not-found` if the item does not exist. */
-function withItem(
-  ruling: RuleContext,
-  work_id: string,
-  rule: (row: WorkRow) => Decision,
-): Decision {
-  const row = ruling.tables.of(WORK).get(work_id);
+function withItem(ctx: RuleContext, work_id: string, rule: (row: WorkRow) => Decision): Decision {
+  const row = ctx.tables.of(WORK).get(work_id);
   return row === undefined
     ? refuse('not-found', `there is no work ${work_id}`, { work_id })
     : rule(row);
@@ -37,24 +33,24 @@ interface Cancellation {
 /**
  * Cancels an item. A held item is only marked, and is cancelled when its holder fails or releases it or the claim ends.
  */
-export function cancelWork(ruling: RuleContext, { work_id, reason }: Cancellation): Decision {
-  return withItem(ruling, work_id, (row) => {
+export function cancelWork(ctx: RuleContext, { work_id, reason }: Cancellation): Decision {
+  return withItem(ctx, work_id, (row) => {
     if (isEnded(row)) return refuseTransition(row);
-    const holder = holderAt(row, ruling);
-    if (holder !== undefined) return askToCancel(ruling, holder, reason);
-    emitWorkFact(ruling, row.queue, { type: 'work_cancelled', work_id, reason });
+    const holder = holderAt(row, ctx);
+    if (holder !== undefined) return askToCancel(ctx, holder, reason);
+    emitWorkFact(ctx, row.queue, { type: 'work_cancelled', work_id, reason });
     return undefined;
   });
 }
 
 /** Requests the cancellation of a held item. A repeated request has no effect and keeps the first reason. */
 function askToCancel(
-  ruling: RuleContext,
+  ctx: RuleContext,
   { work_id, queue, directive }: HeldRow,
   reason: string,
 ): undefined {
   if (directive === 'cancel') return undefined;
-  emitWorkFact(ruling, queue, { type: 'work_cancel_requested', work_id, reason });
+  emitWorkFact(ctx, queue, { type: 'work_cancel_requested', work_id, reason });
   return undefined;
 }
 
@@ -66,15 +62,15 @@ interface Retry {
   readonly excluded_nodes: readonly string[] | null;
 }
 
-export function retryWork(ruling: RuleContext, { work_id, excluded_nodes }: Retry): Decision {
-  return withItem(ruling, work_id, (row) => {
-    const refusal = checkRetry(ruling.tables, row);
+export function retryWork(ctx: RuleContext, { work_id, excluded_nodes }: Retry): Decision {
+  return withItem(ctx, work_id, (row) => {
+    const refusal = checkRetry(ctx.tables, row);
     if (refusal !== undefined) return refusal;
-    emitWorkFact(ruling, row.queue, {
+    emitWorkFact(ctx, row.queue, {
       type: 'work_retried',
       work_id,
       excluded_nodes: excluded_nodes ?? row.excluded_nodes,
-      status: waitingStatus(row, ruling),
+      status: waitingStatus(row, ctx),
     });
     return undefined;
   });
@@ -92,13 +88,13 @@ interface Purge {
 }
 
 /** Purges up to `BATCH_MAX` items. The result has the number of items purged and the number remaining. */
-export function purgeWork(ruling: RuleContext, { queue, statuses }: Purge): Decision {
+export function purgeWork(ctx: RuleContext, { queue, statuses }: Purge): Decision {
   const distinct = [...new Set(statuses)];
   const work_ids = distinct
-    .flatMap((status) => firstIds(ruling.tables, status, queue))
+    .flatMap((status) => firstIds(ctx.tables, status, queue))
     .slice(0, BATCH_MAX);
-  if (work_ids.length > 0) emitWorkFact(ruling, queue, { type: 'work_purged', queue, work_ids });
-  const work = ruling.tables.of(WORK);
+  if (work_ids.length > 0) emitWorkFact(ctx, queue, { type: 'work_purged', queue, work_ids });
+  const work = ctx.tables.of(WORK);
   const remaining = distinct
     .map((status) => work.count('queue_status', queueStatusLabel(queue, status)))
     .reduce((sum, rows) => sum + rows, 0);
@@ -118,23 +114,23 @@ interface QueueName {
   readonly queue: string;
 }
 
-export function pauseQueue(ruling: RuleContext, { queue }: QueueName): Decision {
-  if (queueRow(ruling.tables, queue).paused) return undefined;
-  const refusal = checkQueueCount(ruling.tables, queue);
+export function pauseQueue(ctx: RuleContext, { queue }: QueueName): Decision {
+  if (queueRow(ctx.tables, queue).paused) return undefined;
+  const refusal = checkQueueCount(ctx.tables, queue);
   if (refusal !== undefined) return refusal;
-  emitWorkFact(ruling, queue, { type: 'queue_paused', queue });
+  emitWorkFact(ctx, queue, { type: 'queue_paused', queue });
   return undefined;
 }
 
-export function resumeQueue(ruling: RuleContext, { queue }: QueueName): Decision {
-  if (queueRow(ruling.tables, queue).paused)
-    emitWorkFact(ruling, queue, { type: 'queue_resumed', queue });
+export function resumeQueue(ctx: RuleContext, { queue }: QueueName): Decision {
+  if (queueRow(ctx.tables, queue).paused)
+    emitWorkFact(ctx, queue, { type: 'queue_resumed', queue });
   return undefined;
 }
 
-export function setQueue(ruling: RuleContext, limits: QueueName & Limits): Decision {
-  const refusal = checkQueueCount(ruling.tables, limits.queue);
+export function setQueue(ctx: RuleContext, limits: QueueName & Limits): Decision {
+  const refusal = checkQueueCount(ctx.tables, limits.queue);
   if (refusal !== undefined) return refusal;
-  emitWorkFact(ruling, limits.queue, { type: 'queue_set', ...limits });
+  emitWorkFact(ctx, limits.queue, { type: 'queue_set', ...limits });
   return undefined;
 }

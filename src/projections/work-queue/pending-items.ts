@@ -12,7 +12,7 @@
  */
 import type { CustomIndex, SharedInstances } from '../tables/row-index.ts';
 import { FirstFitTree, type Ordering } from './first-fit.ts';
-import { internKey } from './joined-names.ts';
+import { internKey } from './interned-keys.ts';
 import { demandOfItem, mergeDemand, type LeastDemand, noDemand } from './least-demand.ts';
 import type { WorkRow } from './work-table.ts';
 

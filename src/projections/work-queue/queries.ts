@@ -11,7 +11,7 @@ import {
 } from '../tables/page.ts';
 import { grantExpiresAt } from '../machine/grants.ts';
 import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
-import type { Claim } from './claiming.ts';
+import type { Claim } from './claim-work.ts';
 import {
   type QueueRow,
   queueRow,

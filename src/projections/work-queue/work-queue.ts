@@ -20,14 +20,14 @@
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import { command, DUTIES_MAX, projection, type ReadonlyTables } from '../machine/projection.ts';
-import { addWork, addWorkBatch } from './adding.ts';
+import { addWork, addWorkBatch } from './add-work.ts';
 import { CLAIM_PROCESSES } from './claim-processes.ts';
-import { claimWork } from './claiming.ts';
-import { activateWork, due, endClaims, expireWork } from './expiring.ts';
+import { claimWork } from './claim-work.ts';
+import { activateWork, due, endClaims, expireWork } from './duties.ts';
 import { settleDependents } from './dependencies.ts';
 import { FINISHED, UNMEETABLE } from './dependency-failures.ts';
 import { type Facts, folds } from './facts.ts';
-import { completeWork, extendWork, failWork, releaseWork, startWork } from './holding.ts';
+import { completeWork, extendWork, failWork, releaseWork, startWork } from './holder-commands.ts';
 import { LANES, turnLanesIntoGroups } from './lanes.ts';
 import {
   cancelWork,
@@ -36,8 +36,8 @@ import {
   resumeQueue,
   retryWork,
   setQueue,
-} from './operating.ts';
-import { TEMPORARY_EXCLUSIONS } from './passing-by.ts';
+} from './operator-commands.ts';
+import { TEMPORARY_EXCLUSIONS } from './temporary-exclusions.ts';
 import { LIMITS, queueRow, QUEUES } from './queues.ts';
 import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import {

@@ -11,7 +11,7 @@ import { realTime, type RealTimeInput } from '../machine/real-time.ts';
 import { memoryOf } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { packEnded, unpackEnded } from './ended-row.ts';
-import { internKey } from './joined-names.ts';
+import { internKey } from './interned-keys.ts';
 import { PENDING } from './pending-items.ts';
 import { compactRow } from './row-layout.ts';
 import { type Json, NO_TIMEOUT, type OnDependencyFailure, type Requirements } from './work-item.ts';

@@ -14,7 +14,7 @@
  */
 import type { Milliseconds } from '../../base/time.ts';
 import type { NodeLevel, NodeRow } from '../../projections/nodes/node-table.ts';
-import type { FailureDetector, Assessment } from './detector.ts';
+import type { FailureDetector, Assessment } from './failure-detector.ts';
 import { type Heartbeats, type HeartbeatsOptions, isFlapping } from './heartbeats.ts';
 import { isLiving } from '../swim/core/messages.ts';
 import type { MemberView } from '../swim/core/swim.ts';

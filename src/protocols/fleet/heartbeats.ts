@@ -16,9 +16,9 @@
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type NodeLevel, type NodeRow, NODES_MAX } from '../../projections/nodes/node-table.ts';
-import type { FailureDetector, Assessment } from './detector.ts';
-import { LevelTracker } from './level-watch.ts';
-import { ProcessLiveness } from './process-signs.ts';
+import type { FailureDetector, Assessment } from './failure-detector.ts';
+import { LevelTracker } from './level-tracker.ts';
+import { ProcessLiveness } from './process-liveness.ts';
 import { type Load, loadScore, type Report } from './report.ts';
 
 const FLAPPING_MS: Milliseconds = 10 * 60_000;

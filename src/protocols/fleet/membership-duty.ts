@@ -13,7 +13,7 @@ import {
   CLAIM_PROCESSES,
   type ClaimProcessRow,
 } from '../../projections/work-queue/claim-processes.ts';
-import type { FailureDetector } from './detector.ts';
+import type { FailureDetector } from './failure-detector.ts';
 
 /** The maximum number of node events per entry. Remaining events are proposed in the next run. */
 export const EVENTS_MAX = 1000;

@@ -30,7 +30,7 @@ import type {
   StartEngine,
 } from '../engine.ts';
 import { type DivergenceChecks, createDivergenceChecks } from './divergence.ts';
-import type { ProposalResponse } from './answer.ts';
+import type { ProposalResponse } from './proposal-response.ts';
 import { Proposer } from './proposals.ts';
 import type { DigestCheck } from './digest-check.ts';
 import { Duties } from './duties.ts';

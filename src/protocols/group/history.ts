@@ -1,6 +1,6 @@
 /** Reads committed entries and their outcomes in stored form, for streams, `GET /v1/log` and audits. */
 import { decodeEntry, packr } from '../../log/format/command.ts';
-import { Compacted } from '../../log/format/fault.ts';
+import { Compacted } from '../../log/format/log-error.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import {
@@ -13,7 +13,7 @@ import {
   pageOf,
 } from '../../log/format/outcome-page.ts';
 import { indexOf, splitFrames } from '../../log/format/frame.ts';
-import type { OutcomePageReader } from '../../log/read/recorded-pages.ts';
+import type { OutcomePageReader } from '../../log/read/outcome-page-reader.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
 import {

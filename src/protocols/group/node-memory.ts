@@ -22,7 +22,7 @@ import { memoryOf } from '../../projections/tables/row-bytes.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import { KEYS, SESSION_WINDOW } from '../../projections/machine/sessions.ts';
 import { type Change, UNDO_LIMITS, undoBytesOf } from '../../projections/tables/undo-ring.ts';
-import type { ProposalResponse } from './answer.ts';
+import type { ProposalResponse } from './proposal-response.ts';
 import { ByteBudget, formatMib } from '../../base/byte-budget.ts';
 
 /**

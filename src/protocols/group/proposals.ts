@@ -18,7 +18,7 @@ import {
   encodeCommand,
   type DedupKey,
 } from '../../log/format/command.ts';
-import { Compacted } from '../../log/format/fault.ts';
+import { Compacted } from '../../log/format/log-error.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Traffic } from '../../log/format/traffic.ts';
 import { isUnknownSession } from '../../projections/machine/client-sessions.ts';
@@ -26,7 +26,7 @@ import type { Machine } from '../../projections/machine/machine.ts';
 import { type Outcome, refuse, type Replayed } from '../../projections/machine/outcome.ts';
 import { isKeysFull } from '../../projections/machine/sessions.ts';
 import type { Engine, EngineRefusal, ProposalResult, ReadPoint } from '../engine.ts';
-import type { ProposalResponse } from './answer.ts';
+import type { ProposalResponse } from './proposal-response.ts';
 import type { History } from './history.ts';
 import { LeaderWait } from './leader-wait.ts';
 import { commandBytes, type NodeMemory } from './node-memory.ts';

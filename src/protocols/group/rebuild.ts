@@ -1,6 +1,6 @@
 /** Rebuilds the tables of a group from a snapshot and the log after it. */
 import { decodeEntry } from '../../log/format/command.ts';
-import { Compacted } from '../../log/format/fault.ts';
+import { Compacted } from '../../log/format/log-error.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { splitFrames } from '../../log/format/frame.ts';

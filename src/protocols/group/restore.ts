@@ -10,7 +10,7 @@
  *
  * A snapshot is not checked in advance, because reading it verifies its checksum.
  */
-import { damageError, isDamage, LogError } from '../../log/format/fault.ts';
+import { damageError, isDamage, LogError } from '../../log/format/log-error.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import type { SnapshotInfo } from '../../log/snapshots/snapshot-file.ts';

@@ -20,7 +20,7 @@
  * matters, an outcome will differ, and `digest-check.ts` then compares all voters.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { Compacted } from '../../log/format/fault.ts';
+import { Compacted } from '../../log/format/log-error.ts';
 import type { Clock } from '../../base/time.ts';
 import type { AppliedEntry, Machine } from '../../projections/machine/machine.ts';
 import { rootsAt } from '../../projections/machine/past-roots.ts';

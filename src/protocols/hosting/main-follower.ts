@@ -7,7 +7,7 @@
  *  a claim holder is dead or has left ─── the group is loaded ───▶ release_node_claims, by its leader
  * ```
  */
-import { openClaimHolders } from '../../projections/groups/gone-holders.ts';
+import { openClaimHolders } from '../../projections/groups/release-claims.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
 import { RULES, rulesInForce } from '../../projections/machine/rules.ts';
 import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';

@@ -13,7 +13,7 @@ import type { ConfigurationChange, MemberEngine } from '../engine.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { PeerIdentity } from '../transport/network.ts';
 import type { NodeRpc } from '../transport/router.ts';
-import { matchesPeer } from './admitting.ts';
+import { matchesPeer } from './join-handler.ts';
 
 const MOVED_TOPIC = 'moved';
 /** The maximum number of addresses per member. The newest address is stored and tried first. */

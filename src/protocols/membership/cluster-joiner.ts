@@ -28,8 +28,8 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type MemberEngine, VOTERS_MAX } from '../engine.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import type { NodeOrAddress, NodeRpc } from '../transport/router.ts';
-import { JoinHandler, JOIN_TOPIC, checkIdNotInUse } from './admitting.ts';
-import { registerConfirmHandler } from './confirming.ts';
+import { JoinHandler, JOIN_TOPIC, checkIdNotInUse } from './join-handler.ts';
+import { registerConfirmHandler } from './quorum-confirmation.ts';
 import {
   requestStoreState,
   HELLO_TOPIC,

@@ -14,7 +14,7 @@ import type { GroupId } from '../../log/format/group.ts';
 import type { Member } from '../../log/format/members.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { NOT_UNDERSTOOD, type Router, UNKNOWN_GROUP } from '../transport/router.ts';
-import { REJOIN_TOPIC } from './admitting.ts';
+import { REJOIN_TOPIC } from './join-handler.ts';
 
 /** The request timeout, which includes the time that the peer needs to wake the group. */
 const REQUEST_TIMEOUT_MS: Milliseconds = 2_000;

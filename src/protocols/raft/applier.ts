@@ -8,7 +8,7 @@
  *    └─── install ──▶ installing ──▶ idle
  * ```
  */
-import { Compacted } from '../../log/format/fault.ts';
+import { Compacted } from '../../log/format/log-error.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { splitFrames } from '../../log/format/frame.ts';

@@ -18,15 +18,15 @@ import { type Members, type MembersAt, NO_MEMBERS } from '../../log/format/membe
 import type { Clock } from '../../base/time.ts';
 import type { StopReason, EngineSink } from '../engine.ts';
 import type { LogTime } from '../log-time.ts';
-import { Applier } from './applying.ts';
+import { Applier } from './applier.ts';
 import type { RaftCore } from './core/core.ts';
 import type { Effects, Fetch, Input, RequestResult, Trace, Write } from './core/input.ts';
 import type { CoreStatus } from './core/status.ts';
 import type { Exchange } from './exchange.ts';
-import { EntryFetcher } from './fetching.ts';
-import { readHardState } from './restoring.ts';
+import { EntryFetcher } from './entry-fetcher.ts';
+import { readHardState } from './restore.ts';
 import { TickHealth, type TickReport } from './tick-health.ts';
-import { Persister } from './writing.ts';
+import { Persister } from './persister.ts';
 
 export interface CoreHostOptions {
   readonly core: RaftCore;

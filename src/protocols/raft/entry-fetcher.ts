@@ -3,7 +3,7 @@
  * a time, because the core requests the next chunk itself.
  */
 import type { GroupId } from '../../log/format/group.ts';
-import { Compacted } from '../../log/format/fault.ts';
+import { Compacted } from '../../log/format/log-error.ts';
 import type { Log } from '../../log/log.ts';
 import { splitFrames } from '../../log/format/frame.ts';
 import type { Entry } from './core/entry.ts';

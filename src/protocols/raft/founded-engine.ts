@@ -4,7 +4,7 @@
  * group's leader (`membership/rejoin.ts`).
  */
 import { includesMember, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
-import { JoinHandler, REJOIN_TOPIC, checkGroupMember } from '../membership/admitting.ts';
+import { JoinHandler, REJOIN_TOPIC, checkGroupMember } from '../membership/join-handler.ts';
 import { RaftEngine, type RaftOptions } from './raft-engine.ts';
 
 export interface FoundedEngineOptions extends RaftOptions {

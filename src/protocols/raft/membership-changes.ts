@@ -16,7 +16,7 @@ import type { Configuration, ConfigurationChange, StopReason } from '../engine.t
 import { toChangeResult, refuseChange } from './change-refusals.ts';
 import type { Timing, WantedMembers } from './core/input.ts';
 import type { CoreHost } from './core-host.ts';
-import type { Forwarder } from './forwarding.ts';
+import type { Forwarder } from './forwarder.ts';
 import type { PendingRequests } from './pending-requests.ts';
 
 export interface MembershipChangesOptions {

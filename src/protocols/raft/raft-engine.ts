@@ -36,16 +36,16 @@ import type { Bounds, Input, Role, Timing, Trace } from './core/input.ts';
 import type { Message } from './core/messages.ts';
 import type { CoreStatus } from './core/status.ts';
 import type { Exchange } from './exchange.ts';
-import { Forwarder } from './forwarding.ts';
+import { Forwarder } from './forwarder.ts';
 import { createFrameMaker } from './frames.ts';
 import { MembershipChanges } from './membership-changes.ts';
 import { handlerOf, type RequestHandler } from '../transport/router.ts';
 import { PeerHistory } from './peer-history.ts';
 import { LeaderContact, leadershipAge, createPeerFormatter } from './leader-contact.ts';
-import { lastStamp, readRestoredState } from './restoring.ts';
+import { lastStamp, readRestoredState } from './restore.ts';
 import { toProposalResult, toReadPoint, refuseNow, PendingRequests } from './pending-requests.ts';
-import { SnapshotReceiver } from './snapshot-receiving.ts';
-import { SnapshotSender } from './snapshot-sending.ts';
+import { SnapshotReceiver } from './snapshot-receiver.ts';
+import { SnapshotSender } from './snapshot-sender.ts';
 
 export interface RaftOptions {
   readonly log: Log;

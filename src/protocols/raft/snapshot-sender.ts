@@ -16,13 +16,13 @@
 import { isNotFound } from '../../log/store/directory.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { isDamage, type LogError } from '../../log/format/fault.ts';
+import { isDamage, type LogError } from '../../log/format/log-error.ts';
 import type { SnapshotReader, SnapshotStore } from '../../log/snapshots/snapshot-file.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { readManifest, type SnapshotManifest } from '../../projections/machine/snapshot.ts';
 import type { Input } from './core/input.ts';
 import { DialFailed } from '../transport/network.ts';
-import { OFFER_TOPIC } from './snapshot-receiving.ts';
+import { OFFER_TOPIC } from './snapshot-receiver.ts';
 import { isMembers, isUint } from '../transport/fields.ts';
 import type { Router } from '../transport/router.ts';
 

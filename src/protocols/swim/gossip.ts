@@ -27,7 +27,7 @@ import {
   type DecryptedPacket,
   ReplayWindow,
   PacketCipher,
-} from './seal.ts';
+} from './packet-cipher.ts';
 
 /** The minimum interval between `onRejected` calls. */
 const REJECTION_PAUSE_MS = 60_000;

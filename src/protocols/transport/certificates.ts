@@ -6,7 +6,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { ErrorThrottle } from './complaints.ts';
+import { ErrorThrottle } from './error-throttle.ts';
 
 /** TLS credentials in PEM format. Only peer certificates signed by `ca` are accepted. */
 export interface TlsIdentity {

@@ -15,9 +15,9 @@ import {
   HANDSHAKE_MS_MAX,
   HandshakeRefused,
 } from './connection-handshake.ts';
-import type { HostResolver, Route } from './names.ts';
+import type { HostResolver, Route } from './host-resolver.ts';
 import { RequestTimeout, LinkLost } from './network.ts';
-import type { SocketRegistry } from './sockets.ts';
+import type { SocketRegistry } from './socket-registry.ts';
 import { type Websocket, WebsocketStream } from './websocket-stream.ts';
 
 /**

@@ -20,7 +20,7 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MultiAddressDial } from './multi-address-dial.ts';
 import { backoff } from './backoff.ts';
 import type { CloseReason } from './channel.ts';
-import { RpcChannel, type RpcChannelOptions } from './conversation.ts';
+import { RpcChannel, type RpcChannelOptions } from './rpc-channel.ts';
 import type { Refusal } from './handshake.ts';
 import type { Hello } from './hello.ts';
 import { type PeerConnection, HANDSHAKE_MS_MAX } from './connection-handshake.ts';

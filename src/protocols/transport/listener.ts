@@ -19,7 +19,7 @@ import {
   HANDSHAKE_MS_MAX,
   HandshakeRefused,
 } from './connection-handshake.ts';
-import type { SocketRegistry } from './sockets.ts';
+import type { SocketRegistry } from './socket-registry.ts';
 import { type Websocket, WebsocketStream } from './websocket-stream.ts';
 
 /** The maximum number of unauthenticated connections. On overflow the oldest is closed. */

@@ -12,7 +12,7 @@
 import type { Duplex } from 'node:stream';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { checkCluster } from './admission.ts';
-import { PendingRequests } from './asks.ts';
+import { PendingRequests } from './pending-requests.ts';
 import { Channel, type CloseReason, USER_KIND } from './channel.ts';
 import { assertFits, type Frame, FrameError, frameOf, frameWithId } from './frames.ts';
 import type { PeerConnection } from './connection-handshake.ts';

@@ -15,8 +15,8 @@ import { randomBytes } from 'node:crypto';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { Certificates, type TlsSource } from './certificates.ts';
 import { BEAT_MS } from './channel.ts';
-import { ErrorThrottle } from './complaints.ts';
-import { RpcChannel, type RpcChannelOptions } from './conversation.ts';
+import { ErrorThrottle } from './error-throttle.ts';
+import { RpcChannel, type RpcChannelOptions } from './rpc-channel.ts';
 import { Dialler, type DialWebsocket } from './dialler.ts';
 import type { Refusal } from './handshake.ts';
 import {
@@ -31,7 +31,7 @@ import { IncomingTransfer } from './incoming-transfer.ts';
 import { Link } from './link.ts';
 import { Listener } from './listener.ts';
 import type { PeerConnection } from './connection-handshake.ts';
-import { type Lookup, HostResolver, systemLookup } from './names.ts';
+import { type Lookup, HostResolver, systemLookup } from './host-resolver.ts';
 import {
   DialFailed,
   type LinkStatus,
@@ -43,7 +43,7 @@ import {
   PeerRefused,
 } from './network.ts';
 import { OutgoingTransfer } from './outgoing-transfer.ts';
-import { SocketRegistry } from './sockets.ts';
+import { SocketRegistry } from './socket-registry.ts';
 import { TRANSFERS_MAX } from './transfer.ts';
 import type { Websocket } from './websocket-stream.ts';
 

@@ -10,7 +10,7 @@
  * A group that was founded during this node's current run has no previous release to return to, so its leader finishes
  * the upgrade immediately.
  */
-import { Compacted } from '../../log/format/fault.ts';
+import { Compacted } from '../../log/format/log-error.ts';
 import { timestampOf } from '../../log/format/frame.ts';
 import type { Members } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';

@@ -22,7 +22,7 @@ import {
 import type { Group } from '../group/group.ts';
 import type { Keyring } from './keyring.ts';
 import { type Message, buildMessage } from './message.ts';
-import type { Attempt } from './posting.ts';
+import type { Attempt } from './post.ts';
 
 const PAUSE_MS_MAX = 5 * 60_000;
 const RETRY_AFTER_MS_MAX = 60 * 60_000;

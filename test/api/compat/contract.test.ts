@@ -1,8 +1,8 @@
 /** The contract with scripts of the source systems: each row of the table is asked, in order. */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LEGACY_ENDPOINTS } from '../../../src/api/compat/source-endpoints.ts';
-import type { Fields, LegacyRoute } from '../../../src/api/compat/source-route.ts';
+import { LEGACY_ENDPOINTS } from '../../../src/api/compat/legacy-endpoints.ts';
+import type { Fields, LegacyRoute } from '../../../src/api/compat/legacy-route.ts';
 import { CheckedAsking } from '../../openapi/described.ts';
 import type { Said } from '../ask.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';

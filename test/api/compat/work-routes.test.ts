@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Fields } from '../../../src/api/compat/source-route.ts';
+import type { Fields } from '../../../src/api/compat/legacy-route.ts';
 import { CheckedAsking } from '../../openapi/described.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 

@@ -3,7 +3,7 @@ import { LOCAL_ACCESS } from '../../../src/api/access/access.ts';
 import {
   createAuthorizedReads,
   type ReadHandlerFactory,
-} from '../../../src/api/endpoint/permitted-reads.ts';
+} from '../../../src/api/endpoint/authorized-reads.ts';
 import { AppliedIndexWaiter } from '../../../src/api/state/applied-index.ts';
 import { Metrics } from '../../../src/api/metrics/metrics.ts';
 import { ParkedClaims } from '../../../src/api/state/parked-claims.ts';

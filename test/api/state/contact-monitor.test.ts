@@ -1,6 +1,6 @@
 /** When a node counts as cut off from the majority of a group. */
 import { expect, test } from 'vitest';
-import { ContactMonitor } from '../../../src/api/state/contacts.ts';
+import { ContactMonitor } from '../../../src/api/state/contact-monitor.ts';
 import type { CheckedGroup } from '../../../src/api/state/group-contact.ts';
 import type { ReadPoint } from '../../../src/protocols/engine.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ensureLocalSecret } from '../../../src/cli/cluster/own-secret.ts';
+import { ensureLocalSecret } from '../../../src/cli/cluster/local-secret.ts';
 import { temporaryDirectory } from '../log/written-directory.ts';
 
 const TOKENS = { QUORATE_AUTH_TOKENS_FILE: 'tokens.json' };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { summarizeLine } from '../../../src/cli/cluster/node-line.ts';
+import { summarizeLine } from '../../../src/cli/cluster/log-summary.ts';
 import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 
 const line = (msg: string, members: object = {}, level = 30): string =>

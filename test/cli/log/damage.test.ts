@@ -8,7 +8,7 @@ import { stampFrame, splitFrames } from '../../../src/log/format/frame.ts';
 import { numberOf } from '../../../src/log/store/keys.ts';
 import { decodeOutcomePage, encodeOutcomePage } from '../../../src/log/format/outcome-page.ts';
 import type { Pair } from '../../../src/log/store/store.ts';
-import type { Finding } from '../../../src/projections/history/evidence.ts';
+import type { Finding } from '../../../src/projections/history/audit-source.ts';
 import { asked, quorate } from '../command.ts';
 import { checksums, tamper, temporaryDirectory, writtenDirectory } from './written-directory.ts';
 

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { applyValueRules } from '../../../src/cli/terminal/as-typed.ts';
+import { applyValueRules } from '../../../src/cli/terminal/value-rules.ts';
 import { addressesIn, outputOption } from '../../../src/cli/terminal/declare.ts';
 
 test('quotes of an env file are no part of the addresses', () => {

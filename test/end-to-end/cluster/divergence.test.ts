@@ -19,10 +19,10 @@ const INTERNAL = 70;
 const ODD = 'odd';
 const OTHER_RULE: Removal = {
   file: join('projections', 'work-queue', 'adding.js'),
-  text: 'const status = waitingStatus({ not_before: item.not_before, waiting_on }, ruling);',
+  text: 'const status = waitingStatus({ not_before: item.not_before, waiting_on }, ctx);',
   instead:
     `const status = item.work_id === '${ODD}' ? 'scheduled' : ` +
-    'waitingStatus({ not_before: item.not_before, waiting_on }, ruling);',
+    'waitingStatus({ not_before: item.not_before, waiting_on }, ctx);',
 };
 
 interface Line {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { toLogError, LogError } from '../../../src/log/format/fault.ts';
+import { toLogError, LogError } from '../../../src/log/format/log-error.ts';
 import {
   frame,
   framesOf,

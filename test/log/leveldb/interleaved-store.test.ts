@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { join } from 'node:path';
 import { Archive } from '../../../src/log/offline/archive.ts';
 import { verifyStore } from '../../../src/log/recovery/store-check.ts';
-import { LogError } from '../../../src/log/format/fault.ts';
+import { LogError } from '../../../src/log/format/log-error.ts';
 import type { GroupId } from '../../../src/log/format/group.ts';
 import { FORMAT_VERSION, createIdentity, readIdentity } from '../../../src/log/store/identity.ts';
 import { InterleavedStore } from '../../../src/log/leveldb/interleaved-store.ts';

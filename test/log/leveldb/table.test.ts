@@ -11,7 +11,7 @@ import {
   SNAPPY,
   TRAILER_BYTES,
 } from '../../../src/log/leveldb/block.ts';
-import { rebuildTable, readerOf } from '../../../src/log/leveldb/mending.ts';
+import { rebuildTable, readerOf } from '../../../src/log/leveldb/table-repair.ts';
 import { repairTables, scanStore } from '../../../src/log/leveldb/scanner.ts';
 import {
   dataFlaws,

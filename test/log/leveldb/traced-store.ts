@@ -1,7 +1,7 @@
 /** A program for strace to watch: `write DIRECTORY` or `scan DIRECTORY`. */
 import { randomBytes } from 'node:crypto';
 import { writeSync } from 'node:fs';
-import { toLogError } from '../../../src/log/format/fault.ts';
+import { toLogError } from '../../../src/log/format/log-error.ts';
 import { LevelStore } from '../../../src/log/leveldb/level-store.ts';
 import { assertNoFlaws, scanStore } from '../../../src/log/leveldb/scanner.ts';
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { groupKeys, keyWithNumber } from '../../../src/log/store/keys.ts';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';
-import { OutcomePageReader } from '../../../src/log/read/recorded-pages.ts';
+import { OutcomePageReader } from '../../../src/log/read/outcome-page-reader.ts';
 import { JOB, MAIN, temporaryDirectory } from '../../support/log/fixtures.ts';
 import { MemoryStore } from '../../support/log/memory-store.ts';
 

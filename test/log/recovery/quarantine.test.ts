@@ -2,7 +2,7 @@ import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { verifyStore } from '../../../src/log/recovery/store-check.ts';
-import type { LogError } from '../../../src/log/format/fault.ts';
+import type { LogError } from '../../../src/log/format/log-error.ts';
 import { GroupLogs } from '../../../src/log/read/group-log.ts';
 import { groupKeys, keyWithNumber, numberedRange } from '../../../src/log/store/keys.ts';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';

@@ -3,7 +3,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { toLogError } from '../../../src/log/format/fault.ts';
+import { toLogError } from '../../../src/log/format/log-error.ts';
 import { fileSystem } from '../../../src/log/store/files.ts';
 import { groupBytes } from '../../../src/log/format/group.ts';
 import { groupDirectory, SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';

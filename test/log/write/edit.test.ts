@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Chunk } from '../../../src/log/store/block.ts';
-import { Compacted } from '../../../src/log/format/fault.ts';
+import { Compacted } from '../../../src/log/format/log-error.ts';
 import { Log } from '../../../src/log/log.ts';
 import { encodeOutcomePage, GENESIS_DIGEST } from '../../../src/log/format/outcome-page.ts';
 import { Deferred } from '../../../src/log/write/batch.ts';

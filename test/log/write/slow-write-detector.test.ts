@@ -1,6 +1,6 @@
 /** A disk that does not answer is noticed, and said once; one that is merely slow is not. */
 import { expect, test } from 'vitest';
-import { SlowWriteDetector } from '../../../src/log/write/slow-writes.ts';
+import { SlowWriteDetector } from '../../../src/log/write/slow-write-detector.ts';
 
 class Hand {
   time = 0;

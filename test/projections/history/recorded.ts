@@ -4,7 +4,7 @@ import { type Command, encodeCommand } from '../../../src/log/format/command.ts'
 import { type FrameStamp, stampFrame } from '../../../src/log/format/frame.ts';
 import type { AuditEntry, AuditRecord } from '../../../src/log/format/audit-record.ts';
 import { decodeEntry } from '../../../src/log/format/command.ts';
-import type { AuditSource, AuditSnapshot } from '../../../src/projections/history/evidence.ts';
+import type { AuditSource, AuditSnapshot } from '../../../src/projections/history/audit-source.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { decodeEntry, packr } from '../../../src/log/format/command.ts';
 import { stampFrame } from '../../../src/log/format/frame.ts';
 import type { AuditEntry, AuditRecord } from '../../../src/log/format/audit-record.ts';
-import { type AuditSource, FINDINGS_MAX } from '../../../src/projections/history/evidence.ts';
+import { type AuditSource, FINDINGS_MAX } from '../../../src/projections/history/audit-source.ts';
 import { replay, type ReplayOptions } from '../../../src/projections/history/replay.ts';
 import { survey } from '../../../src/projections/history/survey.ts';
 import { verify } from '../../../src/projections/history/verify.ts';

@@ -233,8 +233,8 @@ describe('a dry run', () => {
           summary: '',
           traffic: 'data',
           schema: z.object({}),
-          decide: (ruling) => {
-            ruling.emit({ type: 'told', at: ruling.at });
+          decide: (ctx) => {
+            ctx.emit({ type: 'told', at: ctx.at });
             return undefined;
           },
         }),

@@ -48,8 +48,8 @@ const oldNotes = projection<{ readonly type: 'noted'; readonly name: string }>({
       summary: 'Notes.',
       traffic: 'data',
       schema: z.strictObject(NOTE),
-      decide: (ruling, { name }) => {
-        ruling.emit({ type: 'noted', name });
+      decide: (ctx, { name }) => {
+        ctx.emit({ type: 'noted', name });
         return undefined;
       },
     }),
@@ -85,8 +85,8 @@ const notes = projection<{ readonly type: 'noted'; readonly name: string }>({
       traffic: 'data',
       schema: z.strictObject({ ...NOTE, colour: z.string().default('white') }),
       former: [{ until: 2, schema: z.strictObject(NOTE) }],
-      decide: (ruling, { name }) => {
-        ruling.emit({ type: 'noted', name });
+      decide: (ctx, { name }) => {
+        ctx.emit({ type: 'noted', name });
         return undefined;
       },
     }),
@@ -109,8 +109,8 @@ const tags = projection<{ readonly type: 'tagged'; readonly tag: string }>({
       traffic: 'data',
       since: 2,
       schema: z.object({ tag: z.string() }),
-      decide: (ruling, { tag }) => {
-        ruling.emit({ type: 'tagged', tag });
+      decide: (ctx, { tag }) => {
+        ctx.emit({ type: 'tagged', tag });
         return undefined;
       },
     }),

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { listDatacenters } from '../../../src/projections/nodes/datacenters.ts';
 import { listNodes, nodeView } from '../../../src/projections/nodes/node-queries.ts';
 import { NODES, NODES_MAX } from '../../../src/projections/nodes/node-table.ts';
-import { hasClaimableWork } from '../../../src/projections/work-queue/claiming.ts';
+import { hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 

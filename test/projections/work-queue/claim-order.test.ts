@@ -6,7 +6,7 @@ import {
   gpuPower,
   acceptedGpuKeys,
 } from '../../../src/projections/placement/gpu-power.ts';
-import { hasClaimableWork } from '../../../src/projections/work-queue/claiming.ts';
+import { hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
 import { TURNS } from '../../../src/projections/work-queue/turns.ts';
 import { rulesInForce } from '../../../src/projections/machine/rules.ts';
 import { LANES } from '../../../src/projections/work-queue/lanes.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { hasClaimableWork } from '../../../src/projections/work-queue/claiming.ts';
+import { hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
 import { LANES } from '../../../src/projections/work-queue/lanes.ts';
 import { claimerOf, canClaim } from '../../../src/projections/work-queue/shape.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';

@@ -3,7 +3,7 @@ import {
   ENDED_BYTES_MAX,
   ENDED_KEPT_MS,
   ENDED_MAX,
-} from '../../../src/projections/work-queue/ended-bounds.ts';
+} from '../../../src/projections/work-queue/retention.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 

@@ -1,7 +1,7 @@
 /** What silence, goodbyes and loads of nodes lead to in the log. Time is virtual, and the table `nodes` is the real one. */
 import { describe, expect, test } from 'vitest';
 import { type HeartbeatResult, Fleet } from '../../../src/protocols/fleet/fleet.ts';
-import { PROCESSES_MAX } from '../../../src/protocols/fleet/process-signs.ts';
+import { PROCESSES_MAX } from '../../../src/protocols/fleet/process-liveness.ts';
 import { type Report, REPORT } from '../../../src/protocols/fleet/report.ts';
 import { NODES } from '../../../src/projections/nodes/node-table.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';

@@ -9,7 +9,7 @@ import { packr } from '../../../src/log/format/command.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
 import { UpgradeRequiredError } from '../../../src/projections/machine/machine.ts';
 import { KEY_WINDOW_MS } from '../../../src/projections/machine/sessions.ts';
-import { hasClaimableWork } from '../../../src/projections/work-queue/claiming.ts';
+import { hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';

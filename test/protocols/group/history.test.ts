@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
-import { Compacted } from '../../../src/log/format/fault.ts';
+import { Compacted } from '../../../src/log/format/log-error.ts';
 import { readStamp } from '../../../src/log/format/frame.ts';
 import { KIND } from '../../../src/log/store/keys.ts';
 import { PAGE_ENTRIES } from '../../../src/log/format/outcome-page.ts';

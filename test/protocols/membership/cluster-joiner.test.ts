@@ -5,7 +5,7 @@ import { Fields } from '../../../src/protocols/transport/fields.ts';
 import {
   ClusterJoiner,
   type ClusterJoinerOptions,
-} from '../../../src/protocols/membership/joining.ts';
+} from '../../../src/protocols/membership/cluster-joiner.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** A node with an empty store among others that are as empty. */

@@ -4,7 +4,7 @@ import { type Members, NO_MEMBERS } from '../../../src/log/format/members.ts';
 import {
   ClusterJoiner,
   type ClusterJoinerOptions,
-} from '../../../src/protocols/membership/joining.ts';
+} from '../../../src/protocols/membership/cluster-joiner.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 

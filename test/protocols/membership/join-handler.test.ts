@@ -4,7 +4,7 @@ import type { Member } from '../../../src/log/format/members.ts';
 import {
   JoinHandler,
   type JoinHandlerOptions,
-} from '../../../src/protocols/membership/admitting.ts';
+} from '../../../src/protocols/membership/join-handler.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
 
 const ASKER: Member = { id: 'n8', store: 's8', addresses: [] };

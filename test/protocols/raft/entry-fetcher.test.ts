@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { Log } from '../../../src/log/log.ts';
 import type { Input } from '../../../src/protocols/raft/core/input.ts';
-import { EntryFetcher } from '../../../src/protocols/raft/fetching.ts';
+import { EntryFetcher } from '../../../src/protocols/raft/entry-fetcher.ts';
 import { frame, MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 /** A log that ends at 40, with a snapshot of 39 that is much smaller than what it stands for. */

@@ -5,7 +5,7 @@ import type { Log } from '../../../src/log/log.ts';
 import type { Members } from '../../../src/log/format/members.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
-import { Persister } from '../../../src/protocols/raft/writing.ts';
+import { Persister } from '../../../src/protocols/raft/persister.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 

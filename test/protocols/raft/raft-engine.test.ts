@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { type Command, encodeCommand } from '../../../src/log/format/command.ts';
 import { command, projection } from '../../../src/projections/machine/projection.ts';
-import type { ProposalResponse } from '../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../src/protocols/group/proposal-response.ts';
 import { DivergenceError } from '../../../src/protocols/group/digest-check.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';
 import type { TickReport } from '../../../src/protocols/raft/tick-health.ts';
@@ -40,8 +40,8 @@ function moody(mood: { bad: boolean }) {
         role: 'admin',
         traffic: 'data',
         schema: z.object({}),
-        decide: (ruling) => {
-          ruling.emit({ type: 'felt', mood: mood.bad ? 'bad' : 'good' });
+        decide: (ctx) => {
+          ctx.emit({ type: 'felt', mood: mood.bad ? 'bad' : 'good' });
           return undefined;
         },
       }),

@@ -5,8 +5,8 @@ import type { Members } from '../../../src/log/format/members.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import { RaftLog } from '../../../src/protocols/raft/core/log.ts';
-import { readRestoredState } from '../../../src/protocols/raft/restoring.ts';
-import { Persister } from '../../../src/protocols/raft/writing.ts';
+import { readRestoredState } from '../../../src/protocols/raft/restore.ts';
+import { Persister } from '../../../src/protocols/raft/persister.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import {
   frame,

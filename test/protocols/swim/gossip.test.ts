@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { MEMBERS_MAX } from '../../../src/protocols/swim/core/members.ts';
 import type { MemberClaim } from '../../../src/protocols/swim/core/messages.ts';
 import { Swim } from '../../../src/protocols/swim/core/swim.ts';
-import { deriveGossipKey, PacketCipher } from '../../../src/protocols/swim/seal.ts';
+import { deriveGossipKey, PacketCipher } from '../../../src/protocols/swim/packet-cipher.ts';
 import { seeded } from '../../support/random.ts';
 import type { Hop } from '../../support/simulation/whole-node/datagrams.ts';
 import { KEY, SimulatedFleet, TIMING } from '../../support/protocols/simulated-fleet.ts';

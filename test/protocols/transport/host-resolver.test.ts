@@ -3,7 +3,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { type Lookup, HostResolver } from '../../../src/protocols/transport/names.ts';
+import { type Lookup, HostResolver } from '../../../src/protocols/transport/host-resolver.ts';
 import { until } from '../../support/condition.ts';
 import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 import { certified } from './certified.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PENDING_MAX } from '../../../src/protocols/transport/asks.ts';
+import { PENDING_MAX } from '../../../src/protocols/transport/pending-requests.ts';
 import { BODY_BYTES_MAX } from '../../../src/protocols/transport/frames.ts';
 import { RequestTimeout, LinkLost, PeerRefused } from '../../../src/protocols/transport/network.ts';
 import { until } from '../../support/condition.ts';

@@ -96,7 +96,7 @@ test('I3: a leader that decided an entry differently hands over, and holds in th
       deciding(
         projections,
         'add_work',
-        (rule) => (ruling, data) => (node === wrong ? undefined : rule.decide(ruling, data)),
+        (rule) => (ctx, data) => (node === wrong ? undefined : rule.decide(ctx, data)),
       ),
   });
   const told: string[] = [];

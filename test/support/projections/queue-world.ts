@@ -1,5 +1,5 @@
 /** A world with words for work: what the tests of this folder say most. */
-import type { Claim } from '../../../src/projections/work-queue/claiming.ts';
+import type { Claim } from '../../../src/projections/work-queue/claim-work.ts';
 import { WORK, type WorkRow } from '../../../src/projections/work-queue/work-table.ts';
 import { World } from './world.ts';
 

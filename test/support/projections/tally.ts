@@ -44,8 +44,8 @@ export const tally = projection<Facts>({
       traffic: 'data',
       schema: z.object(NAMED),
       changed: (tables, { name }) => tables.of(TALLIES).get(name)?.changed_index ?? 0,
-      decide: (ruling, { name, by }) => {
-        ruling.emit<Facts>({ type: 'tallied', name, by });
+      decide: (ctx, { name, by }) => {
+        ctx.emit<Facts>({ type: 'tallied', name, by });
         return undefined;
       },
     }),
@@ -53,10 +53,10 @@ export const tally = projection<Facts>({
       summary: 'Adds to several; answers the sum each of them had.',
       traffic: 'data',
       schema: z.object({ names: z.array(z.string()) }),
-      decide: (ruling, { names }): Decision => {
+      decide: (ctx, { names }): Decision => {
         const results = names.map((name) => {
-          const sum = ruling.tables.of(TALLIES).get(name)?.sum ?? 0;
-          ruling.emit<Facts>({ type: 'tallied', name, by: 1 });
+          const sum = ctx.tables.of(TALLIES).get(name)?.sum ?? 0;
+          ctx.emit<Facts>({ type: 'tallied', name, by: 1 });
           return sum;
         });
         return { results };
@@ -66,8 +66,8 @@ export const tally = projection<Facts>({
       summary: 'Adds and is refused all the same.',
       traffic: 'data',
       schema: z.object({ ...NAMED, code: z.enum(REFUSAL_CODES).default('conflict') }),
-      decide: (ruling, { name, by, code }) => {
-        ruling.emit<Facts>({ type: 'tallied', name, by });
+      decide: (ctx, { name, by, code }) => {
+        ctx.emit<Facts>({ type: 'tallied', name, by });
         return refuse(code, 'no');
       },
     }),
@@ -75,8 +75,8 @@ export const tally = projection<Facts>({
       summary: 'Adds and throws.',
       traffic: 'data',
       schema: z.object(NAMED),
-      decide: (ruling, { name, by }) => {
-        ruling.emit<Facts>({ type: 'tallied', name, by });
+      decide: (ctx, { name, by }) => {
+        ctx.emit<Facts>({ type: 'tallied', name, by });
         throw new Error('a defect in a rule');
       },
     }),
@@ -84,9 +84,9 @@ export const tally = projection<Facts>({
       summary: 'Adds, and the fold of a second fact throws.',
       traffic: 'data',
       schema: z.object(NAMED),
-      decide: (ruling, { name, by }) => {
-        ruling.emit<Facts>({ type: 'tallied', name, by });
-        ruling.emit<Facts>({ type: 'tally_cursed', name });
+      decide: (ctx, { name, by }) => {
+        ctx.emit<Facts>({ type: 'tallied', name, by });
+        ctx.emit<Facts>({ type: 'tally_cursed', name });
         return undefined;
       },
     }),
@@ -94,9 +94,9 @@ export const tally = projection<Facts>({
       summary: 'Adds what is not a number, which an index cannot place.',
       traffic: 'data',
       schema: z.object(NAMED),
-      decide: (ruling, { name, by }) => {
-        ruling.emit<Facts>({ type: 'tallied', name, by });
-        ruling.emit<Facts>({ type: 'tallied', name, by: Number.NaN });
+      decide: (ctx, { name, by }) => {
+        ctx.emit<Facts>({ type: 'tallied', name, by });
+        ctx.emit<Facts>({ type: 'tallied', name, by: Number.NaN });
         return undefined;
       },
     }),
@@ -104,9 +104,9 @@ export const tally = projection<Facts>({
       summary: 'Adds, and emits a fact that cannot be written down.',
       traffic: 'data',
       schema: z.object(NAMED),
-      decide: (ruling, { name, by }) => {
-        ruling.emit<Facts>({ type: 'tallied', name, by });
-        ruling.emit<Facts>({ type: 'tally_unwritable', how: endless() });
+      decide: (ctx, { name, by }) => {
+        ctx.emit<Facts>({ type: 'tallied', name, by });
+        ctx.emit<Facts>({ type: 'tally_unwritable', how: endless() });
         return undefined;
       },
     }),
@@ -114,9 +114,9 @@ export const tally = projection<Facts>({
       summary: 'Adds, and emits a fact that nothing folds.',
       traffic: 'data',
       schema: z.object(NAMED),
-      decide: (ruling, { name, by }) => {
-        ruling.emit<Facts>({ type: 'tallied', name, by });
-        ruling.emit({ type: 'of_no_projection' });
+      decide: (ctx, { name, by }) => {
+        ctx.emit<Facts>({ type: 'tallied', name, by });
+        ctx.emit({ type: 'of_no_projection' });
         return undefined;
       },
     }),
@@ -125,8 +125,8 @@ export const tally = projection<Facts>({
       since: 2,
       traffic: 'data',
       schema: z.object(NAMED),
-      decide: (ruling, { name, by }) => {
-        ruling.emit<Facts>({ type: 'tallied', name, by: 2 * by });
+      decide: (ctx, { name, by }) => {
+        ctx.emit<Facts>({ type: 'tallied', name, by: 2 * by });
         return undefined;
       },
     }),

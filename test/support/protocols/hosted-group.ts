@@ -7,7 +7,7 @@ import type { StoreFactory } from '../../../src/log/store/store.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import type { Projection } from '../../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
-import type { ProposalResponse } from '../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../src/protocols/group/proposal-response.ts';
 import { Group, type GroupOptions } from '../../../src/protocols/group/group.ts';
 import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';

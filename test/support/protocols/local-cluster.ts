@@ -7,7 +7,7 @@ import type { Projection } from '../../../src/projections/machine/projection.ts'
 import { Group, type GroupOptions } from '../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { ClusterJoiner } from '../../../src/protocols/membership/joining.ts';
+import { ClusterJoiner } from '../../../src/protocols/membership/cluster-joiner.ts';
 import { RaftEngine } from '../../../src/protocols/raft/raft-engine.ts';
 import { TimerWheel } from '../../../src/base/timer-wheel.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';

@@ -9,7 +9,7 @@ import {
   performHandshake,
   type PeerConnection,
 } from '../../../src/protocols/transport/connection-handshake.ts';
-import { SocketRegistry } from '../../../src/protocols/transport/sockets.ts';
+import { SocketRegistry } from '../../../src/protocols/transport/socket-registry.ts';
 import { SECRET } from './node.ts';
 
 export class RawPeer {

@@ -1,7 +1,7 @@
 /** Many members that gossip under virtual time, with real seals and codecs. Round trips take 1 to 5 ms. */
 import type { MemberClaim, MemberState } from '../../../src/protocols/swim/core/messages.ts';
 import { Gossip } from '../../../src/protocols/swim/gossip.ts';
-import { deriveGossipKey } from '../../../src/protocols/swim/seal.ts';
+import { deriveGossipKey } from '../../../src/protocols/swim/packet-cipher.ts';
 import { type Random, seeded } from '../random.ts';
 import { Datagrams, type Hop } from '../simulation/whole-node/datagrams.ts';
 import { EventLoop } from '../simulation/whole-node/event-loop.ts';

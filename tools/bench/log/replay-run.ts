@@ -7,7 +7,7 @@
 import { decodeEntry } from '../../../src/log/format/command.ts';
 import { readFrame } from '../../../src/log/format/frame.ts';
 import { decodeOutcomePage, firstOfPage, pageOf } from '../../../src/log/format/outcome-page.ts';
-import type { OutcomePageReader } from '../../../src/log/read/recorded-pages.ts';
+import type { OutcomePageReader } from '../../../src/log/read/outcome-page-reader.ts';
 import { AUDIT_OPTIONS } from '../../../src/projections/history/replay.ts';
 import { Machine } from '../../../src/projections/machine/machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';

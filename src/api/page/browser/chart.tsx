@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { type Sample, useHistory } from './history.ts';
-import { formatAmount, formatTimeOfDay } from './words.ts';
+import { formatAmount, formatTimeOfDay } from './format.ts';
 
 const HEIGHT = 180;
 

@@ -1,10 +1,10 @@
 /** Components shared by all views: tables, badges, buttons, filters, and empty and error states. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { List } from './answers.ts';
+import type { List } from './responses.ts';
 import { withQuery } from './api.ts';
 import { useAction, usePolling, type PollResult } from './hooks.ts';
-import { escapeInvisible } from './words.ts';
+import { escapeInvisible } from './format.ts';
 
 /** Escapes invisible characters in string content, which may come from users. */
 function escapeContent(content: ComponentChildren): ComponentChildren {

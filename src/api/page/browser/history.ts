@@ -3,7 +3,7 @@
  * samples.
  */
 import { useEffect, useState } from 'preact/hooks';
-import type { List, Queue } from './answers.ts';
+import type { List, Queue } from './responses.ts';
 import { get } from './api.ts';
 import { REFRESH_MS, startPolling } from './hooks.ts';
 

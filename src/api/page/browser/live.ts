@@ -4,7 +4,7 @@
  * over HTTP, and the view shows the reason.
  */
 import { useEffect, useState } from 'preact/hooks';
-import type { Entry } from './answers.ts';
+import type { Entry } from './responses.ts';
 import { get, withQuery } from './api.ts';
 
 /** Maximum number of entries in the live view. Older entries remain available in the log. */

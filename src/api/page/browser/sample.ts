@@ -2,7 +2,7 @@
  * A demo for new users, with items in a dedicated queue and workers that run in the page. Each worker claims an item,
  * waits briefly and completes it. One attempt in eight fails and is retried.
  */
-import type { Work } from './answers.ts';
+import type { Work } from './responses.ts';
 import { send } from './api.ts';
 
 export const SAMPLE_QUEUE = 'sample';

@@ -6,7 +6,7 @@ import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { ApiProblem, send } from './api.ts';
 import { type PollResult, useAction, usePolling } from './hooks.ts';
-import { PollView, ErrorMessage } from './parts.tsx';
+import { PollView, ErrorMessage } from './components.tsx';
 
 const ROLES = ['reader', 'worker', 'operator', 'admin'] as const;
 export type Role = (typeof ROLES)[number];

@@ -21,7 +21,7 @@
  * safety §5.4 (`election.ts`, `leader.ts`), membership §6 (`membership.ts`), snapshots §7 (`follower.ts`), reads §8
  * (`read-rounds.ts`). Ongaro's dissertation: leadership transfer §3.10 (`transfer.ts`), pre-vote §9.6.
  */
-import { changeMembers, forwardReads, propose, read, transfer } from './asking.ts';
+import { changeMembers, forwardReads, propose, read, transfer } from './requests.ts';
 import { invariant } from './bug.ts';
 import { learnCommit } from './commit.ts';
 import { ConfigurationHistory } from './configuration-history.ts';
@@ -31,12 +31,12 @@ import { handleVotePersisted } from './election.ts';
 import type { Entry } from './entry.ts';
 import { ForwardedReads } from './forwarded-reads.ts';
 import type { CoreOptions, Effects, HardState, Input } from './input.ts';
-import { finishStep, openReads } from './leading.ts';
+import { finishStep, openReads } from './leader.ts';
 import { StallAdjustedClock } from '../../../base/stall-adjusted-clock.ts';
 import { RaftLog } from './log.ts';
 import { Outbox } from './outbox.ts';
 import { canUnload, markActive } from './quiescence.ts';
-import { receive } from './receiving.ts';
+import { receive } from './receive.ts';
 import {
   handleFetched,
   lowestMatch,
@@ -49,7 +49,7 @@ import { type Follower, leaderOf, type Raft } from './state.ts';
 import { statusOf, type CoreStatus } from './status.ts';
 import { suspect, handleDiskFailure } from './failure-hints.ts';
 import { PendingRequests } from './pending-requests.ts';
-import { nextDeadline, wake } from './waking.ts';
+import { nextDeadline, wake } from './wake.ts';
 
 /** Request numbers start at a random value below this bound, so that they differ between restarts of a store. */
 const FIRST_REQUEST_NUMBER_MAX = 2 ** 40;

@@ -20,7 +20,7 @@
  */
 import { isReplaced, isMember, nameOf, votersOf, type Member } from './configuration.ts';
 import type { EntryId } from './entry.ts';
-import { becomeLeader } from './leading.ts';
+import { becomeLeader } from './leader.ts';
 import type { RequestVote, RequestVoteResponse } from './messages.ts';
 import { jointVote, type VoteResult } from './quorum.ts';
 import {

@@ -11,7 +11,7 @@
  *
  * Committed entries are in the log of every later leader, so they match without comparison and are never truncated.
  */
-import { activateConfiguration } from './appending.ts';
+import { activateConfiguration } from './append.ts';
 import { invariant } from './bug.ts';
 import { commitTo } from './commit.ts';
 import type { Entry, EntryId } from './entry.ts';

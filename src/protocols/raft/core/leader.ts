@@ -5,7 +5,7 @@
  * Counting commits only entries of the leader's own term. Earlier entries commit along with them (§5.4.2). The leader
  * counts its own log only up to the last durable entry, and not at all if it is not a voter.
  */
-import { appendOwn, trackMembers } from './appending.ts';
+import { appendOwn, trackMembers } from './append.ts';
 import { commitTo } from './commit.ts';
 import { isJoint, isMember, isVoter, finalConfiguration, type Member } from './configuration.ts';
 import { promoteWhenAnswered } from './membership.ts';

@@ -15,7 +15,7 @@
  * A leader must commit an entry in its own term before it changes the members. Until then it may not have the newest
  * configuration, and the changes of two leaders could conflict (Ongaro, raft-dev, 2015).
  */
-import { appendOwn, appendRefusalOf } from './appending.ts';
+import { appendOwn, appendRefusalOf } from './append.ts';
 import { nextConfiguration, isJoint, isValid, isVoter, type Member } from './configuration.ts';
 import type { Refusal, WantedMembers } from './input.ts';
 import type { Progress } from './progress.ts';

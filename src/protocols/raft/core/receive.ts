@@ -3,8 +3,8 @@
  * A handler may assume `message.term <= term`, except for the messages whose term is not adopted (`RAISES`), such as
  * pre-votes.
  */
-import { handleAppendEntries, handleInstallSnapshot } from './following.ts';
-import { handleReadIndex, handleReadIndexResponse } from './asking.ts';
+import { handleAppendEntries, handleInstallSnapshot } from './follower.ts';
+import { handleReadIndex, handleReadIndexResponse } from './requests.ts';
 import { isMember } from './configuration.ts';
 import { dispatch, type Rules } from './dispatch.ts';
 import {

@@ -1,5 +1,5 @@
 /** Handles the client requests that the host passes to the core: proposals, membership changes, reads and transfers. */
-import { appendOwn, appendRefusalOf } from './appending.ts';
+import { appendOwn, appendRefusalOf } from './append.ts';
 import { learnCommit } from './commit.ts';
 import type { Input, Proposal, Refusal } from './input.ts';
 import { change } from './membership.ts';

@@ -1,6 +1,6 @@
 /** Runs the timeouts that have expired at a wake-up, and computes the next wake-up time. Deadlines are plain data. */
 import { campaign } from './election.ts';
-import { checkQuorum } from './leading.ts';
+import { checkQuorum } from './leader.ts';
 import { expirePromotion } from './membership.ts';
 import { beatsApart, mayQuiesce, nextBeat } from './quiescence.ts';
 import { randomDeadline, refuse } from './roles.ts';

@@ -13,7 +13,7 @@
  * TCP works on networks that block UDP, and it distinguishes a closed port from a timeout. A helper that sends a nack
  * counts as an observer.
  */
-import type { MemberStateTracker } from './beliefs.ts';
+import type { MemberStateTracker } from './member-state-tracker.ts';
 import type { Member, Members } from './members.ts';
 import {
   type MemberClaim,

@@ -6,7 +6,7 @@
  * timeouts of other members.
  */
 import { StallAdjustedClock } from '../../../base/stall-adjusted-clock.ts';
-import { MemberStateTracker } from './beliefs.ts';
+import { MemberStateTracker } from './member-state-tracker.ts';
 import { type Member, Members } from './members.ts';
 import {
   type MemberClaim,

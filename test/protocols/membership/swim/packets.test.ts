@@ -13,7 +13,7 @@ import {
   MEMBER_STATES,
   type Message,
 } from '../../../../src/protocols/swim/core/messages.ts';
-import { ReplayWindow, PacketCipher } from '../../../../src/protocols/swim/seal.ts';
+import { ReplayWindow, PacketCipher } from '../../../../src/protocols/swim/packet-cipher.ts';
 import { framePackets, PacketReader } from '../../../../src/protocols/swim/sockets.ts';
 import { KEY } from '../../../support/protocols/simulated-fleet.ts';
 

@@ -9,7 +9,7 @@ import { now } from '../../../../src/api/endpoint/query.ts';
 import { problem } from '../../../../src/api/wire/problem.ts';
 import { lockView } from '../../../../src/projections/locks/lock-queries.ts';
 import { queueView, workView } from '../../../../src/projections/work-queue/queries.ts';
-import type { ProposalResponse } from '../../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../../src/protocols/group/proposal-response.ts';
 import type { Operation } from '../../linearizability/history.ts';
 import {
   type Members,

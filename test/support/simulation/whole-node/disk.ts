@@ -13,7 +13,7 @@
  * A batch is there as a whole or not at all; a file that was not synced may be cut off anywhere; a name
  * whose directory was not synced may be the old one. All waiting goes through the life of the process.
  */
-import { toLogError } from '../../../../src/log/format/fault.ts';
+import { toLogError } from '../../../../src/log/format/log-error.ts';
 import type { Files, InPlaceFile, OpenFile } from '../../../../src/log/store/files.ts';
 import type { Pair, Range, Store, StoreBatch } from '../../../../src/log/store/store.ts';
 import type { Chance } from '../raft-core/chance.ts';

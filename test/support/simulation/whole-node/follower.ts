@@ -5,7 +5,7 @@
  */
 import { WebSocket } from 'ws';
 import { Hub } from '../../../../src/api/stream/hub.ts';
-import { FrameSender, type Socket } from '../../../../src/api/stream/outlet.ts';
+import { FrameSender, type Socket } from '../../../../src/api/stream/frame-sender.ts';
 import { Subscription, type SubscriptionEnd } from '../../../../src/api/stream/subscription.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { Told } from './law.ts';

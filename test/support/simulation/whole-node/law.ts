@@ -6,7 +6,7 @@ import type { EntryJson } from '../../../../src/api/wire/entry.ts';
 import type { Command, Entry } from '../../../../src/log/format/command.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
 import type { Outcome } from '../../../../src/projections/machine/outcome.ts';
-import type { ProposalResponse } from '../../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../../src/protocols/group/proposal-response.ts';
 import type { Group } from '../../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';

@@ -1,6 +1,6 @@
 /**
  * Membership in a simulated world: whole nodes that report, gossip and log what they find, and agents without a log. It is put
- * together as `src/node/services/fleet.ts` and `src/cli/worker/reporting.ts` do it.
+ * together as `src/node/services/fleet.ts` and `src/cli/worker/heartbeat-loop.ts` do it.
  */
 import assert from 'node:assert/strict';
 import type { MembershipMode } from '../../../../src/config/membership.ts';

@@ -14,12 +14,12 @@ import { Groups, type HostingTimes } from '../../../../src/protocols/hosting/gro
 import { Loop } from '../../../../src/base/loop.ts';
 import type { Bounds, Timing, Trace } from '../../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../../src/protocols/raft/exchange.ts';
-import { startFoundedEngine } from '../../../../src/protocols/raft/founding.ts';
-import { requestRejoin } from '../../../../src/protocols/membership/returning.ts';
-import { ClusterJoiner } from '../../../../src/protocols/membership/joining.ts';
+import { startFoundedEngine } from '../../../../src/protocols/raft/founded-engine.ts';
+import { requestRejoin } from '../../../../src/protocols/membership/rejoin.ts';
+import { ClusterJoiner } from '../../../../src/protocols/membership/cluster-joiner.ts';
 import { PeerClocks } from '../../../../src/protocols/membership/peer-clocks.ts';
 import { RaftEngine, type RaftOptions } from '../../../../src/protocols/raft/raft-engine.ts';
-import { readHardState } from '../../../../src/protocols/raft/restoring.ts';
+import { readHardState } from '../../../../src/protocols/raft/restore.ts';
 import { RemovalCheck } from '../../../../src/protocols/membership/removal-check.ts';
 import type { Store } from '../../../../src/log/store/store.ts';
 import type { Chance } from '../raft-core/chance.ts';

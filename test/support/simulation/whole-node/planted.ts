@@ -87,12 +87,12 @@ export const PLANTED: readonly Planted[] = [
     name: 'a lock that is granted to whoever asks',
     seams: {
       projections: (_node, projections) =>
-        deciding(projections, 'acquire_lock', (rule) => (ruling, data) => {
+        deciding(projections, 'acquire_lock', (rule) => (ctx, data) => {
           const { name } = data as { readonly name: string };
-          const row = ruling.tables.of(LOCKS).get(name);
-          if (row === undefined) return rule.decide(ruling, data);
+          const row = ctx.tables.of(LOCKS).get(name);
+          if (row === undefined) return rule.decide(ctx, data);
           // As if its holder had asked.
-          return rule.decide(ruling, { ...(data as object), owner: row.owner });
+          return rule.decide(ctx, { ...(data as object), owner: row.owner });
         }),
     },
     caught: [/^linearizable/, /^I5/],
@@ -104,7 +104,7 @@ export const PLANTED: readonly Planted[] = [
         deciding(
           projections,
           'acquire_lock',
-          (rule) => (ruling, data) => rule.decide(withToken(ruling, 1), data),
+          (rule) => (ctx, data) => rule.decide(withToken(ctx, 1), data),
         ),
     },
     caught: [/^I5/, /^linearizable/],
@@ -116,8 +116,8 @@ export const PLANTED: readonly Planted[] = [
         deciding(
           projections,
           'release_lock',
-          (rule) => (ruling, data) =>
-            node.id === 'n1' && ruling.index % 4 === 0 ? undefined : rule.decide(ruling, data),
+          (rule) => (ctx, data) =>
+            node.id === 'n1' && ctx.index % 4 === 0 ? undefined : rule.decide(ctx, data),
         ),
     },
     caught: [/^I3/],
@@ -201,9 +201,9 @@ export const PLANTED: readonly Planted[] = [
     name: 'a rule that fails half way, and is not taken back',
     seams: {
       projections: (_node, projections) =>
-        deciding(projections, STUMBLE, (rule) => (ruling, data) => {
+        deciding(projections, STUMBLE, (rule) => (ctx, data) => {
           try {
-            return rule.decide(ruling, data);
+            return rule.decide(ctx, data);
           } catch {
             return undefined;
           }
@@ -213,9 +213,9 @@ export const PLANTED: readonly Planted[] = [
   },
 ];
 
-/** A ruling whose grants have this token. */
-function withToken(ruling: RuleContext, token: number): RuleContext {
-  return new Proxy(ruling, {
+/** A rule context whose grants have this token. */
+function withToken(ctx: RuleContext, token: number): RuleContext {
+  return new Proxy(ctx, {
     get: (target, name) => {
       if (name === 'token') return token;
       const value: unknown = Reflect.get(target, name, target);

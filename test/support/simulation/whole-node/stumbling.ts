@@ -50,10 +50,10 @@ const stumbling = projection({
       schema: z.object({ way: z.enum(WAYS) }),
       traffic: 'data',
       summary: 'Changes a row, and fails.',
-      decide: (ruling, { way }) => {
-        ruling.emit<Facts>({ type: 'stepped', id: `s${ruling.index}` });
+      decide: (ctx, { way }) => {
+        ctx.emit<Facts>({ type: 'stepped', id: `s${ctx.index}` });
         if (way === 'decide') throw new Error('a rule that fails');
-        ruling.emit<Facts>({ type: 'fell' });
+        ctx.emit<Facts>({ type: 'fell' });
         return undefined;
       },
     }),

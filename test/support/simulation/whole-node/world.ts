@@ -5,8 +5,8 @@
 import { type Command, encodeCommand } from '../../../../src/log/format/command.ts';
 import { readStamp } from '../../../../src/log/format/frame.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
-import { LogError } from '../../../../src/log/format/fault.ts';
-import type { ProposalResponse } from '../../../../src/protocols/group/answer.ts';
+import { LogError } from '../../../../src/log/format/log-error.ts';
+import type { ProposalResponse } from '../../../../src/protocols/group/proposal-response.ts';
 import type { Group } from '../../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../../src/protocols/raft/core/input.ts';
 import { decodeMessages } from '../../../../src/protocols/raft/wire.ts';

@@ -1,9 +1,9 @@
 /** The assignments view, which lists jobs with the nodes that run them. */
 import type { JSX } from 'preact';
-import { type Assignment, ASSIGNMENT_STATUSES } from '../answers.ts';
-import { Badge, Choice, type Column, PagedTable, TextFilter } from '../parts.tsx';
+import { type Assignment, ASSIGNMENT_STATUSES } from '../responses.ts';
+import { Badge, Choice, type Column, PagedTable, TextFilter } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { formatAgo, formatDateTime } from '../words.ts';
+import { formatAgo, formatDateTime } from '../format.ts';
 
 const COLUMNS: readonly Column<Assignment>[] = [
   { title: 'Job', cell: ({ job_id: id }) => id },

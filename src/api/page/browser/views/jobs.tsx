@@ -3,11 +3,11 @@
  * map).
  */
 import type { JSX } from 'preact';
-import { type DcManager, type Job, JOB_STATUSES } from '../answers.ts';
+import { type DcManager, type Job, JOB_STATUSES } from '../responses.ts';
 import { usePolling } from '../hooks.ts';
-import { PollView, Badge, Choice, type Column, Fact, Json, PagedTable } from '../parts.tsx';
+import { PollView, Badge, Choice, type Column, Fact, Json, PagedTable } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { formatAgo, formatCount, formatDateTime } from '../words.ts';
+import { formatAgo, formatCount, formatDateTime } from '../format.ts';
 import { Measurements } from './measurements.tsx';
 
 const JOBS: readonly Column<Job>[] = [

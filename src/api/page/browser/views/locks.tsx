@@ -1,9 +1,9 @@
 /** The locks view, which lists locks with their owners and expiry times. */
 import type { JSX } from 'preact';
-import type { Lock } from '../answers.ts';
-import { Badge, type Column, PagedTable, TextFilter } from '../parts.tsx';
+import type { Lock } from '../responses.ts';
+import { Badge, type Column, PagedTable, TextFilter } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { formatDuration } from '../words.ts';
+import { formatDuration } from '../format.ts';
 
 const COLUMNS: readonly Column<Lock>[] = [
   { title: 'Lock', cell: ({ name }) => name },

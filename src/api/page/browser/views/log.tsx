@@ -1,13 +1,13 @@
 /** The log view, which shows new entries live and older entries page by page, each with its outcome. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { RaftStatus, Entry } from '../answers.ts';
+import type { RaftStatus, Entry } from '../responses.ts';
 import { withQuery } from '../api.ts';
 import { usePolling } from '../hooks.ts';
 import { type LogPage, useLiveLog } from '../live.ts';
-import { PollView, Badge, Json, TextFilter, ErrorMessage } from '../parts.tsx';
+import { PollView, Badge, Json, TextFilter, ErrorMessage } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { formatDateTime, formatTimeOfDay } from '../words.ts';
+import { formatDateTime, formatTimeOfDay } from '../format.ts';
 
 const PAGE_ENTRIES = 100;
 /** Number of existing entries that the live view shows when it opens. */

@@ -3,13 +3,13 @@
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Job, StatsStep } from '../answers.ts';
+import type { Job, StatsStep } from '../responses.ts';
 import { withQuery } from '../api.ts';
 import { Chart, type Line } from '../chart.tsx';
 import { usePolling } from '../hooks.ts';
-import { PollView, Choice, type Column, PagedTable, Table, TextFilter } from '../parts.tsx';
+import { PollView, Choice, type Column, PagedTable, Table, TextFilter } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { formatAmount, formatCount, formatDateTime, formatDuration } from '../words.ts';
+import { formatAmount, formatCount, formatDateTime, formatDuration } from '../format.ts';
 
 /** Step length in seconds for each time range. A range has `STEPS` steps. Nodes close a window every 5 s. */
 const STEP_SECONDS = { '5 min': 5, '15 min': 15, '1 h': 60, '6 h': 360, '24 h': 1440 } as const;

@@ -1,11 +1,11 @@
 /** The nodes view, which lists the fleet's nodes as recorded in the log. */
 import type { JSX } from 'preact';
-import { type FleetNode, NODE_STATES } from '../answers.ts';
+import { type FleetNode, NODE_STATES } from '../responses.ts';
 import { send } from '../api.ts';
-import { Action, Badge, Choice, type Column, PagedTable } from '../parts.tsx';
+import { Action, Badge, Choice, type Column, PagedTable } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
 import { useHasRole } from '../session.tsx';
-import { formatAgo, formatCount, formatDateTime } from '../words.ts';
+import { formatAgo, formatCount, formatDateTime } from '../format.ts';
 
 const COLUMNS: readonly Column<FleetNode>[] = [
   {

@@ -1,14 +1,14 @@
 /** The overview, which shows cluster health, queue depths, the leases that expire next and the latest entries. */
 import type { JSX } from 'preact';
-import type { RaftStatus, List, Queue, Stats, Work } from '../answers.ts';
+import type { RaftStatus, List, Queue, Stats, Work } from '../responses.ts';
 import { QueueCharts } from '../chart.tsx';
 import { ALL_QUEUES } from '../history.ts';
 import { usePolling } from '../hooks.ts';
-import { Action, PollView, Badge, type Column, Fact, Table } from '../parts.tsx';
+import { Action, PollView, Badge, type Column, Fact, Table } from '../components.tsx';
 import { linkTo } from '../route.ts';
 import { runSample } from '../sample.ts';
 import { useHasRole } from '../session.tsx';
-import { formatCount, formatDuration } from '../words.ts';
+import { formatCount, formatDuration } from '../format.ts';
 import { LiveEntries } from './log.tsx';
 import { QUEUE_COLUMNS } from './queues.tsx';
 import { WorkLink } from './work.tsx';

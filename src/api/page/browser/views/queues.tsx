@@ -1,14 +1,14 @@
 /** The queues view, which shows the depth and throughput of each queue, and lets operators pause and resume it. */
 import type { JSX } from 'preact';
-import type { Queue } from '../answers.ts';
+import type { Queue } from '../responses.ts';
 import { send } from '../api.ts';
 import { QueueCharts } from '../chart.tsx';
 import { ALL_QUEUES } from '../history.ts';
 import { usePolling } from '../hooks.ts';
-import { Action, PollView, Badge, type Column, Fact, PagedTable, Table } from '../parts.tsx';
+import { Action, PollView, Badge, type Column, Fact, PagedTable, Table } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
 import { useHasRole } from '../session.tsx';
-import { formatCount } from '../words.ts';
+import { formatCount } from '../format.ts';
 
 export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   { title: 'Queue', cell: ({ queue }) => <a href={linkTo('queues', queue)}>{queue}</a> },

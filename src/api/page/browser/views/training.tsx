@@ -2,10 +2,10 @@
 import type { JSX } from 'preact';
 import type { TrainingView as Training } from '../../../../projections/training/training-queries.ts';
 import { send } from '../api.ts';
-import { Action, Badge, type Column, PagedTable } from '../parts.tsx';
+import { Action, Badge, type Column, PagedTable } from '../components.tsx';
 import { linkTo } from '../route.ts';
 import { useHasRole } from '../session.tsx';
-import { formatCount, formatDateTime } from '../words.ts';
+import { formatCount, formatDateTime } from '../format.ts';
 
 const COLUMNS: readonly Column<Training>[] = [
   { title: 'Configuration', cell: ({ config }) => config },

@@ -2,9 +2,9 @@
 import type { JSX } from 'preact';
 import type { WebhookView as Webhook } from '../../../../projections/webhooks/webhook-queries.ts';
 import { send } from '../api.ts';
-import { Action, Badge, type Column, PagedTable } from '../parts.tsx';
+import { Action, Badge, type Column, PagedTable } from '../components.tsx';
 import { useHasRole } from '../session.tsx';
-import { formatAgo, formatCount } from '../words.ts';
+import { formatAgo, formatCount } from '../format.ts';
 
 const COLUMNS: readonly Column<Webhook>[] = [
   { title: 'Webhook', cell: ({ id }) => id },

@@ -1,6 +1,6 @@
 /** The work view, which shows a filtered list of items, or one item with its actions. */
 import type { JSX } from 'preact';
-import { type Work, WORK_STATUSES } from '../answers.ts';
+import { type Work, WORK_STATUSES } from '../responses.ts';
 import { send } from '../api.ts';
 import { usePolling } from '../hooks.ts';
 import {
@@ -13,10 +13,10 @@ import {
   Json,
   PagedTable,
   TextFilter,
-} from '../parts.tsx';
+} from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
 import { type Role, useHasRole } from '../session.tsx';
-import { formatAgo, formatDateTime, formatDuration } from '../words.ts';
+import { formatAgo, formatDateTime, formatDuration } from '../format.ts';
 
 export function WorkLink({ id }: { readonly id: string }): JSX.Element {
   return <a href={linkTo('work', id)}>{id}</a>;

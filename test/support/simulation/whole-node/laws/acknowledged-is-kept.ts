@@ -1,7 +1,7 @@
 /** What a caller was told is what was agreed: the entry it was named is its command, on every node, for ever. */
 import { type Command, decodeEntry } from '../../../../../src/log/format/command.ts';
 import type { GroupId } from '../../../../../src/log/format/group.ts';
-import type { ProposalResponse } from '../../../../../src/protocols/group/answer.ts';
+import type { ProposalResponse } from '../../../../../src/protocols/group/proposal-response.ts';
 import type { Law, Observed } from '../law.ts';
 import { MAIN } from '../node.ts';
 
