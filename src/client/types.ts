@@ -16,7 +16,7 @@ import type { LogEntry } from '../api/responses/log.ts';
 export type { Assignment, AssignmentStats } from '../api/responses/assignments.ts';
 export type { SealedLogRow as SealedGroup } from '../projections/groups/sealed-logs.ts';
 export type { SummaryRow as GroupSummary } from '../projections/groups/summaries.ts';
-export type { Lock } from '../api/responses/locks.ts';
+export type { Lock } from '../projections/locks/lock-queries.ts';
 export type { LogEntry, LogRange, LogStats } from '../api/responses/log.ts';
 export type { Written } from '../api/responses/parts.ts';
 export type { ClaimedWork, Queue, WorkItem, WorkStats } from '../api/responses/work.ts';

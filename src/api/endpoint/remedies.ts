@@ -11,6 +11,7 @@
  */
 import type { Command } from '../../log/format/command.ts';
 import type { Outcome, Refusal, RefusalCode } from '../../projections/machine/outcome.ts';
+import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../projections/registry.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 type Refused = Pick<Refusal, 'code' | 'detail' | 'about'>;
@@ -18,6 +19,14 @@ type Refused = Pick<Refusal, 'code' | 'detail' | 'about'>;
 /** Matches the fields that identify the subject of a command. They are all short, and none is a secret. */
 const SUBJECT =
   /^(?:(?:work|job|dc|workflow|worker)_id|id|owner|model|queue|unique_key|through|(?:\w+_)?token)$/;
+
+/** The remedies that projections declare beside their rules, by recorded text. New projections use these. */
+const DECLARED: ReadonlyMap<string, string> = new Map(
+  [MAIN_PROJECTIONS, ...Object.values(GROUP_PROJECTIONS)]
+    .flat()
+    .flatMap(({ refusals = {} }) => Object.values(refusals))
+    .map(({ detail, remedy }) => [detail, remedy]),
+);
 
 const BY_CODE: Readonly<Record<RefusalCode, string>> = {
   'not-found': 'check the id, or create it first',
@@ -54,9 +63,6 @@ export const BY_CAUSE: readonly (readonly [words: string, remedy: string])[] = [
   ['no candidate may take', 'name other candidates, or try again when one is free'],
   ['the job is assigned already', 'move it with reassign_job, or choose another job_id'],
   ['too many GPU models', 'use the name of a model that is ranked already'],
-  ['too many locks', 'release some, or wait until their leases end'],
-  ['its delay still runs', 'try again when the lock delay is over'],
-  ['nobody holds the lock', 'check the name, or acquire it again'],
   [
     'holds it with token',
     'leave it to the holder; to replace a leader or manager, take over with its token as seen_token',
@@ -164,5 +170,9 @@ function isWorthQuoting(value: unknown, detail: string): boolean {
 }
 
 function remedyOf({ code, detail }: Refused): string {
-  return BY_CAUSE.find(([words]) => detail.includes(words))?.[1] ?? BY_CODE[code];
+  return DECLARED.get(detail) ?? remedyByCause(detail) ?? BY_CODE[code];
+}
+
+function remedyByCause(detail: string): string | undefined {
+  return BY_CAUSE.find(([words]) => detail.includes(words))?.[1];
 }

@@ -188,11 +188,4 @@ export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
   reported_at: 'The time of the report, in milliseconds since 1970.',
   max_age_seconds: 'Delete jobs that ended at least this many seconds ago.',
   lease_holder: 'The gate that gets the lease.',
-
-  // Locks.
-  name: 'The name of the lock.',
-  owner: 'The holder of the lock.',
-  ttl_seconds: 'Seconds until the lock expires unless it is renewed.',
-  lock_delay_seconds: 'Seconds for which nobody gets the lock after its lease ended unreleased.',
-  acquired_at: 'The time it was acquired, in milliseconds since 1970.',
 };

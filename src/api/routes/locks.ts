@@ -1,7 +1,7 @@
 /** HTTP endpoints for locks. `PUT` acquires a lock and returns its fencing token. `DELETE` releases the lock. */
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import { listLocks, lockView } from '../../projections/locks/lock-queries.ts';
-import { Lock, LockPage } from '../responses/locks.ts';
+import { listLocks, Lock, lockView } from '../../projections/locks/lock-queries.ts';
+import { LOCKS as LOCK_TABLE } from '../../projections/locks/lock-table.ts';
+import { pageOf } from '../responses/parts.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { INDEX } from '../endpoint/fields.ts';
@@ -11,13 +11,16 @@ import { command } from '../endpoint/write.ts';
 
 const HELD = ['stale-token'] as const;
 
+const { name, owner } = LOCK_TABLE.schema.shape;
+const LockPage = pageOf(Lock).meta({ id: 'LockPage', description: 'A page of locks.' });
+
 const ENDPOINTS: readonly Endpoint[] = [
   query({
     path: '/v1/locks',
     operation: 'listLocks',
     summary: 'List the locks that are not free.',
     response: LockPage,
-    query: { ...LIST, owner: IDENTIFIER.optional().describe('Only locks of this owner.') },
+    query: { ...LIST, owner: owner.optional().describe('Only locks of this owner.') },
     consistency: 'local',
     reply: ({ group, query: asked }) =>
       list(asked, (page) => {
@@ -30,7 +33,7 @@ const ENDPOINTS: readonly Endpoint[] = [
     operation: 'getLock',
     summary: 'Get the holder of a lock. Answers 404 if the lock is free.',
     response: Lock,
-    params: { name: IDENTIFIER },
+    params: { name },
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: (asked) => {
@@ -63,7 +66,7 @@ const ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/locks/{name}',
       type: 'release_lock',
       query: {
-        owner: IDENTIFIER.optional(),
+        owner: owner.optional(),
         token: INDEX.optional(),
       },
       problems: [...HELD, 'not-found'],

@@ -61,6 +61,7 @@ export const cleanupOldJobs = command({
   summary: 'Delete jobs that ended at least this long ago; by default, a day.',
   role: 'operator',
   traffic: 'control',
+  whenFull: 'accept',
   since: 2,
   schema: z.object({ max_age_seconds: z.int().min(0).default(KEPT_SECONDS) }),
   decide: (ctx, { max_age_seconds }) => cleanUp(ctx, max_age_seconds),

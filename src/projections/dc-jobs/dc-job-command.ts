@@ -15,6 +15,7 @@ import {
   type Decision,
   type ReadonlyTables,
   type RuleContext,
+  type WhenFull,
 } from '../machine/projection.ts';
 import {
   LEGAL_DC_JOB_COMMANDS,
@@ -47,6 +48,7 @@ export const WORKFLOW = DC_JOB.extend({ workflow_id: IDENTIFIER });
 interface Spec<Schema extends z.ZodType<DcJobKey>> {
   readonly summary: string;
   readonly traffic: Traffic;
+  readonly whenFull?: WhenFull;
   readonly fenced?: boolean;
   readonly schema: Schema;
   readonly decide: (ctx: RuleContext, data: z.output<Schema>) => Decision;
@@ -60,7 +62,7 @@ export function dcJobCommand<Schema extends z.ZodType<DcJobKey>>(
   return command({
     ...spec,
     since: 2,
-    grows: spec.traffic !== 'control',
+    whenFull: spec.whenFull ?? (spec.traffic === 'control' ? 'use-reserve' : 'refuse'),
     changed: dcJobChanged,
     decide: (ctx, data) =>
       checkState(ctx.tables, data, name) ?? checkLeaderToken(ctx, data) ?? decide(ctx, data),

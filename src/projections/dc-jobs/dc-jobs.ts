@@ -269,6 +269,7 @@ export const dcJobs = projection<Facts>({
     complete_job: dcJobCommand('complete_job', {
       summary: 'Mark a job as completed. The job can be read for another day.',
       traffic: 'control',
+      whenFull: 'accept',
       fenced: true,
       schema: DC_JOB,
       decide: (ctx, data) => moveJob(ctx, data, 'completed'),
@@ -276,6 +277,7 @@ export const dcJobs = projection<Facts>({
     update_job_status: dcJobCommand('update_job_status', {
       summary: 'Update the status of a job. It never moves back.',
       traffic: 'control',
+      whenFull: 'accept',
       schema: DC_JOB.extend({ status: STATUS }),
       decide: updateStatus,
     }),
@@ -300,6 +302,7 @@ export const dcJobs = projection<Facts>({
     release_job_leadership: dcJobCommand('release_job_leadership', {
       summary: 'Release the leadership of a job in a datacenter.',
       traffic: 'control',
+      whenFull: 'accept',
       fenced: true,
       schema: DC_JOB_KEY.extend({ token: TOKEN }),
       decide: (ctx, data) => release(ctx, dcJobLeader(data), data.token),
@@ -307,12 +310,14 @@ export const dcJobs = projection<Facts>({
     initiate_cancellation: dcJobCommand('initiate_cancellation', {
       summary: 'Start to cancel a job. The answer names the workflows that still run.',
       traffic: 'control',
+      whenFull: 'accept',
       schema: DC_JOB,
       decide: cancel,
     }),
     complete_cancellation: dcJobCommand('complete_cancellation', {
       summary: 'Finish the cancellation of a job and of the workflows that still run.',
       traffic: 'control',
+      whenFull: 'accept',
       schema: DC_JOB,
       decide: completeCancellation,
     }),

@@ -205,6 +205,7 @@ export const WORKFLOW_RULES = {
   mark_workflow_completed: workflowCommand('mark_workflow_completed', {
     summary: 'Mark a workflow as completed.',
     traffic: 'control',
+    whenFull: 'accept',
     fenced: true,
     schema: WORKFLOW,
     decide: (ctx, data) => moveWorkflow(ctx, data, 'completed'),

@@ -214,7 +214,7 @@ export const groups = projection<Facts>({
   commands: {
     create_group: command({
       ...OPERATORS,
-      grows: true,
+      whenFull: 'refuse',
       summary: 'Create a group. By default, its voters are those of `main`.',
       schema: z
         .object({
@@ -231,6 +231,7 @@ export const groups = projection<Facts>({
     }),
     destroy_group: command({
       ...OPERATORS,
+      whenFull: 'accept',
       summary: 'Destroy a group and its log.',
       schema: z.object({ id: GROUP_ID }),
       changed: groupChanged,
@@ -238,7 +239,7 @@ export const groups = projection<Facts>({
     }),
     create_job_raft: command({
       ...OPERATORS,
-      grows: true,
+      whenFull: 'refuse',
       summary: 'Create the group `job/<job_id>`, under the name that the source system uses.',
       schema: z.object({ job_id: IDENTIFIER }),
       changed: jobChanged,
@@ -246,6 +247,7 @@ export const groups = projection<Facts>({
     }),
     destroy_job_raft: command({
       ...OPERATORS,
+      whenFull: 'accept',
       summary: 'Destroy the group `job/<job_id>`, under the name that the source system uses.',
       schema: z.object({ job_id: IDENTIFIER }),
       changed: jobChanged,

@@ -54,6 +54,7 @@ export const seal = projection<LogSealed>({
       summary: 'Seal the group: every later command is refused.',
       role: 'operator',
       traffic: 'control',
+      whenFull: 'accept',
       schema: z.object({}),
       decide: (ctx) => {
         ctx.emit<LogSealed>({ type: 'log_sealed', actor: ctx.actor });

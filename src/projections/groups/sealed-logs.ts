@@ -97,6 +97,7 @@ export const deleteSealedLog = command({
   summary: 'Delete the log of a sealed group. The leader proposes it when the retention ends.',
   role: 'operator',
   traffic: 'control',
+  whenFull: 'accept',
   since: 2,
   schema: z.object({ id: GROUP_ID, incarnation: INCARNATION }),
   decide: deleteLog,

@@ -57,6 +57,7 @@ export const CLAIM_COMMANDS = {
   release_gate_leadership: jobCommand('release_gate_leadership', {
     summary: 'Release the leadership of a job.',
     traffic: 'control',
+    whenFull: 'accept',
     fenced: true,
     schema: JOB.extend({ token: TOKEN }),
     decide: (ctx, { job_id, token }) => release(ctx, gateLeader(job_id), token),
@@ -87,6 +88,7 @@ export const CLAIM_COMMANDS = {
   release_dc_managers: gateCommand('release_dc_managers', {
     summary: 'Release the claims of all managers of a job.',
     traffic: 'control',
+    whenFull: 'accept',
     schema: JOB,
     decide: (ctx, { job_id }) => releaseManagers(ctx, job_id),
   }),
@@ -111,6 +113,7 @@ export const CLAIM_COMMANDS = {
   release_lease: jobCommand('release_lease', {
     summary: 'Release the lease of one datacenter of a job.',
     traffic: 'control',
+    whenFull: 'accept',
     fenced: true,
     schema: DATACENTER.extend({ token: TOKEN }),
     decide: (ctx, { job_id, dc_id, token }) =>

@@ -120,6 +120,7 @@ export const GATE_COMMANDS = {
   gate_membership_event: command({
     summary: 'Record that gates joined, are alive, are suspected, died or left.',
     traffic: 'control',
+    whenFull: 'accept',
     since: 2,
     schema: z.object({ events: z.array(EVENT).min(1).max(EVENTS_MAX) }),
     decide: (ctx, { events }) => observeAll(ctx, events),

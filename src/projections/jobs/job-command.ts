@@ -10,6 +10,7 @@ import {
   type ReadonlyTables,
   type Role,
   type RuleContext,
+  type WhenFull,
 } from '../machine/projection.ts';
 import { JSON_OBJECT, TEXT } from '../work-queue/work-item.ts';
 import { gateLeader } from './claim-table.ts';
@@ -49,6 +50,7 @@ interface Spec<Schema extends z.ZodType<Named>> {
   readonly summary: string;
   readonly traffic: Traffic;
   readonly role?: Role;
+  readonly whenFull?: WhenFull;
   readonly fenced?: boolean;
   readonly schema: Schema;
   readonly decide: (ctx: RuleContext, data: z.output<Schema>) => Decision;
@@ -62,7 +64,7 @@ export function jobCommand<Schema extends z.ZodType<Named>>(
   return command({
     ...spec,
     since: 2,
-    grows: spec.traffic !== 'control',
+    whenFull: spec.whenFull ?? (spec.traffic === 'control' ? 'use-reserve' : 'refuse'),
     changed: (tables, { job_id }) => tables.of(JOBS).get(job_id)?.changed_index ?? 0,
     decide: (ctx, data) => checkState(ctx.tables, data.job_id, name) ?? decide(ctx, data),
   });

@@ -177,6 +177,7 @@ export const jobs = projection<Facts>({
     delete_job: gateCommand('delete_job', {
       summary: 'Delete a job and its claims.',
       traffic: 'control',
+      whenFull: 'accept',
       schema: JOB,
       decide: (ctx, { job_id }) => {
         ctx.emit<Facts>({ type: 'job_deleted', job_id });
@@ -212,6 +213,7 @@ export const jobs = projection<Facts>({
     remove_callback: gateCommand('remove_callback', {
       summary: 'Remove the address to notify when a job ends.',
       traffic: 'control',
+      whenFull: 'accept',
       schema: JOB,
       decide: (ctx, { job_id }) => setCallback(ctx, job_id, null),
     }),

@@ -4,51 +4,42 @@
  * A row outlives its lease until `expire_lock` records the expiry, so the `state` column alone is not reliable. Use
  * `lockStateOf`, which returns the same state before and after the expiry is recorded.
  */
-import { type Grant, isGrantExpired, grantExpiresAt } from '../machine/grants.ts';
+import { z } from 'zod';
+import { grantExpiresAt, isGrantExpired } from '../machine/grants.ts';
+import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import type { Moment } from '../machine/projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
 
-export interface LockRow extends Grant {
-  readonly name: string;
-  /** The holder, or the last holder while the lock is delayed. */
-  readonly owner: string;
-  readonly token: number;
-  readonly acquired_at: number;
-  readonly lock_delay_ms: number;
-  /** End of the lock delay, before which the lock cannot be acquired. Null unless the lock is delayed. */
-  readonly blocked_until: number | null;
-  readonly state: 'held' | 'delayed';
-  /**
-   * Number of consecutive acquisitions by the same owner. Above 1, the owner name alone does not identify the grant.
-   */
-  readonly acquired_count: number;
-  readonly changed_index: number;
-}
-
-export const LOCKS: TableDefinition<LockRow> = {
+export const LOCKS = defineTable({
   name: 'locks',
+  columns: {
+    name: IDENTIFIER.describe('The name of the lock.'),
+    // A delayed lock keeps its last holder here.
+    owner: IDENTIFIER.describe('The holder of the lock.'),
+    token: TOKEN,
+    acquired_at: z.number().describe('The time it was acquired, in milliseconds since 1970.'),
+    deadline_at: z.number(),
+    lease_ms: z.int().min(0),
+    lock_delay_ms: z.int().min(0),
+    // Null unless the lock is delayed.
+    blocked_until: z.number().describe('From then on the lock can be acquired.').nullable(),
+    state: z.enum(['held', 'delayed']),
+    // Consecutive acquisitions by the same owner. Above 1, the owner name alone does not identify the grant.
+    acquired_count: z.int().min(1),
+    changed_index: z.int().min(0),
+  },
   key: (row) => row.name,
-  columns: [
-    'name',
-    'owner',
-    'token',
-    'acquired_at',
-    'deadline_at',
-    'lease_ms',
-    'lock_delay_ms',
-    'blocked_until',
-    'state',
-    'acquired_count',
-    'changed_index',
-  ],
   indexes: {
     by_name: [],
     by_owner: ['owner'],
-    by_end: { rising: earliestEndOf },
+    // The earliest time at which a row can change state. A new term may extend a lease slightly beyond it.
+    by_end: { rising: (row) => row.blocked_until ?? row.deadline_at },
   },
-  heavy: countedColumns('name', 'owner'),
-};
+  heavy: countedColumns<{ name: string; owner: string }>('name', 'owner'),
+});
+
+export type LockRow = RowOf<typeof LOCKS>;
 
 /** Returns a mutable copy of a row. An object literal is used so that V8 stores the columns as in-object properties. */
 export function copyLockRow(row: LockRow): {
@@ -67,14 +58,6 @@ export function copyLockRow(row: LockRow): {
     acquired_count: row.acquired_count,
     changed_index: row.changed_index,
   };
-}
-
-/**
- * Returns the earliest time at which a row can expire or change state. A new term may extend a lease slightly beyond
- * this time.
- */
-export function earliestEndOf(row: LockRow): number {
-  return row.blocked_until ?? row.deadline_at;
 }
 
 /** The state of a lock at a moment: free, held, or unavailable until its lock delay ends. */

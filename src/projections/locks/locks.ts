@@ -21,8 +21,8 @@
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import { secondsUntil, grantExpiresAt } from '../machine/grants.ts';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { TOKEN } from '../machine/identifier.ts';
+import { refuse, type Refusal, type RefusalReason, refuseFor } from '../machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -43,11 +43,24 @@ const RETRY_SECONDS = 10;
 const TTL_SECONDS_MAX = 24 * 60 * 60;
 const LOCK_DELAY_SECONDS_MAX = 60 * 60;
 
-interface LockHolder {
-  readonly name: string;
-  readonly owner: string;
-  readonly token: number;
-}
+const ACQUIRE_AGAIN = 'check the name, or acquire it again';
+
+const REFUSALS = {
+  tooMany: {
+    code: 'backpressure',
+    detail: 'too many locks',
+    remedy: 'release some, or wait until their leases end',
+  },
+  delayed: {
+    code: 'conflict',
+    detail: 'the lock was lost and its delay still runs',
+    remedy: 'try again when the lock delay is over',
+  },
+  free: { code: 'not-found', detail: 'nobody holds the lock', remedy: ACQUIRE_AGAIN },
+  lost: { code: 'stale-token', detail: 'nobody holds the lock any more', remedy: ACQUIRE_AGAIN },
+} satisfies Record<string, RefusalReason>;
+
+type LockHolder = Pick<LockRow, 'name' | 'owner' | 'token'>;
 
 type Facts =
   | ({
@@ -63,11 +76,19 @@ type Facts =
   /** The lease and any lock delay have ended, so the lock is free. */
   | ({ readonly type: 'lock_expired' } & LockHolder);
 
-const acquireSchema = z.object({
-  name: IDENTIFIER,
-  owner: IDENTIFIER,
-  ttl_seconds: z.int().min(1).max(TTL_SECONDS_MAX).default(300),
-  lock_delay_seconds: z.int().min(0).max(LOCK_DELAY_SECONDS_MAX).default(0),
+const acquireSchema = LOCKS.schema.pick({ name: true, owner: true }).extend({
+  ttl_seconds: z
+    .int()
+    .min(1)
+    .max(TTL_SECONDS_MAX)
+    .default(300)
+    .describe('Seconds until the lock expires unless it is renewed.'),
+  lock_delay_seconds: z
+    .int()
+    .min(0)
+    .max(LOCK_DELAY_SECONDS_MAX)
+    .default(0)
+    .describe('Seconds for which nobody gets the lock after its lease ended unreleased.'),
 });
 
 function acquire(ctx: RuleContext, wanted: z.output<typeof acquireSchema>): Decision {
@@ -76,7 +97,7 @@ function acquire(ctx: RuleContext, wanted: z.output<typeof acquireSchema>): Deci
   const obstacle = checkAcquirable(owner, lockStateOf(locks.get(name), ctx), ctx);
   if (obstacle !== undefined) return obstacle;
   if (locks.size >= LOCKS_MAX && !locks.has(name))
-    return refuse('backpressure', 'too many locks', {
+    return refuseFor(REFUSALS.tooMany, {
       limit: LOCKS_MAX,
       retry_after_seconds: RETRY_SECONDS,
     });
@@ -98,7 +119,7 @@ function checkAcquirable(owner: string, state: LockState, moment: Moment): Refus
   if (state.kind === 'free') return undefined;
   const seconds = secondsUntil(state.until, moment.at);
   if (state.kind === 'delayed')
-    return refuse('conflict', 'the lock was lost and its delay still runs', {
+    return refuseFor(REFUSALS.delayed, {
       retry_after_seconds: seconds,
     });
   const { owner: holder, token } = state.row;
@@ -145,8 +166,8 @@ function matches(row: LockRow, { owner, token }: Claim): boolean {
 
 function refuseNotHeld({ token }: Claim): Refusal {
   return token === null
-    ? refuse('not-found', 'nobody holds the lock')
-    : refuse('stale-token', 'nobody holds the lock any more', { holder: null, token: null });
+    ? refuseFor(REFUSALS.free)
+    : refuseFor(REFUSALS.lost, { holder: null, token: null });
 }
 
 function refuseStaleToken({ owner, token }: LockRow): Refusal {
@@ -156,7 +177,7 @@ function refuseStaleToken({ owner, token }: LockRow): Refusal {
   });
 }
 
-const held = z.object({ name: IDENTIFIER, owner: IDENTIFIER, token: TOKEN });
+const held = LOCKS.schema.pick({ name: true, owner: true, token: true });
 const released = held.extend({ token: TOKEN.nullable().default(null) });
 
 function renew(ctx: RuleContext, claim: Claim): Decision {
@@ -186,7 +207,7 @@ function endOf(row: LockRow, moment: Moment): Facts | undefined {
 }
 
 const expireSchema = z.object({
-  locks: z.array(z.object({ name: IDENTIFIER, token: TOKEN })).max(DUTIES_MAX),
+  locks: z.array(LOCKS.schema.pick({ name: true, token: true })).max(DUTIES_MAX),
 });
 
 function emitExpiry(ctx: RuleContext, { name, token }: { name: string; token: number }): void {
@@ -243,6 +264,7 @@ export const locks = projection<Facts>({
   name: 'locks',
   summary: 'Named locks with a lease and a fencing token.',
   tables: [LOCKS],
+  refusals: REFUSALS,
   commands: {
     acquire_lock: command({
       summary: 'Acquire a free lock. An owner that acquires it again gets a new token.',
@@ -254,6 +276,7 @@ export const locks = projection<Facts>({
     renew_lock: command({
       summary: 'Renew the lease of a held lock.',
       traffic: 'control',
+      whenFull: 'accept',
       fenced: true,
       schema: held,
       changed: lockChanged,
@@ -262,6 +285,7 @@ export const locks = projection<Facts>({
     release_lock: command({
       summary: 'Release a held lock. Without a token, this works only if it was acquired once.',
       traffic: 'control',
+      whenFull: 'accept',
       fenced: true,
       schema: released,
       changed: lockChanged,

@@ -81,3 +81,13 @@ export function refuse(
     ? { kind: 'refused', code, detail }
     : { kind: 'refused', code, detail, about };
 }
+
+/** A refusal with a fixed text, declared together with its remedy. List it in the `refusals` of its projection. */
+export interface RefusalReason extends Pick<Refusal, 'code' | 'detail'> {
+  /** What the caller can do. The API appends it to the detail. It is not recorded, so it can change in any release. */
+  readonly remedy: string;
+}
+
+export function refuseFor({ code, detail }: RefusalReason, about?: Refusal['about']): Refusal {
+  return refuse(code, detail, about);
+}

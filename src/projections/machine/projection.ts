@@ -16,7 +16,7 @@
  */
 import type { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
-import type { Fact, Refusal } from './outcome.ts';
+import type { Fact, Refusal, RefusalReason } from './outcome.ts';
 import type { ReadonlyTable, TableDefinition, WritableTable } from '../tables/table.ts';
 import type { TermStart } from './term-start.ts';
 
@@ -61,10 +61,7 @@ export interface QueryMoment extends Moment {
 export interface RuleContext extends Moment {
   readonly tables: ReadonlyTables;
   readonly actor: string;
-  /**
-   * Emits a fact and folds it immediately. Pass the projection's union of facts as the type argument: `emit<Facts>({
-   * type: … })`.
-   */
+  /** Emits a fact and folds it immediately. The type argument is the projection's union of facts. */
   emit<Facts extends Fact>(fact: Facts): void;
 }
 
@@ -74,6 +71,15 @@ export type Decision = undefined | { readonly results: readonly unknown[] } | Re
 /** The proposer of a command: any client with the required role, the leader's duty loop, or the consensus engine. */
 export type Origin = 'client' | 'duty' | 'engine';
 export type Role = 'reader' | 'worker' | 'operator' | 'admin';
+
+/**
+ * How a node treats a command while its rows exceed the memory limit (`protocols/group/node-memory.ts`).
+ *
+ * - `refuse`: the command adds rows that persist until other commands end them.
+ * - `use-reserve`: the command is accepted until the reserve above the limit is used up too. This is the default.
+ * - `accept`: the command adds no rows and enlarges only finished rows.
+ */
+export type WhenFull = 'refuse' | 'use-reserve' | 'accept';
 
 export interface FormerSchema {
   /** The rules version that replaced this schema. */
@@ -93,11 +99,7 @@ export interface CommandRule {
    * Earlier schemas of the command, newest first. Each applies until a rules version changed the fields or defaults.
    */
   readonly former: readonly FormerSchema[];
-  /**
-   * Whether the command adds rows that persist until other commands end them. Such commands are refused while the
-   * node's rows exceed the memory limit.
-   */
-  readonly grows: boolean;
+  readonly whenFull: WhenFull;
   /**
    * Whether the command renews or ends a grant of its caller. The fencing token makes a repeat harmless, so the command
    * is accepted without its idempotency key while the key table is full.
@@ -149,6 +151,8 @@ export interface Projection {
    */
   readonly held?: (tables: ReadonlyTables, moment: Moment) => number | undefined;
   readonly migrations?: Migrations;
+  /** The refusals that have a remedy of their own. */
+  readonly refusals?: Readonly<Record<string, RefusalReason>>;
 }
 
 /**
@@ -173,7 +177,7 @@ interface CommandSpec<Schema extends z.ZodType> {
   readonly traffic: Traffic;
   readonly since?: number;
   readonly former?: readonly FormerSchema[];
-  readonly grows?: boolean;
+  readonly whenFull?: WhenFull;
   readonly fenced?: boolean;
   readonly summary: string;
   readonly changed?: (tables: ReadonlyTables, data: z.output<Schema>) => number;
@@ -187,7 +191,7 @@ export function command<Schema extends z.ZodType>(spec: CommandSpec<Schema>): Co
     role: 'worker',
     since: 1,
     former: [],
-    grows: false,
+    whenFull: 'use-reserve',
     fenced: false,
     changed: () => 0,
     ...spec,
@@ -207,6 +211,7 @@ interface ProjectionSpec<Facts extends Fact> {
   readonly closed?: (tables: ReadonlyTables) => Refusal | undefined;
   readonly held?: (tables: ReadonlyTables, moment: Moment) => number | undefined;
   readonly migrations?: Migrations;
+  readonly refusals?: Readonly<Record<string, RefusalReason>>;
 }
 
 /** Declares a projection. `Facts` is the union of its facts, and each fact type needs a fold. */

@@ -311,7 +311,7 @@ export const sessions = projection<Facts>({
     open_session: command({
       summary: 'Open a session. Its name is the token of this entry.',
       traffic: 'dispatch',
-      grows: true,
+      whenFull: 'refuse',
       schema: z.object({}),
       decide: (ctx) => {
         if (ctx.tables.of(SESSIONS).size >= SESSIONS_MAX)
@@ -324,6 +324,7 @@ export const sessions = projection<Facts>({
     close_session: command({
       summary: 'Close a session of the caller.',
       traffic: 'control',
+      whenFull: 'accept',
       schema: z.object({ session: z.int().min(1) }),
       decide: (ctx, { session }) => {
         const row = ctx.tables.of(SESSIONS).get(String(session));

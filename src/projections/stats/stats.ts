@@ -151,7 +151,7 @@ export const stats = projection<Flushed>({
       summary: 'Add the measurements of jobs that a node gathered since its last flush.',
       traffic: 'telemetry',
       since: 2,
-      grows: true,
+      whenFull: 'refuse',
       schema: FLUSH,
       decide: flush,
     }),

@@ -186,7 +186,7 @@ const commands = {
   configure_training: command({
     ...OPERATING,
     summary: 'Set the queue, the requirements and the parameters of future training runs.',
-    grows: true,
+    whenFull: 'refuse',
     schema: SETUP,
     decide: (ctx, { config }) => emitCreatingConfig(ctx, { type: 'training_configured', config }),
   }),
@@ -198,6 +198,7 @@ const commands = {
   }),
   delete_training: command({
     ...OPERATING,
+    whenFull: 'accept',
     summary: 'Delete a training configuration. A run that was added stays in its queue.',
     schema: NAMED,
     decide: (ctx, { config }) => emitIfConfigExists(ctx, { type: 'training_deleted', config }),

@@ -160,6 +160,7 @@ const commands = {
   }),
   delete_webhook: command({
     ...CONTROL,
+    whenFull: 'accept',
     summary: 'Delete a webhook and the events that wait for it.',
     role: 'admin',
     schema: NAMED,
@@ -176,6 +177,7 @@ const commands = {
   }),
   skip_webhook_events: command({
     ...CONTROL,
+    whenFull: 'accept',
     summary: 'Give up the waiting events of a webhook, up to a sequence number.',
     role: 'operator',
     schema: NAMED.extend({ through: SEQUENCE.describe('The last event to give up.') }),

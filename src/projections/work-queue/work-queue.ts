@@ -84,7 +84,7 @@ const producerCommands = {
   add_work: command({
     summary: 'Add an item of work.',
     traffic: 'dispatch',
-    grows: true,
+    whenFull: 'refuse',
     schema: WORK_ITEM,
     former: [{ until: 2, schema: WORK_ITEM_1 }],
     changed: workChanged,
@@ -93,7 +93,7 @@ const producerCommands = {
   add_work_batch: command({
     summary: 'Add up to 1 000 items, each with its own answer. They may depend on each other.',
     traffic: 'dispatch',
-    grows: true,
+    whenFull: 'refuse',
     schema: batchOf(WORK_ITEM),
     former: [{ until: 2, schema: batchOf(WORK_ITEM_1) }],
     decide: addWorkBatch,
@@ -101,6 +101,7 @@ const producerCommands = {
   cancel_work: command({
     summary: 'Cancel an item. The holder of a claimed item is told to stop.',
     traffic: 'control',
+    whenFull: 'accept',
     schema: z.object({ work_id: IDENTIFIER, reason: TEXT.default('') }),
     changed: workChanged,
     decide: cancelWork,
@@ -111,6 +112,7 @@ const holderCommands = {
   claim_work: command({
     summary: 'Claim the best items that a filter allows, or one item by its id.',
     traffic: 'dispatch',
+    whenFull: 'accept',
     schema: CLAIM_1.extend({ process: z.int().min(0).optional() }),
     former: [{ until: 2, schema: CLAIM_1 }],
     decide: claimWork,
@@ -118,6 +120,7 @@ const holderCommands = {
   start_work: command({
     summary: 'Mark a claimed item as running.',
     traffic: 'control',
+    whenFull: 'accept',
     fenced: true,
     schema: HELD_TOKEN_OPTIONAL,
     changed: workChanged,
@@ -126,6 +129,7 @@ const holderCommands = {
   extend_work: command({
     summary: 'Extend the leases of up to 1 000 held items. The answer can tell the holder to stop.',
     traffic: 'control',
+    whenFull: 'accept',
     fenced: true,
     schema: z.object({
       items: z
@@ -138,6 +142,7 @@ const holderCommands = {
   complete_work: command({
     summary: 'Complete a held item with its result.',
     traffic: 'control',
+    whenFull: 'accept',
     fenced: true,
     schema: HELD_TOKEN_OPTIONAL.extend({ result: JSON_OBJECT.default({}) }),
     changed: workChanged,
@@ -158,6 +163,7 @@ const holderCommands = {
   release_work: command({
     summary: 'Give a held item back. The attempt is not counted.',
     traffic: 'control',
+    whenFull: 'accept',
     fenced: true,
     schema: HELD,
     changed: workChanged,
@@ -182,6 +188,7 @@ const operatorCommands = {
       'Delete up to 1 000 items of a queue that have ended or wait. The answer has the number that remains.',
     role: 'operator',
     traffic: 'control',
+    whenFull: 'accept',
     schema: QUEUE.extend({
       statuses: z
         .array(z.enum([...ENDED, ...WAITING]))
@@ -195,6 +202,7 @@ const operatorCommands = {
     summary: 'Pause a queue: none of its items can be claimed. Held items continue.',
     role: 'operator',
     traffic: 'control',
+    whenFull: 'accept',
     schema: QUEUE,
     changed: queueChanged,
     decide: pauseQueue,
@@ -203,6 +211,7 @@ const operatorCommands = {
     summary: 'Resume a paused queue.',
     role: 'operator',
     traffic: 'control',
+    whenFull: 'accept',
     schema: QUEUE,
     changed: queueChanged,
     decide: resumeQueue,
@@ -211,6 +220,7 @@ const operatorCommands = {
     summary: 'Set the limits of a queue.',
     role: 'operator',
     traffic: 'control',
+    whenFull: 'accept',
     schema: QUEUE.extend({
       soft: LIMIT.default(LIMITS.soft),
       hard: LIMIT.default(LIMITS.hard),

@@ -2,7 +2,7 @@
  * Limits the memory of a node: the rows of all its groups, the commands in flight, and waiting clients.
  *
  * ```
- *  rows ≥ limit, or heap high              commands that create state (`grows`) are rejected
+ *  rows ≥ limit, or heap high              commands that create state are rejected (`whenFull: 'refuse'`)
  *  rows ≥ 1.25 · limit, or heap critical   all commands are rejected, except those that free memory or renew a lease
  * ```
  *
@@ -53,49 +53,6 @@ const SHORT_RESULT_BYTES = 256;
 /** Long enough for the fleet to finish some work. */
 const RETRY_AFTER_SECONDS = 5;
 
-/** Commands that add no rows and enlarge only finished rows. */
-export const ALWAYS_ACCEPTED: ReadonlySet<string> = new Set([
-  'claim_work',
-  'start_work',
-  'extend_work',
-  'complete_work',
-  'release_work',
-  'cancel_work',
-  'purge_work',
-  'pause_queue',
-  'resume_queue',
-  'set_queue',
-  'drain_node',
-  'undrain_node',
-  'start_job',
-  'reassign_job',
-  'complete_job_assignment',
-  'fail_job_assignment',
-  'renew_lock',
-  'release_lock',
-  'close_session',
-  'gate_membership_event',
-  'release_lease',
-  'release_gate_leadership',
-  'release_dc_managers',
-  'release_job_leadership',
-  'mark_workflow_completed',
-  'update_job_status',
-  'complete_job',
-  'initiate_cancellation',
-  'complete_cancellation',
-  'delete_job',
-  'cleanup_old_jobs',
-  'remove_callback',
-  'seal',
-  'destroy_group',
-  'destroy_job_raft',
-  'delete_sealed_log',
-  'delete_training',
-  'delete_webhook',
-  'skip_webhook_events',
-]);
-
 const CREATES_GROUP: ReadonlySet<string> = new Set(['create_group', 'create_job_raft']);
 
 /** Returns the estimated memory of a command while it is in flight. */
@@ -129,8 +86,8 @@ function keepsLongResult({ data }: Command, machine: Machine): boolean {
   return memoryOf(data['result']) + memoryOf(data['error']) > SHORT_RESULT_BYTES;
 }
 
-function onlyFrees(command: Command, machine: Machine): boolean {
-  if (!ALWAYS_ACCEPTED.has(command.type)) return false;
+function onlyFrees(command: Command, { whenFull }: CommandRule, machine: Machine): boolean {
+  if (whenFull !== 'accept') return false;
   return !addsRetryRow(command, machine) && !keepsLongResult(command, machine);
 }
 
@@ -256,9 +213,9 @@ export class NodeMemory {
     return this.#isFullFor(command, rule, machine) ? this.#full(type) : this.#busy(type, bytes);
   }
 
-  #isFullFor(command: Command, { grows }: CommandRule, machine: Machine): boolean {
-    if (grows) return this.#isAtLimit();
-    return this.#isAtCeiling() && !onlyFrees(command, machine);
+  #isFullFor(command: Command, rule: CommandRule, machine: Machine): boolean {
+    if (rule.whenFull === 'refuse') return this.#isAtLimit();
+    return this.#isAtCeiling() && !onlyFrees(command, rule, machine);
   }
 
   #isAtLimit(): boolean {

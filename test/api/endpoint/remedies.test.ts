@@ -28,6 +28,17 @@ test('the answer completes the refusal of a rule, and the log keeps it as it was
   });
 });
 
+test('a remedy that a projection declares is in the response, and not in the log', async () => {
+  const data = { name: 'free', owner: 'ann' };
+  const { body } = await ask.post('/v1/commands', { type: 'release_lock', data });
+  expect(body['detail']).toMatch(/^nobody holds the lock .*; check the name, or acquire it again$/);
+  expect(await node.group.history.fullOutcome(body.index)).toEqual({
+    kind: 'refused',
+    code: 'not-found',
+    detail: 'nobody holds the lock',
+  });
+});
+
 test('a refusal for a path or a header repeats its value', async () => {
   await ask.post('/v1/work', { work_id: 'h' }, { 'idempotency-key': 'k1' });
   const answers = await Promise.all([

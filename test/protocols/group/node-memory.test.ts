@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { DedupKey } from '../../../src/log/format/command.ts';
 import { UNDO_LIMITS } from '../../../src/projections/tables/undo-ring.ts';
 import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
-import { ALWAYS_ACCEPTED, NodeMemory } from '../../../src/protocols/group/node-memory.ts';
+import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
 import { World } from '../../support/projections/world.ts';
 
 const LIMIT = 1_000_000;
@@ -78,13 +78,6 @@ test('commands in progress hold up large commands only', () => {
   memory.commands.take(LIMIT / 4);
   expect(refusedBy(memory, 100)).toEqual([]);
   expect(refusedBy(memory, 10_000)).toEqual(['add_work', 'acquire_lock', 'complete_work']);
-});
-
-test('each command that is always taken exists', () => {
-  const machines = [main.machine, groupWith(0).machine];
-  expect([...ALWAYS_ACCEPTED].filter((type) => !machines.some((one) => one.command(type)))).toEqual(
-    [],
-  );
 });
 
 test('a value that is replaced by one of its size counts in the undo ring', () => {

@@ -1,7 +1,6 @@
 /** Types of the API responses that the dashboard reads. */
 import type { AssignmentRow } from '../../../projections/assignments/assignment-table.ts';
 import type { DcManager as DcManagerView, JobView } from '../../../projections/jobs/job-queries.ts';
-import type { LockView } from '../../../projections/locks/lock-queries.ts';
 import type { QueueView, WorkStats, WorkView } from '../../../projections/work-queue/queries.ts';
 import type { ListedNode } from '../../routes/nodes.ts';
 import type { EntryJson } from '../../wire/entry.ts';
@@ -9,7 +8,7 @@ import type { EntryJson } from '../../wire/entry.ts';
 export type { StatsStep } from '../../../projections/stats/stat-queries.ts';
 export type Work = WorkView;
 export type Queue = QueueView;
-export type Lock = LockView;
+export type { Lock } from '../../../projections/locks/lock-queries.ts';
 export type Assignment = AssignmentRow;
 export type Stats = WorkStats;
 export type Entry = EntryJson;
