@@ -20,7 +20,7 @@ import {
   type RuleContext,
 } from '../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
-import type { TableDefinition } from '../../src/projections/tables/table.ts';
+import { defineTable } from '../../src/projections/tables/define-table.ts';
 import { expectDerivedFromRows, factsOf, stateOf, Timeline } from './timeline.ts';
 
 // 1. Rows and their table
@@ -32,21 +32,19 @@ import { expectDerivedFromRows, factsOf, stateOf, Timeline } from './timeline.ts
 /** More notes are refused: everything has a limit. */
 const NOTES_MAX = 100_000;
 
-interface NoteRow {
-  readonly id: string;
-  readonly text: string;
-  readonly author: string;
-  readonly expires_at: number;
-  readonly changed_index: number;
-}
-
-const NOTES: TableDefinition<NoteRow> = {
+const NOTES = defineTable({
   name: 'notes',
+  columns: {
+    id: z.string(),
+    text: z.string(),
+    author: z.string(),
+    expires_at: z.int(),
+    changed_index: z.int(),
+  },
   key: (row) => row.id,
-  columns: ['id', 'text', 'author', 'expires_at', 'changed_index'],
   indexes: { by_expiry: (row) => [[row.expires_at]] },
   counters: { author: (row) => row.author },
-};
+});
 
 // 2. Commands: what may be asked, and the rule that decides it
 //
