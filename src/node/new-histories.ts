@@ -113,14 +113,14 @@ export class NewHistories implements Check {
   /** Starts tracking `main`, which must be open. */
   async follow(main: Group): Promise<void> {
     this.#main = main;
-    await this.look();
+    await this.check();
   }
 
   /**
    * Clears the pending state once this node has applied what a leader committed in its term. A new history would have
    * begun by that point.
    */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const main = this.#main;
     if (!this.#isPending || main === undefined || !(await isCurrent(main))) return;
     this.#isPending = false;

@@ -75,10 +75,10 @@ async function startSoloUpgrade(node: Node, logger: Logger): Promise<void> {
     name: 'upgrade',
     clock: realClock,
     interval: UPGRADE_LOOK_MS,
-    run: () => upgrade.look(),
+    run: () => upgrade.check(),
     onError,
   });
-  await upgrade.look().catch(onError);
+  await upgrade.check().catch(onError);
   loop.start();
   void node.ended.then(() => loop.stop());
 }

@@ -74,7 +74,7 @@ class Cluster {
 
   async looksAfter(milliseconds: number): Promise<number> {
     await this.clock.advance(milliseconds);
-    await this.upgrade.look();
+    await this.upgrade.check();
     return this.inForce;
   }
 }

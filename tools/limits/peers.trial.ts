@@ -67,7 +67,7 @@ test('16 384 questions of a peer are answered at a time, though it has given the
   let heard = 0;
   const question = () => new Promise<Buffer>(() => (heard += 1));
   const a = await TalkingNode.start('a');
-  const b = await TalkingNode.start('b', { events: { question } });
+  const b = await TalkingNode.start('b', { events: { request: question } });
   a.network.connect([b.peer]);
   await expect.poll(() => a.linkTo('b')).toBe('up');
   await Promise.allSettled(times(16_384, () => a.ask('b', '?', 100)));

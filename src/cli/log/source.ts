@@ -23,9 +23,3 @@ export interface LivePosition {
   readonly index: number;
   readonly digest: string;
 }
-
-export interface Wanted {
-  readonly dataDir: string | undefined;
-  readonly url: string | undefined;
-  readonly group: string;
-}

@@ -97,7 +97,7 @@ export class KnownPeers {
   }
 
   /** Rewrites the file if the members' addresses have changed. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const members = this.#options.members();
     if (members === NO_MEMBERS) return;
     const text = `${JSON.stringify({ addresses: addressesOf(members, this.#options.nodeId) })}\n`;

@@ -44,9 +44,9 @@ export class SecondClusterGuard implements Check {
     });
   }
 
-  look(): Promise<void> {
+  check(): Promise<void> {
     this.#warnOfSettings();
-    return this.#secondCluster.look();
+    return this.#secondCluster.check();
   }
 
   /** Warns once if this node has other members, but would found a cluster alone on an empty directory. */

@@ -115,7 +115,7 @@ export class Fleet {
       run: () => duty.reconcile(),
       onError: options.onError,
     });
-    exchange?.answer(HEARTBEAT_TOPIC, (_from, question) =>
+    exchange?.handle(HEARTBEAT_TOPIC, (_from, question) =>
       Promise.resolve(this.#handleRequest(question)),
     );
   }

@@ -233,13 +233,13 @@ export class HostedGroup {
         // A peer has the group open and may need this node's vote, so prioritize opening it.
         else void this.wake('urgent');
       },
-      asked: async (from, topic, question) => {
+      handleRequest: async (from, topic, question) => {
         const woken = await this.#loadParticipant(stub);
-        return woken === undefined ? [UNKNOWN_GROUP] : woken.asked(from, topic, question);
+        return woken === undefined ? [UNKNOWN_GROUP] : woken.handleRequest(from, topic, question);
       },
-      streamed: async (from, header, chunks) => {
+      handleStream: async (from, header, chunks) => {
         const woken = await this.#loadParticipant(stub);
-        return woken === undefined ? [UNKNOWN_GROUP] : woken.streamed(from, header, chunks);
+        return woken === undefined ? [UNKNOWN_GROUP] : woken.handleStream(from, header, chunks);
       },
       linkUp: () => undefined,
       linkDown: (peer) => {

@@ -41,8 +41,8 @@ export async function termAt(log: Log, id: GroupId, index: number): Promise<numb
 
 /** Registers the handlers that serve copies to other nodes. */
 export function serveCopies(questions: NodeRpc, log: Log): void {
-  questions.answer(LOG_TOPIC, (_from, question) => logPart(log, question));
-  questions.answer(SNAPSHOT_TOPIC, (_from, question) => snapshotPart(log, question));
+  questions.handle(LOG_TOPIC, (_from, question) => logPart(log, question));
+  questions.handle(SNAPSHOT_TOPIC, (_from, question) => snapshotPart(log, question));
 }
 
 async function logPart(log: Log, question: Fields): Promise<readonly unknown[]> {

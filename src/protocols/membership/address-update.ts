@@ -36,11 +36,11 @@ export class AddressUpdate {
 
   constructor(options: AddressUpdateOptions) {
     this.#options = options;
-    options.exchange.answer(MOVED_TOPIC, (from, question) => this.#handleRequest(from, question));
+    options.exchange.handle(MOVED_TOPIC, (from, question) => this.#handleRequest(from, question));
   }
 
   /** Sends this node's addresses to the leader if any of them is missing from the log. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const { engine, self, exchange } = this.#options;
     const { leader } = engine();
     if (leader === undefined || !this.#hasMoved(self())) return;

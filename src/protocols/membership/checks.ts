@@ -16,7 +16,7 @@ import { Loop } from '../../base/loop.ts';
 const CHECK_INTERVAL_MS: Milliseconds = 1_000;
 
 export interface Check {
-  look(): Promise<void>;
+  check(): Promise<void>;
 }
 
 /**
@@ -37,7 +37,7 @@ export function createCheckLoop(checks: readonly Check[], clock: Clock): Loop {
  * @throws the first error, after all checks have finished
  */
 async function runChecks(checks: readonly Check[]): Promise<void> {
-  const results = await Promise.allSettled(checks.map((check) => check.look()));
+  const results = await Promise.allSettled(checks.map((check) => check.check()));
   const failed = results.find((result) => result.status === 'rejected');
   if (failed !== undefined) throw failed.reason;
 }

@@ -28,7 +28,7 @@ export class ClockSkewHandover {
   }
 
   /** Transfers leadership if this node is a leader with a skewed clock and an eligible successor exists. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const { engine, clock, onHandOver } = this.#options;
     const successor = this.#shouldHandOver() ? this.#successor() : undefined;
     if (successor === undefined) return;

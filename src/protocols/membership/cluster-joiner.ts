@@ -91,10 +91,10 @@ export class ClusterJoiner {
     // A store that joined empty retries until it is a voter. A store that an operator made a learner stays a learner.
     const hasToJoin = engine.members() === NO_MEMBERS || options.isJoining();
     this.#goal = hasToJoin ? 'member' : 'reached';
-    exchange.answer(HELLO_TOPIC, () => Promise.resolve(this.#hello()));
+    exchange.handle(HELLO_TOPIC, () => Promise.resolve(this.#hello()));
     const objection = (candidate: Member): string | undefined => checkIdNotInUse(engine, candidate);
     const admitting = new JoinHandler({ ...options, objection });
-    exchange.answer(JOIN_TOPIC, (from, question) => admitting.handle(from, question));
+    exchange.handle(JOIN_TOPIC, (from, question) => admitting.handle(from, question));
     registerConfirmHandler(exchange, options);
     this.#loop = new Loop({
       name: 'joining',

@@ -35,7 +35,7 @@ export class LeaderIntake {
 
   constructor(options: LeaderIntakeOptions) {
     this.#options = options;
-    options.exchange.answer(INTAKE_TOPIC, () => this.#respond());
+    options.exchange.handle(INTAKE_TOPIC, () => this.#respond());
   }
 
   /** Returns the leader's status, or undefined if no leader responds. */

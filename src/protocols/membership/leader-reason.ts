@@ -27,7 +27,7 @@ export class LeaderReason {
 
   constructor(options: LeaderReasonOptions) {
     this.#options = options;
-    options.exchange.answer(ELECTION_TOPIC, () => Promise.resolve(this.#respond()));
+    options.exchange.handle(ELECTION_TOPIC, () => Promise.resolve(this.#respond()));
   }
 
   /** The most recent election started by the leader or by this node. If the terms are equal, the leader's is used. */
@@ -40,7 +40,7 @@ export class LeaderReason {
   }
 
   /** Requests the reason from the leader, unless it was already received in this term. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const { nodeId, leadership } = this.#options;
     const { term, leader_id: leader } = leadership();
     const isKnown = leader === nodeId || this.#isHeard(term);

@@ -53,7 +53,7 @@ export class PeerClocks implements Clock {
   constructor(options: PeerClocksOptions) {
     this.#options = options;
     const { clock, exchange } = options;
-    exchange.answer(CLOCK_TOPIC, () => Promise.resolve([Math.round(clock.now())]));
+    exchange.handle(CLOCK_TOPIC, () => Promise.resolve([Math.round(clock.now())]));
     this.#loop = new Loop({
       name: 'peer-clocks',
       clock,

@@ -27,7 +27,7 @@ export interface ConfirmHandlerOptions {
 
 /** Registers the handler for `confirm` requests. */
 export function registerConfirmHandler(exchange: NodeRpc, confirmer: ConfirmHandlerOptions): void {
-  exchange.answer(CONFIRM_TOPIC, (from) => confirm(from, confirmer));
+  exchange.handle(CONFIRM_TOPIC, (from) => confirm(from, confirmer));
 }
 
 async function confirm(

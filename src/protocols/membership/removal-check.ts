@@ -49,7 +49,7 @@ export class RemovalCheck {
 
   constructor(options: RemovalCheckOptions) {
     this.#options = options;
-    options.exchange.answer(REMOVAL_TOPIC, (from, question) =>
+    options.exchange.handle(REMOVAL_TOPIC, (from, question) =>
       Promise.resolve(this.#respond(from, question)),
     );
   }
@@ -60,7 +60,7 @@ export class RemovalCheck {
   }
 
   /** Queries the peers if this node has joined but has had no recent contact with a leader. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     if (!this.#isInDoubt()) {
       this.#removal = undefined;
       return;

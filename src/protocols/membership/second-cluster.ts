@@ -70,7 +70,7 @@ export class SecondClusterCheck implements Check {
 
   constructor(options: SecondClusterOptions) {
     this.#options = options;
-    options.exchange.answer(CLAIM_TOPIC, async (from, request) => {
+    options.exchange.handle(CLAIM_TOPIC, async (from, request) => {
       const claim = decodeClaim(from, request);
       if (this.#mustYield(claim)) await options.onConflict(claim);
       return [];
@@ -78,7 +78,7 @@ export class SecondClusterCheck implements Check {
   }
 
   /** Sends a claim to each member address at which a foreign store may be running. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const suspects = this.#suspects();
     if (suspects.length === 0) this.#pause = PAUSE_MS_MIN;
     else if (this.#options.clock.monotonic() >= this.#nextAt) await this.#claim(suspects);

@@ -148,8 +148,8 @@ export class RaftEngine implements MemberEngine {
   #join(): () => void {
     return this.#options.exchange.join(this.#options.group, {
       receive: (message) => this.#receive(message),
-      asked: (from, topic, question) => handlerOf(this.#topics, topic)(from, question),
-      streamed: (from, header, chunks) => this.#receiving.receive(from, header, chunks),
+      handleRequest: (from, topic, question) => handlerOf(this.#topics, topic)(from, question),
+      handleStream: (from, header, chunks) => this.#receiving.receive(from, header, chunks),
       linkUp: (peer) => this.#onLinkUp(peer),
       linkDown: (peer) => this.#onLinkDown(peer),
     });

@@ -28,7 +28,7 @@ export const INVITATION = z.object({
 export type Invitation = z.output<typeof INVITATION>;
 
 export function registerSeedHandler(exchange: NodeRpc, self: () => MemberClaim | undefined): void {
-  exchange.answer(SEED_TOPIC, () => Promise.resolve([JSON.stringify(self() ?? null)]));
+  exchange.handle(SEED_TOPIC, () => Promise.resolve([JSON.stringify(self() ?? null)]));
 }
 
 /**

@@ -55,7 +55,7 @@ export interface Network {
 /** The callbacks for incoming traffic and link changes. They must not throw. */
 export interface NetworkEvents {
   message(from: PeerIdentity, message: Buffer): void;
-  question(from: PeerIdentity, question: Buffer): Promise<Uint8Array>;
+  request(from: PeerIdentity, question: Buffer): Promise<Uint8Array>;
   transfer(from: PeerIdentity, header: Buffer, chunks: AsyncIterable<Buffer>): Promise<Uint8Array>;
   up(peer: PeerIdentity): void;
   /** Called when a link is reset, is closed or times out. */

@@ -25,9 +25,9 @@ export type RequestHandler = (from: PeerIdentity, question: Fields) => Promise<r
 /** The local member of one group, which receives that group's traffic. */
 export interface Participant<Message = unknown> {
   receive(message: Message): void;
-  asked(from: PeerIdentity, topic: string, question: Fields): Promise<readonly unknown[]>;
+  handleRequest(from: PeerIdentity, topic: string, question: Fields): Promise<readonly unknown[]>;
   /** Receives a snapshot of the group and returns the verdict. */
-  streamed(
+  handleStream(
     from: PeerIdentity,
     header: Fields,
     chunks: AsyncIterable<Buffer>,
@@ -47,7 +47,7 @@ export interface GroupRequest {
 export type NodeOrAddress = { readonly nodeId: string } | { readonly address: string };
 
 /** The part of the router used by services that exchange node-level requests. */
-export type NodeRpc = Pick<Router, 'answer' | 'askNode'>;
+export type NodeRpc = Pick<Router, 'handle' | 'askNode'>;
 
 /** The part of the router used to register and look up the participants of groups. */
 export type GroupDirectory = Pick<Router, 'join' | 'participant'>;
@@ -90,7 +90,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
   }
 
   /** Registers the handler of a node-level topic. Such topics are served even before any group exists. */
-  answer(topic: string, handler: RequestHandler): void {
+  handle(topic: string, handler: RequestHandler): void {
     if (this.#handlers.has(topic)) throw new Error(`the topic "${topic}" has a handler already`);
     if (this.#handlers.size >= TOPICS_MAX) throw new Error(`more than ${TOPICS_MAX} topics`);
     this.#handlers.set(topic, handler);
@@ -148,7 +148,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
 
   abstract message(from: PeerIdentity, bytes: Buffer): void;
 
-  async question(from: PeerIdentity, bytes: Buffer): Promise<Uint8Array> {
+  async request(from: PeerIdentity, bytes: Buffer): Promise<Uint8Array> {
     try {
       return packr.pack(await this.#dispatch(from, Fields.of(bytes)));
     } catch (error) {
@@ -166,7 +166,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
       const fields = Fields.of(header);
       const participant = this.#participantIn(fields);
       if (participant === undefined) return packr.pack([UNKNOWN_GROUP]);
-      return packr.pack(await participant.streamed(from, fields, chunks));
+      return packr.pack(await participant.handleStream(from, fields, chunks));
     } catch (error) {
       this.reportPeerError(from, error);
       return packr.pack([NOT_UNDERSTOOD]);
@@ -198,7 +198,7 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
     const participant = this.#participantIn(question);
     return participant === undefined
       ? Promise.resolve([UNKNOWN_GROUP])
-      : participant.asked(from, topic, question);
+      : participant.handleRequest(from, topic, question);
   }
 
   #participantIn(fields: Fields): Participant<Message> | undefined {

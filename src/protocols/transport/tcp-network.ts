@@ -116,7 +116,7 @@ export class TcpNetwork implements Network {
       farewell: sockets.farewell,
       onError: (error) => onError(asError(error)),
       message: (from, message) => events.message(from, message),
-      question: async (from, question) => await events.question(from, question),
+      question: async (from, question) => await events.request(from, question),
     };
   }
 

@@ -29,7 +29,7 @@ export class RulesSupport {
 
   constructor(exchange: NodeRpc, own: Support & { readonly build: string }) {
     this.#exchange = exchange;
-    exchange.answer(RULES_TOPIC, () => Promise.resolve([own.build, own.rules_version]));
+    exchange.handle(RULES_TOPIC, () => Promise.resolve([own.build, own.rules_version]));
   }
 
   /** Queries a node. Returns undefined if the node does not respond. */

@@ -133,7 +133,7 @@ export class Upgrade implements Check {
     try {
       for (let tries = 0; tries < BEGINNINGS_MAX && (await this.#isBeginning()); tries += 1) {
         this.#askedAt = Number.NEGATIVE_INFINITY;
-        await this.look();
+        await this.check();
         await new Promise<void>((resolve) => void this.#options.clock.after(BEGIN_MS, resolve));
       }
     } catch {
@@ -160,7 +160,7 @@ export class Upgrade implements Check {
    * Finishes the upgrade if this node is the leader and the upgrade is due. Followers also track the waiting time, so
    * it survives a leader change.
    */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const main = this.#options.group();
     if (main === undefined || !this.#isToAsk(main)) return;
     const status = await this.status();

@@ -26,7 +26,7 @@ async function knowing(dataDir: string, ...seen: readonly Members[]): Promise<vo
     nodeId: 'a',
     members: () => members,
   });
-  for (members of seen) await acquaintances.look();
+  for (members of seen) await acquaintances.check();
 }
 
 test('a node whose settings name nobody knows those who take part with it, and repairs itself from them', async () => {

@@ -96,14 +96,14 @@ async function two({ answer, pages = 1, ...wanted }: Wanted = {}): Promise<Two> 
   });
   exchanges[1]!.join(MAIN, {
     receive: () => undefined,
-    asked: (_from, topic, question) => {
+    handleRequest: (_from, topic, question) => {
       asked.push(topic);
       if (topic === PAGE_TOPIC) return servePageSlice(rich, MAIN, question);
       return answer === undefined
         ? serveHistory(rich, MAIN, question.uint())
         : Promise.resolve(answer);
     },
-    streamed: () => Promise.resolve([]),
+    handleStream: () => Promise.resolve([]),
     linkUp: () => undefined,
     linkDown: () => undefined,
   });

@@ -17,7 +17,7 @@ test('who has moved stands in the log with its new address before the old one, w
   const members = [...cluster.members.values()];
   const looking = members.map((member) => whereabouts(member, `${member.id}:new`));
   const lookAll = async (): Promise<void> => {
-    for (const one of looking) await one.look();
+    for (const one of looking) await one.check();
   };
   await until('all are found', async () => {
     await lookAll();

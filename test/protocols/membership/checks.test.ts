@@ -7,10 +7,10 @@ test('a check that fails or hangs keeps no other from its turn, and its error is
   let looks = 0;
   let isDone: () => void = () => undefined;
   const hangs = new Promise<void>((resolve) => (isDone = resolve));
-  const failing = { look: () => Promise.reject(new Error('the leader is gone')) };
-  const waiting = { look: () => hangs };
+  const failing = { check: () => Promise.reject(new Error('the leader is gone')) };
+  const waiting = { check: () => hangs };
   const counting = {
-    look: () => {
+    check: () => {
       looks += 1;
       return Promise.resolve();
     },

@@ -31,7 +31,7 @@ test('a leader whose clock is wrong hands over to a voter whose clock is right, 
   const { aside, clock, told } = looking(leader, [right.id]);
   // Who is told to lead may lose the office to another at once, where it had to wait for its turn.
   await until('the right one leads', async () => {
-    await aside.look();
+    await aside.check();
     await clock.advance(30_000);
     return right.group.isLeader || !leader.group.isLeader;
   });
@@ -50,14 +50,14 @@ test('who follows, who is right, and who finds nobody better leads on', async ()
     looking(leader, []),
     looking(follower, [leader.id, other.id]),
   ]) {
-    await aside.look();
+    await aside.check();
     expect(told).toEqual([]);
   }
   // It cannot be handed to somebody who does not answer.
   cluster.networks.isolate(other.id);
   await until('it is silent', () => (leader.engine.silenceOf(other.id) ?? 0) > 1_000);
   const { aside, told } = looking(leader, [other.id]);
-  await aside.look();
+  await aside.check();
   expect(told).toEqual([]);
   expect(leader.group.isLeader).toBe(true);
 });
@@ -78,12 +78,12 @@ test('a transfer that came to nothing is not tried again at once', async () => {
     clock,
     onHandOver: (to) => told.push(to),
   });
-  await aside.look();
-  await aside.look();
+  await aside.check();
+  await aside.check();
   await clock.advance(29_000);
-  await aside.look();
+  await aside.check();
   expect(told).toEqual(['n1']);
   await clock.advance(1_000);
-  await aside.look();
+  await aside.check();
   expect(told).toEqual(['n1', 'n1']);
 });

@@ -46,8 +46,8 @@ function holdersOf(
     });
     exchange.join(MAIN, {
       receive: () => undefined,
-      asked: () => Promise.resolve(holders.respond()),
-      streamed: () => Promise.resolve([]),
+      handleRequest: () => Promise.resolve(holders.respond()),
+      handleStream: () => Promise.resolve([]),
       linkUp: () => undefined,
       linkDown: () => undefined,
     });

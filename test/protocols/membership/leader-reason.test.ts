@@ -9,7 +9,7 @@ function follower(own: Omit<ElectionReport, 'node_id'> | null, answer: readonly 
   return new LeaderReason({
     nodeId: 'a',
     exchange: {
-      answer: () => undefined,
+      handle: () => undefined,
       askNode: () => Promise.resolve(Fields.of(packr.pack(answer))),
     },
     leadership: () => ({ term: 5, leader_id: 'b' }),
@@ -24,6 +24,6 @@ test.each([
 ])('who asked for votes last: beside an own question %s', async (_when, term, node_id) => {
   const election = follower({ term, why: 'no leader was heard', at: 1 }, [5, 'its leader died', 2]);
   expect(election.lastElection).toMatchObject({ term, node_id: 'a' });
-  await election.look();
+  await election.check();
   expect(election.lastElection).toMatchObject({ node_id, term: Math.max(term, 5) });
 });

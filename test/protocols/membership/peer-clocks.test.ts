@@ -27,7 +27,7 @@ class Nodes {
       after: (delay: number, task: () => void) => this.steady.after(delay, task),
     };
     const exchange: NodeRpc = {
-      answer: (_topic, answer) => void this.#answers.set(id, answer),
+      handle: (_topic, answer) => void this.#answers.set(id, answer),
       askNode: (to) => this.#carry(to),
     };
     const peers = (): readonly string[] => [...this.#answers.keys()].filter((peer) => peer !== id);

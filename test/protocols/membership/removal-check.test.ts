@@ -66,7 +66,7 @@ async function learned(a: Knowing, b: Knowing, c: Knowing = b): Promise<Removal 
   const { standing } = nodes.add('a', a);
   nodes.add('b', b);
   nodes.add('c', c);
-  await standing.look();
+  await standing.check();
   return standing.removal;
 }
 
@@ -145,13 +145,13 @@ test('it is told once, holds while nobody answers, and is over when a leader is 
     },
   });
   nodes.add('b', { members: [WITHOUT], commit: 9 });
-  await standing.look();
-  await standing.look();
+  await standing.check();
+  await standing.check();
   nodes.networks.isolate('b');
-  await standing.look();
+  await standing.check();
   expect(standing.removal).toEqual({ index: 9 });
   expect(told).toEqual([{ index: 9 }]);
   silence = 10;
-  await standing.look();
+  await standing.check();
   expect(standing.removal).toBeUndefined();
 });

@@ -112,7 +112,7 @@ describe('a claim', () => {
       ],
     });
     for (let second = 0; second < 10; second += 1) {
-      await check.look();
+      await check.check();
       await clock.advance(1_000);
     }
     expect(seen.claimed).toEqual(Array.from({ length: 5 }, () => 'at-b'));

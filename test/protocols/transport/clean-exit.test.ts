@@ -17,7 +17,7 @@ test('I9: stopping leaves no socket, no timer and no promise, whatever was under
   const b = await TalkingNode.start('b', {
     clock,
     events: {
-      question: () => new Promise(() => undefined),
+      request: () => new Promise(() => undefined),
       transfer: async (_from, _header, chunks) => {
         for await (const _chunk of chunks) await new Promise(() => undefined);
         return Buffer.alloc(0);

@@ -13,7 +13,7 @@ const network = await TcpNetwork.start({
   onError: (error) => console.error(error.message),
   events: {
     message: () => undefined,
-    question: () => new Promise(() => undefined),
+    request: () => new Promise(() => undefined),
     transfer: () => new Promise(() => undefined),
     up: () => undefined,
     down: () => undefined,

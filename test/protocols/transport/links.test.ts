@@ -327,7 +327,7 @@ test('a peer whose address is not known is waited for: it dials', async () => {
 test('a cluster that is learned later is told, and another one ends the link', async () => {
   const learned = { byA: '', byB: '' };
   const events: Wishes['events'] = {
-    question: async ({ clusterId }) => Buffer.from(clusterId ?? 'none'),
+    request: async ({ clusterId }) => Buffer.from(clusterId ?? 'none'),
   };
   const [a] = await linked(
     { clusterId: () => learned.byA || undefined },

@@ -16,7 +16,7 @@ async function linked(ofA: Wishes = {}, ofB: Wishes = {}): Promise<[TalkingNode,
 }
 
 /** Never answers. */
-const silent: Wishes = { events: { question: () => new Promise(() => undefined) } };
+const silent: Wishes = { events: { request: () => new Promise(() => undefined) } };
 
 test('ten thousand questions at once each get their own answer', async () => {
   const [a, b] = await linked();
@@ -33,7 +33,7 @@ test('answers may come in another order than the questions', async () => {
     {},
     {
       events: {
-        question: (_from, question) =>
+        request: (_from, question) =>
           new Promise((resolve) => {
             waiting.unshift(() => resolve(question));
           }),
@@ -51,7 +51,7 @@ test('a question that is not answered in time fails, and its late answer hurts n
   let answer = (): void => undefined;
   const late: Wishes = {
     events: {
-      question: (_from, question) =>
+      request: (_from, question) =>
         new Promise((resolve) => {
           answer = () => resolve(question);
         }),
@@ -96,7 +96,7 @@ test('whose answering fails says so to the one that asked, and to its own operat
     {},
     {
       events: {
-        question: () => {
+        request: () => {
           throw new Error('no idea');
         },
       },
@@ -129,7 +129,7 @@ test('what is too long for a frame is the fault of who sends it', async () => {
 test('an answer too long for a frame is refused in its place', async () => {
   const [a, b] = await linked(
     {},
-    { events: { question: async () => Buffer.alloc(BODY_BYTES_MAX + 1) } },
+    { events: { request: async () => Buffer.alloc(BODY_BYTES_MAX + 1) } },
   );
   await expect(a.ask('b', '?')).rejects.toThrow(PeerRefused);
   expect(b.errors).toEqual([expect.stringContaining('more than a frame holds')]);

@@ -19,16 +19,16 @@ function router() {
     onNoise: (from, error) => noise.push(`${from}: ${error.message}`),
   });
   const ask = async (...values: readonly unknown[]): Promise<unknown> =>
-    packr.unpack(await made.question(PEER, packr.pack(values)));
+    packr.unpack(await made.request(PEER, packr.pack(values)));
   return { router: made, noise, ask };
 }
 
 /** Answers with the topic and the first value; a topic it does not know is an error. */
 const ECHO: Participant = {
   receive: () => undefined,
-  asked: (_from, topic, question) =>
+  handleRequest: (_from, topic, question) =>
     topic === 'echo' ? Promise.resolve([topic, question.uint()]) : Promise.reject(new Error(topic)),
-  streamed: () => Promise.resolve(['taken']),
+  handleStream: () => Promise.resolve(['taken']),
   linkUp: () => undefined,
   linkDown: () => undefined,
 };
@@ -36,7 +36,7 @@ const ECHO: Participant = {
 describe('a question', () => {
   test('about the node is answered by the handler of its topic, which is told who asks', async () => {
     const { router: a, ask } = router();
-    a.answer('who', ({ nodeId, storeId }, question) =>
+    a.handle('who', ({ nodeId, storeId }, question) =>
       Promise.resolve([nodeId, storeId, question.text()]),
     );
     expect(await ask('who', 'me')).toEqual(['b', 's-b', 'me']);
@@ -63,7 +63,7 @@ describe('a question', () => {
 
 test('a participant that was replaced does not take its successor along when it leaves', async () => {
   const { router: a, ask } = router();
-  const leave = a.join(JOB, { ...ECHO, asked: () => Promise.resolve(['former']) });
+  const leave = a.join(JOB, { ...ECHO, handleRequest: () => Promise.resolve(['former']) });
   a.join(JOB, ECHO);
   leave();
   expect(await ask('echo', 'job', 7, 1)).toEqual(['echo', 1]);
@@ -72,10 +72,10 @@ test('a participant that was replaced does not take its successor along when it 
 test('a topic has one handler, and there is a limit to topics', () => {
   const { router: a } = router();
   const silent = (): Promise<readonly unknown[]> => Promise.resolve([]);
-  a.answer('clock', silent);
-  expect(() => a.answer('clock', silent)).toThrow('has a handler already');
-  for (let at = 1; at < 64; at += 1) a.answer(`topic ${at}`, silent);
-  expect(() => a.answer('one more', silent)).toThrow('more than 64 topics');
+  a.handle('clock', silent);
+  expect(() => a.handle('clock', silent)).toThrow('has a handler already');
+  for (let at = 1; at < 64; at += 1) a.handle(`topic ${at}`, silent);
+  expect(() => a.handle('one more', silent)).toThrow('more than 64 topics');
 });
 
 test('questions leave with their topic first, and the group behind it', async () => {

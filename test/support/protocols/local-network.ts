@@ -132,7 +132,7 @@ class LocalNetwork implements Network {
     const link = this.#networks.untilCut(this.#id, to);
     const time = untilLate(to, within);
     try {
-      const answer = place.events.question(this.#here.identity, Buffer.from(question));
+      const answer = place.events.request(this.#here.identity, Buffer.from(question));
       return await Promise.race([answer, link.lost, time.late]);
     } finally {
       link.leave();

@@ -93,7 +93,7 @@ interface Heard {
 function hearing(heard: Heard): NetworkEvents {
   return {
     message: (from, message) => heard.messages.push(`${from.nodeId}: ${String(message)}`),
-    question: async (from, question) => Buffer.from(`${from.nodeId} asked ${String(question)}`),
+    request: async (from, question) => Buffer.from(`${from.nodeId} asked ${String(question)}`),
     transfer: async (_from, _header, chunks) => {
       let bytes = 0;
       for await (const chunk of chunks) bytes += chunk.length;

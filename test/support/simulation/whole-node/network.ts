@@ -149,7 +149,7 @@ export class SimulatedNetworks {
     const there = this.place(from, to);
     return this.#answer(here, to, within, (resolve) => {
       this.carry(from, to, there.life, () => {
-        void there.events.question(here.identity, question).then((answer) => {
+        void there.events.request(here.identity, question).then((answer) => {
           const bytes = Buffer.from(answer);
           this.carry(to, from, here.life, () => resolve(bytes));
         });

@@ -225,7 +225,7 @@ export class SimulatedNode {
       name: 'standing',
       clock: life.clock,
       interval: 1_000,
-      run: () => standing.look(),
+      run: () => standing.check(),
     });
     const groups = new Groups({
       nodeId: id,
