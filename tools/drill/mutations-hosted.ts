@@ -61,7 +61,7 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
         replace: '      propose: (frame, traffic) => this.propose(frame, traffic),',
       },
     ],
-    tests: ['test/protocols/raft/raft-engine.test.ts'],
+    tests: ['test/protocols/raft/raft-engine.deep.test.ts'],
   },
   {
     name: 'waiting-is-not-told-of-snapshots',

@@ -64,7 +64,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
         replace: 'return once !== null;',
       },
     ],
-    tests: ['test/protocols/raft/raft-engine.test.ts'],
+    tests: ['test/protocols/raft/raft-engine.deep.test.ts'],
   },
   {
     name: 'cursors-ahead-are-of-another-history',
@@ -77,7 +77,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
         replace: '  if (isKnown(group, cursor) || cursor.index >= 0) return undefined;',
       },
     ],
-    tests: ['test/api/stream/in-cluster.test.ts'],
+    tests: ['test/api/stream/in-cluster.deep.test.ts'],
   },
   {
     name: 'a-copy-raises-tokens-by-one',
@@ -104,7 +104,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
           "  if (point.kind === 'refused') return undefined;\n  if (point.kind === 'refused')\n    return problem(",
       },
     ],
-    tests: ['test/api/stream/in-cluster.test.ts'],
+    tests: ['test/api/stream/in-cluster.deep.test.ts'],
   },
   {
     name: 'progress-is-ahead-of-events',

@@ -165,8 +165,17 @@ async function reported(
   files: readonly string[],
   names: readonly string[] | undefined,
 ): Promise<readonly FileReport[] | undefined> {
+  const deep = files.some((file) => file.endsWith('.deep.test.ts')) ? ['--project', 'deep'] : [];
   // One that fails is enough; others would each wait for what does not come.
-  const words = ['run', '--project', 'unit', '--passWithNoTests', '--bail=1', '--reporter=json'];
+  const words = [
+    'run',
+    '--project',
+    'unit',
+    ...deep,
+    '--passWithNoTests',
+    '--bail=1',
+    '--reporter=json',
+  ];
   const outputFile = join(folder, `report-${(reportsWritten += 1)}.json`);
   const args = ['node_modules/vitest/vitest.mjs', ...words, `--outputFile=${outputFile}`, ...files];
   const only = names === undefined ? [] : ['--testNamePattern', patternOf(names)];

@@ -1,5 +1,5 @@
 /**
- * Settings that are older than the log name other voters: the node says so, and follows the log. `test/cli/cluster/raft.test.ts` has
+ * Settings that are older than the log name other voters: the node says so, and follows the log. `test/cli/cluster/raft.deep.test.ts` has
  * the command that changes the voters, `removed.test.ts` what becomes of those that no longer vote.
  */
 import { expect, test } from 'vitest';

@@ -89,7 +89,7 @@ test('an outcome that made room for others before its caller was told lies with 
   const machine = { ...UNLIMITED.machine, position: { index: 5_000 } };
   const outcome = { kind: 'applied', facts: [{ type: 'added' }] };
   const history = {
-    wholeOutcome: (index: number) =>
+    fullOutcome: (index: number) =>
       index === 1 ? Promise.resolve(outcome) : Promise.reject(new Error('compacted')),
   };
   const told = { machine, history } as unknown as Pick<ProposerOptions, 'machine' | 'history'>;

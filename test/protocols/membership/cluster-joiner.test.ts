@@ -26,7 +26,7 @@ async function founding(count: number): Promise<{ readonly told: string[]; found
       },
     },
     exchange: {
-      answer: () => undefined,
+      handle: () => undefined,
       askNode: ({ nodeId }: { readonly nodeId: string }) =>
         Promise.resolve(Fields.of(packr.pack(['empty', `store of ${nodeId}`]))),
     },
@@ -58,7 +58,7 @@ async function answered(...answer: readonly string[]) {
       leader: 'n1',
     },
     exchange: {
-      answer: () => undefined,
+      handle: () => undefined,
       askNode: (_to: unknown, _topic: string, [, wasIn]: readonly unknown[]) => {
         seen.asked.push(wasIn);
         return Promise.resolve(Fields.of(packr.pack(answer)));
@@ -121,7 +121,7 @@ test('who founds late is told of committed members only: others may be taken bac
       status: () => ({ commit_index: 4 }),
     },
     exchange: {
-      answer: (topic: string, answer: () => Promise<unknown>) => answers.set(topic, answer),
+      handle: (topic: string, answer: () => Promise<unknown>) => answers.set(topic, answer),
     },
     clock: new VirtualClock(),
     clusterId: () => 'cluster',

@@ -36,7 +36,7 @@ function loneNode() {
       found: record('found'),
     },
     exchange: {
-      answer: (topic: string, handler: () => Promise<unknown>) => handlers.set(topic, handler),
+      handle: (topic: string, handler: () => Promise<unknown>) => handlers.set(topic, handler),
       askNode: ({ nodeId }: { readonly nodeId: string }, topic: string) => {
         if (topic === 'join') steps.add(`ask ${nodeId}`);
         const response = topic === 'join' ? ['leader', ''] : callers.get(nodeId);

@@ -52,7 +52,7 @@ function nodeWith(changes: Partial<Setup>) {
       read: () => Promise.resolve({ kind: 'at' }),
       silenceOf: () => undefined,
     }),
-    exchange: { answer: (_: string, handler: RequestHandler) => handlers.push(handler) },
+    exchange: { handle: (_: string, handler: RequestHandler) => handlers.push(handler) },
     clock,
     links: () => links,
     sendClaim: (addresses: readonly string[]) => Promise.resolve(seen.claimed.push(...addresses)),

@@ -12,7 +12,9 @@ test('what another node wants is done with the stores that the leader knows, not
   const steps: unknown[] = [];
   const governing = new MembershipChanges({
     host: { members: [], step: (input: unknown) => steps.push(input) },
-    pending: { enter: () => ({ id: 1, settled: Promise.resolve({ kind: 'changed', index: 9 }) }) },
+    pending: {
+      register: () => ({ id: 1, settled: Promise.resolve({ kind: 'changed', index: 9 }) }),
+    },
     members: () => ({ voters: [present], outgoing: [], learners: [] }),
     objectionTo: () => Promise.resolve(undefined),
   } as unknown as MembershipChangesOptions);
@@ -30,7 +32,9 @@ test('a change that was worked out before another one came does not undo it', as
   let answer: (objection: string | undefined) => void = () => undefined;
   const governing = new MembershipChanges({
     host: { members, step: (input: unknown) => steps.push(input) },
-    pending: { enter: () => ({ id: 1, settled: Promise.resolve({ kind: 'changed', index: 9 }) }) },
+    pending: {
+      register: () => ({ id: 1, settled: Promise.resolve({ kind: 'changed', index: 9 }) }),
+    },
     members: () => ({ voters: [], outgoing: [], learners: [] }),
     objectionTo: () =>
       new Promise((resolve) => {

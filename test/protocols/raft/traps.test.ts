@@ -7,13 +7,13 @@
  *  first version 3         core/traps.test.ts: the pre-vote, and the entry that begins a term
  *  first version 5         core/traps.test.ts
  *  first version 6         core/traps.test.ts, test/config/config.test.ts (who is told of others counts itself)
- *  first version 7         here (from its own disk), raft-engine.test.ts (from another node)
+ *  first version 7         here (from its own disk), raft-engine.deep.test.ts (from another node)
  *  first version 8, 9, 10  here; drawn commands: test/projections/same-prefix.test.ts
  *  first version 11        core/traps.test.ts (what waits), here (bad bytes), ../transport/links.test.ts (slow peers)
  *  first version 12        here
- *  trap 1                  raft-engine.test.ts, ../engine-contract.ts
+ *  trap 1                  raft-engine.deep.test.ts, ../engine-contract.ts
  *  trap 3                  core/traps.test.ts; the disk under it: test/conformance, `npm run drill`
- *  trap 4                  core/traps.test.ts, here, raft-engine.test.ts
+ *  trap 4                  core/traps.test.ts, here, raft-engine.deep.test.ts
  *  trap 23                 test/end-to-end/node/idle.test.ts
  *  trap 24                 ../hosting/groups.deep.test.ts
  * ```
