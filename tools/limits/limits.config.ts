@@ -17,7 +17,7 @@ const SUITE = {
     'api/access/slow-clients.deep',
     'end-to-end/api/bad-input',
   ],
-  websockets: ['api/stream/{stream,calls,memory,proposals,reads,in-cluster}'],
+  websockets: ['api/stream/{stream,calls,memory.deep,proposals,reads,in-cluster.deep}'],
   tokens: ['api/access/{tokens,tokens-file}', 'api/admin/session'],
   retriesAndHistories: ['projections/machine/{sessions,histories}'],
   work: [
@@ -54,8 +54,8 @@ const SUITE = {
   otherPages: [
     'projections/{training,webhooks}/*',
     'webhooks/parts',
-    'protocols/swim/gossip',
-    'protocols/membership/swim/packets',
+    'protocols/swim/gossip.deep',
+    'protocols/swim/packets',
   ],
 };
 

@@ -7,15 +7,15 @@ import {
   encode,
   OVERHEAD_BYTES,
   STREAM_BYTES_MAX,
-} from '../../../../src/protocols/swim/core/codec.ts';
+} from '../../../src/protocols/swim/core/codec.ts';
 import {
   MEMBER_ID_MAX,
   MEMBER_STATES,
   type Message,
-} from '../../../../src/protocols/swim/core/messages.ts';
-import { ReplayWindow, PacketCipher } from '../../../../src/protocols/swim/packet-cipher.ts';
-import { framePackets, PacketReader } from '../../../../src/protocols/swim/sockets.ts';
-import { KEY } from '../../../support/protocols/simulated-fleet.ts';
+} from '../../../src/protocols/swim/core/messages.ts';
+import { ReplayWindow, PacketCipher } from '../../../src/protocols/swim/packet-cipher.ts';
+import { framePackets, PacketReader } from '../../../src/protocols/swim/sockets.ts';
+import { KEY } from '../../support/protocols/simulated-fleet.ts';
 
 const SEEDED = { seed: 7947, numRuns: 200 };
 
