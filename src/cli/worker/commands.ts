@@ -1,10 +1,7 @@
 /** Declares `quorate worker`, `quorate agent` and `quorate check`. */
 import { type Command, Option } from 'commander';
 import {
-  parseCpus,
-  parseGpus,
   schemaParser,
-  parseMemory,
   parseNames,
   integerParser,
   parseDelay,
@@ -22,6 +19,7 @@ import {
   urlOption,
 } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
+import { addResourceOptions } from './resources.ts';
 import { startWorker, type WorkerOptions } from './worker.ts';
 import { MEMBERSHIP_SETTINGS, SWIM_PORT } from '../../config/membership.ts';
 import { checkFleet, type CheckOptions } from '../cluster/check.ts';
@@ -49,10 +47,8 @@ export function addWorkerCommand(
       '--capabilities <names>',
       'capabilities of this node, with commas between them',
       parseNames,
-    )
-    .option('--gpu <model>', 'GPUs of this node, like H100 or 8xH100', parseGpus)
-    .option('--cpus <number>', 'CPUs for work (default: all)', parseCpus)
-    .option('--memory <size>', 'memory for work, like 64GiB (default: all)', parseMemory)
+    );
+  addResourceOptions(worker, ' for work')
     .option('--slots <count>', 'items at a time, as far as resources allow', integerParser(1), 1)
     .addOption(
       duration(
@@ -102,10 +98,8 @@ export function addAgentCommand(
       readAddresses,
     )
     .option('--as <node>', 'name of this node (default: the host name)')
-    .option('--role <names>', 'roles of the machine (default: agent)', parseNames)
-    .option('--gpu <model>', 'GPUs of this node, like H100 or 8xH100', parseGpus)
-    .option('--cpus <number>', 'CPUs (default: all)', parseCpus)
-    .option('--memory <size>', 'memory, like 64GiB (default: all)', parseMemory)
+    .option('--role <names>', 'roles of the machine (default: agent)', parseNames);
+  addResourceOptions(agent)
     .option('--datacenter <name>', 'datacenter of the machine')
     .addOption(tokenOption(invocation))
     .addHelpText('after', AGENT_HELP)

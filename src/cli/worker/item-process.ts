@@ -10,7 +10,6 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
-import { parseList } from '../../base/quantities.ts';
 import { type ClaimedWork, type WorkContext, WorkFailure } from '../../client/client.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { findJsonError } from '../terminal/arguments.ts';
@@ -21,6 +20,7 @@ type Child = ChildProcessByStdio<Writable, Readable, Readable>;
 export interface ItemCommand {
   readonly words: readonly string[];
   readonly env: NodeJS.ProcessEnv;
+  readonly variablesFor: (gpus: readonly number[]) => NodeJS.ProcessEnv;
   readonly graceMs: Milliseconds;
   readonly stdout: Writable;
   readonly stderr: Writable;
@@ -43,7 +43,7 @@ export async function runItem(
   { signal, gpus }: WorkContext,
 ): Promise<Readonly<Record<string, unknown>>> {
   const [program = '', ...words] = command.words;
-  const env = { ...command.env, ...itemVariables(item, gpus, command.env) };
+  const env = { ...command.env, ...itemVariables(item), ...command.variablesFor(gpus) };
   // A separate process group lets the worker stop the command with all its children, and keeps Ctrl-C from reaching the
   // command.
   const child = spawn(program, words, { env, detached: true, stdio: ['pipe', 'pipe', 'pipe'] });
@@ -159,26 +159,12 @@ function objectIn(line: string): Readonly<Record<string, unknown>> | undefined {
     : undefined;
 }
 
-function itemVariables(
-  item: ClaimedWork,
-  gpus: readonly number[],
-  env: NodeJS.ProcessEnv,
-): NodeJS.ProcessEnv {
+function itemVariables(item: ClaimedWork): NodeJS.ProcessEnv {
   return {
     QUORATE_WORK_ID: item.work_id,
     QUORATE_WORK_TYPE: item.work_type,
     QUORATE_WORK_QUEUE: item.queue,
     QUORATE_WORK_ATTEMPT: String(item.attempt),
     QUORATE_WORK_TOKEN: String(item.token),
-    ...(gpus.length > 0 && { CUDA_VISIBLE_DEVICES: devicesOf(gpus, env).join(',') }),
   };
-}
-
-/** Maps GPU indices to device names. The worker's own CUDA_VISIBLE_DEVICES may restrict it to a subset of the GPUs. */
-function devicesOf(
-  gpus: readonly number[],
-  { CUDA_VISIBLE_DEVICES: visible = '' }: NodeJS.ProcessEnv,
-): readonly string[] {
-  const names = parseList(visible);
-  return gpus.map((gpu) => names[gpu] ?? String(gpu));
 }

@@ -1,7 +1,6 @@
 /** `quorate worker` claims items and runs a command for each, until it is stopped. */
 import { constants } from 'node:fs';
 import { access } from 'node:fs/promises';
-import { availableParallelism, totalmem } from 'node:os';
 import { delimiter, join } from 'node:path';
 import {
   type Client,
@@ -11,7 +10,6 @@ import {
   type WorkHandler,
   type WorkOptions,
 } from '../../client/client.ts';
-import { HostMonitor } from '../../node/services/host-load.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { ConnectionFlags } from '../terminal/declare.ts';
@@ -23,18 +21,14 @@ import { wrapClientError } from './client-error.ts';
 import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
 import { runItem } from './item-process.ts';
 import { HeartbeatLoop } from './heartbeat-loop.ts';
+import { acquireResources, type ResourceFlags, type Resources } from './resources.ts';
 import { onTerminate } from './signals.ts';
 
-export interface WorkerOptions extends ConnectionFlags, GossipFlags {
+export interface WorkerOptions extends ConnectionFlags, GossipFlags, ResourceFlags {
   readonly as?: string;
   readonly queue?: string[];
   readonly type?: string[];
   readonly capabilities?: string[];
-  readonly gpu?: { readonly model: string; readonly count: number };
-  /** CPUs, in thousandths. */
-  readonly cpus?: number;
-  /** Memory in MiB. */
-  readonly memory?: number;
   readonly slots: number;
   /** `lease`, `drain` and `grace` are in seconds. */
   readonly lease: number;
@@ -54,18 +48,25 @@ export async function startWorker(
     environment: { onTerminate },
   });
   const { stdout, stderr } = screen;
-  const command = { words, env, graceMs: grace * 1000, stdout, stderr };
+  const tell = (line: string): void => screen.printStderr(line);
+  const resources = await acquireResources({ flags: options, env, tell });
+  const { variablesFor } = resources;
+  const command = { words, env, variablesFor, graceMs: grace * 1000, stdout, stderr };
   const ended = screen.ignoreClosedStdout();
-  const reporting = startHeartbeats(client, screen, options);
+  const reporting = startHeartbeats(client, screen, options, resources);
   try {
     const run: WorkHandler = (item, context) => runItem(command, item, context);
     const { process } = reporting;
-    await client.work(filterOf(options), run, { ...workOptions(options, screen), process });
+    await client.work(filterOf(options, resources), run, {
+      ...workOptions(options, screen),
+      process,
+    });
     return EXIT.fine;
   } catch (error) {
     throw wrapClientError(error);
   } finally {
     await reporting.stop();
+    await resources.release();
     ended();
   }
 }
@@ -76,12 +77,16 @@ interface HeartbeatHandle extends Pick<WorkOptions, 'process'> {
 }
 
 /** Starts the heartbeats. Their errors are never fatal, so the worker keeps processing items if heartbeats fail. */
-function startHeartbeats(client: Client, screen: Screen, options: WorkerOptions): HeartbeatHandle {
-  const machine = new HostMonitor(process.cwd());
+function startHeartbeats(
+  client: Client,
+  screen: Screen,
+  options: WorkerOptions,
+  { machine, registration }: Resources,
+): HeartbeatHandle {
   const stop = new AbortController();
   const { queue: queues = ['default'], type: work_types = null, capabilities = [] } = options;
   const node = {
-    ...registrationOf(machine, { role: ['worker'], ...options }),
+    ...registrationOf(machine, { role: ['worker'], ...withoutResources(options), ...registration }),
     worker: { queues, work_types, capabilities },
   };
   const tell = (line: string): void => screen.printStderr(line);
@@ -109,6 +114,15 @@ function startHeartbeats(client: Client, screen: Screen, options: WorkerOptions)
   };
 }
 
+function withoutResources({
+  gpu: _gpu,
+  cpus: _cpus,
+  memory: _memory,
+  ...others
+}: WorkerOptions): Omit<WorkerOptions, keyof ResourceFlags> {
+  return others;
+}
+
 function workOptions({ as, slots, lease, drain }: WorkerOptions, screen: Screen): WorkOptions {
   return {
     node_id: as,
@@ -125,18 +139,8 @@ function lineOf({ kind, work_id = 'quorate', detail = '' }: WorkEvent): string {
   return detail === '' ? line : `${line}: ${escapeControls(detail)}`;
 }
 
-/** Builds the claim filter. CPUs and memory default to the machine's totals. */
-function filterOf({ queue, type, capabilities, gpu, cpus, memory }: WorkerOptions): WorkFilter {
-  return {
-    queues: queue,
-    work_types: type,
-    capabilities,
-    gpu,
-    resources: {
-      cpu_milli: cpus ?? availableParallelism() * 1000,
-      memory_mib: memory ?? Math.floor(totalmem() / 2 ** 20),
-    },
-  };
+function filterOf({ queue, type, capabilities }: WorkerOptions, { filter }: Resources): WorkFilter {
+  return { queues: queue, work_types: type, capabilities, ...filter };
 }
 
 /**
