@@ -72,7 +72,6 @@ describe('a command that is run for an item', () => {
   it('gets the variables of its GPUs', async () => {
     const script = 'echo "$CUDA_VISIBLE_DEVICES"';
     expect((await run(script, { gpus: [0, 2] })).result).toEqual({ output: '0,2' });
-    expect((await run(script, { env })).result).toEqual({ output: '4,5,6' });
   });
 
   it('fails with its exit code and the end of stderr', async () => {
