@@ -13,7 +13,10 @@ import { QuorateError } from './errors.ts';
 import type { ClaimedWork } from './types.ts';
 import type { WorkCalls } from './work-calls.ts';
 
-/** The abort reason of a handler's signal. */
+/**
+ * The abort reason of a handler's signal. A handler may also throw one with `draining`, to give its item back without
+ * losing an attempt.
+ */
 export class WorkStopped extends Error {
   override readonly name = 'WorkStopped';
   readonly why: 'cancelled' | 'lease-lost' | 'draining';
@@ -181,11 +184,13 @@ export class HandlerContext {
 
   declare readonly signal: AbortSignal;
   readonly gpus: readonly number[];
+  readonly draining: AbortSignal;
   readonly #lease: Lease;
 
-  constructor(lease: Lease, gpus: readonly number[]) {
+  constructor(lease: Lease, gpus: readonly number[], draining: AbortSignal) {
     this.#lease = lease;
     this.gpus = gpus;
+    this.draining = draining;
     Object.defineProperty(this, 'signal', HandlerContext.#SIGNAL);
   }
 }

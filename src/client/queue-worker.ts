@@ -12,6 +12,7 @@
  * A slot is free as soon as its handler returns. One frame can therefore carry the results of an event-loop turn
  * together with one claim for all free slots.
  */
+import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Milliseconds } from '../base/time.ts';
 import { Cancellations, type Subscribe } from './cancellations.ts';
@@ -44,7 +45,7 @@ export interface WorkOptions {
   readonly lease_seconds?: number | undefined;
   /**
    * Returns the process number to attach to claims, as sent to `nodes.report`. Resolves with undefined while no
-   * heartbeat is being accepted.
+   * heartbeat is being accepted. The worker claims nothing while the promise is pending.
    */
   readonly process?: (() => Promise<number | undefined>) | undefined;
   /** Starts draining when aborted, like SIGTERM. */
@@ -54,6 +55,11 @@ export interface WorkOptions {
    * released.
    */
   readonly drainMs?: Milliseconds | undefined;
+  /**
+   * A directory in which finished results are kept until the service has decided them, so that they survive a restart.
+   * Several workers may share it. Default: results are kept in memory.
+   */
+  readonly resultsDir?: string | undefined;
   readonly onEvent?: ((event: WorkEvent) => void) | undefined;
 }
 
@@ -64,6 +70,7 @@ const OPTIONS = [
   'process',
   'signal',
   'drainMs',
+  'resultsDir',
   'onEvent',
 ] satisfies (keyof WorkOptions)[];
 
@@ -119,6 +126,8 @@ export class QueueWorker {
     this.#handler = handler;
     this.#options = options;
     this.#capacity = new Capacity(filter);
+    // Each slot may listen to these signals.
+    setMaxListeners(0, this.#draining.signal, this.#stopping.signal);
   }
 
   /**
@@ -218,10 +227,25 @@ export class QueueWorker {
 
   async #claimNext(claims: Claims): Promise<void> {
     if (this.#freeSlots <= 0) return this.#changed();
-    const process = await this.#options.process?.();
+    const process = await this.#processNumber();
     await endOfTurn();
     // The other loop may have taken the free slots meanwhile.
-    if (this.#freeSlots > 0) await this.#claimAndStart(claims, process);
+    if (this.#freeSlots > 0 && !this.#draining.signal.aborted)
+      await this.#claimAndStart(claims, process);
+  }
+
+  /** Resolves with the value of the `process` option, or with undefined when draining begins. */
+  #processNumber(): Promise<number | undefined> | undefined {
+    const pending = this.#options.process?.();
+    if (pending === undefined) return undefined;
+    const { signal } = this.#draining;
+    return new Promise((resolve, reject) => {
+      const giveUp = (): void => resolve(undefined);
+      signal.addEventListener('abort', giveUp);
+      void Promise.resolve(pending)
+        .then(resolve, reject)
+        .finally(() => signal.removeEventListener('abort', giveUp));
+    });
   }
 
   async #claimAndStart(claims: Claims, process: number | undefined): Promise<void> {
@@ -288,7 +312,7 @@ export class QueueWorker {
 
   async #handle(lease: Lease): Promise<void> {
     const { gpus, giveBack } = this.#capacity.allocate(lease.item);
-    const context = new HandlerContext(lease, gpus);
+    const context = new HandlerContext(lease, gpus, this.#draining.signal);
     this.#running += 1;
     const report = await runHandler(() => this.#handler(lease.item, context));
     lease.markHandled();

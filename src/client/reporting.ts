@@ -1,7 +1,7 @@
 /** Runs a work handler and reports its result to the service. */
 import type { CommandOptions } from './calls.ts';
 import { QuorateError } from './errors.ts';
-import type { Lease, WorkStopped } from './lease.ts';
+import { type Lease, WorkStopped } from './lease.ts';
 import type { ClaimedWork } from './types.ts';
 import type { Failure, HeldWork, WorkCalls } from './work-calls.ts';
 
@@ -12,11 +12,13 @@ export interface WorkContext {
   readonly signal: AbortSignal;
   /** The zero-based indexes of the GPUs allocated to this item. */
   readonly gpus: readonly number[];
+  /** Aborted when the worker begins to drain. The handler may go on until `signal` is aborted. */
+  readonly draining: AbortSignal;
 }
 
 /**
  * Processes an item and returns its result. Throwing fails the item. Throw a `WorkFailure` to control whether and when
- * the item is retried.
+ * the item is retried, or a `WorkStopped` with `draining` to give the item back without losing an attempt.
  */
 export type WorkHandler = (
   item: ClaimedWork,
@@ -51,7 +53,8 @@ export interface WorkEvent {
 
 type Report =
   | { readonly kind: 'completed'; readonly result: Result }
-  | { readonly kind: 'failed'; readonly failure: Failure };
+  | { readonly kind: 'failed'; readonly failure: Failure }
+  | { readonly kind: 'stopped'; readonly stopped: WorkStopped };
 
 /** The service accepts up to 4096 characters. */
 const ERROR_LENGTH_MAX = 4000;
@@ -61,9 +64,15 @@ export async function runHandler(handler: () => ReturnType<WorkHandler>): Promis
   try {
     return { kind: 'completed', result: (await handler()) ?? {} };
   } catch (error) {
-    const more = error instanceof WorkFailure ? error.failure : {};
-    return { kind: 'failed', failure: { ...more, error: textOf(error) } };
+    return reportOfError(error);
   }
+}
+
+function reportOfError(error: unknown): Report {
+  if (error instanceof WorkStopped && error.why === 'draining')
+    return { kind: 'stopped', stopped: error };
+  const more = error instanceof WorkFailure ? error.failure : {};
+  return { kind: 'failed', failure: { ...more, error: textOf(error) } };
 }
 
 function textOf(error: unknown): string {
@@ -116,6 +125,7 @@ async function sendResult(
   report: Report,
   reporting: ReportOptions,
 ): Promise<WorkEvent> {
+  if (report.kind === 'stopped') return releaseItem(held, report.stopped, reporting);
   if (report.kind === 'failed') return fail(held, report.failure, reporting);
   const { work_id, token } = held;
   const { calls, insist } = reporting;

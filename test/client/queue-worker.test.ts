@@ -142,6 +142,29 @@ describe('a worker', () => {
     expect(await Promise.all(statuses)).toEqual(['completed', 'pending', 'pending']);
   });
 
+  it('tells handlers that it drains, and gives back the item of one that stops itself', async () => {
+    const quorate = connect((await serveNode()).url);
+    const worker = startWorker(quorate, async (_item, { draining }) => {
+      await stopped(draining);
+      throw new WorkStopped('draining', 'a checkpoint is written');
+    });
+    await quorate.work.add({ work_id: 'w1', max_attempts: 1 });
+    await until('the handler runs', () => worker.events.some(({ kind }) => kind === 'claimed'));
+    await worker.stop();
+    expect(await quorate.work.get('w1')).toMatchObject({ status: 'pending', attempts: 0 });
+    expect(worker.events.at(-1)).toMatchObject({ kind: 'released' });
+  });
+
+  it('claims nothing while its process number is pending, and still drains', async () => {
+    const quorate = connect((await serveNode()).url);
+    await quorate.work.add({ work_id: 'w1' });
+    const process = () => new Promise<number>(() => undefined);
+    const worker = startWorker(quorate, async () => undefined, { process });
+    await until('it is connected', () => worker.events.length > 0);
+    await worker.stop();
+    expect(await quorate.work.get('w1')).toMatchObject({ status: 'pending', claim_count: 0 });
+  });
+
   it('claims no more than the machine has, and names the GPUs of each item', async () => {
     const quorate = connect((await serveNode()).url);
     const taken: Record<string, readonly number[]> = {};
