@@ -1,0 +1,102 @@
+/**
+ * Confines the commands of a machine's access token to the items of that machine.
+ *
+ * The actor of such a token is `LABEL/MACHINE`, and no other actor contains a slash. Ownership is checked in the rule,
+ * because fencing tokens can be guessed, and an item can be granted between a check in the API and the entry.
+ *
+ * The refusals name neither the holder nor the status of another machine's item.
+ */
+import { refuse, type Refusal } from '../machine/outcome.ts';
+import type { CommandRule, Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
+import { toItemRefusal } from './add-work.ts';
+import { holderAt, WORK } from './work-table.ts';
+
+/** The rules version from which the rules check ownership. */
+export const MACHINE_TOKENS_SINCE = 3;
+
+/** The role under which a machine registers if it gets no gossip key. Its heartbeats decide in every mode. */
+export const NO_GOSSIP_ROLE = 'no-gossip';
+
+export function machineActor(label: string, node_id: string): string {
+  return `${label}/${node_id}`;
+}
+
+function machineOf({ actor, rules }: RuleContext): string | undefined {
+  const slash = actor.indexOf('/');
+  return slash === -1 || rules < MACHINE_TOKENS_SINCE ? undefined : actor.slice(slash + 1);
+}
+
+/** Reports whether the newest grant of an item is known to have gone to this machine. The grant may have ended. */
+export function isItemOf(tables: ReadonlyTables, work_id: string, node_id: string): boolean {
+  return tables.of(WORK).get(work_id)?.claimed_by === node_id;
+}
+
+interface Grip {
+  readonly work_id: string;
+  readonly token: number | null;
+}
+
+/**
+ * Refuses a command for an item that is not the machine's. A worker that has lost the item gets `stale-token`, as with
+ * any other access token. Only the use of another machine's grant is `forbidden`.
+ */
+function refuseForeign(ctx: RuleContext, grip: Grip, node_id: string): Refusal | undefined {
+  const { work_id } = grip;
+  if (isItemOf(ctx.tables, work_id, node_id)) return undefined;
+  const code = isCurrentGrant(ctx, grip) ? 'forbidden' : 'stale-token';
+  return refuse(code, `${node_id} does not hold ${work_id}`, { work_id });
+}
+
+function isCurrentGrant(ctx: RuleContext, { work_id, token }: Grip): boolean {
+  const row = ctx.tables.of(WORK).get(work_id);
+  const holder = row && holderAt(row, ctx);
+  return holder !== undefined && (token ?? holder.token) === holder.token;
+}
+
+type Confined = (rule: CommandRule, ctx: RuleContext, data: unknown, node_id: string) => Decision;
+
+const decideOne: Confined = (rule, ctx, data, node_id) =>
+  refuseForeign(ctx, data as Grip, node_id) ?? rule.decide(ctx, data);
+
+const decideEach: Confined = (rule, ctx, data, node_id) => ({
+  results: (data as { readonly items: readonly Grip[] }).items.flatMap((item) => {
+    const refusal = refuseForeign(ctx, item, node_id);
+    if (refusal !== undefined) return [toItemRefusal(item.work_id, refusal)];
+    // The cast is safe because a batch command returns one result per item.
+    return (rule.decide(ctx, { items: [item] }) as { readonly results: unknown[] }).results;
+  }),
+});
+
+/** The API has checked the name in a claim, which does not depend on the state. */
+const decideClaim: Confined = (rule, ctx, data) => {
+  const decision = rule.decide(ctx, data);
+  const { work_id } = data as { readonly work_id: string | null };
+  return work_id !== null && isRefusal(decision)
+    ? refuse('conflict', `${work_id} cannot be claimed now`, { work_id })
+    : decision;
+};
+
+function isRefusal(decision: Decision): decision is Refusal {
+  return decision !== undefined && 'code' in decision;
+}
+
+const SPECIAL: Readonly<Record<string, Confined>> = {
+  claim_work: decideClaim,
+  extend_work: decideEach,
+};
+
+/** Adds the ownership check to the commands of holders. Commands of other actors are decided as before. */
+export function confineMachines(
+  commands: Readonly<Record<string, CommandRule>>,
+): Readonly<Record<string, CommandRule>> {
+  return Object.fromEntries(
+    Object.entries(commands).map(([type, rule]) => {
+      const confined = SPECIAL[type] ?? decideOne;
+      const decide: CommandRule['decide'] = (ctx, data) => {
+        const node_id = machineOf(ctx);
+        return node_id === undefined ? rule.decide(ctx, data) : confined(rule, ctx, data, node_id);
+      };
+      return [type, { ...rule, decide }];
+    }),
+  );
+}
