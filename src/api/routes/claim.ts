@@ -17,6 +17,8 @@ import type { Claim, ClaimRequest } from '../../projections/work-queue/claim-wor
 import { hasClaimableWork } from '../../projections/work-queue/claim-work.ts';
 import { stillHeld } from '../../projections/work-queue/queries.ts';
 import { claimerOf } from '../../projections/work-queue/shape.ts';
+import { NEEDS_RULES_3 } from '../../projections/work-queue/work-queue.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
 import { CLAIM_FILTER } from '../../projections/placement/claim-filter.ts';
 import { formatMib } from '../../base/byte-budget.ts';
 import { Claimed } from '../responses/work.ts';
@@ -58,12 +60,18 @@ const BODY = z.strictObject({
   ...(RULE.schema as unknown as z.ZodObject).shape,
   wait_seconds: WAIT.default(0).describe('Seconds to wait for work if there is none.'),
 });
+/** The body before rules version 3. It has always accepted `process`, which rules version 1 ignores. */
+const BODY_2 = BODY.extend({ keep_lease: NEEDS_RULES_3 });
+
+function bodySchemaOf({ node }: RequestContext): typeof BODY {
+  return rulesInForce(node.main.machine.tables) < 3 ? BODY_2 : BODY;
+}
 
 async function claim(serving: RequestContext, incoming: EndpointRequest): Promise<Reply> {
   const request = combineParts({
     query: readPart('query', OPTIONS, incoming),
     headers: readPart('headers', WRITE_HEADERS, incoming),
-    body: readBody(BODY, incoming.body),
+    body: readBody(bodySchemaOf(serving), incoming.body),
   });
   if (request.kind === 'problem') return refusal(request.problem);
   const { body, headers, query: options } = request.values;

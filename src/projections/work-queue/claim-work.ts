@@ -50,6 +50,8 @@ export interface ClaimRequest {
    */
   readonly filter: ClaimFilter | null;
   readonly lease_seconds: number;
+  /** See `kept-claims.ts`. */
+  readonly keep_lease?: boolean | undefined;
 }
 
 /** The result for one claimed item. The item's fields are in the work table. */

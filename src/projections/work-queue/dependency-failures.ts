@@ -74,6 +74,11 @@ export function recordUnmeetable(
   tables.of(UNMEETABLE).put({ work_id, noted_index: index });
 }
 
+/** Returns the error of an item that failed because its dependency was not completed. */
+export function dependencyError(dependency: string): string {
+  return `it depends on ${dependency}, which was not completed`;
+}
+
 /** Reports whether any item waits for `work_id`. */
 export function isAwaited(tables: ReadonlyTables, work_id: string): boolean {
   return tables.of(WORK).index('by_dependency').first([work_id]) !== undefined;

@@ -8,9 +8,11 @@ import {
   type RuleContext,
 } from '../machine/projection.ts';
 import { realTime } from '../machine/real-time.ts';
+import { NODES } from '../nodes/node-table.ts';
 import { activateReady } from './dependencies.ts';
 import { listUnmeetable } from './dependency-failures.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
+import { isKept } from './kept-claims.ts';
 import { TEMPORARY_EXCLUSIONS, expiredExclusions } from './temporary-exclusions.ts';
 import { type HeldRow, isGranted, readyAt, timeoutAt, WORK, type WorkRow } from './work-table.ts';
 
@@ -35,14 +37,20 @@ function end(ctx: RuleContext, row: HeldRow, reason: Expired['reason']): void {
 /** Ends the claims of a machine that is gone. Claims beyond the first `DUTIES_MAX` end when their leases expire. */
 export function endClaimsOf(ctx: RuleContext, node_id: string): void {
   const held = firstRows(ctx.tables, 'by_holder', [node_id]).filter(isGranted);
-  for (const row of held) end(ctx, row, 'node-gone');
+  for (const row of held) endUnlessKept(ctx, row, 'node-gone');
+}
+
+/** Ends a claim, unless it keeps its lease and its machine is only known to be silent. */
+function endUnlessKept(ctx: RuleContext, row: HeldRow, reason: Expired['reason']): void {
+  const isSilent = ctx.tables.of(NODES).get(row.claimed_by)?.state === 'dead';
+  if (!isSilent || !isKept(ctx.tables, row.work_id)) end(ctx, row, reason);
 }
 
 /** Ends the claims of processes that are gone. Skips items that have since ended or been claimed again. */
 export function endClaims(ctx: RuleContext, { items }: Expiries): undefined {
   for (const { work_id, token } of items) {
     const row = ctx.tables.of(WORK).get(work_id);
-    if (row !== undefined && isHeldUnder(row, token)) end(ctx, row, 'process-gone');
+    if (row !== undefined && isHeldUnder(row, token)) endUnlessKept(ctx, row, 'process-gone');
   }
   return undefined;
 }

@@ -3,12 +3,15 @@ import type { FoldsOf, Moment, RuleContext, WritableTables } from '../machine/pr
 import { joinOrder, leaveOrder, recordTurn } from './claim-order.ts';
 import { forgetProcess, recordProcess } from './claim-processes.ts';
 import {
+  dependencyError,
   isAwaited,
   recordRemoval,
   recordUnmeetable,
   recordWaiting,
   UNMEETABLE,
 } from './dependency-failures.ts';
+import { forgetKept, recordKept } from './kept-claims.ts';
+import { forgetLapse, lapsedClaimOf, recordLapse } from './lapsed-claims.ts';
 import { nextToTrim, trimLimit } from './retention.ts';
 import {
   changedAt,
@@ -68,6 +71,8 @@ export type Facts =
       readonly work_id: string;
       readonly token: number;
       readonly result: Json;
+      /** Present if the claim had expired. */
+      readonly late?: true;
     }
   /** Ends the temporary exclusion of these nodes. */
   | {
@@ -143,6 +148,7 @@ function put(tables: WritableTables, row: WorkRow, moment: Moment): void {
 function remove(tables: WritableTables, row: WorkRow, moment: Moment): void {
   tables.of(WORK).remove(row.work_id);
   if (row.status === 'pending') leaveOrder(tables, row, { rules: moment.rules, isClaimed: false });
+  forgetLapse(tables, row.work_id);
   recordRemoval(tables, row, moment);
 }
 
@@ -177,6 +183,7 @@ function settle(
 ): WorkRow {
   const { status } = columns;
   forgetProcess(tables, at.work_id);
+  forgetKept(tables, at.work_id);
   if (!isEnd(status)) return change(tables, at, Object.assign({}, UNHELD, columns));
   const row = Object.assign<Draft, Partial<WorkRow>>(
     draftOf(tables, at.work_id, at.moment),
@@ -217,6 +224,13 @@ function countDependent(tables: WritableTables, work_id: string): void {
   if (row !== undefined) tables.of(WORK).put({ ...row, dependents: row.dependents + 1 });
 }
 
+/** Removes the record of an item's expired claim, and returns the holder columns that the item lost with that claim. */
+function takeLapsedClaim(tables: WritableTables, work_id: string): Partial<WorkRow> | undefined {
+  const claim = lapsedClaimOf(tables, work_id);
+  forgetLapse(tables, work_id);
+  return claim;
+}
+
 export const folds: FoldsOf<Facts> = {
   work_added: (tables, added, moment) => {
     const row = newRow(added, moment);
@@ -239,6 +253,8 @@ export const folds: FoldsOf<Facts> = {
     row.attempts += 1;
     put(tables, row, moment);
     recordProcess(tables, { work_id, node_id, token }, moment);
+    recordKept(tables, work_id, moment);
+    if (row.claim_count > 1) forgetLapse(tables, work_id);
     recordTurn(tables, row, { index: moment.index, place, rules: moment.rules });
     incrementTotal(tables, row.queue, 'claimed');
   },
@@ -246,9 +262,10 @@ export const folds: FoldsOf<Facts> = {
     void change(tables, { work_id, moment }, { status: 'running', started_at: moment.at }),
   work_extended: (tables, { work_id, lease_ms, deadline_at }, moment) =>
     void change(tables, { work_id, moment }, { lease_ms, deadline_at }),
-  work_completed: (tables, { work_id, result }, moment) => {
-    const kept = sharedJson(result);
-    settle(tables, { work_id, moment }, { status: 'completed', result: kept, error: null });
+  work_completed: (tables, { work_id, result, late }, moment) => {
+    const columns = { status: 'completed', result: sharedJson(result), error: null } as const;
+    const at = { work_id, moment };
+    settle(tables, at, late ? { ...takeLapsedClaim(tables, work_id), ...columns } : columns);
     meetDependency(tables, work_id);
   },
   work_failed: (tables, { work_id, status, error, not_before, ...passing }, moment) => {
@@ -270,10 +287,14 @@ export const folds: FoldsOf<Facts> = {
   },
   work_cancel_requested: (tables, { work_id, reason }, moment) =>
     void change(tables, { work_id, moment }, { directive: 'cancel', error: reason }),
-  work_cancelled: (tables, { work_id, reason }, moment) =>
-    void settle(tables, { work_id, moment }, { status: 'cancelled', error: reason }),
+  work_cancelled: (tables, { work_id, reason }, moment) => {
+    forgetLapse(tables, work_id);
+    settle(tables, { work_id, moment }, { status: 'cancelled', error: reason });
+  },
   work_expired: (tables, { work_id, status, reason }, moment) => {
-    const { queue, error } = workRow(tables, work_id);
+    const row = workRow(tables, work_id);
+    const { queue, error } = row;
+    recordLapse(tables, row, moment);
     incrementTotal(tables, queue, 'expired');
     const why = status === 'cancelled' ? error : reason;
     settle(tables, { work_id, moment }, { status, error: why });
@@ -288,7 +309,7 @@ export const folds: FoldsOf<Facts> = {
   work_dependency_failed: (tables, { work_id, dependency, status }, moment) => {
     const at = { work_id, moment };
     if (status === 'failed') {
-      settle(tables, at, { status, error: `it depends on ${dependency}, which was not completed` });
+      settle(tables, at, { status, error: dependencyError(dependency) });
       return;
     }
     const { waiting_on } = workRow(tables, work_id);

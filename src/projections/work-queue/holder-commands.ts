@@ -4,7 +4,7 @@
  * Only the token of the current claim is accepted. If the item has ended, the refusal reports its final status before
  * the token is checked, so that a late worker gets the outcome. A claim past its deadline is void even before
  * `expire_work` is applied. A command without a token is accepted only if the item was claimed exactly once, because
- * the holder is then unambiguous.
+ * the holder is then unambiguous. `late-completion.ts` has the one exception for expired claims.
  *
  * The response to an extension notifies the holder of a requested cancellation. The item is cancelled when the holder
  * fails or releases it, or when the claim expires. A completion is still accepted, because the work is already done.
@@ -120,10 +120,11 @@ function timeoutIn(row: HeldRow, { at }: Moment): number | null {
   return end === undefined ? null : secondsUntil(end, at);
 }
 
-export function completeWork(
-  ctx: RuleContext,
-  grip: ClaimRef & { readonly result: Json },
-): Decision {
+export interface Completion extends ClaimRef {
+  readonly result: Json;
+}
+
+export function completeWork(ctx: RuleContext, grip: Completion): Decision {
   const held = heldBy(ctx, grip);
   if (held.kind === 'refused') return held;
   const { work_id, token, queue } = held.row;

@@ -27,8 +27,11 @@ import { activateWork, due, endClaims, expireWork } from './duties.ts';
 import { settleDependents } from './dependencies.ts';
 import { FINISHED, UNMEETABLE } from './dependency-failures.ts';
 import { type Facts, folds } from './facts.ts';
-import { completeWork, extendWork, failWork, releaseWork, startWork } from './holder-commands.ts';
+import { extendWork, failWork, releaseWork, startWork } from './holder-commands.ts';
+import { KEPT_CLAIMS } from './kept-claims.ts';
 import { LANES, turnLanesIntoGroups } from './lanes.ts';
+import { LAPSED_CLAIMS } from './lapsed-claims.ts';
+import { completeWorkOrLate } from './late-completion.ts';
 import {
   cancelWork,
   pauseQueue,
@@ -67,6 +70,14 @@ const CLAIM_1 = z.object({
   filter: CLAIM_FILTER.nullable().default(null),
   lease_seconds: LEASE_SECONDS.default(60),
 });
+const CLAIM_2 = CLAIM_1.extend({ process: z.int().min(0).optional() });
+const COMPLETION = HELD_TOKEN_OPTIONAL.extend({ result: JSON_OBJECT.default({}) });
+/** Stands for a field of rules version 3 in the schemas of earlier versions. */
+export const NEEDS_RULES_3 = z
+  .never({
+    error: 'needs rules version 3; finish the upgrade of all nodes: `quorate upgrade finish`',
+  })
+  .optional();
 
 function workChanged(tables: ReadonlyTables, { work_id }: { readonly work_id: string }): number {
   return tables.of(WORK).get(work_id)?.changed_index ?? 0;
@@ -113,8 +124,16 @@ const holderCommands = {
     summary: 'Claim the best items that a filter allows, or one item by its id.',
     traffic: 'dispatch',
     whenFull: 'accept',
-    schema: CLAIM_1.extend({ process: z.int().min(0).optional() }),
-    former: [{ until: 2, schema: CLAIM_1 }],
+    schema: CLAIM_2.extend({
+      keep_lease: z
+        .boolean()
+        .optional()
+        .describe('The claim lasts as long as its lease, even if the machine is found dead.'),
+    }),
+    former: [
+      { until: 3, schema: CLAIM_2.extend({ keep_lease: NEEDS_RULES_3 }) },
+      { until: 2, schema: CLAIM_1.extend({ keep_lease: NEEDS_RULES_3 }) },
+    ],
     decide: claimWork,
   }),
   start_work: command({
@@ -144,9 +163,17 @@ const holderCommands = {
     traffic: 'control',
     whenFull: 'accept',
     fenced: true,
-    schema: HELD_TOKEN_OPTIONAL.extend({ result: JSON_OBJECT.default({}) }),
+    schema: COMPLETION.extend({
+      late: z
+        .boolean()
+        .optional()
+        .describe(
+          'Also accept the result after the lease of `token` has ended, if nobody was granted the item since.',
+        ),
+    }),
+    former: [{ until: 3, schema: COMPLETION.extend({ late: NEEDS_RULES_3 }) }],
     changed: workChanged,
-    decide: completeWork,
+    decide: completeWorkOrLate,
   }),
   fail_work: command({
     summary: 'Report that an attempt failed. The item is tried again while it has attempts left.',
@@ -270,7 +297,18 @@ const duties = {
 export const workQueue = projection<Facts>({
   name: 'work-queue',
   summary: 'Work items with priorities, dependencies, leases and retries, in bounded queues.',
-  tables: [WORK, QUEUES, LANES, TURNS, UNMEETABLE, FINISHED, TEMPORARY_EXCLUSIONS, CLAIM_PROCESSES],
+  tables: [
+    WORK,
+    QUEUES,
+    LANES,
+    TURNS,
+    UNMEETABLE,
+    FINISHED,
+    TEMPORARY_EXCLUSIONS,
+    CLAIM_PROCESSES,
+    KEPT_CLAIMS,
+    LAPSED_CLAIMS,
+  ],
   commands: { ...producerCommands, ...holderCommands, ...operatorCommands, ...duties },
   folds,
   due,

@@ -34,6 +34,12 @@ export interface FailureDetector {
    * @param now log time
    */
   isProcessGone(node: NodeRow, process: number, now: number): boolean;
+  /**
+   * Like `isProcessGone`, but counts only the time in which other processes of the node were heard, so that an outage
+   * of the whole node is no evidence.
+   * @param now log time
+   */
+  isProcessKnownGone(node: NodeRow, process: number, now: number): boolean;
   /** Returns the load level of a node, or undefined if the level is unknown. */
   levelOf(node: NodeRow): NodeLevel | undefined;
 }

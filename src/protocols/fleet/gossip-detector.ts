@@ -80,6 +80,10 @@ export class GossipDetector implements FailureDetector {
     return this.#options.heartbeats.isProcessGone(row, process, now);
   }
 
+  isProcessKnownGone(row: NodeRow, process: number, now: number): boolean {
+    return this.#options.heartbeats.isProcessKnownGone(row, process, now);
+  }
+
   levelOf(row: NodeRow): NodeLevel | undefined {
     return this.#options.heartbeats.levelOf(row);
   }

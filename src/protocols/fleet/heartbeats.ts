@@ -23,6 +23,8 @@ import { type Load, loadScore, type Report } from './report.ts';
 
 const FLAPPING_MS: Milliseconds = 10 * 60_000;
 const FLAPPING_FACTOR = 4;
+/** The ratio of the default timeout to the default heartbeat interval. */
+const BEATS_PER_TIMEOUT = 3;
 /** The maximum number of processes tracked per node name. The first ones are enough to keep the node alive. */
 const PROCESSES_MAX = 8;
 
@@ -66,6 +68,7 @@ export class Heartbeats implements FailureDetector {
 
   onBecameLeader(): void {
     this.#leadsSince = this.#now;
+    for (const { signs } of this.#known.values()) signs.resetContact();
   }
 
   /**
@@ -121,6 +124,12 @@ export class Heartbeats implements FailureDetector {
     return signs !== undefined && this.#leadsSince <= since && signs.isGone(process, since);
   }
 
+  /** One heartbeat is added to the timeout, because an outage adds that much contact time. */
+  isProcessKnownGone(row: NodeRow, process: number, now: number): boolean {
+    const missed = this.#known.get(row.node_id)?.signs.missedBy(process) ?? 0;
+    return missed > this.timeoutFor(row, now) + this.#beat && this.isProcessGone(row, process, now);
+  }
+
   levelOf({ node_id }: NodeRow): NodeLevel | undefined {
     return this.#known.get(node_id)?.level.levelAt(this.#now);
   }
@@ -136,6 +145,11 @@ export class Heartbeats implements FailureDetector {
    */
   timeoutFor(row: NodeRow, now: number): Milliseconds {
     return this.#options.peerTimeout * (isFlapping(row, now) ? FLAPPING_FACTOR : 1);
+  }
+
+  /** The longest gap between two heartbeats that counts as unbroken contact. */
+  get #beat(): Milliseconds {
+    return this.#options.peerTimeout / BEATS_PER_TIMEOUT;
   }
 
   get #now(): Milliseconds {
@@ -158,7 +172,7 @@ export class Heartbeats implements FailureDetector {
       ...UNHEARD,
       level: new LevelTracker(),
       processes: new Map(),
-      signs: new ProcessLiveness(),
+      signs: new ProcessLiveness(this.#beat),
     };
     this.#known.set(node_id, fresh);
     return fresh;

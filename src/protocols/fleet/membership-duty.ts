@@ -13,6 +13,7 @@ import {
   CLAIM_PROCESSES,
   type ClaimProcessRow,
 } from '../../projections/work-queue/claim-processes.ts';
+import { isKept } from '../../projections/work-queue/kept-claims.ts';
 import type { FailureDetector } from './failure-detector.ts';
 
 /** The maximum number of node events per entry. Remaining events are proposed in the next run. */
@@ -96,10 +97,13 @@ export class MembershipDuty {
     return found;
   }
 
-  #isAbandoned({ node_id, process }: ClaimProcessRow): boolean {
+  #isAbandoned({ work_id, node_id, process }: ClaimProcessRow): boolean {
     const { group, detector } = this.#options;
     const node = group.machine.tables.of(NODES).get(node_id);
-    return node?.reports === true && detector.isProcessGone(node, process, group.now());
+    if (node?.reports !== true) return false;
+    return isKept(group.machine.tables, work_id)
+      ? detector.isProcessKnownGone(node, process, group.now())
+      : detector.isProcessGone(node, process, group.now());
   }
 
   async #proposeLevels(rows: readonly NodeRow[]): Promise<void> {
