@@ -32,6 +32,7 @@ import { KEPT_CLAIMS } from './kept-claims.ts';
 import { LANES, turnLanesIntoGroups } from './lanes.ts';
 import { LAPSED_CLAIMS } from './lapsed-claims.ts';
 import { completeWorkOrLate } from './late-completion.ts';
+import { confineMachines } from './machine-tokens.ts';
 import {
   cancelWork,
   pauseQueue,
@@ -309,7 +310,12 @@ export const workQueue = projection<Facts>({
     KEPT_CLAIMS,
     LAPSED_CLAIMS,
   ],
-  commands: { ...producerCommands, ...holderCommands, ...operatorCommands, ...duties },
+  commands: {
+    ...producerCommands,
+    ...confineMachines(holderCommands),
+    ...operatorCommands,
+    ...duties,
+  },
   folds,
   due,
   migrations: { 2: turnLanesIntoGroups },

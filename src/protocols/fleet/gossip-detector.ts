@@ -14,6 +14,7 @@
  */
 import type { Milliseconds } from '../../base/time.ts';
 import type { NodeLevel, NodeRow } from '../../projections/nodes/node-table.ts';
+import { NO_GOSSIP_ROLE } from '../../projections/work-queue/machine-tokens.ts';
 import type { FailureDetector, Assessment } from './failure-detector.ts';
 import { type Heartbeats, type HeartbeatsOptions, isFlapping } from './heartbeats.ts';
 import { isLiving } from '../swim/core/messages.ts';
@@ -133,7 +134,8 @@ export class GossipDetector implements FailureDetector {
 
   #assessAbsent(row: NodeRow, absence: Milliseconds, now: number): Assessment | undefined {
     const { heartbeats, nodeId } = this.#options;
-    if (this.#countsHeartbeats) return heartbeats.assess(row, now);
+    if (this.#countsHeartbeats || row.roles.includes(NO_GOSSIP_ROLE))
+      return heartbeats.assess(row, now);
     const waited = Math.min(absence, this.#watched, now - row.state_since);
     return waited >= heartbeats.timeoutFor(row, now)
       ? createAssessment('dead', row, { incarnation: 0, observers: [nodeId] })
