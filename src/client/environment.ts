@@ -3,6 +3,8 @@ import { randomUUID } from 'node:crypto';
 import type { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
 import { WebSocket } from 'ws';
+import { type ProxyChoice, readProxyChoice } from '../base/env-proxy.ts';
+import { dialThrough } from '../base/proxy-websocket.ts';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import { realClock } from '../base/real-clock.ts';
 
@@ -38,12 +40,34 @@ export interface Environment {
   readonly hostName: () => string;
 }
 
+/** Returns HTTP and websockets that use the chosen proxies. Without a choice, HTTP is Node's own `fetch`. */
+export function networkWith(choose: ProxyChoice | undefined): Pick<Environment, 'fetch' | 'dial'> {
+  return {
+    fetch:
+      choose === undefined
+        ? (...request) => fetch(...request)
+        : async (...request) => (await import('./proxy-fetch.ts')).fetchThrough(choose, ...request),
+    dial: (url, options) =>
+      dialThrough(choose, {
+        url,
+        timeout: options.handshakeTimeout,
+        create: (route) => new WebSocket(url, { ...options, ...route, perMessageDeflate: false }),
+      }),
+  };
+}
+
+/** Like Node, the client reads the proxy variables once. */
+const PROXIES = readProxyChoice(process);
+
+/** Options of `connect` for a node that runs on this machine, where a proxy could not reach it. */
+export const WITHOUT_PROXY =
+  PROXIES === undefined ? {} : { environment: { fetch: networkWith(() => undefined).fetch } };
+
 export const realEnvironment: Environment = {
   clock: realClock,
   random: Math.random,
   newKey: randomUUID,
-  fetch: (...request) => fetch(...request),
-  dial: (url, options) => new WebSocket(url, { ...options, perMessageDeflate: false }),
+  ...networkWith(PROXIES),
   inBackground: (delay, task) => void setTimeout(task, delay).unref(),
   onTerminate: (task) => {
     process.on('SIGTERM', task);

@@ -1,4 +1,5 @@
 /** Classifies failed attempts: whether the request was sent, whether a server responded, and what the caller can do. */
+import { ProxyError } from '../base/env-proxy.ts';
 import { parseProblem, QuorateError } from './errors.ts';
 import { DeadlineError } from './deadlines.ts';
 
@@ -26,8 +27,10 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
 ]);
 const TRUST_IT = 'name the file of its authority in NODE_EXTRA_CA_CERTS';
 
-/** Reports whether an attempt that failed for this reason was certainly not sent. */
-export function isNeverSent(reason: string): boolean {
+/** Reports whether an attempt that failed with this error was certainly not sent. */
+export function isNeverSent(error: unknown): boolean {
+  if (error instanceof ProxyError) return !error.mayBeSent;
+  const reason = reasonOf(error);
   return NOT_CONNECTED.has(reason) || UNTRUSTED.has(reason);
 }
 
@@ -46,11 +49,19 @@ export function reasonOf(error: unknown): string {
 /** Wraps a network error or timeout in an `unreachable` error. Returns a QuorateError unchanged. */
 export function toQuorateError(url: string, error: unknown): QuorateError {
   if (error instanceof QuorateError) return error;
+  return new QuorateError({
+    code: 'unreachable',
+    detail: describeFailure(url, error),
+    cause: error,
+  });
+}
+
+function describeFailure(url: string, error: unknown): string {
+  if (error instanceof ProxyError) return `${url} is not reached: ${error.message}`;
   const reason = error instanceof DeadlineError ? error.message : reasonOf(error);
-  const detail = UNTRUSTED.has(reason)
+  return UNTRUSTED.has(reason)
     ? `${url} shows a certificate that is not trusted here (${reason}); ${TRUST_IT}`
     : `${url} does not answer (${reason}); check that the node runs and that the address is right`;
-  return new QuorateError({ code: 'unreachable', detail, cause: error });
 }
 
 /** Parses an error response, which may come from a proxy instead of a node. */

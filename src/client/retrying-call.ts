@@ -2,7 +2,7 @@
 import type { Clock, Milliseconds } from '../base/time.ts';
 import { checkHeaders, serializeBody } from './checks.ts';
 import { QuorateError } from './errors.ts';
-import { isNeverSent, reasonOf } from './failures.ts';
+import { isNeverSent } from './failures.ts';
 import { encodeProposal, type Shortcut } from './shortcut.ts';
 import type { Call, CallOptions, RequestsOptions } from './requests.ts';
 import { Backoff, isTransient } from './retry-policy.ts';
@@ -190,7 +190,7 @@ function waitOf({ waitMs = 0 }: Call): Milliseconds {
 }
 
 function mayBeApplied({ code, cause }: QuorateError): boolean {
-  if (code === 'unreachable') return !isNeverSent(reasonOf(cause));
+  if (code === 'unreachable') return !isNeverSent(cause);
   return code === 'commit-unknown' || code === 'idempotency-in-flight' || code === 'internal';
 }
 

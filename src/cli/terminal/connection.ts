@@ -7,7 +7,8 @@
  */
 import type { Command } from 'commander';
 import { type CallOptions, type Client, connect, QuorateError } from '../../client/client.ts';
-import { isNeverSent, reasonOf } from '../../client/failures.ts';
+import { realEnvironment } from '../../client/environment.ts';
+import { isNeverSent } from '../../client/failures.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { type Problem, type ProblemCode, PROBLEMS } from '../../api/wire/problem.ts';
 import { CommandError, EXIT } from './exit.ts';
@@ -94,8 +95,8 @@ class Connection implements Pick<Service, 'client' | 'call'> {
   readonly call: CallOptions;
   readonly #count: number;
   readonly #gone = new AbortController();
-  /** The addresses that refused the connection, each with the reason. */
-  readonly #refused = new Map<string, string>();
+  /** The addresses that refused the connection, each with the error. */
+  readonly #refused = new Map<string, unknown>();
   #sent: unknown;
   #wasConnected = false;
 
@@ -120,17 +121,17 @@ class Connection implements Pick<Service, 'client' | 'call'> {
   async #fetch(...[url, request]: Parameters<typeof fetch>): Promise<Response> {
     this.#sent = typeof request?.body === 'string' ? JSON.parse(request.body) : undefined;
     try {
-      const response = await fetch(url, request);
+      const response = await realEnvironment.fetch(url, request);
       this.#wasConnected = true;
       return response;
     } catch (error) {
-      this.#note(new URL(url).origin, reasonOf(error));
+      this.#note(new URL(url).origin, error);
       throw error;
     }
   }
 
-  #note(origin: string, reason: string): void {
-    if (isNeverSent(reason)) this.#refused.set(origin, reason);
+  #note(origin: string, error: unknown): void {
+    if (isNeverSent(error)) this.#refused.set(origin, error);
     else this.#wasConnected = true;
     if (this.#wasConnected || this.#refused.size < this.#count) return;
     this.#gone.abort(unreachableError(this.#refused));

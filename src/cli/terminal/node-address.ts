@@ -1,6 +1,7 @@
 /** Parses node addresses and tokens, and creates the errors for unreachable nodes and invalid responses. */
 import type { z } from 'zod';
-import { isUntrusted } from '../../client/failures.ts';
+import { ProxyError } from '../../base/env-proxy.ts';
+import { isUntrusted, reasonOf, toQuorateError } from '../../client/failures.ts';
 import { unquote } from '../../config/env-value.ts';
 import { parseNodeUrl } from '../../config/values.ts';
 import { CommandError, EXIT } from './exit.ts';
@@ -41,9 +42,13 @@ export function readToken(token: string | undefined): string | undefined {
 
 /**
  * Creates the error for the case that no node is reachable.
- * @param reasons the connection error of each address that was tried
+ * @param errors the connection error of each address that was tried
  */
-export function unreachableError(reasons: ReadonlyMap<string, string>): CommandError {
+export function unreachableError(errors: ReadonlyMap<string, unknown>): CommandError {
+  const proxied = [...errors].find(([, error]) => error instanceof ProxyError);
+  if (proxied !== undefined)
+    return new CommandError(EXIT.unreachable, toQuorateError(...proxied).detail);
+  const reasons = new Map([...errors].map(([at, error]) => [at, reasonOf(error)]));
   const causes = [...reasons].map(([at, reason]) => `${at} (${reason})`).join(', ');
   const detail = [...reasons.values()].some(isUntrusted)
     ? `the certificate of ${causes} is not trusted here; name the file of its authority in NODE_EXTRA_CA_CERTS`

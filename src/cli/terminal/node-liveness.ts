@@ -1,5 +1,6 @@
 /** Checks whether the node recorded in a data directory is still running. */
 import { connect } from '../../client/client.ts';
+import { WITHOUT_PROXY } from '../../client/environment.ts';
 import { isUntrusted, reasonOf } from '../../client/failures.ts';
 import type { RunningNode } from '../../log/store/node-file.ts';
 
@@ -27,7 +28,7 @@ function isProcess(pid: number): boolean {
 }
 
 async function respondsToLivez(url: string): Promise<boolean> {
-  const node = connect(url, { timeoutMs: LIVENESS_TIMEOUT_MS });
+  const node = connect(url, { ...WITHOUT_PROXY, timeoutMs: LIVENESS_TIMEOUT_MS });
   try {
     await node.request({ method: 'GET', path: '/livez' }, { retry: false });
     return true;

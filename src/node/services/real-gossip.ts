@@ -18,6 +18,8 @@ import { NO_NETWORK, type RelayLink } from '../../protocols/swim/network.ts';
 import type { Relays } from '../../protocols/swim/relay.ts';
 import { GossipSockets } from '../../protocols/swim/sockets.ts';
 import { formatEndpoint, isLoopback, parseAddress } from '../../protocols/transport/address.ts';
+import { readProxyChoice } from '../../base/env-proxy.ts';
+import { dialThrough } from '../../base/proxy-websocket.ts';
 import { realClock } from '../../base/real-clock.ts';
 
 export interface RealGossipOptions extends Pick<
@@ -157,10 +159,18 @@ async function findSourceAddress({ host }: HostAndPort): Promise<readonly string
   }
 }
 
+/** How long a proxy may take to open the tunnel to a relay. */
+const TUNNEL_MS = 10_000;
+
 function dial(url: string): RelayLink {
   const { origin, pathname } = new URL(url);
   const target = origin.replace(/^http/, 'ws') + pathname.replace(/\/$/, '') + RELAY_ROUTE;
+  const options = { perMessageDeflate: false, maxPayload: STREAM_BYTES_MAX };
   return relayLink(
-    new WebSocket(target, { perMessageDeflate: false, maxPayload: STREAM_BYTES_MAX }),
+    dialThrough(readProxyChoice(process), {
+      url: target,
+      timeout: TUNNEL_MS,
+      create: (route) => new WebSocket(target, { ...options, ...route }),
+    }),
   );
 }

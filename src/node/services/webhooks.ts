@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import type { Logger } from 'pino';
 import { withTimeout } from '../../base/deadline.ts';
+import { readProxyChoice } from '../../base/env-proxy.ts';
 import { setSecretEncryption } from '../../api/endpoint/proposal.ts';
 import type { WebhookConfig } from '../../config/webhooks.ts';
 import {
@@ -53,7 +54,8 @@ export class WebhookService {
     if (keyring !== undefined) setSecretEncryption(main, { keyring, allow });
     const clock = realClock;
     const resolve = (host: string) => lookup(host, { all: true });
-    const posting = { allow, timeout, clock, resolve, userAgent: `quorate/${VERSION}` };
+    const proxies = readProxyChoice(process);
+    const posting = { allow, timeout, clock, resolve, proxies, userAgent: `quorate/${VERSION}` };
     const onError = (err: unknown): void => logger.error({ loop: 'webhooks', err }, 'loop_failed');
     this.#keyring = keyring;
     this.#deliveries = new Deliveries({

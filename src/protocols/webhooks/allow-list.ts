@@ -37,6 +37,11 @@ export function allowsAddress(list: AllowList, text: string): boolean {
   return isPublic(address) || list.some((entry) => covers(entry, address));
 }
 
+/** Reports whether the list allows every address, so that a listed name need not be resolved to be checked. */
+export function allowsEveryAddress(list: AllowList): boolean {
+  return list.includes('0.0.0.0/0') && list.includes('::/0');
+}
+
 function allowsLiteral(list: AllowList, text: string): boolean {
   return list.includes('*')
     ? allowsAddress(list, text)

@@ -3,11 +3,14 @@
  * response body.
  */
 import type { LookupAddress } from 'node:dns';
-import { type IncomingMessage, request as http } from 'node:http';
+import { type IncomingMessage, request as http, type RequestOptions } from 'node:http';
 import { request as https } from 'node:https';
-import type { LookupFunction } from 'node:net';
+import { isIP, type LookupFunction } from 'node:net';
+import { withTimeout } from '../../base/deadline.ts';
+import { hostOf, type ProxyChoice, ProxyError } from '../../base/env-proxy.ts';
+import type { ProxyRoute } from '../../base/proxy-tunnel.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { type AllowList, allowsAddress, refusalOfUrl } from './allow-list.ts';
+import { type AllowList, allowsAddress, allowsEveryAddress, refusalOfUrl } from './allow-list.ts';
 import type { Message } from './message.ts';
 
 export interface Attempt {
@@ -23,34 +26,88 @@ export interface PostingOptions {
   readonly userAgent: string;
   readonly clock: Clock;
   readonly resolve: (host: string) => Promise<readonly LookupAddress[]>;
+  readonly proxies?: ProxyChoice | undefined;
 }
 
 /** An error whose message is safe to record. For any other error, only the code is recorded. */
 class DeliveryError extends Error {}
 
-export function post(
+/** How a request connects. */
+interface Route extends Omit<ProxyRoute, 'options'> {
+  readonly options: RequestOptions;
+}
+
+export async function post(
   options: PostingOptions,
   url: URL,
   message: Message,
   signal: AbortSignal,
 ): Promise<Attempt> {
-  const { allow, clock, timeout, userAgent } = options;
-  const refusal = refusalOfUrl(allow, url);
-  if (refusal !== undefined) return Promise.resolve({ error: refusal });
+  const refusal = refusalOfUrl(options.allow, url);
+  if (refusal !== undefined) return { error: refusal };
+  return findRoute(options, url, signal).then(
+    (route) => send(options, url, message, { ...route, options: { ...route.options, signal } }),
+    (error: Error) => ({ error: describeError(error) }),
+  );
+}
+
+async function findRoute(options: PostingOptions, url: URL, signal: AbortSignal): Promise<Route> {
+  const proxy = options.proxies?.(url);
+  // Use a new connection, because a pooled connection has not passed the allow-list check.
+  if (proxy === undefined)
+    return { options: { agent: false, lookup: guardedLookup(options) }, headers: {} };
+  const { clock, timeout } = options;
+  const { openRoute } = await import('../../base/proxy-tunnel.ts');
+  const limit = { clock, within: timeout, otherwise: undefined };
+  const addresses = await withTimeout(addressesForProxy(options, hostOf(url)), limit);
+  if (addresses === undefined) throw new DeliveryError(`no DNS answer within ${timeout} ms`);
+  return firstRoute(addresses, (address) => openRoute({ proxy, url, address, timeout, signal }));
+}
+
+/**
+ * Returns what the proxy is asked to connect to. A name is resolved and checked here, because the proxy might resolve it
+ * to an address that is not allowed.
+ */
+async function addressesForProxy(options: PostingOptions, host: string): Promise<string[]> {
+  if (isIP(host) !== 0 || allowsEveryAddress(options.allow)) return [host];
+  const found = await allowedAddresses(options, host).catch((error: NodeJS.ErrnoException) => {
+    if (error instanceof DeliveryError) throw error;
+    throw new DeliveryError(
+      `${host} cannot be resolved here (${error.code}); to leave its address to the proxy, add 0.0.0.0/0,::/0 to the setting WEBHOOK_ALLOW`,
+    );
+  });
+  // The proxy may lack IPv4 or IPv6, so try one address of each family.
+  return found
+    .filter(({ family }, at) => found.findIndex((other) => other.family === family) === at)
+    .map(({ address }) => address);
+}
+
+function firstRoute(
+  addresses: readonly string[],
+  open: (address: string) => Promise<Route>,
+): Promise<Route> {
+  const [first, ...others] = addresses;
+  const route = open(String(first));
+  return others.length === 0 ? route : route.catch(() => firstRoute(others, open));
+}
+
+function send(
+  { clock, timeout, userAgent }: PostingOptions,
+  url: URL,
+  message: Message,
+  route: Route,
+): Promise<Attempt> {
   return new Promise((resolve) => {
     const request = (url.protocol === 'https:' ? https : http)(url, {
       method: 'POST',
-      headers: { ...message.headers, 'user-agent': userAgent },
-      // Use a new connection, because a pooled connection has not passed the allow-list check.
-      agent: false,
-      lookup: guardedLookup(options),
-      signal,
+      headers: { ...message.headers, ...route.headers, 'user-agent': userAgent },
+      ...route.options,
     });
     const cancel = clock.after(timeout, () =>
       request.destroy(new DeliveryError(`no answer within ${timeout} ms`)),
     );
     request.on('response', (response) => {
-      resolve(attemptOf(response, clock.now()));
+      resolve(attemptOf(response, clock.now(), route));
       // Only the status and headers matter, and the body may never end.
       response.destroy();
     });
@@ -91,14 +148,22 @@ async function allowedAddresses(
   return [first, ...others];
 }
 
-function attemptOf({ statusCode, headers }: IncomingMessage, now: number): Attempt {
+function attemptOf(
+  { statusCode, headers }: IncomingMessage,
+  now: number,
+  { forwarder }: Route,
+): Attempt {
   const kind = Math.floor(Number(statusCode) / 100);
   if (kind === 2) return { error: null };
   const advice = kind === 3 ? '; redirects are not followed, so put the final URL' : '';
   return {
-    error: `the receiver answered ${statusCode}${advice}`,
+    error: `${responderOf(forwarder)} answered ${statusCode}${advice}`,
     retryAfter: parseRetryAfter(headers['retry-after'] ?? '0', now),
   };
+}
+
+function responderOf(forwarder: string | undefined): string {
+  return forwarder === undefined ? 'the receiver' : `the receiver or ${forwarder}`;
 }
 
 /** Parses `Retry-After`, which holds either seconds or a date. */
@@ -108,7 +173,7 @@ function parseRetryAfter(text: string, now: number): Milliseconds {
 }
 
 function describeError(error: NodeJS.ErrnoException): string {
-  return error instanceof DeliveryError
+  return error instanceof DeliveryError || error instanceof ProxyError
     ? error.message
     : `the request failed: ${error.code ?? error.name}`;
 }
