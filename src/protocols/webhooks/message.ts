@@ -6,6 +6,7 @@ import type {
   Format,
   WebhookEvent,
 } from '../../projections/webhooks/events.ts';
+import { BENCH_SENTENCES } from '../../projections/webhooks/bench-events.ts';
 import type { OutboxRow, WebhookRow } from '../../projections/webhooks/outbox.ts';
 
 const SECRET_PREFIX = 'whsec_';
@@ -82,6 +83,7 @@ function escapeForSlack(text: string): string {
 }
 
 const SENTENCES: { readonly [Type in EventType]: (data: EventData[Type]) => string } = {
+  ...BENCH_SENTENCES,
   training_triggered: ({ config, work_id }) => `Training of ${config} is queued as ${work_id}.`,
   training_started: ({ config, node_id }) => `Training of ${config} started on ${node_id}.`,
   training_complete: ({ config, elo }) =>
