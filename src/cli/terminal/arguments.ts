@@ -100,12 +100,18 @@ export const parseJsonObject = createParser(`a JSON object like '{"steps": 100}'
   return isContainer(value) && !Array.isArray(value) ? (value as JsonObject) : undefined;
 });
 
-interface Gpus {
+export interface Gpus {
   readonly model: string;
   readonly count: number;
 }
 
 export const parseGpus = createParser('one GPU model with their number, like 8xH100', readGpus);
+
+/** Parses the GPUs of this machine. `auto` leaves them to be detected. */
+export const parseGpusOrAuto = createParser<Gpus | 'auto'>(
+  'one GPU model with their number, like 8xH100, or auto',
+  (text) => (/^auto$/i.test(text) ? 'auto' : readGpus(text)),
+);
 
 /**
  * The accepted GPU notations. The first match wins. Model names can also contain digits and X, as in `RTX 4090`,

@@ -3,7 +3,7 @@
  */
 import { connect, type QuorateError } from '../../client/client.ts';
 import { isTransient } from '../../client/retry-policy.ts';
-import { HostMonitor } from '../../node/services/host-load.ts';
+import { HostMonitor, type HostMonitorOptions } from '../../node/services/host-load.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 import type { Registration } from '../../protocols/fleet/registration.ts';
@@ -12,35 +12,41 @@ import type { Invocation } from '../terminal/screen.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
 import { wrapClientError } from './client-error.ts';
 import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
+import { type GpuFlag, GpuOffer } from './gpu-offer.ts';
 import { HeartbeatLoop } from './heartbeat-loop.ts';
 import { onTerminate } from './signals.ts';
 
 export interface MachineOptions {
   readonly as?: string;
-  readonly gpu?: { readonly model: string; readonly count: number };
+  readonly gpu?: { readonly model: string; readonly count: number } | undefined;
   /** CPUs, in thousandths. */
-  readonly cpus?: number;
+  readonly cpus?: number | undefined;
   /** Memory in MiB. */
-  readonly memory?: number;
+  readonly memory?: number | undefined;
   readonly role?: readonly string[];
   readonly datacenter?: string;
   readonly address?: readonly string[];
 }
 
-export interface AgentOptions extends MachineOptions, GossipFlags {
+export interface AgentOptions extends Omit<MachineOptions, 'gpu'>, GossipFlags {
+  readonly gpu?: GpuFlag;
   readonly join: readonly string[];
   readonly token?: string;
 }
 
-export async function startAgent({ screen }: Invocation, options: AgentOptions): Promise<Exit> {
+export async function startAgent(
+  { screen, env }: Invocation,
+  options: AgentOptions,
+): Promise<Exit> {
   const urls = options.join.map(readAddress);
   const client = connect(urls, { token: readToken(options.token) });
-  const machine = new HostMonitor(process.cwd());
+  const tell = (line: string): void => screen.printStderr(line);
+  const { gpu, readGpus } = await detectGpus(options.gpu, env);
+  const machine = new HostMonitor(process.cwd(), { cpuMilli: options.cpus, readGpus });
   const stop = new AbortController();
   const forget = onTerminate(() => stop.abort());
   const ended = screen.ignoreClosedStdout();
-  const node = registrationOf(machine, { role: ['agent'], ...options });
-  const tell = (line: string): void => screen.printStderr(line);
+  const node = registrationOf(machine, { role: ['agent'], ...options, gpu });
   const gossiping = new GossipRunner({ ...options, node_id: node.node_id, urls, tell });
   const reporting = new HeartbeatLoop({
     client,
@@ -61,6 +67,20 @@ export async function startAgent({ screen }: Invocation, options: AgentOptions):
     forget();
     ended();
   }
+}
+
+/** An agent hands out no GPUs. It therefore reserves none, and registers a given count as it is. */
+async function detectGpus(
+  flag: GpuFlag | undefined,
+  env: NodeJS.ProcessEnv,
+): Promise<Pick<MachineOptions, 'gpu'> & Pick<HostMonitorOptions, 'readGpus'>> {
+  if (flag === undefined) return {};
+  const offer = await GpuOffer.detect(flag, env, realClock);
+  const devices = offer.choose(offer.candidates);
+  return {
+    gpu: flag === 'auto' ? offer.describe(devices) : flag,
+    readGpus: offer.meterFor(devices),
+  };
 }
 
 /**

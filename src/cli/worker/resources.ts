@@ -1,17 +1,25 @@
 /** The GPUs, CPUs and memory that a worker offers, and the flags that set them. */
-import { availableParallelism, totalmem } from 'node:os';
 import type { Command } from 'commander';
-import { parseList } from '../../base/quantities.ts';
+import { realClock } from '../../base/real-clock.ts';
 import type { WorkFilter } from '../../client/client.ts';
-import { HostMonitor } from '../../node/services/host-load.ts';
-import { parseCpus, parseGpus, parseMemory } from '../terminal/arguments.ts';
+import { HostMonitor, type HostMonitorOptions } from '../../node/services/host-load.ts';
+import { parseCpus, parseGpusOrAuto, parseMemory } from '../terminal/arguments.ts';
 import type { MachineOptions } from './agent.ts';
+import { type GpuFlag, GpuOffer } from './gpu-offer.ts';
+import { GpuRecords, recordDirectory } from './gpu-records.ts';
+import { GpuReservation } from './gpu-reservation.ts';
 
-export type ResourceFlags = Pick<MachineOptions, 'gpu' | 'cpus' | 'memory'>;
+export interface ResourceFlags extends Pick<MachineOptions, 'cpus' | 'memory'> {
+  readonly gpu?: GpuFlag;
+}
 
 export function addResourceOptions(command: Command, purpose = ''): Command {
   return command
-    .option('--gpu <model>', 'GPUs of this node, like H100 or 8xH100', parseGpus)
+    .option(
+      '--gpu <model>',
+      'GPUs of this node, like H100 or 8xH100, or auto to ask nvidia-smi',
+      parseGpusOrAuto,
+    )
     .option('--cpus <number>', `CPUs${purpose} (default: all)`, parseCpus)
     .option('--memory <size>', `memory${purpose}, like 64GiB (default: all)`, parseMemory);
 }
@@ -36,22 +44,56 @@ export interface ResourceRequest {
   readonly tell: (line: string) => void;
 }
 
-export async function acquireResources({ flags, env }: ResourceRequest): Promise<Resources> {
-  const { gpu, cpus, memory } = flags;
-  const devices = parseList(env['CUDA_VISIBLE_DEVICES'] ?? '');
-  const resources = {
-    cpu_milli: cpus ?? availableParallelism() * 1000,
-    memory_mib: memory ?? Math.floor(totalmem() / 2 ** 20),
-  };
+/** @throws CommandError if `--gpu` is given and cannot be satisfied. */
+export async function acquireResources(request: ResourceRequest): Promise<Resources> {
+  const { cpus, memory } = request.flags;
+  const { gpu, readGpus, ...controls } = await acquireGpus(request);
+  const machine = new HostMonitor(process.cwd(), { cpuMilli: cpus, readGpus });
+  const { cpu_milli, memory_mib } = machine.resources;
   return {
-    filter: { gpu, resources },
-    registration: flags,
-    machine: new HostMonitor(process.cwd()),
+    filter: { gpu, resources: { cpu_milli: cpus ?? cpu_milli, memory_mib: memory ?? memory_mib } },
+    registration: { gpu, cpus, memory },
+    machine,
+    ...controls,
+  };
+}
+
+type AcquiredGpus = Pick<Resources, 'variablesFor' | 'holdFor' | 'release'> &
+  Pick<MachineOptions, 'gpu'> &
+  Pick<HostMonitorOptions, 'readGpus'>;
+
+const NO_GPUS: AcquiredGpus = {
+  variablesFor: () => ({}),
+  holdFor: () => () => undefined,
+  release: () => Promise.resolve(),
+};
+
+async function acquireGpus({ flags, env, tell }: ResourceRequest): Promise<AcquiredGpus> {
+  if (flags.gpu === undefined) return NO_GPUS;
+  const offer = await GpuOffer.detect(flags.gpu, env, realClock);
+  const records = new GpuRecords(recordDirectory(env));
+  const reservation = new GpuReservation({
+    offer,
+    records,
+    clock: realClock,
+    random: Math.random,
+    tell,
+  });
+  const devices = await reservation.acquire();
+  const gpu = offer.describe(devices);
+  const names = devices.map(({ name }) => name);
+  for (const line of offer.warningsFor(devices)) tell(line);
+  if (gpu !== undefined)
+    tell(`this worker has ${gpu.count}x${gpu.model}: devices ${names.join(',')}`);
+  return {
+    gpu,
+    readGpus: offer.meterFor(devices),
+    // An empty value hides all GPUs. With one slot, an item without GPUs has no neighbour to disturb.
     variablesFor: (gpus) =>
-      gpus.length > 0
-        ? { CUDA_VISIBLE_DEVICES: gpus.map((index) => devices[index] ?? index).join(',') }
+      gpus.length > 0 || flags.slots > 1
+        ? { CUDA_VISIBLE_DEVICES: gpus.flatMap((index) => names[index] ?? []).join(',') }
         : {},
-    holdFor: () => () => undefined,
-    release: () => Promise.resolve(),
+    holdFor: (pid) => reservation.holdFor(pid),
+    release: async () => reservation.release(),
   };
 }

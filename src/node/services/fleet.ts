@@ -6,6 +6,7 @@ import { type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { Fleet } from '../../protocols/fleet/fleet.ts';
 import { type Registration, mergeRegistration } from '../../protocols/fleet/registration.ts';
+import { forOlderNodes, type Report } from '../../protocols/fleet/report.ts';
 import { Reporter } from '../../protocols/fleet/reporter.ts';
 import { GossipService, type GossipServiceOptions } from './gossip.ts';
 import { HostMonitor } from './host-load.ts';
@@ -14,6 +15,8 @@ import { VERSION } from '../../base/version.ts';
 
 /** The first rules version that supports fleet nodes. */
 const RULES_MIN = 2;
+/** The first rules version under which every leader accepts all fields of a report. */
+const RULES_FULL_REPORTS = 3;
 
 export interface FleetServiceOptions extends GossipServiceOptions {
   /** Returns this node's URL once it is listening. */
@@ -59,7 +62,15 @@ export class FleetService {
   }
 
   get served(): Pick<ServedNode, 'fleet' | 'swim'> {
-    return { fleet: this.#fleet, swim: this.#swim };
+    const fleet = this.#fleet;
+    return {
+      fleet: {
+        intervalMs: fleet.intervalMs,
+        loadOf: (node_id) => fleet.loadOf(node_id),
+        report: (node_id, report) => fleet.report(node_id, this.#forLeader(report)),
+      },
+      swim: this.#swim,
+    };
   }
 
   start(): void {
@@ -77,6 +88,12 @@ export class FleetService {
 
   loops(): readonly LoopStatus[] {
     return [...this.#fleet.loops(), this.#reporting.status(), ...this.#swim.loops()];
+  }
+
+  /** Until an upgrade is finished, the leader may run a release that would refuse a forwarded report as a whole. */
+  #forLeader(report: Report): Report {
+    const isUpgraded = rulesInForce(this.#options.main.machine.tables) >= RULES_FULL_REPORTS;
+    return isUpgraded ? report : forOlderNodes(report);
   }
 
   #reporter(): Reporter {

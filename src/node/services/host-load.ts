@@ -1,40 +1,44 @@
-/** Reads the resources and the current load of this machine. */
-import { randomInt } from 'node:crypto';
-import { statfs } from 'node:fs/promises';
-import * as os from 'node:os';
+/** Reads the resources and the current load of this machine, or of the part of it that this process may use. */
 import type { Load, Report } from '../../protocols/fleet/report.ts';
-
-interface Ticks {
-  readonly idle: number;
-  readonly all: number;
-}
-
-/** The OS functions that this module uses. Tests replace them. */
-export type System = Pick<
-  typeof os,
-  'cpus' | 'freemem' | 'totalmem' | 'loadavg' | 'hostname' | 'networkInterfaces'
-> & {
-  /**
-   * A random number that distinguishes this process from earlier ones. The PID cannot, because it is the same after
-   * each start in a container.
-   */
-  readonly process: number;
-};
-
-const REAL: System = { ...os, process: randomInt(2 ** 47) };
+import { Cgroups } from './cgroup.ts';
+import { CpuMeter } from './host-cpu.ts';
+import { MemoryMeter } from './host-memory.ts';
+import { REAL_SYSTEM, type System } from './host-system.ts';
+import { Sampler } from './sampler.ts';
 
 const MIB = 2 ** 20;
 
+/** Shares from 0 to 1. NaN if the driver does not report the value. */
+export interface GpuUse {
+  readonly busy: number;
+  readonly memory: number;
+}
+
+export interface HostMonitorOptions {
+  /** The CPUs that the machine is registered with, in thousandths. Default: all that are usable. */
+  readonly cpuMilli?: number | undefined;
+  readonly readGpus?: (() => Promise<GpuUse>) | undefined;
+  readonly system?: System;
+}
+
 export class HostMonitor {
   readonly #system: System;
-  /** A path on the disk whose usage is reported. */
-  readonly #path: string;
-  #ticks: Ticks;
+  readonly #cpuMilli: number;
+  readonly #cpu: CpuMeter;
+  readonly #memory: MemoryMeter;
+  readonly #disk: Sampler<number>;
+  readonly #gpus: Sampler<GpuUse>;
 
-  constructor(path: string, system: System = REAL) {
-    this.#path = path;
+  /** @param path a path on the disk whose usage is reported */
+  constructor(path: string, options: HostMonitorOptions = {}) {
+    const { system = REAL_SYSTEM, cpuMilli, readGpus } = options;
+    const cgroups = new Cgroups(system.readText);
     this.#system = system;
-    this.#ticks = ticksOf(system);
+    this.#cpu = new CpuMeter(system, cgroups);
+    this.#memory = new MemoryMeter(system, cgroups);
+    this.#disk = new Sampler(system.clock, () => readDisk(system, path));
+    this.#gpus = new Sampler(system.clock, async () => readGpus?.());
+    this.#cpuMilli = cpuMilli ?? this.resources.cpu_milli;
   }
 
   /** Identifies the machine and the process in heartbeats. */
@@ -49,23 +53,27 @@ export class HostMonitor {
 
   get resources(): { readonly cpu_milli: number; readonly memory_mib: number } {
     return {
-      cpu_milli: this.#system.cpus().length * 1000,
-      memory_mib: Math.floor(this.#system.totalmem() / MIB),
+      cpu_milli: Math.round(this.#cpu.count * 1000),
+      memory_mib: Math.floor(this.#memory.limit / MIB),
     };
   }
 
-  /** Returns the current load. CPU usage is averaged since the previous call. */
+  /** Returns the current load. CPU usage is averaged since the previous call. A disk that cannot be measured is 0. */
   async load(): Promise<Load> {
-    const { freemem, totalmem, loadavg } = this.#system;
-    const before = this.#ticks;
-    this.#ticks = ticksOf(this.#system);
-    const all = this.#ticks.all - before.all;
+    const { busy, loadPerCpu } = this.#cpu.read();
+    const [memory, disk = 0, gpus] = await Promise.all([
+      this.#memory.read(),
+      this.#disk.read(),
+      this.#gpus.read(),
+    ]);
+    // The leader divides the load average by the registered CPUs, so a part of a machine reports its share of it.
+    const cpus = Math.min(this.#cpuMilli / 1000, this.#cpu.count);
     return {
-      cpu_percent: percent(all - (this.#ticks.idle - before.idle), all),
-      memory_percent: percent(totalmem() - freemem(), totalmem()),
-      disk_percent: await diskPercent(this.#path),
-      load_average_1m: tenths(loadavg()[0] ?? 0),
-      gpu_percent: null,
+      cpu_percent: percent(busy),
+      memory_percent: percent(memory),
+      disk_percent: percent(disk),
+      load_average_1m: Math.round(loadPerCpu * cpus * 100) / 100,
+      ...gpuFields(gpus),
     };
   }
 
@@ -78,29 +86,22 @@ export class HostMonitor {
   }
 }
 
-function ticksOf({ cpus }: System): Ticks {
-  const times = cpus().map((cpu) => cpu.times);
-  const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
+/** Returns the used share as `df` counts it: blocks that are reserved for root are neither used nor available. */
+async function readDisk({ statfs }: System, path: string): Promise<number> {
+  const { blocks, bfree, bavail } = await statfs(path);
+  return (blocks - bfree) / (blocks - bfree + bavail);
+}
+
+const UNKNOWN_GPU_USE: GpuUse = { busy: Number.NaN, memory: Number.NaN };
+
+function gpuFields(use = UNKNOWN_GPU_USE): Pick<Load, 'gpu_percent' | 'gpu_memory_percent'> {
   return {
-    idle: sum(times.map(({ idle }) => idle)),
-    all: sum(times.flatMap((time) => Object.values(time))),
+    gpu_percent: Number.isNaN(use.busy) ? null : percent(use.busy),
+    ...(!Number.isNaN(use.memory) && { gpu_memory_percent: percent(use.memory) }),
   };
 }
 
-async function diskPercent(path: string): Promise<number> {
-  try {
-    const { blocks, bavail } = await statfs(path);
-    return percent(blocks - bavail, blocks);
-  } catch {
-    // Report 0 if the disk cannot be measured, so that the other values are still sent.
-    return 0;
-  }
-}
-
-function percent(part: number, whole: number): number {
-  return whole <= 0 ? 0 : tenths(Math.min(100, Math.max(0, (100 * part) / whole)));
-}
-
-function tenths(number: number): number {
-  return Math.round(number * 10) / 10;
+/** Converts a share into a percentage with one decimal. NaN becomes 0. */
+function percent(share: number): number {
+  return Math.round(Math.min(1, Math.max(0, share || 0)) * 1000) / 10;
 }

@@ -12,6 +12,9 @@ export const LOAD = z.strictObject({
   disk_percent: PERCENT.default(0).describe('The used share of its disk, in percent.'),
   load_average_1m: LOAD_AVERAGE.default(0).describe('The load average of the last minute.'),
   gpu_percent: PERCENT.nullable().default(null).describe('Busy GPUs, in percent; null: not known.'),
+  gpu_memory_percent: PERCENT.optional().describe(
+    'Used GPU memory, in percent; left out if not known.',
+  ),
 });
 export type Load = Readonly<z.output<typeof LOAD>>;
 
@@ -31,6 +34,12 @@ export const REPORT = z.strictObject({
     .describe('The process stops on purpose: this is its last report.'),
 });
 export type Report = Readonly<z.output<typeof REPORT>>;
+
+/** Returns the report without the fields that releases before rules version 3 refuse. */
+export function forOlderNodes(report: Report): Report {
+  const { gpu_memory_percent: _newer, ...load } = report.load;
+  return { ...report, load };
+}
 
 /** The load percentage per unit of load average, for a node whose CPU count is unknown. */
 const PERCENT_PER_LOAD = 10;

@@ -10,7 +10,10 @@
  * Agents, workers and voters all use this class. They differ only in how they reach the service.
  */
 import type { HeartbeatResult } from './fleet.ts';
-import type { Load, Report } from './report.ts';
+import { forOlderNodes, type Load, type Report } from './report.ts';
+
+/** How many reports leave out the newer fields after a node has refused them. Ten minutes at the default interval. */
+export const OLDER_REPORTS = 120;
 
 export interface ReporterOptions {
   /** The machine name and process id included in every report. */
@@ -27,6 +30,7 @@ export interface ReporterOptions {
 export class Reporter {
   readonly #options: ReporterOptions;
   #isRegistered = false;
+  #olderReportsLeft = 0;
 
   constructor(options: ReporterOptions) {
     this.#options = options;
@@ -56,6 +60,19 @@ export class Reporter {
 
   async #sendReport(part: Pick<Report, 'leaves'>): Promise<HeartbeatResult> {
     const { origin, load, report } = this.#options;
-    return report({ ...origin, ...part, load: await load() });
+    const full = { ...origin, ...part, load: await load() };
+    if (this.#olderReportsLeft > 0) {
+      this.#olderReportsLeft--;
+      return report(forOlderNodes(full));
+    }
+    return report(full).catch((error: unknown) => {
+      if (full.load.gpu_memory_percent === undefined || !isInvalid(error)) throw error;
+      this.#olderReportsLeft = OLDER_REPORTS;
+      return report(forOlderNodes(full));
+    });
   }
+}
+
+function isInvalid(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && error.code === 'validation-failed';
 }
