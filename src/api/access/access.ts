@@ -7,6 +7,8 @@
  *  neither ──────────────▶ HTTP_ANONYMOUS ─┘      └─ none ─▶ 401
  * ```
  *
+ * The token of a machine has no role, and passes only where `admitsMachines` is set.
+ *
  * A node without tokens admits every caller and listens only on loopback.
  */
 import type { IncomingHttpHeaders } from 'node:http';
@@ -14,7 +16,8 @@ import type { Clock } from '../../base/time.ts';
 import type { Role } from '../../projections/machine/projection.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { checkLocalHost, type HostCheck } from './host.ts';
-import { type Caller, LOCAL_CALLER, permits } from './roles.ts';
+import { beyondMachine } from './machine-rights.ts';
+import { type Audience, type Caller, LOCAL_CALLER, permits } from './roles.ts';
 import { Sessions } from './sessions.ts';
 import { type Credential, type KnownCredential, TokenTable } from './tokens.ts';
 import { AuthThrottle } from './auth-throttle.ts';
@@ -33,11 +36,11 @@ export type Admission =
 export interface Access {
   /** Whether this node requires tokens. */
   readonly required: boolean;
-  /** Admits the request if its caller has at least the role `needed`. A null role admits every request. */
-  admit(asking: AccessRequest, needed: Role | null): Admission;
+  /** Admits the request if its caller belongs to the audience. */
+  admit(asking: AccessRequest, audience: Audience): Admission;
   /** Identifies the caller. Rejects invalid tokens and cross-site requests. */
   identify(asking: AccessRequest): Admission;
-  /** Reports whether the caller's token is still listed with the same role. */
+  /** Reports whether the caller's token is still listed with the same rights. */
   isCurrent(caller: Caller): boolean;
   /** Exchanges a token for a Set-Cookie header. A node that requires no tokens returns no cookie. */
   signIn(token: string, asking: AccessRequest): SignInResult;
@@ -96,11 +99,11 @@ export class TokenAccess implements Access {
     this.#table = new TokenTable(credentials, this.#options.key);
   }
 
-  admit(asking: AccessRequest, needed: Role | null): Admission {
-    if (needed === null) return ANYBODY;
+  admit(asking: AccessRequest, audience: Audience): Admission {
+    if (audience.role === null) return ANYBODY;
     const identified = this.identify(asking);
     if (identified.kind === 'refused') return identified;
-    const obstacle = authorize(identified.caller, needed);
+    const obstacle = checkAudience(identified.caller, audience);
     return obstacle === undefined ? identified : rejectAdmission(obstacle);
   }
 
@@ -113,8 +116,9 @@ export class TokenAccess implements Access {
       : this.#identifyByToken(token, asking.address);
   }
 
-  isCurrent({ mark, role }: Caller): boolean {
-    return mark === undefined || this.#table.findByMark(mark)?.role === role;
+  isCurrent({ mark, role, node }: Caller): boolean {
+    const known = this.#table.findByMark(mark);
+    return known === undefined ? mark === undefined : known.role === role && known.node === node;
   }
 
   signIn(token: string, { headers, address }: AccessRequest): SignInResult {
@@ -122,6 +126,8 @@ export class TokenAccess implements Access {
     if (strange !== undefined) return rejectAdmission(problem('forbidden', strange));
     const found = this.#identifyByToken(token, address);
     if (found.kind === 'refused') return found;
+    const { node } = found.caller;
+    if (node !== undefined) return rejectAdmission(beyondMachine(node, 'sign in to the dashboard'));
     const cookie = this.#sessions.begin(String(found.caller.mark), isSecure(headers));
     return { kind: 'signed-in', caller: found.caller, cookie };
   }
@@ -164,8 +170,8 @@ const WRONG_TOKEN = problem(
 );
 const ANYBODY: Admission = { kind: 'admitted', caller: { actor: null, role: null } };
 
-function callerOf({ actor, role, mark }: KnownCredential): Caller {
-  return { actor, role, mark };
+function callerOf({ actor, role, node, mark }: KnownCredential): Caller {
+  return { actor, role, node, mark };
 }
 
 function rejectAdmission(found: Problem): Extract<Admission, { readonly kind: 'refused' }> {
@@ -185,9 +191,22 @@ function isSecure({ origin = '' }: AccessRequest['headers']): boolean {
   return origin.startsWith('https:');
 }
 
+/** Returns a 401 or 403 problem unless the caller belongs to the audience of an endpoint. */
+export function checkAudience(
+  caller: Caller,
+  { role, admitsMachines }: Audience,
+): Problem | undefined {
+  const isAdmittedMachine = caller.node !== undefined && admitsMachines === true;
+  return role === null || isAdmittedMachine ? undefined : authorize(caller, role);
+}
+
 /** Returns a 401 or 403 problem if the caller lacks the role `needed`, and undefined otherwise. */
 export function authorize(caller: Caller, needed: Role): Problem | undefined {
   if (permits(caller.role, needed)) return undefined;
+  if (caller.node !== undefined)
+    return beyondMachine(caller.node, `do what needs the role ${needed}`, {
+      required_role: needed,
+    });
   return caller.actor === null ? tokenNeeded(needed) : roleNeeded(caller, needed);
 }
 

@@ -7,10 +7,20 @@ export const ROLES = ['reader', 'worker', 'operator', 'admin'] as const satisfie
 export interface Caller {
   /** The name recorded in the caller's log entries, or null if the caller sent no token. */
   readonly actor: string | null;
-  /** The caller's role, or null if the caller may use only public endpoints. */
+  /** The caller's role, or null if the caller sent no token or the token of a machine. */
   readonly role: Role | null;
+  /** The machine that the token is confined to (`machine-rights.ts`). */
+  readonly node?: string | undefined;
   /** An HMAC that identifies the token without revealing it. Absent if the caller sent no token. */
   readonly mark?: string;
+}
+
+/** The callers that an endpoint admits. */
+export interface Audience {
+  /** The minimum role. Null makes the endpoint public, even if the node requires tokens. */
+  readonly role: Role | null;
+  /** Whether the endpoint also admits the tokens of machines. It must then confine them itself. */
+  readonly admitsMachines?: boolean | undefined;
 }
 
 /** The caller on a node without tokens. Such a node listens only on loopback and trusts every local process. */

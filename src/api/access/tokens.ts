@@ -4,15 +4,20 @@
  * ```
  * [
  *   {"actor": "gpu-7", "role": "worker", "token_sha256": "9f86d0…"},     the SHA-256 of the token, in hex
- *   {"actor": "ana", "role": "admin", "token": "a-long-random-text"}      or the token itself
+ *   {"actor": "ana", "role": "admin", "token": "a-long-random-text"},     or the token itself
+ *   {"node": "gpu-8", "token_sha256": "60303a…"}                          confined to one machine
  * ]
  * ```
+ *
+ * Earlier releases reject a file that has `node`, so they never grant such a token a role.
  *
  * A token is looked up by its mark, which is the HMAC of its SHA-256 under a server-side key. Lookup timing therefore
  * reveals nothing about a token, and the mark can identify a token in places where the token must not appear.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
+import { IDENTIFIER } from '../../projections/machine/identifier.ts';
+import { machineActor } from '../../projections/work-queue/machine-tokens.ts';
 import type { Role } from '../../projections/machine/projection.ts';
 import { describeSyntaxError } from '../../base/json-errors.ts';
 import { RESERVED_ACTORS, ROLES } from './roles.ts';
@@ -29,13 +34,24 @@ export const ACTOR = z
 
 export const ROLE = z.enum(ROLES, `is one of ${ROLES.join(', ')}`);
 
-const UNKNOWN_MEMBER = 'has a member besides actor, role, token and token_sha256';
+export const NODE_NAME = z
+  .string()
+  .refine(
+    (name) => IDENTIFIER.safeParse(name).success,
+    'takes 1 to 128 letters, digits or . _ : -',
+  );
+
+/** The first part of a machine's actor if its entry has no `actor`. */
+const MACHINE_LABEL = 'machine';
+
+const UNKNOWN_MEMBER = 'has a member besides actor, role, node, token and token_sha256';
 
 const ENTRY = z
   .strictObject(
     {
-      actor: ACTOR,
-      role: ROLE,
+      actor: ACTOR.optional(),
+      role: ROLE.optional(),
+      node: NODE_NAME.optional(),
       token: z
         .string()
         .min(TOKEN_LENGTH_MIN, `has at least ${TOKEN_LENGTH_MIN} characters`)
@@ -54,7 +70,19 @@ const ENTRY = z
   .refine(
     ({ token, token_sha256: hashed }) => (token === undefined) !== (hashed === undefined),
     'has either token or token_sha256',
-  );
+  )
+  .refine(({ node, actor }) => (node ?? actor) !== undefined, {
+    path: ['actor'],
+    error: 'is missing; an entry has actor and role, or node',
+  })
+  .refine(({ node, role }) => (node ?? role) !== undefined, {
+    path: ['role'],
+    error: `is one of ${ROLES.join(', ')}`,
+  })
+  .refine(({ node, role = 'worker' }) => node === undefined || role === 'worker', {
+    path: ['role'],
+    error: 'does not apply to the token of a machine; remove role or node',
+  });
 
 const FILE = z
   .array(ENTRY, 'is a JSON list')
@@ -63,7 +91,10 @@ const FILE = z
 
 export interface Credential {
   readonly actor: string;
-  readonly role: Role;
+  /** The role, or null for the token of a machine. */
+  readonly role: Role | null;
+  /** The machine that the token is confined to. */
+  readonly node?: string;
   /** SHA-256 of the token. */
   readonly digest: Buffer;
 }
@@ -99,9 +130,20 @@ function json(text: string): unknown {
   }
 }
 
-function credentialOf({ actor, role, token, token_sha256 }: z.output<typeof ENTRY>): Credential {
+function credentialOf({ token, token_sha256, ...holder }: z.output<typeof ENTRY>): Credential {
   const digest = token === undefined ? Buffer.from(String(token_sha256), 'hex') : digestOf(token);
-  return { actor, role, digest };
+  return { ...rightsOf(holder), digest };
+}
+
+function rightsOf({
+  actor = MACHINE_LABEL,
+  role,
+  node,
+}: z.output<typeof ENTRY>): Omit<Credential, 'digest'> {
+  // The cast is safe because the schema requires a role in an entry without a machine.
+  return node === undefined
+    ? { actor, role: role as Role }
+    : { actor: machineActor(actor, node), role: null, node };
 }
 
 function problemOf([issue]: readonly z.core.$ZodIssue[]): string {

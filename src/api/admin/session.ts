@@ -26,13 +26,14 @@ const SIGN_IN = z.strictObject({
 const SESSION = z.object({
   actor: z.string().nullable().describe('The actor of the token; null: no token was sent.'),
   role: ROLE.nullable().describe(
-    'The role of the caller; null: the caller can use only what needs no token.',
+    'The role of the caller; null: the caller sent no token, or the token of a machine.',
   ),
+  node: z.string().optional().describe('The machine that the token is confined to.'),
   required: z.boolean().describe('Whether this node requires tokens.'),
 });
 
-function sessionOf({ required }: Access, { actor, role }: Caller): object {
-  return { actor, role, required };
+function sessionOf({ required }: Access, { actor, role, node }: Caller): object {
+  return { actor, role, node, required };
 }
 
 function show({ access }: RequestContext, incoming: EndpointRequest): Reply {

@@ -9,7 +9,7 @@
  * Reads use `query-router.ts`, which defers large responses until the client can receive them.
  */
 import createRouter from 'find-my-way';
-import { authorize } from '../access/access.ts';
+import { checkAudience } from '../access/access.ts';
 import type { Caller } from '../access/roles.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { bodyOf } from './body.ts';
@@ -139,9 +139,8 @@ function replyOf(found: Found, { called, gone, serving }: CallContext): Reply | 
   });
 }
 
-function checkCall({ role }: Endpoint, { node, caller }: RequestContext): Problem | undefined {
-  if (node.isStopping) return STOPPING;
-  return role === null ? undefined : authorize(caller, role);
+function checkCall(endpoint: Endpoint, { node, caller }: RequestContext): Problem | undefined {
+  return node.isStopping ? STOPPING : checkAudience(caller, endpoint);
 }
 
 /** Strips the query string from a path. */

@@ -3,10 +3,9 @@
  * page all read the same endpoint tables.
  */
 import type { z } from 'zod';
-import type { Role } from '../../projections/machine/projection.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Access } from '../access/access.ts';
-import type { Caller } from '../access/roles.ts';
+import type { Audience, Caller } from '../access/roles.ts';
 import type { AppliedIndexWaiter } from '../state/applied-index.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { ParkedClaims } from '../state/parked-claims.ts';
@@ -69,13 +68,11 @@ export interface RequestContext {
 /** The part of the context that all requests share. */
 export type ServerContext = Omit<RequestContext, 'caller'>;
 
-export interface Endpoint {
+export interface Endpoint extends Audience {
   readonly method: Method;
   /** The path in OpenAPI syntax, such as `/v1/work/{work_id}`. */
   readonly path: string;
   readonly summary: string;
-  /** The minimum role. Null makes the endpoint public, even if the node requires tokens. */
-  readonly role: Role | null;
   readonly params?: z.ZodObject | undefined;
   readonly query?: z.ZodObject | undefined;
   readonly headers?: z.ZodObject | undefined;

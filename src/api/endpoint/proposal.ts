@@ -12,6 +12,12 @@ import type { ProposalResponse } from '../../protocols/group/proposal-response.t
 import { nodesBehind } from '../../protocols/upgrade/upgrade.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { authorize } from '../access/access.ts';
+import {
+  checkMachineCommand,
+  isMachineCommand,
+  isMachineFact,
+  withoutGossip,
+} from '../access/machine-rights.ts';
 import type { Caller } from '../access/roles.ts';
 import type { Locate } from '../validation/field-errors.ts';
 import { findLossyInput } from '../validation/lossy-input.ts';
@@ -47,7 +53,7 @@ export interface ProposalLocations {
   readonly bounds?: ValidationLimits | undefined;
 }
 
-/** Parses the data with the command's schema. Rejects internal commands and commands above the caller's role. */
+/** Parses the data with the command's schema. Rejects internal commands and commands beyond the caller's rights. */
 export function prepare(
   group: Group,
   { type, data }: Proposal,
@@ -56,10 +62,35 @@ export function prepare(
 ): PrepareResult {
   const rule = group.machine.command(type);
   if (rule === undefined) return rejectProposal(unknownType(type, places));
-  const forbidden = notForClients(group, type, rule) ?? authorize(caller, rule.role);
-  return forbidden === undefined
-    ? encryptSecrets(group, type, parseCommand(rule, data, places), places.data)
-    : rejectProposal(forbidden);
+  const forbidden = notForClients(group, type, rule) ?? authorizeType(caller, type, rule);
+  if (forbidden !== undefined) return rejectProposal(forbidden);
+  const parsed = confineCommand(group, type, parseCommand(rule, data, places), caller);
+  return encryptSecrets(group, type, parsed, places.data);
+}
+
+function authorizeType(caller: Caller, type: string, { role }: CommandRule): Problem | undefined {
+  return caller.node !== undefined && isMachineCommand(type) ? undefined : authorize(caller, role);
+}
+
+/** Applies the limits of a machine's token to a parsed command. */
+function confineCommand(
+  { machine }: Group,
+  type: string,
+  parsed: PrepareResult,
+  { node }: Caller,
+): PrepareResult {
+  if (node === undefined || parsed.kind === 'problem') return parsed;
+  const obstacle = checkMachineCommand(node, { type, data: parsed.data }, machine.tables);
+  return obstacle === undefined
+    ? { ...parsed, data: withoutGossip(type, parsed.data) }
+    : rejectProposal(obstacle);
+}
+
+/** Removes the facts that the token of a machine may not see. */
+export function confineResult(result: WriteResult, { node }: Caller): WriteResult {
+  if (node === undefined || result.kind === 'problem') return result;
+  const { written } = result;
+  return { ...result, written: { ...written, facts: written.facts.filter(isMachineFact) } };
 }
 
 /** The locations of a command that is proposed by name, and the numbers in the request that lost precision. */

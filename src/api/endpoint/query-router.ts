@@ -3,6 +3,7 @@
  * library as Fastify, so a path and query have the same meaning on every transport.
  */
 import createRouter from 'find-my-way';
+import { checkAudience } from '../access/access.ts';
 import { problem } from '../wire/problem.ts';
 import {
   type Endpoint,
@@ -14,7 +15,7 @@ import {
   type RequestContext,
   unescapeParams,
 } from './endpoint.ts';
-import type { Query } from './query.ts';
+import { isQuery, type Query } from './query.ts';
 
 /**
  * Waits until the read may be served or the caller disconnects.
@@ -31,10 +32,10 @@ const BARE = {
   body: undefined,
 } satisfies Partial<EndpointRequest>;
 
+/** Builds one router for all clients. Each read is authorized against the caller in `serving`. */
 export function createQueryRouter(
   endpoints: readonly Endpoint[],
-  serving: RequestContext,
-): ReadHandler {
+): (serving: RequestContext) => ReadHandler {
   const router = createRouter({
     maxParamLength: PARAM_LENGTH_MAX,
     onBadUrl: () => undefined,
@@ -42,7 +43,7 @@ export function createQueryRouter(
   });
   for (const query of endpoints.filter(isQuery))
     router.on(GET, routePattern(query.path), () => undefined, query);
-  return async (path, gone) => {
+  return (serving) => async (path, gone) => {
     const found = router.find(GET, path);
     if (found === null)
       return () =>
@@ -55,7 +56,10 @@ export function createQueryRouter(
     const { params, searchParams: query } = found;
     // The router returns a match with a null store if the path is invalid or a segment is too long.
     if (found.store === null) return () => refusal(UNREADABLE);
-    return (found.store as Query).fresh(serving, {
+    const endpoint = found.store as Query;
+    const obstacle = checkAudience(serving.caller, endpoint);
+    if (obstacle !== undefined) return () => refusal(obstacle);
+    return endpoint.fresh(serving, {
       path,
       params: unescapeParams(params),
       query,
@@ -69,7 +73,3 @@ const UNREADABLE = problem(
   'validation-failed',
   'the path is not valid, or a part of it is too long; percent-encode each part, and keep it within 512 characters',
 );
-
-function isQuery(endpoint: Endpoint): endpoint is Query {
-  return 'fresh' in endpoint;
-}

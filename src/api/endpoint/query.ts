@@ -67,6 +67,10 @@ export interface Query extends Endpoint {
   readonly fresh: Fresh;
 }
 
+export function isQuery(endpoint: Endpoint): endpoint is Query {
+  return 'fresh' in endpoint;
+}
+
 /** Defines a read that is served from memory. It reads `main` unless the path or query has a `group` parameter. */
 export function query<
   const Params extends Shape = Record<string, z.ZodNever>,

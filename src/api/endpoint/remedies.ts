@@ -59,6 +59,11 @@ export const BY_CAUSE: readonly (readonly [words: string, remedy: string])[] = [
   ['waits for other work', 'claim it when its dependencies have completed'],
   ['is not offered yet', 'claim it after its not_before'],
   [' may not have ', 'claim it from a node and with a filter that the item allows'],
+  [
+    ' does not hold ',
+    'stop working on it: the token of a machine acts only on the items granted to that machine',
+  ],
+  [' cannot be claimed now', 'claim by filter, or ask with a token of the role reader why'],
   ['is to be cancelled', 'stop working on it, and release it'],
   ['no candidate may take', 'name other candidates, or try again when one is free'],
   ['the job is assigned already', 'move it with reassign_job, or choose another job_id'],

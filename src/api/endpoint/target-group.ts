@@ -10,6 +10,7 @@ import { z } from 'zod';
 import { liveGroup, liveGroupByName } from '../../projections/groups/group-table.ts';
 import { tokenOffset } from '../../projections/machine/histories.ts';
 import type { Group } from '../../protocols/group/group.ts';
+import { beyondMachine } from '../access/machine-rights.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { type EndpointRequest, refusal, type Reply, type RequestContext } from './endpoint.ts';
 import { COUNT, MAIN } from './fields.ts';
@@ -80,6 +81,8 @@ export async function withTargetGroup(
 
 function resolveGroup(serving: RequestContext, meant: TargetGroup, wait: Wait): Promise<Found> {
   const { group: name, incarnation } = meant;
+  const { node } = serving.caller;
+  if (node !== undefined) return Promise.resolve(refused(beyondMachine(node, 'use other groups')));
   return incarnation === undefined
     ? resolveByName(serving, name, wait)
     : resolveByIncarnation(serving, { name, incarnation }, wait);

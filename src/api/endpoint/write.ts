@@ -26,6 +26,7 @@ import {
   toWriteResult,
   type WriteResult,
   commitUnknown,
+  confineResult,
   fingerprint,
   outcomeToWriteResult,
   prepare,
@@ -257,7 +258,7 @@ function locate({ named, wrapping }: CommandRoute, inQuery: readonly string[]): 
 export function propose(serving: RequestContext, group: Group, write: Write): Promise<WriteResult> {
   const asked = withActor(commandOf(write), serving.caller);
   return write.options.dry_run
-    ? Promise.resolve(dryRun(group, asked))
+    ? Promise.resolve(confineResult(dryRun(group, asked), serving.caller))
     : proposeAndWait(serving, group, asked, write);
 }
 
@@ -277,7 +278,8 @@ export async function proposeAndWait(
     otherwise: undefined,
   });
   metrics.observeCommit(node.clock.monotonic() - started);
-  if (answer !== undefined) return toWriteResult(answer, fieldsIfRefused(answer, asked));
+  if (answer !== undefined)
+    return confineResult(toWriteResult(answer, fieldsIfRefused(answer, asked)), caller);
   return { kind: 'problem', problem: commitUnknown(), replayed: false };
 }
 

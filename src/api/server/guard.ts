@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Role } from '../../projections/machine/projection.ts';
 import type { Problem } from '../wire/problem.ts';
 import type { Access } from '../access/access.ts';
-import type { Caller } from '../access/roles.ts';
+import type { Audience, Caller } from '../access/roles.ts';
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -13,6 +13,7 @@ declare module 'fastify' {
   interface FastifyContextConfig {
     /** The minimum role, or null for a public route. */
     role?: Role | null;
+    admitsMachines?: boolean | undefined;
   }
 }
 
@@ -33,14 +34,14 @@ export class Guard {
   /** Admits a request and sets its caller, or returns the problem to reject it with. */
   check(request: FastifyRequest): Problem | undefined {
     const { headers, ip: address } = request;
-    const admission = this.#access.admit({ headers, address }, this.#roleFor(request));
+    const admission = this.#access.admit({ headers, address }, this.#audienceOf(request));
     if (admission.kind === 'refused') return admission.problem;
     request.caller = admission.caller;
     return undefined;
   }
 
-  #roleFor({ is404, routeOptions: { url, config } }: FastifyRequest): Role | null {
-    const { role = DEFAULT_ROLE } = config;
-    return is404 || this.#open.includes(String(url)) ? null : role;
+  #audienceOf({ is404, routeOptions: { url, config } }: FastifyRequest): Audience {
+    const { role = DEFAULT_ROLE, admitsMachines } = config;
+    return is404 || this.#open.includes(String(url)) ? { role: null } : { role, admitsMachines };
   }
 }

@@ -44,6 +44,7 @@ import {
   type RequestContext,
   type ServerContext,
 } from '../endpoint/endpoint.ts';
+import { withMachineRights } from '../endpoint/machine-routes.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { JOBS } from '../routes/jobs.ts';
 import { LOCKS } from '../routes/locks.ts';
@@ -132,7 +133,7 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
 
 /** All endpoints, in documentation order. The legacy endpoints ignore unknown fields. */
 export const ENDPOINTS: readonly Endpoint[] = [
-  ...OWN_ENDPOINTS.map(withStrictChecks),
+  ...OWN_ENDPOINTS.map(withStrictChecks).map(withMachineRights),
   ...LEGACY_ENDPOINTS,
   ...PAGE,
 ];
@@ -291,7 +292,7 @@ function addEndpoint(server: FastifyInstance, shared: ServerContext, endpoint: E
   server.route({
     method: endpoint.method,
     url: routePattern(endpoint.path),
-    config: { role: endpoint.role },
+    config: { role: endpoint.role, admitsMachines: endpoint.admitsMachines },
     handler: (request, reply) => {
       void handleRequest({ caller: request.caller, ...shared }, endpoint, { request, reply });
     },

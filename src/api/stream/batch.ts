@@ -13,6 +13,8 @@ export interface Filter {
   readonly text: string;
   /** The predicate on the entry type, or undefined to match all entries. */
   readonly matches: NameMatcher | undefined;
+  /** A further predicate on the entries whose type matches. */
+  readonly admits?: (item: Item) => boolean;
 }
 
 /** An entry that can be put into a batch. */
@@ -20,6 +22,8 @@ export interface Item {
   readonly index: number;
   readonly at: number;
   readonly type: string;
+  /** The item of work that the command names, if any. */
+  readonly work_id?: string | undefined;
   /** Returns the entry as JSON of at most ENTRY_BYTES_MAX bytes. */
   json(): string;
 }
@@ -39,12 +43,14 @@ const NO_ITEMS = Buffer.alloc(0);
 /** Collects entries until a frame is full. */
 export class BatchBuilder {
   readonly #matches: NameMatcher | undefined;
+  readonly #admits: (item: Item) => boolean;
   #texts: string[] = [];
   #bytes = 0;
   #covered = 0;
   #at = 0;
 
-  constructor({ matches }: Filter) {
+  constructor({ matches, admits = () => true }: Filter) {
+    this.#admits = admits;
     this.#matches = matches;
   }
 
@@ -69,8 +75,8 @@ export class BatchBuilder {
     return this.#texts.length >= BATCH_ENTRIES_MAX || this.#bytes >= BATCH_BYTES_MAX;
   }
 
-  #wants({ type }: Item): boolean {
-    return this.#matches === undefined || this.#matches(type);
+  #wants(item: Item): boolean {
+    return (this.#matches === undefined || this.#matches(item.type)) && this.#admits(item);
   }
 
   #keep(text: string): boolean {

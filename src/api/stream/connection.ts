@@ -65,7 +65,7 @@ interface ConnectionOptions extends Pick<
   readonly group: Group;
   readonly contact: Contact;
   readonly caller: Caller;
-  /** Reports whether the client's token is still valid with the same role. */
+  /** Reports whether the client's token is still valid with the same rights. */
   readonly isAdmitted: () => boolean;
   /** Serves reads by path. */
   readonly askPath: ReadHandler;

@@ -36,6 +36,7 @@ class RecentEntry implements Item {
   readonly index: number;
   readonly at: number;
   readonly type: string;
+  readonly work_id: string | undefined;
   readonly bytes: number;
   readonly #group: string;
   #applied: Pick<AppliedEntry, 'entry' | 'outcome'> | undefined;
@@ -46,6 +47,7 @@ class RecentEntry implements Item {
     this.index = applied.entry.index;
     this.at = applied.entry.at;
     this.type = applied.entry.type;
+    this.work_id = applied.entry.data['work_id'] as string | undefined;
     this.bytes = bytes;
     // Drop `changes`, which would keep deleted rows in memory.
     this.#applied = { entry: applied.entry, outcome: applied.outcome };

@@ -20,6 +20,7 @@ import {
   toWriteResult,
   type WriteResult,
   commitUnknown,
+  confineResult,
   fingerprint,
   type NamedProposalLocations,
   prepareNamed,
@@ -137,7 +138,8 @@ export class Proposals {
     return this.#underWay.take(number) !== undefined;
   }
 
-  #settle(ref: Ref, result: WriteResult): void {
+  #settle(ref: Ref, whole: WriteResult): void {
+    const result = confineResult(whole, this.#options.caller);
     if (result.kind === 'problem') this.#replies.refuse(ref, result.problem);
     else this.#replies.respond('proposed', ref, JSON.stringify(this.#telling(result.written)));
   }

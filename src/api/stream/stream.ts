@@ -20,6 +20,7 @@ import type { Group } from '../../protocols/group/group.ts';
 import { rowBytes } from '../../protocols/group/node-memory.ts';
 import type { Access } from '../access/access.ts';
 import type { ReadHandlerFactory } from '../endpoint/authorized-reads.ts';
+import { beyondMachine } from '../access/machine-rights.ts';
 import type { Caller } from '../access/roles.ts';
 import type { AppliedIndexWaiter } from '../state/applied-index.ts';
 import type { ContactMonitor } from '../state/contact-monitor.ts';
@@ -29,7 +30,7 @@ import type { Metrics } from '../metrics/metrics.ts';
 import { type ErrorLog, validationProblem, problem, type Problem } from '../wire/problem.ts';
 import { parseQuery, type ParseResult } from '../validation/parse.ts';
 import type { CallHandler } from '../endpoint/call-router.ts';
-import { INDEX } from '../endpoint/fields.ts';
+import { INDEX, MAIN } from '../endpoint/fields.ts';
 import { unknownGroup } from '../endpoint/query.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { TYPE_FILTER } from '../validation/type-filter.ts';
@@ -38,6 +39,7 @@ import { catchUpToCursor } from './cursor-wait.ts';
 import type { Filter } from './batch.ts';
 import { CLOSE, Connection } from './connection.ts';
 import { GROUP_RING_BYTES_MAX, Hub } from './hub.ts';
+import { machineFilter } from './machine-filter.ts';
 import { TimeSlicer } from './time-slicer.ts';
 
 /** The maximum number of open websockets. Further upgrades are rejected with `backpressure`. */
@@ -90,6 +92,18 @@ function queryIn({ query }: FastifyRequest): ParseResult<StreamQuery> {
 
 function startIn(group: Group, { after }: StreamQuery): number | 'none' {
   return after === 'head' ? group.machine.position.index : after;
+}
+
+function filterFor(
+  { node }: Caller,
+  group: Group,
+  { type = EVERYTHING }: { readonly type?: Filter | undefined },
+): Filter {
+  return node === undefined ? type : machineFilter(type, node, group);
+}
+
+function checkGroup({ node }: Caller, { group }: StreamQuery): Problem | undefined {
+  return node === undefined || group === MAIN ? undefined : beyondMachine(node, 'use other groups');
 }
 
 /** Sends a problem over HTTP. */
@@ -155,7 +169,7 @@ export class Streams {
       scope.route({
         method: 'GET',
         url: STREAM_PATH,
-        config: { role: STREAM_ROLE },
+        config: { role: STREAM_ROLE, admitsMachines: true },
         preValidation: async (request, reply) => {
           const found = (await this.#refusal(request)) ?? (await this.#waitForCursor(request));
           return found === undefined ? undefined : refuse(found, reply);
@@ -172,9 +186,13 @@ export class Streams {
   async #refusal(request: FastifyRequest): Promise<Problem | undefined> {
     const read = queryIn(request);
     if (read.kind === 'faults') return validationProblem(read.faults);
-    const group = await this.#node.wake(read.value.group);
-    if (group === undefined) return unknownGroup(read.value.group);
-    return this.#cutOff(group, read.value) ?? this.#checkCapacity();
+    return checkGroup(request.caller, read.value) ?? this.#checkAvailable(read.value);
+  }
+
+  async #checkAvailable(asked: StreamQuery): Promise<Problem | undefined> {
+    const group = await this.#node.wake(asked.group);
+    if (group === undefined) return unknownGroup(asked.group);
+    return this.#cutOff(group, asked) ?? this.#checkCapacity();
   }
 
   #cutOff(group: Group, { after }: StreamQuery): Problem | undefined {
@@ -233,7 +251,7 @@ export class Streams {
       after: startIn(group, asked),
       history: asked.history,
       answers: asked.answers,
-      filter: asked.type ?? EVERYTHING,
+      filter: filterFor(caller, group, asked),
       oldest: this.#node.log.bounds(group.id).first,
       onCommitted: (milliseconds) => this.#metrics.observeCommit(milliseconds),
       onFault: (error) => this.#log.error({ err: error }, 'stream_failed'),

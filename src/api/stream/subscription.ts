@@ -288,5 +288,5 @@ function itemOf({ frame, outcome }: RecordedEntry, group: string): Item {
   const { index, at, type, data } = entry;
   // Encode lazily, because the filter may exclude most entries.
   const json = (): string => entryText({ entry, outcome: decodeOutcome(outcome, data), group });
-  return { index, at, type, json };
+  return { index, at, type, work_id: data['work_id'] as string | undefined, json };
 }

@@ -9,7 +9,8 @@
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { CommandRule, Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
 import { toItemRefusal } from './add-work.ts';
-import { holderAt, WORK } from './work-table.ts';
+import { lapsedClaimOf } from './lapsed-claims.ts';
+import { holderAt, WORK, type WorkRow } from './work-table.ts';
 
 /** The rules version from which the rules check ownership. */
 export const MACHINE_TOKENS_SINCE = 3;
@@ -28,7 +29,12 @@ function machineOf({ actor, rules }: RuleContext): string | undefined {
 
 /** Reports whether the newest grant of an item is known to have gone to this machine. The grant may have ended. */
 export function isItemOf(tables: ReadonlyTables, work_id: string, node_id: string): boolean {
-  return tables.of(WORK).get(work_id)?.claimed_by === node_id;
+  const row = tables.of(WORK).get(work_id);
+  return row !== undefined && lastHolderOf(tables, row) === node_id;
+}
+
+function lastHolderOf(tables: ReadonlyTables, row: WorkRow): string | null | undefined {
+  return row.claimed_by ?? lapsedClaimOf(tables, row.work_id)?.claimed_by;
 }
 
 interface Grip {

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { AppliedIndexWaiter } from '../../../src/api/state/applied-index.ts';
 import type { RequestContext } from '../../../src/api/endpoint/endpoint.ts';
+import { LOCAL_CALLER } from '../../../src/api/access/roles.ts';
 import { createQueryRouter } from '../../../src/api/endpoint/query-router.ts';
 import { ENDPOINTS } from '../../../src/api/server/server.ts';
 import { Asking } from '../ask.ts';
@@ -155,7 +156,10 @@ test('I8: nothing waits for a client that is gone', async () => {
   const applied = new AppliedIndexWaiter(node.group, node.node.clock);
   const serving: Partial<RequestContext> = { node: node.node, applied: () => applied };
   const closing = new AbortController();
-  const asked = createQueryRouter(ENDPOINTS, serving as RequestContext);
+  const asked = createQueryRouter(ENDPOINTS)({
+    ...serving,
+    caller: LOCAL_CALLER,
+  } as RequestContext);
   const waiting = asked('/v1/work/stats?min_index=99&timeout=60s', closing.signal);
   closing.abort();
   expect((await waiting)()).toMatchObject({ problem: { code: 'behind' } });
@@ -165,7 +169,10 @@ test('an answer is of the moment it is called for in, and says so, whatever was 
   const { clock } = node.node;
   const applied = new AppliedIndexWaiter(node.group, clock);
   const serving: Partial<RequestContext> = { node: node.node, applied: () => applied };
-  const asked = createQueryRouter(ENDPOINTS, serving as RequestContext);
+  const asked = createQueryRouter(ENDPOINTS)({
+    ...serving,
+    caller: LOCAL_CALLER,
+  } as RequestContext);
   const answer = await asked('/v1/work/stats', new AbortController().signal);
   client.say(add(1, 'w'));
   const { index } = await client.hears('proposed');
