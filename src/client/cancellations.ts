@@ -7,7 +7,7 @@ import type { LogEntry } from './types.ts';
 import { pauseUnlessAborted } from './deadlines.ts';
 
 const RESUBSCRIBE_MS: Milliseconds = 2_000;
-/** The number of early cancellations to keep. The worker finds evicted ones at the next lease extension. */
+/** The number of early cancellations to keep. The worker finds evicted ones at the next audit. */
 const EARLY_MAX = 1000;
 
 export type Subscribe = (options: SubscribeOptions) => AsyncGenerator<LogEntry, never>;
@@ -37,6 +37,7 @@ export class Cancellations {
   /** Tracks a lease. Stops it at once if its item was cancelled before the claim's response was read. */
   watch(lease: Lease, grantedIn: number): void {
     const early = this.#early.get(lease.item.work_id);
+    this.#held.get(lease.item.work_id)?.lose('it was granted again, to this worker');
     this.#held.set(lease.item.work_id, lease);
     // A cancellation from before the grant is obsolete, because the item has been requeued since.
     if (early !== undefined && early.index > grantedIn) lease.stop('cancelled', early.reason);
@@ -51,7 +52,7 @@ export class Cancellations {
   /** Follows cancellations until the signal is aborted. Never rejects. */
   async follow(subscribe: Subscribe, clock: Clock, signal: AbortSignal): Promise<void> {
     do {
-      // A new subscription starts at the head of the log. Lease extensions report any cancellations in the gap.
+      // A new subscription starts at the head of the log. `lease-audit.ts` finds the cancellations in the gap.
       await this.#read(subscribe({ types: ['cancel_work'], signal })).catch(() => undefined);
     } while (await pauseUnlessAborted(clock, RESUBSCRIBE_MS, signal));
   }

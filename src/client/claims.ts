@@ -5,6 +5,7 @@
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { CommandOptions } from './calls.ts';
 import { QuorateError } from './errors.ts';
+import { isInvalid, NewerField } from './newer-field.ts';
 import { TIMEOUT_MS_MAX } from './retrying-call.ts';
 import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
 
@@ -22,11 +23,13 @@ interface UnresolvedClaim {
 export class Claims {
   readonly #calls: WorkCalls;
   readonly #clock: Clock;
+  readonly #keepLease: NewerField;
   #unanswered: UnresolvedClaim | undefined;
 
   constructor(calls: WorkCalls, clock: Clock) {
     this.#calls = calls;
     this.#clock = clock;
+    this.#keepLease = new NewerField(clock);
   }
 
   /** Returns the maximum number of items that `next` can return for this request. */
@@ -36,6 +39,11 @@ export class Claims {
 
   /** Retries the unresolved claim if there is one, and otherwise sends `request`. */
   next(request: ClaimRequest, signal: AbortSignal): Promise<Grant> {
+    if (request.keep_lease !== true) return this.#next(request, signal);
+    return this.#keepLease.send((keep_lease) => this.#next({ ...request, keep_lease }, signal));
+  }
+
+  #next(request: ClaimRequest, signal: AbortSignal): Promise<Grant> {
     const now = this.#clock.monotonic();
     if (this.#unanswered !== undefined && now < this.#unanswered.until)
       return this.#send(this.#unanswered.request, { key: this.#unanswered.key, signal });
@@ -63,6 +71,7 @@ export class Claims {
     try {
       grant = await this.#calls.grant(request, options);
     } catch (error) {
+      if (isInvalid(error)) this.#unanswered = undefined;
       if (!isKeyExpired(error)) throw error;
     }
     this.#unanswered = undefined;

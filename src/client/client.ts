@@ -31,6 +31,7 @@ import {
   Requests,
   type RequestsOptions,
 } from './requests.ts';
+import { ResultFiles } from './result-files.ts';
 import { NodeCalls } from './node-calls.ts';
 import { readMessages, type StreamAddress } from './stream.ts';
 import { type SubscribeOptions, followLog } from './subscription.ts';
@@ -140,6 +141,8 @@ export class Client {
       environment,
       calls: new WorkCalls(calls, environment.newKey),
       subscribe: (options) => followLog({ ...parts, messages }, options),
+      history: () => own.history,
+      openResults: (directory) => new ResultFiles(directory, environment.newKey),
       close: () => own.close(),
     };
   }

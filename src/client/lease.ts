@@ -57,14 +57,17 @@ export class Lease {
   /** An upper bound for the time at which the item times out, on the monotonic clock. */
   readonly #timeoutAt: Milliseconds;
   #isHandled = false;
+  #isExtending = false;
+  readonly #startedAt: Milliseconds;
 
   constructor(item: ClaimedWork, parts: LeaseParts) {
     this.item = item;
     this.#parts = parts;
     const left = (item.expires_in ?? parts.leaseSeconds) * 1000 - ROUNDING_MS;
-    this.#until = parts.clock.monotonic() + left;
+    this.#startedAt = parts.clock.monotonic();
+    this.#until = this.#startedAt + left;
     // A `timeout_seconds` of 0 means no timeout.
-    this.#timeoutAt = parts.clock.monotonic() + (item.timeout_seconds * 1000 || Infinity);
+    this.#timeoutAt = this.#startedAt + (item.timeout_seconds * 1000 || Infinity);
     this.#applyDirective(item.directive);
     this.#cancelTimer = this.#extendAfter(Math.min((parts.leaseSeconds * 1000) / 3, left / 2));
   }
@@ -86,6 +89,29 @@ export class Lease {
     return !this.#isEnded;
   }
 
+  /** Reports whether the handler is running and has not been told to stop. */
+  get isRunning(): boolean {
+    return !this.#isHandled && this.#stopped === undefined;
+  }
+
+  /** The time since the item was received. */
+  get age(): Milliseconds {
+    return this.#parts.clock.monotonic() - this.#startedAt;
+  }
+
+  /** Stops the handler and the extensions, because the claim has ended. */
+  lose(cause: string): void {
+    this.stop('lease-lost', this.#describeLoss(cause));
+    this.end();
+  }
+
+  /** Sends the next extension at once, unless one is in flight. */
+  extendNow(): void {
+    if (this.#isEnded || this.#isExtending) return;
+    this.#cancelTimer();
+    void this.#keepAlive();
+  }
+
   stop(why: WorkStopped['why'], message: string): void {
     if (this.#isHandled) return;
     this.#stopped ??= new WorkStopped(why, message);
@@ -93,7 +119,7 @@ export class Lease {
   }
 
   /**
-   * Records that the handler has returned, which makes `stop` a no-op. The lease is extended until the result is
+   * Records that the handler has finished its work, which makes `stop` a no-op. The lease is extended until the result is
    * reported.
    */
   markHandled(): void {
@@ -123,7 +149,9 @@ export class Lease {
    * return. Never rejects.
    */
   async #keepAlive(): Promise<void> {
+    this.#isExtending = true;
     const delay = (await this.#extend()) ? (this.#parts.leaseSeconds * 1000) / 3 : LOOK_AGAIN_MS;
+    this.#isExtending = false;
     if (!this.#isEnded) this.#cancelTimer = this.#extendAfter(delay);
   }
 
@@ -161,15 +189,14 @@ export class Lease {
   #failed(error: unknown): void {
     if (this.#isEnded) return;
     if (!isLeaseLost(error) && this.#left > 0) return;
-    this.stop('lease-lost', this.#causeOf(error));
-    this.end();
+    this.lose(String(error));
   }
 
-  #causeOf(error: unknown): string {
+  #describeLoss(cause: string): string {
     const { work_id, timeout_seconds } = this.item;
     return this.#parts.clock.monotonic() >= this.#timeoutAt - ROUNDING_MS
       ? `the time-out of ${work_id} has passed (timeout_seconds is ${timeout_seconds}); add such work with a longer time-out, or with none`
-      : `the lease of ${work_id} is lost: ${String(error)}`;
+      : `the lease of ${work_id} is lost: ${cause}`;
   }
 }
 
@@ -186,6 +213,7 @@ export class HandlerContext {
   readonly gpus: readonly number[];
   readonly draining: AbortSignal;
   readonly #lease: Lease;
+  readonly markFinished = (): void => this.#lease.markHandled();
 
   constructor(lease: Lease, gpus: readonly number[], draining: AbortSignal) {
     this.#lease = lease;

@@ -20,14 +20,22 @@ import { Capacity, type WorkFilter } from './capacity.ts';
 import { checkOptions, checkSlots } from './checks.ts';
 import { Claims, NO_GRANT } from './claims.ts';
 import type { Environment } from './environment.ts';
-import { HandlerContext, Lease } from './lease.ts';
+import { HandIn } from './hand-in.ts';
+import { HandlerContext, Lease, WorkStopped } from './lease.ts';
+import { auditLeases } from './lease-audit.ts';
+import { Outbox, RESULTS_MAX } from './outbox.ts';
 import {
-  type RetryingSend,
-  sendReport,
+  finalReport,
+  invalidResultReport,
+  type Report,
+  type ReportOptions,
   runHandler,
+  sendReport,
   type WorkEvent,
   type WorkHandler,
 } from './reporting.ts';
+import type { ResultFiles } from './result-files.ts';
+import { ResultStore } from './result-store.ts';
 import { shouldWorkerRetry } from './retry-policy.ts';
 import type { ClaimedWork } from './types.ts';
 import { pauseUnlessAborted } from './deadlines.ts';
@@ -40,7 +48,7 @@ export interface WorkOptions {
   readonly slots?: number | undefined;
   /**
    * The lease length in seconds. Default: 60. If the worker cannot reach any node for this long, it stops its handlers,
-   * and the service requeues the items.
+   * and the service requeues the items. A length that is given also holds while the machine sends no heartbeats.
    */
   readonly lease_seconds?: number | undefined;
   /**
@@ -78,6 +86,9 @@ export interface QueueWorkerParts {
   readonly environment: Environment;
   readonly calls: WorkCalls;
   readonly subscribe: Subscribe;
+  /** Returns the history id that a node sent last. */
+  readonly history: () => string | undefined;
+  readonly openResults: (directory: string) => ResultFiles;
   readonly close: () => void;
 }
 
@@ -94,7 +105,7 @@ const CLAIM_MAX = 100;
  * applies the results of the other.
  */
 const COHORT = 32;
-const REPORT_MS_MIN: Milliseconds = 30_000;
+const STOPPING = 'this worker is stopping';
 
 interface QueueWorkerSetup {
   readonly filter: WorkFilter;
@@ -111,6 +122,11 @@ export class QueueWorker {
   readonly #draining = new AbortController();
   /** Aborted when the drain timeout expires. */
   readonly #stopping = new AbortController();
+  /** Interrupts the claims in flight when draining begins, or when a result must go first. */
+  #claiming = new AbortController();
+  readonly #store: ResultStore | undefined;
+  readonly #outbox: Outbox;
+  #isFullReported = false;
   /** The number of running handlers. */
   #running = 0;
   /** The number of items whose result has not been reported, including those of running handlers. */
@@ -128,6 +144,21 @@ export class QueueWorker {
     this.#capacity = new Capacity(filter);
     // Each slot may listen to these signals.
     setMaxListeners(0, this.#draining.signal, this.#stopping.signal);
+    this.#draining.signal.addEventListener('abort', () => this.#claiming.abort());
+    const { clock } = parts.environment;
+    const emit = (event: WorkEvent): void => this.#emit(event);
+    if (options.resultsDir !== undefined)
+      this.#store = new ResultStore({ files: parts.openResults(options.resultsDir), clock, emit });
+    this.#outbox = new Outbox({
+      environment: parts.environment,
+      handIn: new HandIn({ calls: parts.calls, clock, history: parts.history }),
+      store: this.#store,
+      stopping: this.#stopping.signal,
+      failInvalid: (held, error) =>
+        sendReport(held, invalidResultReport(error), this.#reportOptions()),
+      emit,
+      onChange: () => this.#outboxChanged(),
+    });
   }
 
   /**
@@ -137,20 +168,64 @@ export class QueueWorker {
   async run(): Promise<void> {
     checkOptions(this.#options, OPTIONS);
     checkSlots(this.#slots);
-    const { subscribe, environment } = this.#parts;
     const ended = new AbortController();
     const stopListening = this.#drainOnSignal();
-    const watching = this.#cancellations.follow(subscribe, environment.clock, ended.signal);
+    const watching = this.#watchLeases(ended.signal);
+    await this.#store?.prepare();
+    await this.#outbox.recover();
+    const recovering = this.#outbox.keepRecovering(this.#draining.signal);
     try {
       await this.#claimUntilDrained();
     } finally {
-      while (this.#unreported > 0) await this.#changed();
+      await recovering;
+      await this.#finishReports();
+      await this.#store?.flush();
       this.#cancelStop?.();
       stopListening();
       ended.abort();
       await watching;
       this.#parts.close();
     }
+  }
+
+  /** Stops the handlers of items that are cancelled or lost, until the signal is aborted. Never rejects. */
+  #watchLeases(signal: AbortSignal): Promise<unknown> {
+    const {
+      subscribe,
+      calls,
+      environment: { clock },
+    } = this.#parts;
+    const leases = (): Iterable<Lease> => this.#cancellations.leases;
+    return Promise.all([
+      this.#cancellations.follow(subscribe, clock, signal),
+      auditLeases({ calls, clock, holder: this.#nodeId, leases }, signal),
+    ]);
+  }
+
+  async #finishReports(): Promise<void> {
+    while (this.#running > 0) await this.#changed();
+    // After a rejected claim no drain timer runs, and reports would be retried without end.
+    if (this.#cancelStop === undefined) this.#drain();
+    while (this.#unreported + this.#outbox.waiting > 0) await this.#changed();
+  }
+
+  #outboxChanged(): void {
+    if (this.#outbox.holdsBackClaims) this.#claiming.abort();
+    if (this.#outbox.waiting === 0) this.#isFullReported = false;
+    this.#reportIfFull();
+    this.#wake();
+  }
+
+  #reportIfFull(): void {
+    if (this.#isFullReported || this.#outbox.waiting === 0 || this.#roomForResults > 0) return;
+    this.#isFullReported = true;
+    const detail = `${this.#outbox.waiting} results wait for the service; nothing more is claimed until it takes some`;
+    this.#emit({ kind: 'warning', detail });
+  }
+
+  /** The number of items that may be claimed without exceeding the limit on results. */
+  get #roomForResults(): number {
+    return Math.max(RESULTS_MAX, this.#slots) - this.#outbox.waiting - this.#running;
   }
 
   #drainOnSignal(): () => void {
@@ -176,7 +251,7 @@ export class QueueWorker {
   }
 
   #stopAll(): void {
-    this.#stopping.abort();
+    this.#stopping.abort(new WorkStopped('draining', STOPPING));
     for (const lease of this.#cancellations.leases) stopForDrain(lease);
   }
 
@@ -221,8 +296,9 @@ export class QueueWorker {
    * slots.
    */
   get #freeSlots(): number {
+    if (this.#outbox.holdsBackClaims) return 0;
     const free = Math.min(this.#slots - this.#running, 2 * this.#slots - this.#unreported);
-    return Math.min(free - this.#reserved, CLAIM_MAX);
+    return Math.min(Math.min(free, this.#roomForResults) - this.#reserved, CLAIM_MAX);
   }
 
   async #claimNext(claims: Claims): Promise<void> {
@@ -267,7 +343,7 @@ export class QueueWorker {
 
   /** Sends a claim. Returns no items if there is no work, or if no node accepts the claim. */
   async #claim(claims: Claims, request: ClaimRequest): Promise<Grant> {
-    const { signal } = this.#draining;
+    const signal = this.#claimSignal();
     try {
       return await claims.next(request, signal);
     } catch (error) {
@@ -279,6 +355,11 @@ export class QueueWorker {
     }
   }
 
+  #claimSignal(): AbortSignal {
+    if (this.#claiming.signal.aborted) this.#claiming = new AbortController();
+    return this.#claiming.signal;
+  }
+
   #request(): ClaimRequest {
     const filter = this.#capacity.claimFilter(this.#freeSlots);
     // The claim's resources become outdated when a running item ends, so the claim waits only briefly.
@@ -287,6 +368,7 @@ export class QueueWorker {
       node_id: this.#nodeId,
       filter,
       lease_seconds: this.#leaseSeconds,
+      keep_lease: this.#options.lease_seconds === undefined ? undefined : true,
       wait_seconds: isSized ? SIZED_WAIT_SECONDS : WAIT_SECONDS,
     };
   }
@@ -313,14 +395,28 @@ export class QueueWorker {
   async #handle(lease: Lease): Promise<void> {
     const { gpus, giveBack } = this.#capacity.allocate(lease.item);
     const context = new HandlerContext(lease, gpus, this.#draining.signal);
+    const history = this.#parts.history();
     this.#running += 1;
     const report = await runHandler(() => this.#handler(lease.item, context));
     lease.markHandled();
     giveBack();
     this.#running -= 1;
     this.#wake();
-    const insist: RetryingSend = (send) => this.#sendWithRetries(lease, send);
-    this.#emit(await sendReport(lease, report, { calls: this.#parts.calls, insist }));
+    this.#emit(await this.#report(lease, finalReport(lease, report), history));
+  }
+
+  #report(lease: Lease, report: Report, history: string | undefined): Promise<WorkEvent> {
+    if (report.kind !== 'completed')
+      return sendReport(lease.item, report, this.#reportOptions(lease));
+    const { work_id, token, added_at, claimed_at } = lease.item;
+    const finished = { work_id, token, added_at, claimed_at, history, result: report.result };
+    return this.#outbox.deliver(finished, lease.age);
+  }
+
+  /** A failure or a release is retried until the lease is lost or the drain timeout expires. */
+  #reportOptions(lease?: Lease): ReportOptions {
+    const mayRetry = (): boolean => lease?.isHeld !== false && !this.#stopping.signal.aborted;
+    return { calls: this.#parts.calls, clock: this.#parts.environment.clock, mayRetry };
   }
 
   #finish(lease: Lease): void {
@@ -330,34 +426,13 @@ export class QueueWorker {
     this.#wake();
   }
 
-  /** Retries a report until it gets a final response, the lease is lost, or the drain timeout expires. */
-  async #sendWithRetries(lease: Lease, send: Parameters<RetryingSend>[0]): Promise<unknown> {
-    const timeoutMs = Math.max(this.#leaseSeconds * 1000, REPORT_MS_MIN);
-    let key: string | undefined;
-    const onUnknown = (unknown: string): void => void (key = unknown);
-    for (;;) {
-      try {
-        return await send({ timeoutMs, key, onUnknown });
-      } catch (error) {
-        await this.#waitOut(error, lease);
-      }
-    }
-  }
-
-  /** Waits before a report is retried. Throws the error if the report must not be retried. */
-  async #waitOut(error: unknown, lease: Lease): Promise<void> {
-    if (!shouldWorkerRetry(error) || !lease.isHeld) throw error;
-    const { clock } = this.#parts.environment;
-    if (!(await pauseUnlessAborted(clock, UNSERVED_PAUSE_MS, this.#stopping.signal))) throw error;
-  }
-
   #emit(event: WorkEvent): void {
     this.#options.onEvent?.(event);
   }
 }
 
 function stopForDrain(lease: Lease): void {
-  lease.stop('draining', 'this worker is stopping');
+  lease.stop('draining', STOPPING);
 }
 
 /** Resolves after all pending microtasks, so that handlers that end together have all freed their slots. */

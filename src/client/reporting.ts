@@ -1,7 +1,9 @@
-/** Runs a work handler and reports its result to the service. */
+/** Runs a work handler, and reports a failure or a stop to the service. `outbox.ts` hands in results. */
 import type { CommandOptions } from './calls.ts';
-import { QuorateError } from './errors.ts';
+import type { Clock, Milliseconds } from '../base/time.ts';
+import { pause } from './deadlines.ts';
 import { type Lease, WorkStopped } from './lease.ts';
+import { shouldWorkerRetry } from './retry-policy.ts';
 import type { ClaimedWork } from './types.ts';
 import type { Failure, HeldWork, WorkCalls } from './work-calls.ts';
 
@@ -14,6 +16,11 @@ export interface WorkContext {
   readonly gpus: readonly number[];
   /** Aborted when the worker begins to drain. The handler may go on until `signal` is aborted. */
   readonly draining: AbortSignal;
+  /**
+   * Declares that the work is done and only cleanup is left. If `signal` is not aborted yet, it never will be, and the
+   * handler's result counts even if the lease is lost meanwhile. The worker always provides this function.
+   */
+  readonly markFinished?: () => void;
 }
 
 /**
@@ -43,6 +50,10 @@ export interface WorkEvent {
     | 'cancelled'
     | 'released'
     | 'lost'
+    /** A finished result could not be handed in yet. `detail` says where it waits, and why. */
+    | 'kept'
+    /** The directory for results cannot be used, or so many results wait that the worker stops claiming. */
+    | 'warning'
     /** The worker has connected to the node named in `detail`. */
     | 'connected'
     /** No node responds. The worker keeps retrying. */
@@ -51,7 +62,7 @@ export interface WorkEvent {
   readonly detail?: string;
 }
 
-type Report =
+export type Report =
   | { readonly kind: 'completed'; readonly result: Result }
   | { readonly kind: 'failed'; readonly failure: Failure }
   | { readonly kind: 'stopped'; readonly stopped: WorkStopped };
@@ -81,73 +92,80 @@ function textOf(error: unknown): string {
   return text.slice(0, ERROR_LENGTH_MAX).replaceAll(/[\ud800-\udfff]/gu, '\ufffd');
 }
 
-/** Sends one command for a held item, and retries it as long as it can still succeed. */
-export type RetryingSend = (
-  send: (options: CommandOptions) => Promise<unknown>,
-) => Promise<unknown>;
+/** The timeout of one call. A call that times out is repeated with the same key. */
+const CALL_MS: Milliseconds = 8_000;
+const RETRY_MS: Milliseconds = 1_000;
 
-interface ReportOptions {
-  readonly calls: WorkCalls;
-  readonly insist: RetryingSend;
+export interface ReportOptions {
+  readonly calls: Pick<WorkCalls, 'fail' | 'release'>;
+  readonly clock: Clock;
+  /** Reports whether a command that got no final response is sent again. */
+  readonly mayRetry: () => boolean;
 }
 
-/** Sends the handler's result to the service and returns the resulting event. Never rejects. */
+/** Returns the report that counts. The work of a stopped handler is unfinished, whatever the handler returned. */
+export function finalReport({ stopped }: Lease, report: Report): Report {
+  return stopped === undefined ? report : { kind: 'stopped', stopped };
+}
+
+/** Returns the report for a result that the service rejects. Another attempt would produce the same result. */
+export function invalidResultReport(error: unknown): Unfinished {
+  return { kind: 'failed', failure: { error: textOf(error), retryable: false } };
+}
+
+type Unfinished = Exclude<Report, { readonly kind: 'completed' }>;
+
+/** Fails or releases an item, and returns the resulting event. Never rejects. */
 export async function sendReport(
-  { item, stopped }: Lease,
-  report: Report,
-  reporting: ReportOptions,
+  { work_id, token }: HeldWork,
+  report: Unfinished,
+  options: ReportOptions,
 ): Promise<WorkEvent> {
-  const held = { work_id: item.work_id, token: item.token };
   try {
-    return await (stopped === undefined
-      ? sendResult(held, report, reporting)
-      : releaseItem(held, stopped, reporting));
+    return await (report.kind === 'failed'
+      ? fail({ work_id, token }, report.failure, options)
+      : release({ work_id, token }, report.stopped, options));
   } catch (error) {
-    return { kind: 'lost', work_id: held.work_id, detail: String(error) };
+    return { kind: 'lost', work_id, detail: String(error) };
   }
 }
 
-/** Releases the item of a stopped handler. The work counts as unfinished, regardless of the return value. */
-async function releaseItem(
+async function release(
   held: HeldWork,
   { why, message }: WorkStopped,
-  { calls, insist }: ReportOptions,
+  options: ReportOptions,
 ): Promise<WorkEvent> {
   const event = { work_id: held.work_id, detail: message };
   if (why === 'lease-lost') return { kind: 'lost', ...event };
   // Releasing a cancelled item finishes its cancellation. Any other item is requeued.
-  await insist((options) => calls.release(held, options));
+  await insist((call) => options.calls.release(held, call), options);
   return { kind: why === 'cancelled' ? 'cancelled' : 'released', ...event };
 }
 
-async function sendResult(
-  held: HeldWork,
-  report: Report,
-  reporting: ReportOptions,
-): Promise<WorkEvent> {
-  if (report.kind === 'stopped') return releaseItem(held, report.stopped, reporting);
-  if (report.kind === 'failed') return fail(held, report.failure, reporting);
-  const { work_id, token } = held;
-  const { calls, insist } = reporting;
-  try {
-    await insist((options) => calls.complete({ work_id, token, result: report.result }, options));
-    return { kind: 'completed', work_id };
-  } catch (error) {
-    if (!isRefusedResult(error)) throw error;
-    // Another attempt would produce the same invalid result.
-    return fail(held, { error: textOf(error), retryable: false }, reporting);
-  }
-}
-
-async function fail(
-  held: HeldWork,
-  failure: Failure,
-  { calls, insist }: ReportOptions,
-): Promise<WorkEvent> {
-  await insist((options) => calls.fail({ ...held, ...failure }, options));
+async function fail(held: HeldWork, failure: Failure, options: ReportOptions): Promise<WorkEvent> {
+  await insist((call) => options.calls.fail({ ...held, ...failure }, call), options);
   return { kind: 'failed', work_id: held.work_id, detail: failure.error ?? '' };
 }
 
-function isRefusedResult(error: unknown): boolean {
-  return error instanceof QuorateError && ['validation-failed', 'too-large'].includes(error.code);
+/** Sends a command until it gets a final response, or until it may not be retried. */
+async function insist(
+  send: (call: CommandOptions) => Promise<unknown>,
+  { clock, mayRetry }: ReportOptions,
+): Promise<unknown> {
+  let key: string | undefined;
+  const onUnknown = (unknown: string): void => void (key = unknown);
+  const recover = async (error: unknown): Promise<void> => {
+    // The fencing token makes a repetition with a new key safe.
+    if (Object(error).code === 'idempotency-expired') key = undefined;
+    else if (!shouldWorkerRetry(error)) throw error;
+    if (!mayRetry()) throw error;
+    await pause(clock, RETRY_MS);
+  };
+  for (;;) {
+    try {
+      return await send({ timeoutMs: CALL_MS, key, onUnknown });
+    } catch (error) {
+      await recover(error);
+    }
+  }
 }

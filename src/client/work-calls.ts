@@ -30,6 +30,8 @@ export interface ClaimRequest {
   /** Restricts the claim to this item. */
   readonly work_id?: string;
   readonly lease_seconds?: number;
+  /** If true, the claim lasts as long as its lease even if its machine falls silent. Needs rules version 3. */
+  readonly keep_lease?: boolean | undefined;
   /**
    * The process number that this process sends in its heartbeats. If the process dies while its node stays alive, its
    * items are requeued.
@@ -95,7 +97,11 @@ function misnamedResultOf(held: object): object {
   return name === undefined ? {} : { [name]: held[name as keyof object] };
 }
 
-type Completion = HeldWork & { readonly result?: Readonly<Record<string, unknown>> | null };
+type Completion = HeldWork & {
+  readonly result?: Readonly<Record<string, unknown>> | null;
+  /** If true, the result also counts after the lease has ended, unless the item was granted again. Needs rules version 3. */
+  readonly late?: boolean | undefined;
+};
 
 function isGiven(value: unknown): boolean {
   return value !== undefined && value !== null;
@@ -103,11 +109,11 @@ function isGiven(value: unknown): boolean {
 
 /** Builds the request body of `complete`. */
 function completionOf(held: Completion): object {
-  const { token, result } = held;
+  const { token, result, late } = held;
   const hasResult = isGiven(result);
-  if (hasResult && 'token' in Object(held)) return { token, result };
+  if (hasResult && 'token' in Object(held)) return { token, result, late };
   const said = hasResult ? { result } : misnamedResultOf(held);
-  return { ...idAndTokenOf(held), work_id: undefined, result: undefined, ...said };
+  return { ...idAndTokenOf(held), work_id: undefined, result: undefined, late, ...said };
 }
 
 /** Ids that have a special meaning in a URL path. */

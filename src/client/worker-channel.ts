@@ -29,6 +29,7 @@ export class WorkerChannel {
   /** The number of consecutive failed dials. */
   #failures = 0;
   #usesHttp = false;
+  #history: string | undefined;
   /** Maps the URL of each first-release node to the time until which requests to it use HTTP. */
   readonly #older = new Map<string, Milliseconds>();
 
@@ -48,6 +49,11 @@ export class WorkerChannel {
     return sendOver(isUsable ? this.#lineTo(attempt.url) : undefined, attempt, this.#fallback);
   };
 
+  /** The history id of the last subscription. Nodes of the first release do not send it. */
+  get history(): string | undefined {
+    return this.#history;
+  }
+
   /** Opens the websocket, and yields the messages of the subscription. */
   async *messages(address: StreamAddress): AsyncGenerator<Message> {
     const { clock } = this.#options.environment;
@@ -56,7 +62,7 @@ export class WorkerChannel {
     const path = `${address.path}&answers=brief`;
     let failure: unknown = connectionEndedError(address.url);
     try {
-      yield* filterSubscriptionFrames(
+      yield* this.#subscriptionFrames(
         line,
         readMessages({ clock, dial: this.#dialFor(line) }, { ...address, path }),
       );
@@ -71,6 +77,18 @@ export class WorkerChannel {
   /** Closes the connection. Otherwise the timer of a connection that was never dialed would keep the process alive. */
   close(): void {
     this.#line?.end(connectionEndedError(this.#line.url));
+  }
+
+  /** Passes responses to the connection, and yields the other frames. */
+  async *#subscriptionFrames(
+    line: NodeConnection,
+    frames: AsyncIterable<Message>,
+  ): AsyncGenerator<Message> {
+    for await (const frame of frames) {
+      if (line.receive(frame)) continue;
+      if (frame.kind === 'subscribed') this.#history = frame['history'] as string | undefined;
+      yield frame;
+    }
   }
 
   get #hasNoWebsocket(): boolean {
@@ -125,11 +143,4 @@ export class WorkerChannel {
   #isOlder(url: string): boolean {
     return this.#options.environment.clock.monotonic() < (this.#older.get(url) ?? -Infinity);
   }
-}
-
-async function* filterSubscriptionFrames(
-  line: NodeConnection,
-  frames: AsyncIterable<Message>,
-): AsyncGenerator<Message> {
-  for await (const frame of frames) if (!line.receive(frame)) yield frame;
 }

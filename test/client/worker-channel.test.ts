@@ -4,7 +4,15 @@ import { connect, type WorkHandler } from '../../src/client/client.ts';
 import { type Environment, realEnvironment, type Socket } from '../../src/client/environment.ts';
 import { Asking } from '../api/ask.ts';
 import { until } from '../support/api/running-node.ts';
-import { hurried, meddledWith, noFetch, type Served, serveNode, startWorker } from './served.ts';
+import {
+  hurried,
+  meddledWith,
+  noFetch,
+  type Served,
+  serveNode,
+  serveUpgradedNode,
+  startWorker,
+} from './served.ts';
 
 async function ends({ server }: Served, work_id: string, status: string): Promise<object> {
   const ask = new Asking(server);
@@ -145,7 +153,7 @@ test.each([
   // Each of these characters takes four in a frame, and two in a body.
   ['does not fit goes over HTTP', '"'.repeat(400_000), 1],
 ])('a large result that %s', async (_what, text, expected) => {
-  const node = await serveNode();
+  const node = await serveUpgradedNode();
   let requests = 0;
   const counted: typeof fetch = (...request) => {
     requests += 1;
