@@ -9,7 +9,7 @@
  * ]
  * ```
  *
- * Earlier releases reject a file that has `node`, so they never grant such a token a role.
+ * Release 0.2.0 rejects a file that has `node`, so it never grants such a token a role.
  *
  * A token is looked up by its mark, which is the HMAC of its SHA-256 under a server-side key. Lookup timing therefore
  * reveals nothing about a token, and the mark can identify a token in places where the token must not appear.
