@@ -1,12 +1,11 @@
 /**
  * Sends the claims of a worker. A claim with an unknown outcome may have been granted, so it is retried with the same
- * key.
+ * key, however long the outage was. The key of a session does not expire with time, and a kept lease may last for days.
  */
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { CommandOptions } from './calls.ts';
 import { QuorateError } from './errors.ts';
 import { isInvalid, NewerField } from './newer-field.ts';
-import { TIMEOUT_MS_MAX } from './retrying-call.ts';
 import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
 
 const TAKE_BACK_MS: Milliseconds = 300;
@@ -16,19 +15,15 @@ export const NO_GRANT: Grant = { index: 0, items: [] };
 interface UnresolvedClaim {
   readonly request: ClaimRequest;
   readonly key: string;
-  /** The monotonic time after which the service may have expired the key. */
-  readonly until: Milliseconds;
 }
 
 export class Claims {
   readonly #calls: WorkCalls;
-  readonly #clock: Clock;
   readonly #keepLease: NewerField;
   #unanswered: UnresolvedClaim | undefined;
 
   constructor(calls: WorkCalls, clock: Clock) {
     this.#calls = calls;
-    this.#clock = clock;
     this.#keepLease = new NewerField(clock);
   }
 
@@ -44,12 +39,10 @@ export class Claims {
   }
 
   #next(request: ClaimRequest, signal: AbortSignal): Promise<Grant> {
-    const now = this.#clock.monotonic();
-    if (this.#unanswered !== undefined && now < this.#unanswered.until)
+    if (this.#unanswered !== undefined)
       return this.#send(this.#unanswered.request, { key: this.#unanswered.key, signal });
-    this.#unanswered = undefined;
     const onUnknown = (key: string): void => {
-      this.#unanswered = { request, key, until: now + TIMEOUT_MS_MAX };
+      this.#unanswered = { request, key };
     };
     return this.#send(request, { signal, onUnknown });
   }

@@ -11,6 +11,7 @@ import { isCurrentClaim, isItemOf, readItem } from './claim-identity.ts';
 import { pauseUnlessAborted } from './deadlines.ts';
 import type { Lease } from './lease.ts';
 import type { ReadOptions } from './calls.ts';
+import { isTransientError } from './retry-policy.ts';
 import type { WorkItem } from './types.ts';
 import type { WorkCalls } from './work-calls.ts';
 
@@ -35,7 +36,7 @@ export async function auditLeases(parts: LeaseAuditParts, signal: AbortSignal): 
   while (await pauseUnlessAborted(parts.clock, delay, signal))
     delay = await audit(parts, options).then(
       () => AUDIT_MS,
-      () => RETRY_MS,
+      (error: unknown) => (isTransientError(error) ? RETRY_MS : AUDIT_MS),
     );
 }
 

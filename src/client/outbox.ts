@@ -32,7 +32,7 @@ const REPETITIONS_AT_ONCE = 16;
 const PRIORITY_ATTEMPTS = 3;
 /** How long a stopping worker goes on with a result that is not on disk. */
 const LAST_CHANCE_MS: Milliseconds = 30_000;
-const SCAN_MS: Milliseconds = 5_000;
+const SCAN_MS: Milliseconds = 3_000;
 
 type Undecided = Extract<Verdict, { readonly kind: 'undecided' }>;
 

@@ -7,7 +7,7 @@ import { encodeResult, type FinishedResult } from '../../src/client/result-files
 import { until } from '../support/condition.ts';
 import { HELD } from '../support/faults/proxy.ts';
 import { temporaryFolder } from '../support/folder.ts';
-import { linkTo, startJobs, urlOf } from './outage.ts';
+import { brisk, linkTo, startJobs, urlOf } from './outage.ts';
 import { entriesOf, type Served, serveNode, serveUpgradedNode, startWorker } from './served.ts';
 
 const LOSS = { loss: 0.12 };
@@ -170,6 +170,18 @@ describe('a result on disk', () => {
     expect(workers.flatMap(({ events }) => events).map(({ kind }) => kind)).not.toContain('lost');
   });
 
+  test('is handed in by a worker that was already running beside the one that left it', async () => {
+    const [node, resultsDir] = [await serveUpgradedNode(), await temporaryFolder()];
+    const { quorate, link, worker, job } = await running(node, { resultsDir });
+    const sibling = startJobs(node.url, { resultsDir });
+    await sibling.event('connected');
+    link.cut();
+    job.finish(LOSS);
+    await worker.stop();
+    await sibling.event('completed', 'w1');
+    expect(await quorate.work.get('w1')).toMatchObject({ result: LOSS, claim_count: 1 });
+  });
+
   test('never completes an item with the same id and token in another cluster', async () => {
     const node = await serveUpgradedNode();
     const { work } = connect(node.url);
@@ -226,6 +238,34 @@ describe('a result on disk', () => {
     await worker.stop();
     expect(await readdir(resultsDir)).toHaveLength(1000);
   });
+});
+
+test('a grant whose response was lost is picked up after an outage of an hour', async () => {
+  const node = await serveUpgradedNode();
+  const [{ work }, link] = [connect(node.url), await linkTo(node)];
+  let skipped = 0;
+  const clock = { ...brisk, monotonic: () => brisk.monotonic() + skipped };
+  node.group.onApplied(({ entry }) => {
+    if (entry.type === 'claim_work' && skipped === 0) link.cut();
+  });
+  await work.add({ work_id: 'w1' });
+  const worker = startJobs(urlOf(link), {}, { clock });
+  await until('it is granted', async () => (await work.get('w1'))?.status === 'claimed');
+  skipped = 3_600_000;
+  await until('the call has timed out', () =>
+    worker.events.some(({ detail }) => detail?.startsWith('commit-unknown')),
+  );
+  link.heal();
+  await worker.job('w1');
+  expect(await work.get('w1')).toMatchObject({ claim_count: 1 });
+});
+
+test('a worker whose websocket hangs for good finds out over a new one what it lost', async () => {
+  const { quorate, link, worker } = await running(await serveUpgradedNode());
+  for (const connection of link.connections)
+    for (const direction of ['there', 'back'] as const) connection.set(direction, HELD);
+  await quorate.work.cancel('w1', 'wrong data');
+  expect((await worker.event('cancelled', 'w1')).detail).toBe('wrong data');
 });
 
 test('a result that JSON cannot represent fails its item, and is never stored as null', async () => {
