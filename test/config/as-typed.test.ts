@@ -63,6 +63,11 @@ test.each([
     { webhooks: { allow: ['::1'], key: 'sixteen letters!' } },
   ],
   ['the variables of a worker', { QUORATE_WORK_ID: 'w1' }, { port: 8770 }],
+  [
+    'the files of a worker',
+    { QUORATE_RESULT_FILE: 'r', QUORATE_GPU_LOCK_DIR: 'd', QUORATE_WORK_MARK: 'm' },
+    { port: 8770 },
+  ],
 ])('%s', (_what, env, expected) => {
   expect(read(env)).toMatchObject(expected);
 });
