@@ -41,7 +41,9 @@ esac`;
 }
 
 /** Returns the environment of a machine with its own GPU records. Without a script it has no `nvidia-smi`. */
-export async function gpuMachine(script?: string): Promise<Record<'PATH' | 'QUORATE_GPU_LOCK_DIR', string>> {
+export async function gpuMachine(
+  script?: string,
+): Promise<Record<'PATH' | 'QUORATE_GPU_LOCK_DIR', string>> {
   const folder = await temporaryFolder();
   if (script !== undefined)
     await writeFile(join(folder, 'nvidia-smi'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });

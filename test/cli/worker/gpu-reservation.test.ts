@@ -4,7 +4,11 @@ import { readdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { type GpuRecord, GpuRecords } from '../../../src/cli/worker/gpu-records.ts';
-import { ABANDONED_MS, GpuReservation, WAIT_MAX_MS } from '../../../src/cli/worker/gpu-reservation.ts';
+import {
+  ABANDONED_MS,
+  GpuReservation,
+  WAIT_MAX_MS,
+} from '../../../src/cli/worker/gpu-reservation.ts';
 import { identify, pidScope } from '../../../src/cli/worker/process-identity.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
@@ -44,7 +48,13 @@ function reserve(): { reservation: GpuReservation; outcome?: string } {
 
 /** Writes the record of another worker, by default one that has GPU 0. */
 function record(fields: Partial<GpuRecord>, records = new GpuRecords(folder)): GpuRecords {
-  records.write({ scope: pidScope(), worker: ALIVE, holders: [], devices: [DEVICES[0]!], ...fields });
+  records.write({
+    scope: pidScope(),
+    worker: ALIVE,
+    holders: [],
+    devices: [DEVICES[0]!],
+    ...fields,
+  });
   return records;
 }
 

@@ -5,7 +5,13 @@ import { parseGpusOrAuto } from '../../../src/cli/terminal/arguments.ts';
 import { NvidiaSmi, SMI_TIMEOUT_MS } from '../../../src/cli/worker/nvidia-smi.ts';
 import { acquireResources, type Resources } from '../../../src/cli/worker/resources.ts';
 import { until } from '../../support/condition.ts';
-import { cardUuid, type FakeCard, gpuMachine, migUuid, smiScript } from '../../support/nvidia-smi.ts';
+import {
+  cardUuid,
+  type FakeCard,
+  gpuMachine,
+  migUuid,
+  smiScript,
+} from '../../support/nvidia-smi.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 interface Worker extends Resources {
@@ -53,7 +59,10 @@ describe('CUDA_VISIBLE_DEVICES', () => {
     ['-1', ''],
     ['NoDevFiles', ''],
   ])('"%s" limits four GPUs to "%s"', async (visible, devices) => {
-    const worker = await start({ ...(await gpuMachine()), CUDA_VISIBLE_DEVICES: visible }, '4xH100');
+    const worker = await start(
+      { ...(await gpuMachine()), CUDA_VISIBLE_DEVICES: visible },
+      '4xH100',
+    );
     expect(worker.devices).toBe(devices);
     expect(worker.registration.gpu?.count).toBe(devices ? devices.split(',').length : undefined);
     expect(worker.said).toContain(`--gpu names 4 GPUs, but CUDA_VISIBLE_DEVICES="${visible}"`);
@@ -109,7 +118,12 @@ describe('nvidia-smi', () => {
   });
 
   test("heartbeats carry the usage of the worker's own GPUs", async () => {
-    const usages = ['100, 900, 1000', '20, 100, 1000', '60, 400, 1000', '[Not Supported], [N/A], 1000'];
+    const usages = [
+      '100, 900, 1000',
+      '20, 100, 1000',
+      '60, 400, 1000',
+      '[Not Supported], [N/A], 1000',
+    ];
     const env = await machineWith(...usages.map((usage) => ({ usage })));
     const { machine } = await start({ ...env, CUDA_VISIBLE_DEVICES: '1,2,3' }, '3xH100');
     const load = await until('a sample', async () => {
@@ -120,7 +134,8 @@ describe('nvidia-smi', () => {
   });
 
   test('a broken card does not hide the others', async () => {
-    const broken = 'echo "Unable to determine the device handle for GPU0000:3B:00.0: Unknown Error"';
+    const broken =
+      'echo "Unable to determine the device handle for GPU0000:3B:00.0: Unknown Error"';
     const env = await gpuMachine(`${broken}\n${smiScript([{}])}\nexit 15`);
     expect((await start(env, 'auto')).devices).toBe('0');
   });
@@ -139,7 +154,9 @@ describe('nvidia-smi', () => {
   });
 
   test('a call that hangs times out, and is not repeated while it hangs', async () => {
-    const env = await gpuMachine('echo >> "$PATH/calls"; while [ -d "$PATH" ]; do /bin/sleep 0.1; done');
+    const env = await gpuMachine(
+      'echo >> "$PATH/calls"; while [ -d "$PATH" ]; do /bin/sleep 0.1; done',
+    );
     const clock = new VirtualClock();
     const smi = new NvidiaSmi(env, clock);
     const inventory = smi.inventory();
@@ -190,7 +207,10 @@ describe('two workers on one machine', () => {
   test('are warned if their GPUs cannot be recorded', async () => {
     const env = await gpuMachine();
     await writeFile(env.QUORATE_GPU_LOCK_DIR, '');
-    const worker = await start({ QUORATE_GPU_LOCK_DIR: join(env.QUORATE_GPU_LOCK_DIR, 'below'), PATH: env.PATH }, 'H100');
+    const worker = await start(
+      { QUORATE_GPU_LOCK_DIR: join(env.QUORATE_GPU_LOCK_DIR, 'below'), PATH: env.PATH },
+      'H100',
+    );
     expect(worker.devices).toBe('0');
     expect(worker.said).toContain('another worker may hand out the same');
   });

@@ -60,10 +60,13 @@ test('the readings of the real machine are a valid report', async () => {
   expect(LOAD.parse(await machine.load()).memory_percent).toBeGreaterThan(0);
 });
 
-test.each([500, 4000, 32_000])('an offer of %i milli-CPUs has the load of its host', async (cpu_milli) => {
-  const load = await monitor({ loadavg: () => [16, 0, 0] }, cpu_milli).load();
-  expect(loadScore(load, { cpu_milli })).toBe(50);
-});
+test.each([500, 4000, 32_000])(
+  'an offer of %i milli-CPUs has the load of its host',
+  async (cpu_milli) => {
+    const load = await monitor({ loadavg: () => [16, 0, 0] }, cpu_milli).load();
+    expect(loadScore(load, { cpu_milli })).toBe(50);
+  },
+);
 
 test('a pinned process reports the CPUs of its affinity mask', async () => {
   files['/proc/self/status'] = 'Cpus_allowed:\t1c000001\nCpus_allowed_list:\t0,26-28\n';
@@ -161,7 +164,8 @@ describe('macOS', () => {
   const MAC = { totalmem: () => 16 * GIB, freemem: () => 0.1 * GIB, constrainedMemory: () => 0 };
 
   test('cached files are not use', async () => {
-    const vmStat = async (): Promise<string> => `Mach Virtual Memory Statistics: (page size of 16384 bytes)
+    const vmStat =
+      async (): Promise<string> => `Mach Virtual Memory Statistics: (page size of 16384 bytes)
 Pages free:                                6553.
 Pages wired down:                         65536.
 Pages purgeable:                          65536.
