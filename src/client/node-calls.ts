@@ -49,6 +49,11 @@ export class NodeCalls {
     return this.#propose('undrain_node', { node_id }, options);
   }
 
+  /** Lets a benched or slowed node take work again, and forgets its failures. */
+  unbench(node_id: string, options?: WriteOptions): Promise<Written> {
+    return this.#propose('unbench_node', { node_id }, options);
+  }
+
   /** Returns the node, or undefined if it is not registered. */
   get(node_id: string, options?: ReadOptions): Promise<FleetNode | undefined> {
     return this.#calls.find(path`/v1/nodes/${node_id}`, options);

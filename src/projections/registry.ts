@@ -19,7 +19,9 @@ import { RUN_REACTIONS } from './training/runs.ts';
 import { training } from './training/training.ts';
 import { WEBHOOK_REACTIONS, withLeaderEvents } from './webhooks/reactions.ts';
 import { webhooks } from './webhooks/webhooks.ts';
+import { bench } from './work-queue/bench.ts';
 import { endClaimsOf } from './work-queue/duties.ts';
+import { FAILING_REACTIONS } from './work-queue/failing-nodes.ts';
 import { workQueue } from './work-queue/work-queue.ts';
 
 /** Releases or reassigns the work and jobs of a node that died or left. */
@@ -38,7 +40,8 @@ export const MAIN_PROJECTIONS: readonly Projection[] = [
   gpuPowers,
   withReactions(workQueue, RUN_REACTIONS, WEBHOOK_REACTIONS),
   groups,
-  withReactions(createNodesProjection(reassignWorkOf), WEBHOOK_REACTIONS),
+  withReactions(createNodesProjection(reassignWorkOf), WEBHOOK_REACTIONS, FAILING_REACTIONS),
+  withReactions(bench, WEBHOOK_REACTIONS),
   jobs,
   dcJobs,
   histories,

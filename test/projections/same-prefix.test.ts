@@ -8,7 +8,7 @@ import type { Due } from '../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import { cutSnapshot } from '../../src/projections/machine/snapshot.ts';
 import { Chronicle, encoded, knowledgeOf, restoredFrom } from './chronicle.ts';
-import { anyStep, type Step } from '../support/projections/any-history.ts';
+import { anyStep, BENCHING, type Step } from '../support/projections/any-history.ts';
 import { RECIPES } from '../support/projections/command-table.ts';
 import { expectDerivedFromRows } from './timeline.ts';
 import { runs } from '../property-runs.ts';
@@ -20,7 +20,13 @@ const OPTIONS: MachineOptions = { projections: MAIN_PROJECTIONS, rules: 10 };
 const NEXT_COMMANDS = 1_000;
 
 function steps(count: number): fc.Arbitrary<Step[]> {
-  return fc.array(anyStep, { maxLength: count, size: 'max' });
+  const opening = fc.constantFrom([], [], [], BENCHING);
+  const rest = fc.array(anyStep, { maxLength: count, size: 'max' });
+  return fc.tuple(opening, rest).map((parts) => parts.flat());
+}
+
+function openingFor(seed: number): readonly Step[] {
+  return seed % 4 === 0 ? BENCHING : [];
 }
 
 const FIRST: Readonly<Record<Step['before'], (chronicle: Chronicle) => void>> = {
@@ -81,7 +87,7 @@ describe('the commands that are generated', () => {
     for (let seed = 1; seed <= 150 && !isCovered(); seed++) {
       const [lived = []] = fc.sample(histories, { numRuns: 1, seed, unbiased: true });
       const chronicle = new Chronicle(OPTIONS);
-      liveThrough(chronicle, lived);
+      liveThrough(chronicle, [...openingFor(seed), ...lived]);
       for (const { type, outcome } of chronicle.told()) {
         if (outcome.kind === 'refused') refused.add(type);
         if (outcome.kind === 'applied' && outcome.facts.length > 0) applied.add(type);

@@ -28,6 +28,12 @@ export function measureFleet(registry: Registry, { main, swim }: ServedNode): vo
       for (const level of NODE_LEVELS) levels.set({ level }, alive.count('level', level));
     },
   });
+  const benched: Gauge = new Gauge({
+    name: 'quorate_nodes_benched',
+    help: 'Nodes of the fleet that are benched, and neither gone nor drained.',
+    registers,
+    collect: () => benched.set(main.machine.tables.of(NODES).count('service', 'benched')),
+  });
 }
 
 interface GossipMetric {

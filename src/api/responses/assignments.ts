@@ -58,6 +58,7 @@ const VERDICTS = [
   'ranked lower',
   'draining',
   'overloaded',
+  'benched',
   'suspect',
   'dead',
   'left',

@@ -15,6 +15,7 @@ import { z } from 'zod';
 import type { Command } from '../../log/format/command.ts';
 import type { Claim, ClaimRequest } from '../../projections/work-queue/claim-work.ts';
 import { hasClaimableWork } from '../../projections/work-queue/claim-work.ts';
+import { isBarred } from '../../projections/nodes/node-table.ts';
 import { stillHeld } from '../../projections/work-queue/queries.ts';
 import { claimerOf } from '../../projections/work-queue/shape.ts';
 import { NEEDS_RULES_3 } from '../../projections/work-queue/work-queue.ts';
@@ -124,6 +125,7 @@ class ClaimOperation {
   readonly #write: Write;
   readonly #command: Command;
   readonly #request: ClaimRequest;
+  #wasWoken = false;
 
   constructor(serving: RequestContext, write: Write, request: ClaimRequest) {
     this.#serving = serving;
@@ -143,6 +145,7 @@ class ClaimOperation {
     const signal = this.#write.incoming.gone();
     for (;;) {
       const answer = await this.#attempt();
+      this.#passOnIfBarred();
       if (answer !== undefined) return answer;
       const within = until - clock.monotonic();
       const parked = await this.#serving.claims.park({
@@ -152,7 +155,15 @@ class ClaimOperation {
         signal,
       });
       if (parked !== 'offered') return UNPARKED[parked](this.#serving);
+      this.#wasWoken = true;
     }
+  }
+
+  /** Wakes the next waiter if the machine died, or was drained or benched, between the offer and its claim. */
+  #passOnIfBarred(): void {
+    const { node, claims } = this.#serving;
+    if (this.#wasWoken && isBarred(node.main.machine.tables, this.#request.node_id, now(node.main)))
+      claims.wakeNext(this.#claimer());
   }
 
   /** Makes one attempt. Returns the reply, or undefined if there was nothing to claim. */

@@ -16,7 +16,11 @@ import {
   NODES,
   type NodeRow,
 } from '../../projections/nodes/node-table.ts';
-import type { MembershipEvent, NodeFacts } from '../../projections/nodes/nodes.ts';
+import type {
+  MembershipEvent,
+  NodeFacts as MembershipFacts,
+} from '../../projections/nodes/nodes.ts';
+import type { BenchFacts } from '../../projections/work-queue/bench.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
 import { INDEX, pageOf, TIME } from '../responses/parts.ts';
@@ -24,7 +28,17 @@ import { ok, type Reply } from '../endpoint/endpoint.ts';
 import { CURSOR, cursorOf, LIMIT } from '../endpoint/fields.ts';
 import { notFound } from '../endpoint/query.ts';
 
-const WHAT = ['registered', 'drained', 'undrained', ...NODE_STATES, ...NODE_LEVELS] as const;
+type NodeFacts = MembershipFacts | BenchFacts;
+
+const WHAT = [
+  'registered',
+  'drained',
+  'undrained',
+  'benched',
+  'unbenched',
+  ...NODE_STATES,
+  ...NODE_LEVELS,
+] as const;
 
 export const NodeEvent = z
   .object({
@@ -144,6 +158,8 @@ const WORDS: {
   node_registered: () => 'registered',
   node_drained: () => 'drained',
   node_undrained: () => 'undrained',
+  node_benched: () => 'benched',
+  node_unbenched: () => 'unbenched',
   node_state_changed: ({ state }) => state,
   node_level_set: ({ level }) => level,
 };

@@ -1,6 +1,8 @@
 /** HTTP endpoints for fleet nodes. Nodes are registered and drained through `POST /v1/commands`. */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
+import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import { WORK } from '../../projections/work-queue/work-table.ts';
 import type { Page } from '../../projections/tables/page.ts';
 import { listNodes, type NodeView, nodeView } from '../../projections/nodes/node-queries.ts';
 import { NODE_LEVELS, NODE_STATES } from '../../projections/nodes/node-table.ts';
@@ -12,6 +14,7 @@ import { HEARTBEAT } from './heartbeat.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { HISTORY_QUERY, NodeHistory, nodeHistory } from './node-history.ts';
 import { longQuery, query, resourceOr404 } from '../endpoint/query.ts';
+import { command } from '../endpoint/write.ts';
 
 const STATE = z
   .enum(NODE_STATES)
@@ -40,8 +43,18 @@ const FleetNode = z
     state: STATE,
     incarnation: COUNT.describe('Rises when the node refutes a false report about it.'),
     is_drained: z.boolean().describe('It gets no new work.'),
-    level: z.enum(NODE_LEVELS).describe('Its load and health.'),
-    can_accept_jobs: z.boolean().describe('It is alive, at the level `normal`, and not drained.'),
+    level: z
+      .enum(NODE_LEVELS)
+      .describe('Its load and health. Unless `normal`, it gets items last, and no jobs.'),
+    benched_until: TIME.nullable().describe(
+      'It failed items that others completed, and gets no work until then; null: it is not benched.',
+    ),
+    slowed_until: TIME.nullable().describe(
+      'It fails item after item, and gets the next one no sooner; null: it does not have to wait.',
+    ),
+    can_accept_jobs: z
+      .boolean()
+      .describe('It is alive, at the level `normal`, and neither drained nor benched.'),
     registered_index: INDEX.describe('The entry that first registered it.'),
     state_since: TIME.describe('The time of its last change of state.'),
     died_at: TIME.nullable().describe('When it was last found dead; null: never.'),
@@ -53,16 +66,27 @@ const FleetNode = z
 /** A node with its load. Only lists include the load, because heartbeats do not change the ETag of a single node. */
 export interface ListedNode extends NodeView {
   readonly load: Load | null;
+  /** The number of items that it holds. */
+  readonly held: number;
 }
 
 const ListedNode = FleetNode.extend({
   load: LOAD.nullable().describe(
     'Its load in the last heartbeat. Only the leader knows it: null at other nodes, and for a node that is silent.',
   ),
+  held: COUNT.describe('The items that it holds.'),
 }).meta({ id: 'ListedFleetNode', description: 'A node of the fleet, with its load.' });
 
-function withLoads(fleet: Pick<Fleet, 'loadOf'>, page: Page<NodeView>): Page<ListedNode> {
-  const rows = page.rows.map((row) => ({ ...row, load: fleet.loadOf(row.node_id) ?? null }));
+function withLoads(
+  fleet: Pick<Fleet, 'loadOf'>,
+  tables: ReadonlyTables,
+  page: Page<NodeView>,
+): Page<ListedNode> {
+  const rows = page.rows.map((row) => ({
+    ...row,
+    load: fleet.loadOf(row.node_id) ?? null,
+    held: [...tables.of(WORK).select('by_holder', [row.node_id])].length,
+  }));
   return { ...page, rows };
 }
 
@@ -76,7 +100,11 @@ export const NODES: readonly Endpoint[] = [
     consistency: 'local',
     reply: ({ serving, group, query: { state, ...asked } }) =>
       list(asked, (page) =>
-        withLoads(serving.node.fleet, listNodes(group.machine.tables, { ...page, state })),
+        withLoads(
+          serving.node.fleet,
+          group.machine.tables,
+          listNodes(group.machine.tables, { ...page, state }),
+        ),
       ),
   }),
   query({
@@ -103,5 +131,14 @@ export const NODES: readonly Endpoint[] = [
     problems: ['not-found'],
     reply: ({ group, params, query: wanted }) => nodeHistory(group, params.node_id, wanted),
   }),
+  {
+    ...command({
+      method: 'POST',
+      path: '/v1/nodes/{node_id}/unbench',
+      type: 'unbench_node',
+      problems: ['not-found', 'upgrade-required'],
+    }),
+    operation: 'unbenchNode',
+  },
   HEARTBEAT,
 ];

@@ -11,10 +11,16 @@
  * Each item wakes at most one waiter. When an entry makes items pending, the waiters are visited in arrival order, and
  * each is woken for the first remaining item that it can claim. A woken waiter retries its claim and parks again if it
  * loses the race. There is no cost while no claim is parked.
+ *
+ * A machine that is granted no items (`barOf`) is passed over, and is woken when that ends. An overloaded or degraded
+ * machine is offered only the items that are still pending after `HEAD_START_MS`. The delay also lets the claims that
+ * wait on other nodes go first.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { StoredRow } from '../../projections/tables/row-store.ts';
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
+import { barOf, type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
 import { QUEUES, type QueueRow } from '../../projections/work-queue/queues.ts';
 import { ClaimSearch } from '../../projections/work-queue/claim-search.ts';
 import { FirstFitTree } from '../../projections/work-queue/first-fit.ts';
@@ -29,6 +35,11 @@ import { type Contact, ALWAYS_IN_CONTACT } from './group-contact.ts';
 export const PARKED_MAX = 10_000;
 /** The estimated memory per byte of request body, which is held raw, parsed, and as the sets of a search. */
 const BODY_COPIES = 8;
+/** How long a new item is offered only to machines at the level `normal`. */
+export const HEAD_START_MS: Milliseconds = 250;
+
+/** When a waiter is served. */
+type Rank = 'first' | 'last' | 'never';
 
 export type ParkResult = 'offered' | 'late' | 'crowded' | 'stopped' | 'cut-off';
 
@@ -55,6 +66,8 @@ export class ParkedClaims {
   readonly #contact: Contact;
   /** The waiters in arrival order. */
   readonly #waiters = new Set<Waiter>();
+  /** Cancels each delayed offer. There is at most one for each item or queue offered within `HEAD_START_MS`. */
+  readonly #delayed = new Set<() => void>();
   #unlisten: () => void = () => undefined;
   #unwatch: () => void = () => undefined;
   #stopped = false;
@@ -145,40 +158,106 @@ export class ParkedClaims {
     if (this.#waiters.size > 0) return;
     this.#unlisten();
     this.#unwatch();
+    for (const cancel of this.#delayed) cancel();
+    this.#delayed.clear();
   }
 
   #applied({ changes }: AppliedEntry): void {
     const offered = changes.flatMap(offeredBy);
     if (offered.length > 0) this.#offer(offered);
     for (const queue of changes.flatMap(resumedBy)) this.#wakeAllOf(queue);
+    const readmitted = changes.flatMap((change) => this.#readmittedBy(change));
+    if (readmitted.length > 0) this.#wakeMachines(new Set(readmitted));
   }
 
   #offer(rows: readonly WorkRow[]): void {
+    if (!this.#offerTo(rows, ['first'])) return;
+    this.#afterHeadStart(() => {
+      const work = this.#group.machine.tables.of(WORK);
+      const left = rows.map(({ work_id }) => work.get(work_id)).filter(isPending);
+      this.#offerTo(left, ['first', 'last']);
+    });
+  }
+
+  /**
+   * Offers the items to the waiters of the given ranks.
+   * @returns whether a waiter that is served last was passed over
+   */
+  #offerTo(rows: readonly WorkRow[], ranks: readonly Rank[]): boolean {
     const items = new FirstFitTree(BY_ARRIVAL);
     for (const row of rows) items.put(row);
+    const passed = new Set<Rank>();
     for (const waiter of this.#waiters) {
-      if (items.isEmpty) return;
-      wakeFor(items, waiter);
+      if (items.isEmpty) break;
+      this.#offerOne(items, waiter, { ranks, passed });
     }
+    return passed.has('last');
+  }
+
+  /** Wakes the waiter if it can claim one of the items and has one of the ranks, and removes that item from `items`. */
+  #offerOne(
+    items: ItemTree,
+    waiter: Waiter,
+    { ranks, passed }: { readonly ranks: readonly Rank[]; readonly passed: Set<Rank> },
+  ): void {
+    const row = items.first(waiter.search);
+    if (row === undefined) return;
+    const rank = this.#rankOf(waiter);
+    if (!ranks.includes(rank)) return void passed.add(rank);
+    items.take(row);
+    waiter.settle('offered');
+  }
+
+  #afterHeadStart(offer: () => void): void {
+    if (this.#waiters.size === 0) return;
+    const cancel = this.#clock.after(HEAD_START_MS, () => {
+      this.#delayed.delete(cancel);
+      offer();
+    });
+    this.#delayed.add(cancel);
+  }
+
+  #rankOf({ claimer }: Waiter): Rank {
+    const node = this.#group.machine.tables.of(NODES).get(claimer.node_id);
+    if (node === undefined) return 'first';
+    if (this.#isBarred(node)) return 'never';
+    return node.level === 'normal' ? 'first' : 'last';
+  }
+
+  #isBarred(node: NodeRow | undefined): boolean {
+    return barOf(node, { rules: rulesInForce(this.#group.machine.tables) }) !== undefined;
+  }
+
+  /** Returns the name of the changed machine if the change lets it claim again. */
+  #readmittedBy({ table, before, after }: Change): readonly string[] {
+    if (!isOf(table, NODES)) return [];
+    const [was, is] = [before as NodeRow | undefined, after as NodeRow | undefined];
+    return this.#isBarred(was) && !this.#isBarred(is) ? [(was as NodeRow).node_id] : [];
+  }
+
+  #wakeMachines(node_ids: ReadonlySet<string>): void {
+    for (const waiter of this.#waiters)
+      if (node_ids.has(waiter.claimer.node_id)) waiter.settle('offered');
   }
 
   #wakeOneOf(queue: string): void {
-    for (const waiter of this.#waiters)
-      if (waiter.claimer.queues.includes(queue)) return waiter.settle('offered');
+    const [first] = this.#waitersOf(queue, 'first');
+    const [next] = first === undefined ? this.#waitersOf(queue, 'last') : [first];
+    next?.settle('offered');
   }
 
   #wakeAllOf(queue: string): void {
-    for (const waiter of this.#waiters)
-      if (waiter.claimer.queues.includes(queue)) waiter.settle('offered');
+    const wake = (rank: Rank): void => {
+      for (const waiter of this.#waitersOf(queue, rank)) waiter.settle('offered');
+    };
+    wake('first');
+    this.#afterHeadStart(() => wake('last'));
   }
-}
 
-/** Wakes the waiter if it can claim one of the items, and removes that item from `items`. */
-function wakeFor(items: ItemTree, { search, settle }: Waiter): void {
-  const row = items.first(search);
-  if (row === undefined) return;
-  items.take(row);
-  settle('offered');
+  *#waitersOf(queue: string, rank: Rank): Generator<Waiter> {
+    for (const waiter of this.#waiters)
+      if (waiter.claimer.queues.includes(queue) && this.#rankOf(waiter) === rank) yield waiter;
+  }
 }
 
 /** Returns the changed item if the change made it pending or available to more nodes. */

@@ -12,6 +12,7 @@ import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { connect, QuorateError } from '../../client/client.ts';
+import { WITHOUT_PROXY } from '../../client/environment.ts';
 import { ownCommand, shellQuote } from '../terminal/this-command.ts';
 
 /** Number of recent output lines to keep. */
@@ -92,7 +93,7 @@ export class LocalNode {
   /** Sends a GET request to the node. Returns the response body, or undefined on any error. */
   async tryGet(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
     try {
-      const client = connect(this.url, { timeoutMs: REQUEST_TIMEOUT_MS });
+      const client = connect(this.url, { ...WITHOUT_PROXY, timeoutMs: REQUEST_TIMEOUT_MS });
       return await client.request({ method: 'GET', path }, { retry: false });
     } catch {
       return undefined;
@@ -102,7 +103,7 @@ export class LocalNode {
   /** Returns the node's reason for not being ready, or undefined if it is ready. */
   async unreadiness(query: Readonly<Record<string, string>> = {}): Promise<string | undefined> {
     try {
-      const client = connect(this.url, { timeoutMs: REQUEST_TIMEOUT_MS });
+      const client = connect(this.url, { ...WITHOUT_PROXY, timeoutMs: REQUEST_TIMEOUT_MS });
       await client.request({ method: 'GET', path: '/readyz', query }, { retry: false });
       return undefined;
     } catch (error) {

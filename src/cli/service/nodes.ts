@@ -1,4 +1,4 @@
-/** `quorate nodes …` lists the fleet's machines, shows their history, and drains them. */
+/** `quorate nodes …` lists the fleet's machines, shows their history, and drains and unbenches them. */
 import { type Command, Option } from 'commander';
 import type { FleetNode, ListedNode, NodeEvent } from '../../client/client.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
@@ -40,7 +40,8 @@ export function addNodeCommands(
   const nodes = program
     .command('nodes')
     .description('list the machines of the fleet, and take them out of service');
-  for (const declare of [addList, addShow, addDraining]) declare(nodes, { invocation, ends });
+  for (const declare of [addList, addShow, addDraining, addUnbench])
+    declare(nodes, { invocation, ends });
 }
 
 function addList(nodes: Command, surroundings: CommandContext): void {
@@ -65,13 +66,15 @@ function listNodes(service: Service, options: NodeListFlags): Promise<Report> {
       'WORK',
       'ROLES',
       'GPUS',
+      'GPU BUSY',
+      'GPU USED',
       'CPUS',
       'BUSY',
       'MEMORY',
       'USED',
       'VERSION',
     ],
-    alignments: [...Array<'left'>(6).fill('left'), ...Array<'right'>(4).fill('right')],
+    alignments: [...Array<'left'>(6).fill('left'), ...Array<'right'>(6).fill('right')],
     row: (node) => {
       const [gpus, cpus, memory] = resourcesOf(node);
       const [busy, used] = loadOf(node);
@@ -82,6 +85,7 @@ function listNodes(service: Service, options: NodeListFlags): Promise<Report> {
         formatAcceptsWork(node),
         node.roles.join(', ') || '-',
         gpus,
+        ...gpuLoadOf(node),
         cpus,
         busy,
         memory,
@@ -94,15 +98,51 @@ function listNodes(service: Service, options: NodeListFlags): Promise<Report> {
 
 /** Formats the CPU and memory load from the last heartbeat. Only the leader has these figures. */
 function loadOf({ load }: ListedNode): readonly [cpu: string, memory: string] {
-  if (load === null) return ['-', '-'];
-  return [`${Math.round(load.cpu_percent)}%`, `${Math.round(load.memory_percent)}%`];
+  return [formatPercent(load?.cpu_percent), formatPercent(load?.memory_percent)];
 }
 
-/** Formats whether the node accepts new work and, if not, the reasons. */
-function formatAcceptsWork({ can_accept_jobs, is_drained, level }: FleetNode): string {
-  if (can_accept_jobs) return 'yes';
-  const reasons = [is_drained ? 'drained' : '', level === 'normal' ? '' : level];
-  return ['no', ...reasons.filter((reason) => reason !== '')].join(', ');
+function gpuLoadOf({ load }: ListedNode): readonly [busy: string, memory: string] {
+  return [formatPercent(load?.gpu_percent), formatPercent(load?.gpu_memory_percent)];
+}
+
+function formatPercent(share: number | null | undefined): string {
+  return typeof share === 'number' ? `${Math.round(share)}%` : '-';
+}
+
+/**
+ * Formats whether the node gets items: `yes`, `last` or `no`, with the reasons. The level of a node that is gone is out
+ * of date, so it is left out.
+ */
+function formatAcceptsWork(node: FleetNode & Partial<ListedNode>): string {
+  const bars = barsOf(node);
+  if (isGone(node)) return ['no', ...bars].join(', ');
+  const levels = node.level === 'normal' ? [] : [node.level];
+  return [verdictOf(bars, levels), ...bars, ...levels].join(', ');
+}
+
+function verdictOf(bars: readonly string[], levels: readonly string[]): string {
+  if (bars.length > 0) return 'no';
+  return levels.length > 0 ? 'last' : 'yes';
+}
+
+function isGone({ state }: FleetNode): boolean {
+  return state === 'dead' || state === 'left';
+}
+
+/** Returns the reasons, besides its state, for which a node gets no items. Earlier releases omit some of the fields. */
+function barsOf({
+  is_drained,
+  held = 0,
+  benched_until,
+  slowed_until,
+}: Partial<ListedNode>): readonly string[] {
+  const bars = {
+    draining: is_drained === true && held > 0,
+    drained: is_drained === true && held === 0,
+    benched: typeof benched_until === 'number',
+    slowed: typeof slowed_until === 'number',
+  };
+  return Object.entries(bars).flatMap(([word, applies]) => (applies ? [word] : []));
 }
 
 function resourcesOf(node: FleetNode): readonly [gpus: string, cpus: string, memory: string] {
@@ -139,11 +179,33 @@ async function showNode(service: Service, _options: object, id: string): Promise
       `there is no node ${id}; \`quorate nodes list\` shows those that exist`,
     );
   const { items: history } = await client.nodes.history(id, call);
-  const lines = [...nodeLines(service, node), '', ...historyLines(screen, history)];
+  const lines = [
+    ...nodeLines(service, { ...node, held: await heldBy(service, node) }),
+    '',
+    ...historyLines(screen, history),
+  ];
   return { exit: EXIT.fine, data: { ...node, history }, lines };
 }
 
-function nodeLines({ screen, now }: Service, node: FleetNode): readonly string[] {
+/** Returns 1 if a drained node still holds an item, and 0 otherwise. */
+async function heldBy(
+  { client, call }: Service,
+  { node_id, is_drained }: FleetNode,
+): Promise<number> {
+  if (!is_drained) return 0;
+  const { items } = await client.work.list({ holder: node_id }, { ...call, limit: 1 });
+  return items.length;
+}
+
+function formatBench({ node_id, benched_until }: FleetNode): string | undefined {
+  if (typeof benched_until !== 'number') return undefined;
+  return `until ${formatTime(benched_until)}, for failing items that others completed; \`quorate nodes unbench ${node_id}\` ends it`;
+}
+
+function nodeLines(
+  { screen, now }: Service,
+  node: FleetNode & Pick<ListedNode, 'held'>,
+): readonly string[] {
   const [gpus, cpus, memory] = resourcesOf(node);
   return formatFields(screen, [
     ['node', node.node_id],
@@ -152,6 +214,7 @@ function nodeLines({ screen, now }: Service, node: FleetNode): readonly string[]
       `${node.state} since ${formatTime(node.state_since)} (${formatRelativeTime(node.state_since, now)})`,
     ],
     ['gets work', formatAcceptsWork(node)],
+    ['benched', formatBench(node)],
     ['roles', node.roles.join(', ')],
     ['resources', `GPUs ${gpus}, CPUs ${cpus}, memory ${memory}`],
     ['addresses', node.addresses.join(', ')],
@@ -194,5 +257,40 @@ async function drainNode(service: Service, writing: WriteFlags, id: string): Pro
 
 async function undrainNode(service: Service, writing: WriteFlags, id: string): Promise<Report> {
   const data = await service.client.nodes.undrain(id, writeCall(service, writing));
-  return writeReport(data, `${id} takes work again`);
+  return writeReport(data, await formatReturn(service, id, { is_drained: false }));
+}
+
+function addUnbench(nodes: Command, surroundings: CommandContext): void {
+  const unbench = addWriteOptions(nodes.command('unbench'))
+    .description('let a node that was benched for its failures take work again')
+    .argument('<node>')
+    .addHelpText('after', formatExamples('quorate nodes unbench gpu-7'));
+  setServiceAction(unbench, surroundings, unbenchNode);
+}
+
+async function unbenchNode(service: Service, writing: WriteFlags, id: string): Promise<Report> {
+  const data = await service.client.nodes.unbench(id, writeCall(service, writing));
+  const lifted = { benched_until: null, slowed_until: null };
+  return writeReport(data, await formatReturn(service, id, lifted));
+}
+
+/**
+ * Formats whether a node gets work after a command.
+ * @param lifted the fields that the command sets, which a dry run does not store
+ */
+async function formatReturn(
+  { client, call }: Service,
+  id: string,
+  lifted: Partial<FleetNode>,
+): Promise<string> {
+  // The command has succeeded, so a failed read must not turn it into an error.
+  const known = await client.nodes.get(id, call).catch(() => undefined);
+  const reasons = known === undefined ? [] : obstaclesOf({ ...known, ...lifted });
+  return reasons.length === 0
+    ? `${id} takes work again`
+    : `done, but ${id} still gets no work: ${reasons.join(', ')}`;
+}
+
+function obstaclesOf(node: FleetNode): readonly string[] {
+  return isGone(node) ? [node.state, ...barsOf(node)] : barsOf(node);
 }

@@ -4,7 +4,7 @@
  */
 import { gpuPower } from '../placement/gpu-power.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
-import { type NodeRow, NODES, unavailableReasonOf } from '../nodes/node-table.ts';
+import { isLogOnly, type NodeRow, NODES, unavailableReasonOf } from '../nodes/node-table.ts';
 import { ASSIGNMENTS } from './assignment-table.ts';
 import { firstFit, PLACEMENTS } from './placement.ts';
 
@@ -12,9 +12,6 @@ interface EligibleNode {
   readonly node_id: string;
   readonly power: number;
 }
-
-/** Roles that only replicate the log. A node that has only these roles runs no jobs. */
-const LOG_ONLY_ROLES: ReadonlySet<string> = new Set(['voter', 'learner']);
 
 interface EligibleNodes {
   /** Ids of the nodes that can accept a job. */
@@ -43,8 +40,7 @@ export function findEligibleNodes(tables: ReadonlyTables, jobs: number): Eligibl
 }
 
 function isEligible(row: NodeRow): boolean {
-  const isOfLog = row.roles.length > 0 && row.roles.every((role) => LOG_ONLY_ROLES.has(role));
-  return !isOfLog && unavailableReasonOf(row) === undefined;
+  return !isLogOnly(row) && unavailableReasonOf(row) === undefined;
 }
 
 function powerOf(tables: ReadonlyTables, { gpu_model, gpu_count }: NodeRow): number {

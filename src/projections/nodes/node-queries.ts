@@ -4,7 +4,7 @@ import type { ReadonlyTables } from '../machine/projection.ts';
 import { type NodeRow, NODES, type NodeState, unavailableReasonOf } from './node-table.ts';
 
 export interface NodeView extends NodeRow {
-  /** True if the node is alive, not drained, and neither degraded nor overloaded. */
+  /** True if the node is alive, not drained or benched, and neither degraded nor overloaded. */
   readonly can_accept_jobs: boolean;
 }
 

@@ -1,5 +1,5 @@
 /** The table of the fleet's nodes. It holds the state agreed in the log, not the local view of any one node. */
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { ClaimFilter } from '../placement/claim-filter.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
@@ -13,7 +13,7 @@ export const NODES_MAX = 10_000;
 export const NODE_STATES = ['alive', 'suspect', 'dead', 'left'] as const;
 export type NodeState = (typeof NODE_STATES)[number];
 
-/** Load and health levels. Only a node at level `normal` receives new work. */
+/** Load and health levels. Only a node at level `normal` receives new jobs. The others get items last. */
 export const NODE_LEVELS = ['normal', 'degraded', 'overloaded'] as const;
 export type NodeLevel = (typeof NODE_LEVELS)[number];
 
@@ -53,6 +53,10 @@ export interface NodeRow {
   readonly entry_index: number;
   /** Revision of the last change. */
   readonly changed_index: number;
+  /** The end of the node's time on the bench (`work-queue/bench.ts`), or null if it is not benched. */
+  readonly benched_until: number | null;
+  /** The end of the node's pause after a failure, or null if it has none. A benched node has none. */
+  readonly slowed_until: number | null;
 }
 
 export const NODES: TableDefinition<NodeRow> = {
@@ -79,12 +83,25 @@ export const NODES: TableDefinition<NodeRow> = {
     'died_at',
     'entry_index',
     'changed_index',
+    'benched_until',
+    'slowed_until',
   ],
   since: 2,
-  indexes: { by_name: [], by_state: ['state', 'changed_index'] },
+  later: { benched_until: { since: 3, before: null }, slowed_until: { since: 3, before: null } },
+  indexes: {
+    by_name: [],
+    by_state: ['state', 'changed_index'],
+    by_return: {
+      tuple: (row) => {
+        const until = row.benched_until ?? row.slowed_until;
+        return until === null ? undefined : [until];
+      },
+    },
+  },
   counters: {
     state: (row) => row.state,
     level: (row) => (row.state === 'alive' ? row.level : undefined),
+    service: serviceOf,
   },
   heavy: countedColumns(
     'node_id',
@@ -97,20 +114,66 @@ export const NODES: TableDefinition<NodeRow> = {
   ),
 };
 
+/** The roles of nodes that only keep the log. */
+const LOG_ONLY_ROLES: ReadonlySet<string> = new Set(['voter', 'learner']);
+
+export function isLogOnly({ roles }: NodeRow): boolean {
+  return roles.length > 0 && roles.every((role) => LOG_ONLY_ROLES.has(role));
+}
+
+/** Reports whether a node is one of those that do the fleet's work. A benched node still counts. */
+export function isInService(row: NodeRow): boolean {
+  return !isGone(row) && !row.is_drained && (row.worker !== null || !isLogOnly(row));
+}
+
+function serviceOf(row: NodeRow): 'serving' | 'benched' | undefined {
+  if (!isInService(row)) return undefined;
+  return row.benched_until === null ? 'serving' : 'benched';
+}
+
+function isGone(row: NodeRow): row is NodeRow & { readonly state: 'dead' | 'left' } {
+  return row.state === 'dead' || row.state === 'left';
+}
+
+/** The reason why a node is granted no items. */
+export type Bar = 'drained' | 'dead' | 'left' | 'benched' | 'slowed';
+
+/** Returns why a node is granted no items, or undefined if it may claim. An unregistered node may always claim. */
+export function barOf(row: NodeRow | undefined, { rules }: Pick<Moment, 'rules'>): Bar | undefined {
+  if (row === undefined) return undefined;
+  if (row.is_drained) return 'drained';
+  return rules < 3 ? undefined : unfitnessOf(row);
+}
+
+function unfitnessOf(row: NodeRow): Bar | undefined {
+  if (isGone(row)) return row.state;
+  if (row.benched_until !== null) return 'benched';
+  return row.slowed_until === null ? undefined : 'slowed';
+}
+
+export function isBarred(
+  tables: ReadonlyTables,
+  node_id: string,
+  inForce: Pick<Moment, 'rules'>,
+): boolean {
+  return barOf(tables.of(NODES).get(node_id), inForce) !== undefined;
+}
+
 /** Reports whether a node is drained. An unregistered node is never drained. */
 export function isDrained(tables: ReadonlyTables, node_id: string): boolean {
   return tables.of(NODES).get(node_id)?.is_drained === true;
 }
 
 /** The reason why a node cannot accept new jobs. */
-export type UnavailableReason = 'suspect' | 'dead' | 'left' | 'drained' | 'degraded' | 'overloaded';
+export type UnavailableReason =
+  'suspect' | 'dead' | 'left' | 'drained' | 'benched' | 'degraded' | 'overloaded';
 
-export function unavailableReasonOf({
-  state,
-  is_drained,
-  level,
-}: NodeRow): UnavailableReason | undefined {
-  if (state !== 'alive') return state;
-  if (is_drained) return 'drained';
+export function unavailableReasonOf(row: NodeRow): UnavailableReason | undefined {
+  if (row.state !== 'alive') return row.state;
+  return row.is_drained ? 'drained' : ailmentOf(row);
+}
+
+function ailmentOf({ benched_until, level }: NodeRow): UnavailableReason | undefined {
+  if (benched_until !== null) return 'benched';
   return level === 'normal' ? undefined : level;
 }

@@ -6,7 +6,7 @@
  *  register_node ─▶ alive ◀─────────────┐
  *                     │ suspect         │ alive, join: the suspicion was refuted, or the node returned
  *                     ▼                 │
- *                  suspect ── dead ─▶ dead, left ─▶ its claims end at once
+ *                  suspect ── dead ─▶ dead, left ─▶ its claims end at once, unless they keep their lease
  * ```
  */
 import { z } from 'zod';
@@ -109,7 +109,12 @@ export type NodeFacts =
   | ({ readonly type: 'node_undrained' } & NodeFactFields)
   | ({ readonly type: 'node_level_set'; readonly level: NodeLevel } & NodeFactFields);
 
-type Facts = NodeFacts | { readonly type: 'node_forgotten'; readonly node_id: string };
+export interface NodeForgotten {
+  readonly type: 'node_forgotten';
+  readonly node_id: string;
+}
+
+type Facts = NodeFacts | NodeForgotten;
 
 function register(ctx: RuleContext, { node_id }: Registration): Decision {
   const refusal = makeRoom(ctx, node_id);
@@ -182,7 +187,10 @@ function setLevel(
   ctx.emit<Facts>({ type: 'node_level_set', node_id, level, before: row.entry_index });
 }
 
-function nodeChanged(tables: ReadonlyTables, { node_id }: { readonly node_id: string }): number {
+export function nodeChanged(
+  tables: ReadonlyTables,
+  { node_id }: { readonly node_id: string },
+): number {
   return tables.of(NODES).get(node_id)?.changed_index ?? 0;
 }
 
@@ -192,6 +200,8 @@ const NEW_NODE_DEFAULTS = {
   is_drained: false,
   level: 'normal',
   died_at: null,
+  benched_until: null,
+  slowed_until: null,
 } as const;
 
 function registeredRow(
@@ -215,7 +225,8 @@ function registeredRow(
   };
 }
 
-function updateNode(
+/** Changes a node, and makes this entry the newest in its history. */
+export function updateNode(
   tables: WritableTables,
   node_id: string,
   moment: Moment,

@@ -1,11 +1,12 @@
 /** The event types that a webhook can subscribe to, and their payloads. */
+import type { BenchEventData } from './bench-events.ts';
 
 interface OfRun {
   readonly config: string;
   readonly work_id: string;
 }
 
-export interface EventData {
+export interface EventData extends BenchEventData {
   readonly training_triggered: OfRun & { readonly games: number; readonly priority: number };
   readonly training_started: OfRun & { readonly node_id: string };
   readonly training_complete: OfRun & {
@@ -35,7 +36,8 @@ export interface EventData {
 
 export type EventType = keyof EventData;
 
-export const EVENT_TYPES = [
+/** The event types of rules version 2. */
+export const EVENT_TYPES_2 = [
   'training_triggered',
   'training_started',
   'training_complete',
@@ -46,6 +48,8 @@ export const EVENT_TYPES = [
   'leader_changed',
   'divergence',
 ] as const satisfies readonly EventType[];
+
+export const EVENT_TYPES = [...EVENT_TYPES_2, 'node_benched', 'node_unbenched'] as const;
 
 export type WebhookEvent<Types extends EventType = EventType> = {
   readonly [Type in Types]: { readonly type: Type; readonly data: EventData[Type] };

@@ -4,6 +4,7 @@ import type { Moment, Projection, RuleContext, WritableTables } from '../machine
 import { reactions } from '../machine/reactions.ts';
 import { catchUp } from '../machine/real-time.ts';
 import type { NodeFacts } from '../nodes/nodes.ts';
+import type { BenchFacts } from '../work-queue/bench.ts';
 import type { Facts as WorkFacts } from '../work-queue/facts.ts';
 import type { EventData } from './events.ts';
 import { announce, subscribers } from './outbox.ts';
@@ -24,7 +25,7 @@ function announceIfDead(
   announce(tables, { type: 'work_dead', data }, moment);
 }
 
-export const WEBHOOK_REACTIONS = reactions<WorkFacts | NodeFacts>({
+export const WEBHOOK_REACTIONS = reactions<WorkFacts | NodeFacts | BenchFacts>({
   work_failed: announceIfDead,
   work_expired: (tables, fact, moment) =>
     announceIfDead(tables, { ...fact, error: fact.reason }, moment),
@@ -33,6 +34,12 @@ export const WEBHOOK_REACTIONS = reactions<WorkFacts | NodeFacts>({
   node_state_changed: (tables, { node_id, state }, moment) => {
     if (state === 'dead') announce(tables, { type: 'node_offline', data: { node_id } }, moment);
   },
+  node_benched: (tables, { type, node_id, items, until }, moment) => {
+    const seconds = (until - moment.at) / 1000;
+    announce(tables, { type, data: { node_id, items, seconds } }, moment);
+  },
+  node_unbenched: (tables, { type, node_id, reason }, moment) =>
+    announce(tables, { type, data: { node_id, reason } }, moment),
 });
 
 function beginTerm(ctx: RuleContext, { leader_id }: { readonly leader_id: string }): undefined {

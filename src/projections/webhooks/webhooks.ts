@@ -17,7 +17,7 @@ import {
   type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
-import { EVENT_TYPES, type EventData, FORMATS } from './events.ts';
+import { EVENT_TYPES, EVENT_TYPES_2, type EventData, FORMATS } from './events.ts';
 import {
   announce,
   enqueue,
@@ -61,6 +61,18 @@ export const NEW_WEBHOOK = NAMED.extend({
     .describe('A second signing secret, while the receiver changes to the new one.'),
 });
 export type NewWebhook = z.output<typeof NEW_WEBHOOK>;
+
+const NEW_WEBHOOK_2 = NEW_WEBHOOK.extend({
+  events: z
+    .array(
+      z.enum(EVENT_TYPES_2, {
+        error: `must be one of ${EVENT_TYPES_2.join(', ')}; other events need rules version 3`,
+      }),
+    )
+    .min(1)
+    .max(EVENT_TYPES_2.length)
+    .default([...EVENT_TYPES_2]),
+});
 
 const SEQUENCE = z.int().min(1).describe('The sequence number of an event of this webhook.');
 const ATTEMPT = NAMED.extend({
@@ -155,6 +167,7 @@ const commands = {
     summary: 'Create or replace a webhook. Events that wait for it are kept.',
     role: 'admin',
     schema: NEW_WEBHOOK,
+    former: [{ until: 3, schema: NEW_WEBHOOK_2 }],
     changed,
     decide: put,
   }),

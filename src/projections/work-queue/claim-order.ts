@@ -13,7 +13,7 @@
  */
 import { compareKeys, type IndexKey } from '../tables/ordered-index.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import { isDrained } from '../nodes/node-table.ts';
+import { isBarred } from '../nodes/node-table.ts';
 import { ClaimSearch } from './claim-search.ts';
 import type { Search } from './first-fit.ts';
 import { itemsByLane, joinLane, leaveLane, serveLanes } from './lanes.ts';
@@ -71,7 +71,7 @@ export function inClaimOrder(
   claimer: Claimer,
   { rules }: InForce,
 ): Iterable<WorkRow> {
-  if (isDrained(tables, claimer.node_id)) return [];
+  if (isBarred(tables, claimer.node_id, { rules })) return [];
   const queues = openQueues(tables, claimer.queues);
   return rules < 2 ? itemsByLane(tables, claimer, queues) : itemsInTurn(tables, claimer, queues);
 }

@@ -9,7 +9,7 @@ import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, Moment, ReadonlyTables, RuleContext } from '../machine/projection.ts';
 import { realTime } from '../machine/real-time.ts';
 import { bytesOf } from '../tables/row-bytes.ts';
-import { isDrained } from '../nodes/node-table.ts';
+import { barOf, isBarred, NODES } from '../nodes/node-table.ts';
 import { inClaimOrder } from './claim-order.ts';
 import { activateReady } from './dependencies.ts';
 import { expire } from './duties.ts';
@@ -78,7 +78,7 @@ export function hasClaimableWork(
   node_id: string,
   filter: ClaimFilter,
 ): boolean {
-  if (isDrained(tables, node_id)) return false;
+  if (isBarred(tables, node_id, moment)) return false;
   const claimer = claimerOf(tables, node_id, filter);
   const [next] = inClaimOrder(tables, claimer, moment);
   if (next !== undefined) return true;
@@ -176,7 +176,7 @@ function claimNamed(ctx: RuleContext, request: ClaimRequest, work_id: string): D
       expires_in: secondsLeft(holder, ctx, ctx.at),
     });
   const offered = freshen(ctx, row);
-  const obstacle = checkClaimable(ctx.tables, offered, request);
+  const obstacle = checkClaimable(ctx, offered, request);
   return obstacle ?? { results: [grant(ctx, request, { row: offered, place: 0 })] };
 }
 
@@ -188,16 +188,16 @@ function freshen(ctx: RuleContext, row: WorkRow): WorkRow {
 }
 
 function checkClaimable(
-  tables: ReadonlyTables,
+  ctx: RuleContext,
   row: WorkRow,
   request: ClaimRequest,
 ): Refusal | undefined {
   const { work_id, status, queue } = row;
   if (isEnded(row)) return refuse('illegal-transition', `${work_id} is ${status}`, { status });
   if (status === 'scheduled') return refuseScheduled(row);
-  if (queueRow(tables, queue).paused)
+  if (queueRow(ctx.tables, queue).paused)
     return refuse('conflict', `queue ${queue} is paused`, { reason: 'paused', queue });
-  return checkEligible(tables, row, request);
+  return checkEligible(ctx, row, request);
 }
 
 function refuseScheduled({ work_id, waiting_on, not_before }: WorkRow): Refusal {
@@ -207,13 +207,14 @@ function refuseScheduled({ work_id, waiting_on, not_before }: WorkRow): Refusal 
 }
 
 function checkEligible(
-  tables: ReadonlyTables,
+  { tables, rules }: RuleContext,
   row: WorkRow,
   { node_id, filter }: ClaimRequest,
 ): Refusal | undefined {
-  const reason = isDrained(tables, node_id)
-    ? 'drained'
-    : ineligibilityOf(tables, row, { node_id, filter });
+  const bar = barOf(tables.of(NODES).get(node_id), { rules });
+  // A slowed machine is only suspected, so it still gets an item that it names.
+  const isFree = bar === undefined || bar === 'slowed';
+  const reason = isFree ? ineligibilityOf(tables, row, { node_id, filter }) : bar;
   if (reason === undefined) return undefined;
   return refuse('conflict', `${node_id} may not have ${row.work_id}: ${reason}`, { reason });
 }

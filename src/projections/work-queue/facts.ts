@@ -10,6 +10,7 @@ import {
   recordWaiting,
   UNMEETABLE,
 } from './dependency-failures.ts';
+import { recordCompletion, recordFailure } from './failing-nodes.ts';
 import { forgetKept, recordKept } from './kept-claims.ts';
 import { forgetLapse, lapsedClaimOf, recordLapse } from './lapsed-claims.ts';
 import { nextToTrim, trimLimit } from './retention.ts';
@@ -24,6 +25,7 @@ import {
 } from './queues.ts';
 import { newRow } from './new-row.ts';
 import {
+  forgetExclusion,
   hasExclusion,
   recordExclusion,
   TEMPORARY_EXCLUSIONS,
@@ -149,6 +151,7 @@ function remove(tables: WritableTables, row: WorkRow, moment: Moment): void {
   tables.of(WORK).remove(row.work_id);
   if (row.status === 'pending') leaveOrder(tables, row, { rules: moment.rules, isClaimed: false });
   forgetLapse(tables, row.work_id);
+  forgetExclusion(tables, row.work_id, moment);
   recordRemoval(tables, row, moment);
 }
 
@@ -231,6 +234,11 @@ function takeLapsedClaim(tables: WritableTables, work_id: string): Partial<WorkR
   return claim;
 }
 
+/** Since rules version 3, an exclusion also ends for an ended item, which an operator may retry. */
+function isReadmittable({ status }: WorkRow, { rules }: Moment): boolean {
+  return rules < 3 ? !isEnd(status) : status !== 'completed';
+}
+
 export const folds: FoldsOf<Facts> = {
   work_added: (tables, added, moment) => {
     const row = newRow(added, moment);
@@ -265,19 +273,21 @@ export const folds: FoldsOf<Facts> = {
   work_completed: (tables, { work_id, result, late }, moment) => {
     const columns = { status: 'completed', result: sharedJson(result), error: null } as const;
     const at = { work_id, moment };
-    settle(tables, at, late ? { ...takeLapsedClaim(tables, work_id), ...columns } : columns);
+    const holder = late && takeLapsedClaim(tables, work_id);
+    recordCompletion(tables, settle(tables, at, holder ? { ...holder, ...columns } : columns));
     meetDependency(tables, work_id);
   },
   work_failed: (tables, { work_id, status, error, not_before, ...passing }, moment) => {
-    const excluded =
-      hasExclusion(passing) && recordExclusion(tables, workRow(tables, work_id), passing);
+    const row = workRow(tables, work_id);
+    if (status !== 'failed') recordFailure(tables, row, moment);
+    const excluded = hasExclusion(passing) && recordExclusion(tables, row, passing);
     const columns = excluded === false ? {} : { excluded_nodes: excluded };
     settle(tables, { work_id, moment }, { status, error, not_before, ...columns });
   },
   work_readmitted: (tables, { work_id, node_ids }, moment) => {
     tables.of(TEMPORARY_EXCLUSIONS).remove(work_id);
     const row = tables.of(WORK).get(work_id);
-    if (row === undefined || isEnd(row.status)) return;
+    if (row === undefined || !isReadmittable(row, moment)) return;
     const excluded_nodes = row.excluded_nodes.filter((id) => !node_ids.includes(id));
     change(tables, { work_id, moment }, { excluded_nodes });
   },
@@ -301,6 +311,8 @@ export const folds: FoldsOf<Facts> = {
   },
   work_retried: (tables, { work_id, excluded_nodes, status }, moment) => {
     const before = workRow(tables, work_id);
+    const asked = moment.data as { readonly excluded_nodes?: unknown };
+    if (Array.isArray(asked.excluded_nodes)) forgetExclusion(tables, work_id, moment);
     const shape = shapeIn(moment, { ...before, excluded_nodes });
     const revived = { ...UNHELD, attempts: 0, ended_at: null, error: null, result: null };
     const row = change(tables, { work_id, moment }, { ...revived, excluded_nodes, shape, status });

@@ -16,6 +16,7 @@ import { realTime } from '../machine/real-time.ts';
 import { isDrained } from '../nodes/node-table.ts';
 import { toItemRefusal } from './add-work.ts';
 import { backoffMs } from './backoff.ts';
+import { slowIfFailing } from './bench.ts';
 import { deadlineOf } from './claim-work.ts';
 import { activateReady, waitersFor } from './dependencies.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
@@ -151,7 +152,7 @@ export function failWork(
   const { error } = failure;
   const leads = outcomeOfFailure(held.row, failure, ctx);
   // Rules version 1 does not exclude the node on which the attempt failed.
-  const passed = ctx.rules < 2 ? {} : exclusionAfterFailure(ctx.tables, held.row, leads.not_before);
+  const passed = ctx.rules < 2 ? {} : exclusionAfterFailure(ctx, held.row, leads.not_before);
   const { token: current } = held.row;
   const fact = {
     type: 'work_failed',
@@ -162,6 +163,7 @@ export function failWork(
     ...passed,
   } as const;
   emitWorkFact(ctx, held.row.queue, fact);
+  slowIfFailing(ctx, held.row);
   return undefined;
 }
 

@@ -9,9 +9,10 @@
  * Eligibility is judged by a machine's registered resources. The other machine may be busy for hours, so the exclusion
  * expires. The `work_failed` fact records the excluded machine, the expiry time and one eligible machine.
  */
-import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
+import type { Moment, ReadonlyTables, RuleContext, WritableTables } from '../machine/projection.ts';
+import { realTime } from '../machine/real-time.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import { type NodeRow, NODES, unavailableReasonOf } from '../nodes/node-table.ts';
+import { barOf, type NodeRow, NODES, unavailableReasonOf } from '../nodes/node-table.ts';
 import { claimerOf, canClaim } from './shape.ts';
 import { CLAIM_FILTER, type ClaimFilter } from '../placement/claim-filter.ts';
 import type { HeldRow, WorkRow } from './work-table.ts';
@@ -40,7 +41,7 @@ export const TEMPORARY_EXCLUSIONS: TableDefinition<ExclusionRow> = {
 /** The fields of `work_failed` that describe a temporary exclusion. */
 export interface TemporaryExclusion {
   readonly passes_by: string;
-  /** The end of the exclusion, in milliseconds since the epoch. */
+  /** The end of the exclusion, in log time. */
   readonly passes_by_until: number;
   /** Another machine that can take the item. */
   readonly taker: string;
@@ -51,29 +52,45 @@ export interface TemporaryExclusion {
  * no other machine can take it.
  */
 export function exclusionAfterFailure(
-  tables: ReadonlyTables,
+  ctx: RuleContext,
   row: HeldRow,
   not_before: number | null,
 ): TemporaryExclusion | undefined {
-  if (not_before === null || !tables.of(NODES).has(row.claimed_by)) return undefined;
-  const taker = takerOf(tables, row);
+  if (not_before === null || !ctx.tables.of(NODES).has(row.claimed_by)) return undefined;
+  const taker = takerOf(ctx, row, () => true);
   if (taker === undefined) return undefined;
-  return { passes_by: row.claimed_by, passes_by_until: not_before + EXCLUSION_MS, taker };
+  return { passes_by: row.claimed_by, passes_by_until: endOfExclusion(ctx, not_before), taker };
 }
 
-function takerOf(tables: ReadonlyTables, row: HeldRow): string | undefined {
+/** `not_before` is wall-clock time. Before rules version 3, it was taken for log time. */
+function endOfExclusion(ctx: RuleContext, not_before: number): number {
+  const lead = ctx.rules < 3 ? 0 : realTime(ctx) - ctx.at;
+  return not_before - lead + EXCLUSION_MS;
+}
+
+/** Returns a machine besides the holder that can take the item and satisfies `isWanted`, if there is one. */
+export function takerOf(
+  { tables, rules }: RuleContext,
+  row: HeldRow,
+  isWanted: (node_id: string) => boolean,
+): string | undefined {
   const alive: NodeRow[] = [];
   for (const node of tables.of(NODES).select('by_state', ['alive'])) {
     if (alive.length === LOOKED_AT_MAX) break;
     alive.push(node);
   }
-  const others = alive.filter(({ node_id }) => node_id !== row.claimed_by);
-  return others.find((node) => canTake(tables, node, row))?.node_id;
+  const others = alive.filter(({ node_id }) => node_id !== row.claimed_by && isWanted(node_id));
+  return others.find((node) => getsWork(node, rules) && canTake(tables, node, row))?.node_id;
+}
+
+/** Since rules version 3, an overloaded or degraded machine counts, because it is granted items, too. */
+function getsWork(node: NodeRow, rules: number): boolean {
+  return (rules < 3 ? unavailableReasonOf(node) : barOf(node, { rules })) === undefined;
 }
 
 function canTake(tables: ReadonlyTables, node: NodeRow, row: WorkRow): boolean {
   const { worker, cpu_milli, memory_mib } = node;
-  if (worker === null || unavailableReasonOf(node) !== undefined) return false;
+  if (worker === null) return false;
   const resources = { cpu_milli, memory_mib };
   const filter = { ...ANYTHING, ...worker, gpu: gpusOf(node), resources };
   return canClaim(claimerOf(tables, node.node_id, filter), row);
@@ -100,6 +117,12 @@ export function recordExclusion(
   if (excluded_nodes.includes(passes_by)) return excluded_nodes;
   tables.of(TEMPORARY_EXCLUSIONS).put({ work_id, node_ids: [...before, passes_by], until });
   return [...excluded_nodes, passes_by];
+}
+
+/** Stops an earlier exclusion from ending exclusions that an operator or a new item of the same id asks for. */
+export function forgetExclusion(tables: WritableTables, work_id: string, { rules }: Moment): void {
+  const exclusions = tables.of(TEMPORARY_EXCLUSIONS);
+  if (rules >= 3 && exclusions.has(work_id)) exclusions.remove(work_id);
 }
 
 /** Returns up to `limit` items whose exclusions have expired, earliest first, and the next expiry time. */

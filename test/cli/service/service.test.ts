@@ -1,7 +1,7 @@
 /** The commands that use the service: work, queues, locks, assignments. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { type RunningNode, startNode } from '../../support/api/running-node.ts';
+import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 import { type Ended, quorate } from '../command.ts';
 
 let node: RunningNode;
@@ -107,6 +107,32 @@ test('assignments are listed', async () => {
   await fetch(`${url}/v1/assignments`, { method: 'POST', headers, body });
   expect((await ask('assignments --node n1')).out).toMatch(/^j1 +assigned +n1 +training /m);
   expect((await ask('assignments --status failed')).out).toMatch(/no such assignments/);
+});
+
+test('a node is listed as draining while it holds an item, and as benched for its failures', async () => {
+  await fetch(`${url}/v1/upgrade`, { method: 'POST' });
+  const client = connect(url);
+  const take = async (node_id: string, work_id: string) =>
+    (await client.work.claim({ node_id, work_id }))[0]!;
+  for (const node_id of ['broken', 'sound']) await client.nodes.register({ node_id, worker: {} });
+  for (const work_id of ['b1', 'b2', 'b3', 'b4', 'b5']) {
+    await client.work.add({ work_id, queue: 'bench' });
+    const { token } = await take('broken', work_id);
+    await client.work.fail({ work_id, token, error: 'no', delay_seconds: 0 });
+    await client.work.complete({ work_id, token: (await take('sound', work_id)).token });
+  }
+  await until('the node is benched', async () =>
+    /^broken +alive +.* no, benched /m.test((await ask('nodes')).out),
+  );
+  expect((await ask('nodes show broken')).out).toMatch(/^benched +until .*unbench broken/m);
+  expect((await ask('nodes undrain broken')).out).toContain('still gets no work: benched');
+  expect((await ask('nodes unbench broken')).out).toBe('broken takes work again\n');
+  await client.work.add({ work_id: 'b6', queue: 'bench' });
+  const held = await take('broken', 'b6');
+  await client.nodes.drain('broken');
+  expect((await ask('nodes')).out).toMatch(/^broken +alive +.* no, draining /m);
+  expect((await ask('nodes show broken')).out).toMatch(/^gets work +no, draining$/m);
+  await client.work.complete({ work_id: 'b6', token: held.token });
 });
 
 test('a node is listed with its load, drained and undrained, and its history tells so', async () => {

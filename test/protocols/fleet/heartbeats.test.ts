@@ -277,3 +277,33 @@ test('a load beyond the limit is an entry once it lasts, and so is its end', asy
   expect(leader.level('a')).toBe('normal');
   expect(leader.entries).toEqual(['node_level_changed', 'node_level_changed']);
 });
+
+describe('a claim that keeps its lease', () => {
+  const [WORKER, AGENT] = [{ a: { process: 1 } }, { a: { process: 2 } }];
+
+  async function holding(): Promise<Leader> {
+    const leader = new Leader().register('a');
+    leader.world.raiseRules().add('w');
+    await leader.pass(5, WORKER);
+    await leader.pass(5, AGENT);
+    leader.apply('claim_work', { node_id: 'a', process: 1, lease_seconds: 3600, keep_lease: true });
+    return leader;
+  }
+
+  test.each([5, 10, 30, 600])(
+    'outlasts an outage of %i s, after which another process reports first',
+    async (seconds) => {
+      const leader = await holding();
+      await leader.pass(seconds);
+      await leader.pass(10, AGENT);
+      await leader.pass(120, WORKER);
+      expect([leader.state('a'), leader.world.status('w')]).toEqual(['alive', 'claimed']);
+    },
+  );
+
+  test('ends when the machine keeps reporting without its process', async () => {
+    const leader = await holding();
+    await leader.pass(25, AGENT);
+    expect(leader.world.row('w')).toMatchObject({ status: 'pending', error: 'process-gone' });
+  });
+});

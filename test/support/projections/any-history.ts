@@ -39,3 +39,22 @@ export const anyStep: fc.Arbitrary<Step> = fc.record({
     { weight: 1, arbitrary: fc.constantFrom('election' as const, 'unknown type' as const) },
   ),
 });
+
+function failsOnN1Only(work_id: string): readonly Intent[] {
+  const held = { which: 1, work_id, token: null };
+  return [
+    { type: 'add_work', data: { work_id } },
+    { type: 'claim_work', data: { node_id: 'n1', work_id } },
+    { type: 'fail_work', data: { ...held, delay_seconds: 0 } },
+    { type: 'claim_work', data: { node_id: 'n2', work_id } },
+    { type: 'complete_work', data: held },
+  ];
+}
+
+/** An opening that benches n1. Random steps hardly ever gather that much evidence. */
+export const BENCHING: readonly Step[] = [
+  ...[2, 3].map((version) => ({ type: 'raise_rules_version', data: { version } })),
+  ...['n1', 'n2'].map((node_id) => ({ type: 'register_node', data: { node_id, worker: {} } })),
+  ...['b1', 'b2', 'b3', 'b4', 'b5'].flatMap(failsOnN1Only),
+  { type: 'update_bench', data: {} },
+].map((intent) => ({ pause: 0, intent, extras: {}, before: 'nothing' }));

@@ -32,6 +32,7 @@ import { rulesInForce } from '../../../src/projections/machine/rules.ts';
 import { SESSIONS } from '../../../src/projections/machine/sessions.ts';
 import { NODE_LEVELS } from '../../../src/projections/nodes/node-table.ts';
 import { UNMEETABLE } from '../../../src/projections/work-queue/dependency-failures.ts';
+import { LAPSED_CLAIMS } from '../../../src/projections/work-queue/lapsed-claims.ts';
 import { ON_DEPENDENCY_FAILURE } from '../../../src/projections/work-queue/work-item.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
 import { EVENT_RECIPES, EVENT_WEIGHTS } from './event-recipes.ts';
@@ -193,6 +194,13 @@ const HELD_WORK: Target = {
   columns: ['work_id', 'token'],
   rows: ({ tables }) => [...tables.of(WORK).select('by_deadline', [])].map(asData),
 };
+const HELD_OR_LAPSED_WORK: Target = {
+  ...HELD_WORK,
+  rows: (machine) => [
+    ...HELD_WORK.rows(machine),
+    ...[...machine.tables.of(LAPSED_CLAIMS).rows()].map(asData),
+  ],
+};
 const SCHEDULED_WORK: Target = {
   columns: ['work_id'],
   rows: ({ tables }) => [...tables.of(WORK).select('ripening', [])].map(asData),
@@ -288,6 +296,14 @@ function fromNow({ position, tables }: Machine, { on_dependency_failure, ...data
   const delay = data['not_before'];
   const known = rulesInForce(tables) < 2 ? data : { ...data, on_dependency_failure };
   return typeof delay === 'number' ? { ...known, not_before: position.at + delay } : known;
+}
+
+/** Leaves out a field until rules version 3 is in force. */
+function withoutEarly(field: string, aim: Recipe['aim']): Recipe['aim'] {
+  return (machine, data) => {
+    const { [field]: _early, ...rest } = data;
+    return aim(machine, rulesInForce(machine.tables) < 3 ? rest : data);
+  };
 }
 
 /** The same for every member of a list. */
@@ -429,13 +445,17 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
     each('items', fromNow),
   ),
   cancel_work: recipe({ work_id: workId, reason: text }),
-  claim_work: recipe({
-    node_id: node,
-    work_id: fc.oneof({ weight: 3, arbitrary: fc.constant(null) }, workId),
-    filter: fc.oneof({ weight: 5, arbitrary: filter }, fc.constant(null)),
-    lease_seconds: leaseSeconds,
-    process: fc.constantFrom(undefined, 1, 2),
-  }),
+  claim_work: recipe(
+    {
+      node_id: node,
+      work_id: fc.oneof({ weight: 3, arbitrary: fc.constant(null) }, workId),
+      filter: fc.oneof({ weight: 5, arbitrary: filter }, fc.constant(null)),
+      lease_seconds: leaseSeconds,
+      process: fc.constantFrom(undefined, 1, 2),
+      keep_lease: fc.boolean(),
+    },
+    withoutEarly('keep_lease', asGenerated),
+  ),
   start_work: recipe({ which, work_id: workId, token: tokenOrNone }, at(HELD_WORK)),
   extend_work: recipe(
     {
@@ -446,8 +466,8 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
     each('items', at(HELD_WORK)),
   ),
   complete_work: recipe(
-    { which, work_id: workId, token: tokenOrNone, result: json },
-    at(HELD_WORK),
+    { which, work_id: workId, token: tokenOrNone, result: json, late: fc.boolean() },
+    withoutEarly('late', at(HELD_OR_LAPSED_WORK)),
   ),
   fail_work: recipe(
     {
@@ -499,6 +519,8 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   }),
   drain_node: recipe({ node_id: node }),
   undrain_node: recipe({ node_id: node }),
+  unbench_node: recipe({ node_id: node }),
+  update_bench: recipe({}),
   node_level_changed: recipe({ node_id: node, level: fc.constantFrom(...NODE_LEVELS) }),
   set_job: recipe({
     job_id: job,

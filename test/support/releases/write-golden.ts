@@ -185,6 +185,7 @@ function scriptOf({ clock, group, engine }: Writing): Script {
 async function complete(writing: Writing): Promise<void> {
   const steps = hurried(fc.sample(anyStep, { seed: SEED, numRuns: MORE_STEPS_MAX }), 5_000);
   await failDependency(writing);
+  await benchMachine(writing);
   for (let from = 0; missing(writing.effective).length > 0; from += TOGETHER) {
     if (from >= steps.length)
       throw new Error(`never applied: ${missing(writing.effective).join(', ')}`);
@@ -215,6 +216,25 @@ async function failDependency(writing: Writing): Promise<void> {
   ];
   for (const intent of intents)
     await writeTogether(writing, [{ pause: 0, before: 'nothing', extras: {}, intent }]);
+}
+
+/** Random histories hardly ever gather the evidence that benches a machine. */
+async function benchMachine(writing: Writing): Promise<void> {
+  const write = (type: string, data: Step['intent']['data']): Promise<void> =>
+    writeTogether(writing, [{ pause: 0, before: 'nothing', extras: {}, intent: { type, data } }]);
+  const attempt = async (type: string, node_id: string, work_id: string, more = {}) => {
+    await write('claim_work', { node_id, work_id });
+    const { token } = writing.group.machine.momentAt(0);
+    await write(type, { which: 0, work_id, token, ...more });
+  };
+  for (const node_id of ['broken', 'sound']) await write('register_node', { node_id, worker: {} });
+  for (const work_id of ['b1', 'b2', 'b3', 'b4', 'b5']) {
+    await write('add_work', { queue: 'scripted', work_id });
+    await attempt('fail_work', 'broken', work_id, { delay_seconds: 0 });
+    await attempt('complete_work', 'sound', work_id);
+  }
+  await write('update_bench', {});
+  await write('unbench_node', { node_id: 'broken' });
 }
 
 /** Some types need a state that is rare and short, so chance alone seldom draws them in time. */

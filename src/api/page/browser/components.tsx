@@ -154,6 +154,7 @@ const TONES: Readonly<Record<string, string>> = {
   drained: 'warn',
   degraded: 'warn',
   overloaded: 'bad',
+  benched: 'bad',
   failed: 'bad',
   dead: 'bad',
   reject: 'bad',

@@ -31,10 +31,14 @@ const COLUMNS: readonly Column<FleetNode>[] = [
 ];
 
 /** Returns the state to display. A condition that keeps the node from getting work takes precedence over `alive`. */
-function stateOf({ state, is_drained: isDrained, level }: FleetNode): string {
-  if (state !== 'alive') return state;
-  if (isDrained) return 'drained';
-  return level === 'normal' ? state : level;
+function stateOf(node: FleetNode): string {
+  if (node.state !== 'alive') return node.state;
+  return node.is_drained ? 'drained' : healthOf(node);
+}
+
+function healthOf({ benched_until: benchedUntil, level }: FleetNode): string {
+  if (typeof benchedUntil === 'number') return 'benched';
+  return level === 'normal' ? 'alive' : level;
 }
 
 /** Formats a load figure from the last heartbeat. Only the leader has these figures. */
