@@ -28,8 +28,9 @@ import { type AgentOptions, startAgent } from './agent.ts';
 const WORKER_HELP = `
 The command gets the item as JSON on stdin, and its id, type, queue, attempt and fencing token in QUORATE_WORK_ID,
 QUORATE_WORK_TYPE, QUORATE_WORK_QUEUE, QUORATE_WORK_ATTEMPT and QUORATE_WORK_TOKEN. If it exits with 0, the item is
-completed with the last line of stdout as its result. Otherwise the item fails, and is tried again while attempts are
-left. SIGTERM tells the command to stop: the item was cancelled, its time-out passed, its lease was lost, or the worker is stopping.`;
+completed. Its result is what it wrote to the file QUORATE_RESULT_FILE, or else the last line of stdout. Otherwise the
+item fails, and is tried again while attempts are left. SIGTERM tells all processes of the command to stop: the item
+was cancelled, its time-out passed, its lease was lost, the command has exited, or the worker is stopping.`;
 
 export function addWorkerCommand(
   program: Command,
@@ -50,15 +51,17 @@ export function addWorkerCommand(
     );
   addResourceOptions(worker, ' for work')
     .option('--slots <count>', 'items at a time, as far as resources allow', integerParser(1), 1)
-    .addOption(
-      duration(
-        '--lease <duration>',
-        'time after which another worker gets the item if this one is silent',
-        60,
-      ).argParser(parseSeconds),
+    .option(
+      '--lease <duration>',
+      'time after which another worker gets the item if this one is silent (default: 60s, or less if the machine is found dead)',
+      parseSeconds,
     )
     .addOption(duration('--drain <duration>', 'time for commands to finish after SIGTERM', 15))
     .addOption(duration('--grace <duration>', 'time between SIGTERM and SIGKILL for a command', 10))
+    .option(
+      '--state-dir <directory>',
+      'where results wait until they are handed in (default: $STATE_DIRECTORY, else $XDG_STATE_HOME/quorate or ~/.local/state/quorate)',
+    )
     .addHelpText('after', WORKER_HELP)
     .addHelpText(
       'after',

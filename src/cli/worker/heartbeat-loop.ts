@@ -24,8 +24,20 @@ import type { GossipRunner } from './gossip-runner.ts';
 const INTERVAL_MS: Milliseconds = 5_000;
 /** The retry delay after a rejection that needs an operator. */
 const REFUSED_MS: Milliseconds = 60_000;
-/** The longest time that claims wait for the first heartbeat. */
+/** The retry delay while another machine has this name. That machine may be one that this one replaces. */
+const NAME_REFUSED_MS: Milliseconds = 10_000;
+/** The retry delay until a leader has responded, because claims wait for that. */
+const FIRST_RETRY_MS: Milliseconds = 500;
+/** How long claims wait for the first response before the user is told. */
 const FIRST_MS: Milliseconds = 2_000;
+/** Errors that mean that no leader has seen the heartbeat. */
+const UNANSWERED: ReadonlySet<string> = new Set([
+  'unreachable',
+  'no-leader',
+  'not-leader',
+  'recovering',
+  'shutting-down',
+]);
 /** The timeout of the final report, so that an unreachable service does not hold up the exit. */
 const LEAVE_MS: Milliseconds = 2_000;
 
@@ -49,7 +61,9 @@ export class HeartbeatLoop {
   #invitation: Invitation | undefined;
   #trouble = '';
   #isHeard = false;
-  readonly #tried = new AbortController();
+  #nameState: 'unchecked' | 'usable' | 'refused' = 'unchecked';
+  /** The pending calls of `process`, one for each claim loop. */
+  readonly #waiting: (() => void)[] = [];
 
   constructor(options: HeartbeatLoopOptions) {
     this.#options = options;
@@ -68,10 +82,14 @@ export class HeartbeatLoop {
    */
   async run(signal: AbortSignal): Promise<void> {
     let delay: Milliseconds = 0;
+    const cancelNotice = this.#options.clock.after(FIRST_MS, () => this.#tellIfWaiting());
     try {
       while (await pauseUnlessAborted(this.#options.clock, delay, signal))
         delay = await this.#beat();
     } finally {
+      cancelNotice();
+      // A loop that has failed must not hold up claims.
+      if (this.#nameState === 'unchecked') this.#setNameState('usable');
       await this.#options.gossiping.stop();
     }
     this.#timeout = LEAVE_MS;
@@ -80,14 +98,30 @@ export class HeartbeatLoop {
   }
 
   /**
-   * Returns the number of this process, or undefined if no heartbeat has been acknowledged. Waits up to `FIRST_MS` for
-   * the first heartbeat.
+   * Returns the number of this process, or undefined if no heartbeat has been acknowledged. Stays pending until the
+   * service has responded to a heartbeat, and while it refuses this machine's name.
    */
   async process(): Promise<number | undefined> {
-    const { clock, machine } = this.#options;
-    await pauseUnlessAborted(clock, FIRST_MS, this.#tried.signal);
-    this.#tried.abort();
-    return this.#isHeard ? machine.origin.process : undefined;
+    if (this.#nameState !== 'usable')
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    return this.#isHeard ? this.#options.machine.origin.process : undefined;
+  }
+
+  /** Reports whether the service has answered that another machine has this name. */
+  get isNameRefused(): boolean {
+    return this.#nameState === 'refused';
+  }
+
+  #tellIfWaiting(): void {
+    if (this.#nameState === 'unchecked' && this.#waiting.length > 0)
+      this.#options.tell(
+        `${this.#name} waits for a node to answer, and claims nothing until then; check --url if this lasts`,
+      );
+  }
+
+  #setNameState(state: 'usable' | 'refused'): void {
+    this.#nameState = state;
+    if (state === 'usable') for (const resume of this.#waiting.splice(0)) resume();
   }
 
   /** Sends one heartbeat, and returns the delay until the next. */
@@ -95,21 +129,33 @@ export class HeartbeatLoop {
     try {
       await this.#reporter.beat();
       this.#isHeard = true;
+      this.#setNameState('usable');
       await this.#options.gossiping.follow(this.#invitation);
       if (this.#trouble !== '') this.#options.tell(`reports of ${this.#name} arrive again`);
       this.#trouble = '';
       return this.#interval;
     } catch (error) {
       return this.#handleError(error);
-    } finally {
-      this.#tried.abort();
     }
   }
 
   #handleError(error: unknown): Milliseconds {
     if (!(error instanceof QuorateError) || this.#options.isFatal(error)) throw error;
     this.#logOnce(error);
-    return isTransient(error) ? this.#interval : REFUSED_MS;
+    return this.#recordRefusal(error) ?? delayAfter(error, this.#interval);
+  }
+
+  /** Updates what is known about the name. Returns the retry delay if claims have to go on waiting. */
+  #recordRefusal({ code, problem }: QuorateError): Milliseconds | undefined {
+    if (code === 'conflict' && 'machine' in problem) this.#setNameState('refused');
+    return this.isNameRefused ? NAME_REFUSED_MS : this.#recordFirstResponse(code);
+  }
+
+  #recordFirstResponse(code: string): Milliseconds | undefined {
+    if (this.#nameState === 'unchecked' && UNANSWERED.has(code)) return FIRST_RETRY_MS;
+    // A node that takes no heartbeats, such as one of an older release, may still grant claims.
+    this.#setNameState('usable');
+    return undefined;
   }
 
   #logOnce({ code, detail }: QuorateError): void {
@@ -141,4 +187,8 @@ export class HeartbeatLoop {
       throw error;
     }
   }
+}
+
+function delayAfter(error: QuorateError, interval: Milliseconds): Milliseconds {
+  return isTransient(error) ? interval : REFUSED_MS;
 }

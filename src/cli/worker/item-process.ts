@@ -1,170 +1,207 @@
 /**
- * Runs the worker's command for one item.
+ * Runs the worker's command for one item, and returns only when all processes of the item are gone.
  *
  * ```
- *  item ─▶ stdin, QUORATE_WORK_… ─▶ command ─▶ exit 0 ─▶ the last line of stdout is the result
- *                                      ▲  └──▶ else ───▶ the item fails, with the tail of stderr
- *  abort signal ─▶ SIGTERM ─▶ grace ─▶ SIGKILL, both to the whole process group
+ *  item ─▶ stdin, QUORATE_WORK_… ─▶ command ─▶ exit 0 ─▶ the result file or the last line of stdout is the result
+ *                                          ├─▶ the worker is stopping ─▶ the item is given back
+ *                                          └─▶ else ───▶ the item fails, with the tail of stderr
+ *  abort signal, or exit ─▶ SIGTERM ─▶ grace ─▶ SIGKILL, both to every process of the item
  * ```
  */
-import { type ChildProcessByStdio, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import type { Readable, Writable } from 'node:stream';
-import { type ClaimedWork, type WorkContext, WorkFailure } from '../../client/client.ts';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  type ClaimedWork,
+  type WorkContext,
+  WorkFailure,
+  WorkStopped,
+} from '../../client/client.ts';
+import { pauseUnlessAborted } from '../../client/deadlines.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { findJsonError } from '../terminal/arguments.ts';
-import { lastLineOf, LineTail } from './line-tail.ts';
-
-type Child = ChildProcessByStdio<Writable, Readable, Readable>;
+import { escapeControls } from '../terminal/text.ts';
+import { CommandProcess } from './command-process.ts';
+import { readResultFile, type Result, resultOfLine, resultOfText } from './item-result.ts';
+import type { Line } from './last-line.ts';
+import { ProcessFamily, type ProcessHost } from './process-family.ts';
+import { MARK_VARIABLE, type Marker } from './process-mark.ts';
+import type { Redactor } from './secrets.ts';
+import type { Watchdog } from './watchdog.ts';
+import type { WorkerOutput } from './worker-output.ts';
 
 export interface ItemCommand {
   readonly words: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly variablesFor: (gpus: readonly number[]) => NodeJS.ProcessEnv;
   readonly graceMs: Milliseconds;
-  readonly stdout: Writable;
-  readonly stderr: Writable;
+  /** Where the folder of the result file is created. The first one that can be written is used. */
+  readonly temporaryFolders: readonly string[];
+  readonly output: Omit<WorkerOutput, 'close'>;
+  readonly redactor: Redactor;
+  readonly host: ProcessHost;
+  readonly marker: Marker;
+  readonly watchdog: Pick<Watchdog, 'watch' | 'markExited' | 'forget' | 'signalled'>;
 }
 
-/** How long a background process that holds stdout open may delay the result. */
-const LINGER_MS: Milliseconds = 1_000;
+type ItemContext = Pick<WorkContext, 'signal' | 'draining' | 'gpus'>;
+
 /** Bytes of stderr to keep. The service accepts error messages of up to 4096 characters. */
 const ERROR_BYTES_MAX = 3_000;
-/** Maximum size of a result. A request to the service is limited to 1 MiB, and JSON escaping can expand the text. */
-const RESULT_BYTES_MAX = 256 * 1024;
+/** The endings of a command that did not catch SIGTERM, SIGINT or SIGHUP, or of a shell that reports this. */
+const TERMINATED = /^(?:ended by SIG(?:TERM|INT|HUP)|exit code (?:143|130|129))$/;
+/** How long after the exit of a command a signal to the worker counts as the same stop. */
+const SAME_STOP_MS = { terminated: 2_000, other: 250 } as const;
+/** The interval of scans while the command runs, if the mark is only in the environment. */
+const TRACK_MS: Milliseconds = 1_000;
 
 /**
  * Runs the command to completion, and returns the item's result.
  * @throws WorkFailure if the command does not exit with 0.
+ * @throws WorkStopped if the command ended because the worker is being stopped.
  */
 export async function runItem(
   command: ItemCommand,
   item: ClaimedWork,
-  { signal, gpus }: WorkContext,
-): Promise<Readonly<Record<string, unknown>>> {
-  const [program = '', ...words] = command.words;
-  const env = { ...command.env, ...itemVariables(item), ...command.variablesFor(gpus) };
-  // A separate process group lets the worker stop the command with all its children, and keeps Ctrl-C from reaching the
-  // command.
-  const child = spawn(program, words, { env, detached: true, stdio: ['pipe', 'pipe', 'pipe'] });
-  // The command need not read its input.
-  child.stdin.on('error', () => undefined);
-  child.stdin.end(`${JSON.stringify(item)}\n`);
-  const stdout = tail(child.stdout, command.stdout, RESULT_BYTES_MAX);
-  const stderr = tail(child.stderr, command.stderr, ERROR_BYTES_MAX);
-  const forget = stopOnAbort(child, signal, command.graceMs);
+  context: ItemContext,
+): Promise<Result> {
+  const folder = await makeFolder(command.temporaryFolders);
+  const mark = command.marker.next();
   try {
-    const ending = await waitForExit(child);
-    if (ending !== undefined) throw new WorkFailure([ending, stderr.text.trim()].join('\n').trim());
-    return resultIn(stdout);
+    context.signal.throwIfAborted();
+    return await new ItemRun({ command, item, context, mark, folder }).finish();
   } finally {
-    forget();
+    if (folder !== undefined) await rm(folder, { recursive: true }).catch(() => undefined);
+    command.watchdog.forget(mark);
   }
 }
 
-/** Forwards a stream with backpressure, and keeps its last `bytes` bytes. */
-function tail(from: Readable, to: Writable, bytes: number): LineTail {
-  const kept = new LineTail(bytes);
-  from.on('data', (chunk: Buffer) => {
-    kept.add(chunk);
-    if (to.write(chunk)) return;
-    from.pause();
-    void waitForDrain(to).then(() => from.resume());
-  });
-  return kept;
+async function makeFolder([parent, ...others]: readonly string[]): Promise<string | undefined> {
+  if (parent === undefined) return undefined;
+  return mkdtemp(join(parent, 'quorate-item-')).catch(() => makeFolder(others));
 }
 
-/**
- * Resolves when the stream drains. Also resolves if the stream closes or fails, so that the command continues without a
- * reader.
- */
-async function waitForDrain(to: Writable): Promise<void> {
-  const settled = new AbortController();
-  const { signal } = settled;
-  try {
-    await Promise.race([once(to, 'drain', { signal }), once(to, 'close', { signal })]);
-  } catch {
-    // `Screen` handles the errors of its streams.
-  } finally {
-    settled.abort();
-  }
+interface ItemSetup {
+  readonly command: ItemCommand;
+  readonly item: ClaimedWork;
+  readonly context: ItemContext;
+  readonly mark: string;
+  readonly folder: string | undefined;
 }
 
-/** Waits for the command to exit. Returns the failure reason, or undefined on success. */
-function waitForExit(child: Child): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    child.once('error', (error) => resolve(`the command does not start: ${error.message}`));
-    child.once('exit', (code, signal) => {
-      const ending = describeExit(code, signal);
-      child.once('close', () => resolve(ending));
-      setTimeout(() => resolve(ending), LINGER_MS).unref();
+class ItemRun {
+  readonly #setup: ItemSetup;
+  readonly #resultFile: string | undefined;
+  readonly #process: CommandProcess;
+  readonly #family: ProcessFamily;
+  #stopping: Promise<void> | undefined;
+
+  constructor(setup: ItemSetup) {
+    const { command, item, mark, folder } = setup;
+    this.#setup = setup;
+    this.#resultFile = folder === undefined ? undefined : join(folder, 'result.json');
+    this.#process = new CommandProcess({
+      words: command.marker.wrap(mark, command.words),
+      env: this.#environment(),
+      input: `${JSON.stringify(item)}\n`,
+      output: command.output,
+      stderrBytes: ERROR_BYTES_MAX + command.redactor.margin,
+      clock: command.host.clock,
     });
-  });
-}
-
-function describeExit(code: number | null, signal: NodeJS.Signals | null): string | undefined {
-  if (code === 0) return undefined;
-  return code === null ? `ended by ${String(signal)}` : `exit code ${code}`;
-}
-
-/**
- * Stops the process group when `signal` aborts. Returns a cleanup function, which removes the listener and kills any
- * remaining processes of an aborted command.
- */
-function stopOnAbort(child: Child, signal: AbortSignal, graceMs: Milliseconds): () => void {
-  let timer: NodeJS.Timeout | undefined;
-  const stop = (): void => {
-    killGroup(child, 'SIGTERM');
-    timer = setTimeout(() => killGroup(child, 'SIGKILL'), graceMs);
-  };
-  if (signal.aborted) stop();
-  else signal.addEventListener('abort', stop, { once: true });
-  return () => {
-    signal.removeEventListener('abort', stop);
-    clearTimeout(timer);
-    if (signal.aborted) killGroup(child, 'SIGKILL');
-  };
-}
-
-function killGroup({ pid }: Child, signal: NodeJS.Signals): void {
-  // The process failed to spawn.
-  if (pid === undefined) return;
-  try {
-    process.kill(-pid, signal);
-  } catch {
-    // All processes of the group have already exited.
+    const { pid, outputs } = this.#process;
+    this.#family = new ProcessFamily(command.host, mark, pid === undefined ? [] : [pid]);
+    command.watchdog.watch({ mark, leader: pid, folder }, outputs);
   }
-}
 
-/**
- * Parses the last line of stdout. A JSON object is used as the result, and any other text is wrapped as `{ output }`.
- */
-function resultIn(stdout: LineTail): Readonly<Record<string, unknown>> {
-  const line = lastLineOf(stdout);
-  if (line === undefined)
-    throw new WorkFailure(
-      `the last line of stdout is longer than ${RESULT_BYTES_MAX} bytes; write a large result to a file and print its path`,
-      { retryable: false },
+  async finish(): Promise<Result> {
+    const ending = await this.#waitForExit();
+    const line = await this.#process.readLastLine();
+    const isInterrupted = await this.#isInterrupted(ending);
+    const { command, context } = this.#setup;
+    const { stderr } = this.#process;
+    // The other processes probably got the same signal, and a second one could cut their saving short.
+    if (isInterrupted) await this.#family.waitWhile(() => !context.signal.aborted);
+    await this.#stop();
+    await this.#process.close();
+    if (isInterrupted) throw new WorkStopped('draining', 'this worker is stopping');
+    if (ending === undefined) return this.#readResult(line);
+    const reason = command.redactor.redactTail(stderr, ERROR_BYTES_MAX).trim();
+    throw new WorkFailure(`${ending}\n${reason}`.trim());
+  }
+
+  #environment(): NodeJS.ProcessEnv {
+    const { command, item, context, mark } = this.#setup;
+    return {
+      // Python buffers output to a pipe in blocks.
+      PYTHONUNBUFFERED: '1',
+      ...command.env,
+      QUORATE_WORK_ID: item.work_id,
+      QUORATE_WORK_TYPE: item.work_type,
+      QUORATE_WORK_QUEUE: item.queue,
+      QUORATE_WORK_ATTEMPT: String(item.attempt),
+      QUORATE_WORK_TOKEN: String(item.token),
+      QUORATE_RESULT_FILE: this.#resultFile,
+      [MARK_VARIABLE]: mark,
+      ...command.variablesFor(context.gpus),
+    };
+  }
+
+  async #waitForExit(): Promise<string | undefined> {
+    const { command, context, mark } = this.#setup;
+    const exited = new AbortController();
+    context.signal.addEventListener('abort', () => void this.#stop(), { signal: exited.signal });
+    if (!command.marker.usesLimit) void this.#track(exited.signal);
+    const ending = await this.#process.exited;
+    exited.abort();
+    command.watchdog.markExited(mark);
+    return ending;
+  }
+
+  /** Records descendants while their parents live, so that they are found later even without a mark. */
+  async #track(exited: AbortSignal): Promise<void> {
+    const { clock } = this.#setup.command.host;
+    while (await pauseUnlessAborted(clock, TRACK_MS, exited)) await this.#family.scan();
+  }
+
+  /**
+   * Reports whether the command ended because a service manager signalled it along with the worker. The worker may see
+   * the exit before its own signal. Exit code 0 counts only if the watchdog was signalled too, because a command may
+   * also finish its work during a drain.
+   */
+  async #isInterrupted(ending: string | undefined): Promise<boolean> {
+    const { command, context } = this.#setup;
+    if (ending !== undefined) {
+      const delay = TERMINATED.test(ending) ? SAME_STOP_MS.terminated : SAME_STOP_MS.other;
+      return this.#abortsWithin(delay, context.draining);
+    }
+    return (
+      context.draining.aborted && this.#abortsWithin(SAME_STOP_MS.other, command.watchdog.signalled)
     );
-  return line === '' ? {} : (objectIn(line) ?? { output: line });
-}
+  }
 
-/**
- * Parses the line as a JSON object. JSON that would lose digits is treated as plain text, because failing the item
- * would discard its work.
- */
-function objectIn(line: string): Readonly<Record<string, unknown>> | undefined {
-  return line.trimStart().startsWith('{') && findJsonError(line) === undefined
-    ? (JSON.parse(line.trim()) as Readonly<Record<string, unknown>>)
-    : undefined;
-}
+  async #abortsWithin(delay: Milliseconds, signal: AbortSignal): Promise<boolean> {
+    // If the worker has stopped the command itself, the reason of the abort decides what becomes of the item.
+    if (this.#stopping !== undefined) return false;
+    return !(await pauseUnlessAborted(this.#setup.command.host.clock, delay, signal));
+  }
 
-function itemVariables(item: ClaimedWork): NodeJS.ProcessEnv {
-  return {
-    QUORATE_WORK_ID: item.work_id,
-    QUORATE_WORK_TYPE: item.work_type,
-    QUORATE_WORK_QUEUE: item.queue,
-    QUORATE_WORK_ATTEMPT: String(item.attempt),
-    QUORATE_WORK_TOKEN: String(item.token),
-  };
+  #stop(): Promise<void> {
+    return (this.#stopping ??= this.#family.stop(this.#setup.command.graceMs, (pids) =>
+      this.#warn(
+        `SIGKILL has not ended process ${pids.join(', ')}; the item keeps its slot and GPUs until you end it or restart the machine`,
+      ),
+    ));
+  }
+
+  async #readResult(line: Line): Promise<Result> {
+    const { redactor } = this.#setup.command;
+    const parts = { redactor, warn: (problem: string) => this.#warn(problem) };
+    const text = this.#resultFile === undefined ? '' : await readResultFile(this.#resultFile);
+    return text === ''
+      ? resultOfLine(line, parts)
+      : resultOfText(text, 'QUORATE_RESULT_FILE', parts);
+  }
+
+  #warn(problem: string): void {
+    const { command, item } = this.#setup;
+    command.output.tell(`${item.work_id} warning: ${escapeControls(problem)}`);
+  }
 }

@@ -3,7 +3,7 @@
 export class LineTail {
   readonly #bytesMax: number;
   #chunks: Buffer[] = [];
-  #bytes = 0;
+  #size = 0;
   #isCut = false;
 
   constructor(bytesMax: number) {
@@ -12,9 +12,9 @@ export class LineTail {
 
   add(chunk: Buffer): void {
     this.#chunks.push(chunk);
-    this.#bytes += chunk.length;
+    this.#size += chunk.length;
     // Trim only at twice the limit, to avoid copying the buffer for every small chunk.
-    if (this.#bytes > 2 * this.#bytesMax) this.#cut();
+    if (this.#size > 2 * this.#bytesMax) this.#cut();
   }
 
   /** Whether earlier output has been discarded. */
@@ -23,26 +23,17 @@ export class LineTail {
     return this.#isCut;
   }
 
-  get text(): string {
+  get bytes(): Buffer {
     this.#cut();
-    return Buffer.concat(this.#chunks).toString();
+    return Buffer.concat(this.#chunks);
   }
 
   #cut(): void {
-    if (this.#bytes <= this.#bytesMax) return;
+    if (this.#size <= this.#bytesMax) return;
     const kept = Buffer.concat(this.#chunks).subarray(-this.#bytesMax);
     // Copy the bytes, so that the discarded prefix can be garbage-collected.
     this.#chunks = [Buffer.from(kept)];
-    this.#bytes = kept.length;
+    this.#size = kept.length;
     this.#isCut = true;
   }
-}
-
-/**
- * Returns the last non-blank line, or '' if there is none. Returns undefined if the start of that line was discarded.
- */
-export function lastLineOf(tail: LineTail): string | undefined {
-  const text = tail.text.trimEnd();
-  const start = text.lastIndexOf('\n') + 1;
-  return start === 0 && tail.isCut ? undefined : text.slice(start).trim();
 }

@@ -1,7 +1,8 @@
 /** `quorate worker` claims items and runs a command for each, until it is stopped. */
 import { constants } from 'node:fs';
 import { access } from 'node:fs/promises';
-import { delimiter, join } from 'node:path';
+import { tmpdir } from 'node:os';
+import { delimiter, join, resolve } from 'node:path';
 import {
   type Client,
   connect,
@@ -9,20 +10,28 @@ import {
   type WorkFilter,
   type WorkHandler,
   type WorkOptions,
+  WorkStopped,
 } from '../../client/client.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { ConnectionFlags } from '../terminal/declare.ts';
-import type { Invocation, Screen } from '../terminal/screen.ts';
+import type { Invocation } from '../terminal/screen.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
 import { escapeControls } from '../terminal/text.ts';
 import { registrationOf } from './agent.ts';
 import { wrapClientError } from './client-error.ts';
 import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
-import { runItem } from './item-process.ts';
+import { type ItemCommand, runItem } from './item-process.ts';
 import { HeartbeatLoop } from './heartbeat-loop.ts';
+import { killProcess } from './process-family.ts';
+import { Marker } from './process-mark.ts';
+import { openProcessTable, readOwnStart } from './process-table.ts';
 import { acquireResources, type ResourceFlags, type Resources } from './resources.ts';
-import { onTerminate } from './signals.ts';
+import { Redactor, withoutNodeSecrets } from './secrets.ts';
+import { onTerminateOrHangUp } from './signals.ts';
+import { resultsFolder, stateFolder } from './state-folder.ts';
+import { Watchdog } from './watchdog.ts';
+import { openOutput, type WorkerOutput } from './worker-output.ts';
 
 export interface WorkerOptions extends ConnectionFlags, GossipFlags, ResourceFlags {
   readonly as?: string;
@@ -31,9 +40,20 @@ export interface WorkerOptions extends ConnectionFlags, GossipFlags, ResourceFla
   readonly capabilities?: string[];
   readonly slots: number;
   /** `lease`, `drain` and `grace` are in seconds. */
-  readonly lease: number;
+  readonly lease?: number;
   readonly drain: number;
   readonly grace: number;
+  readonly stateDir?: string;
+}
+
+type Tell = WorkerOutput['tell'];
+
+interface WorkerSetup {
+  readonly words: readonly string[];
+  readonly options: WorkerOptions;
+  readonly env: NodeJS.ProcessEnv;
+  readonly client: Client;
+  readonly output: WorkerOutput;
 }
 
 export async function startWorker(
@@ -41,37 +61,76 @@ export async function startWorker(
   options: WorkerOptions,
   words: readonly string[],
 ): Promise<Exit> {
-  const { url, token, grace } = options;
   await checkCommand(words, env);
-  const client = connect(url.map(readAddress), {
-    token: readToken(token),
-    environment: { onTerminate },
+  const client = connect(options.url.map(readAddress), {
+    token: readToken(options.token),
+    environment: { onTerminate: onTerminateOrHangUp },
   });
-  const { stdout, stderr } = screen;
-  const tell = (line: string): void => screen.printStderr(line);
-  const resources = await acquireResources({ flags: options, env, tell });
-  const { variablesFor } = resources;
-  const command = { words, env, variablesFor, graceMs: grace * 1000, stdout, stderr };
   const ended = screen.ignoreClosedStdout();
-  const reporting = startHeartbeats(client, screen, options, resources);
+  const output = openOutput(screen, realClock);
+  let resources: Resources | undefined;
   try {
-    const run: WorkHandler = (item, context) => runItem(command, item, context);
-    const { process } = reporting;
-    await client.work(filterOf(options, resources), run, {
-      ...workOptions(options, screen),
-      process,
-    });
+    resources = await acquireResources({ flags: options, env, tell: output.tell });
+    await work({ words, options, env, client, output }, resources);
     return EXIT.fine;
   } catch (error) {
     throw wrapClientError(error);
   } finally {
-    await reporting.stop();
-    await resources.release();
+    await resources?.release();
     ended();
+    await output.close();
   }
 }
 
+async function work(setup: WorkerSetup, resources: Resources): Promise<void> {
+  const { options, client, output } = setup;
+  const command = await prepareCommand(setup, resources);
+  const heartbeats = startHeartbeats(client, output.tell, options, resources);
+  const run: WorkHandler = async (item, context) => {
+    // The claim may have been waiting since before the name was refused.
+    if (heartbeats.isNameRefused())
+      throw new WorkStopped('draining', 'another machine has the name of this worker');
+    return runItem(command, item, context);
+  };
+  try {
+    await client.work(filterOf(options, resources), run, {
+      ...workOptions(options, output.tell),
+      resultsDir: resultsFolder(stateFolder(options.stateDir, setup.env), heartbeats.name),
+      process: heartbeats.process,
+    });
+  } finally {
+    await command.watchdog.close();
+    await heartbeats.stop();
+  }
+}
+
+/** Starts the watchdog, and gathers what every item needs. */
+async function prepareCommand(
+  { words, options, env, output }: WorkerSetup,
+  { variablesFor, holdFor }: Resources,
+): Promise<ItemCommand & { readonly watchdog: Watchdog }> {
+  const [clock, since, graceMs] = [realClock, readOwnStart(), options.grace * 1000];
+  const marker = await Marker.probe();
+  const { prefix } = marker;
+  const watchdog = new Watchdog({ clock, prefix, graceMs, since, holdFor, tell: output.tell });
+  await watchdog.start();
+  return {
+    words,
+    env: withoutNodeSecrets(env),
+    variablesFor,
+    graceMs,
+    temporaryFolders: [resolve(tmpdir()), stateFolder(options.stateDir, env)],
+    output,
+    redactor: new Redactor(env, options.token),
+    host: { clock, list: openProcessTable(since), kill: killProcess },
+    marker,
+    watchdog,
+  };
+}
+
 interface HeartbeatHandle extends Pick<WorkOptions, 'process'> {
+  readonly name: string;
+  readonly isNameRefused: () => boolean;
   /** Stops the heartbeats, and reports that the worker is leaving. */
   readonly stop: () => Promise<void>;
 }
@@ -79,7 +138,7 @@ interface HeartbeatHandle extends Pick<WorkOptions, 'process'> {
 /** Starts the heartbeats. Their errors are never fatal, so the worker keeps processing items if heartbeats fail. */
 function startHeartbeats(
   client: Client,
-  screen: Screen,
+  tell: Tell,
   options: WorkerOptions,
   { machine, registration }: Resources,
 ): HeartbeatHandle {
@@ -89,7 +148,6 @@ function startHeartbeats(
     ...registrationOf(machine, { role: ['worker'], ...withoutResources(options), ...registration }),
     worker: { queues, work_types, capabilities },
   };
-  const tell = (line: string): void => screen.printStderr(line);
   const reporting = new HeartbeatLoop({
     client,
     clock: realClock,
@@ -106,6 +164,8 @@ function startHeartbeats(
   });
   const ended = reporting.run(stop.signal).catch((error: unknown) => tell(String(error)));
   return {
+    name: node.node_id,
+    isNameRefused: () => reporting.isNameRefused,
     process: () => reporting.process(),
     stop: () => {
       stop.abort();
@@ -123,13 +183,13 @@ function withoutResources({
   return others;
 }
 
-function workOptions({ as, slots, lease, drain }: WorkerOptions, screen: Screen): WorkOptions {
+function workOptions({ as, slots, lease, drain }: WorkerOptions, tell: Tell): WorkOptions {
   return {
     node_id: as,
     slots,
     lease_seconds: lease,
     drainMs: drain * 1000,
-    onEvent: (event) => screen.printStderr(lineOf(event)),
+    onEvent: (event) => tell(lineOf(event)),
   };
 }
 
