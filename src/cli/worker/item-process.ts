@@ -50,6 +50,7 @@ const ERROR_BYTES_MAX = 3_000;
 const TERMINATED = /^(?:ended by SIG(?:TERM|INT|HUP)|exit code (?:143|130|129))$/;
 /** How long after the exit of a command a signal to the worker counts as the same stop. */
 const SAME_STOP_MS = { terminated: 2_000, other: 250 } as const;
+const WAIT_SHARE = 0.1;
 /** The interval of scans while the command runs, if the mark is only in the environment. */
 const TRACK_MS: Milliseconds = 1_000;
 
@@ -112,10 +113,13 @@ class ItemRun {
   }
 
   async finish(): Promise<Result> {
-    const ending = await this.#waitForExit();
-    const line = await this.#process.readLastLine();
-    const isInterrupted = await this.#isInterrupted(ending);
     const { command, context } = this.#setup;
+    const startedAt = command.host.clock.monotonic();
+    const ending = await this.#waitForExit();
+    const [line, isInterrupted] = await Promise.all([
+      this.#process.readLastLine(),
+      this.#isInterrupted(ending, command.host.clock.monotonic() - startedAt),
+    ]);
     const { stderr } = this.#process;
     // The other processes probably got the same signal, and a second one could cut their saving short.
     if (isInterrupted) await this.#family.waitWhile(() => !context.signal.aborted);
@@ -166,14 +170,17 @@ class ItemRun {
    * the exit before its own signal. Exit code 0 counts only if the watchdog was signalled too, because a command may
    * also finish its work during a drain.
    */
-  async #isInterrupted(ending: string | undefined): Promise<boolean> {
+  async #isInterrupted(ending: string | undefined, ranMs: Milliseconds): Promise<boolean> {
     const { command, context } = this.#setup;
     if (ending !== undefined) {
       const delay = TERMINATED.test(ending) ? SAME_STOP_MS.terminated : SAME_STOP_MS.other;
       return this.#abortsWithin(delay, context.draining);
     }
+    // The wait is a small share of the run time, so that short items are not slowed down.
+    const delay = Math.min(SAME_STOP_MS.other, ranMs * WAIT_SHARE);
     return (
-      context.draining.aborted && this.#abortsWithin(SAME_STOP_MS.other, command.watchdog.signalled)
+      (await this.#abortsWithin(delay, context.draining)) &&
+      this.#abortsWithin(SAME_STOP_MS.other, command.watchdog.signalled)
     );
   }
 

@@ -56,7 +56,8 @@ async function addresses(): Promise<readonly string[]> {
 
 async function startWorker(...options: readonly string[]): Promise<ChildProcess> {
   const url = (await addresses()).join(',');
-  const words = ['worker', '--url', url, '--as', 'gpu-7', '--grace', '1s', ...options, '--'];
+  const flags = ['--as', 'gpu-7', '--grace', '1s', '--state-dir', folder, ...options];
+  const words = ['worker', '--url', url, ...flags, '--'];
   const script = ['python3', join(folder, 'train.py'), folder];
   const worker = spawn(process.execPath, [MAIN, ...words, ...script], { stdio: 'inherit' });
   onTestFinished(() => void worker.kill('SIGKILL'));
