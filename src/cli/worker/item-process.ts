@@ -42,7 +42,7 @@ export interface ItemCommand {
   readonly watchdog: Pick<Watchdog, 'watch' | 'markExited' | 'forget' | 'signalled'>;
 }
 
-type ItemContext = Pick<WorkContext, 'signal' | 'draining' | 'gpus'>;
+type ItemContext = Pick<WorkContext, 'signal' | 'draining' | 'gpus' | 'markFinished'>;
 
 /** Bytes of stderr to keep. The service accepts error messages of up to 4096 characters. */
 const ERROR_BYTES_MAX = 3_000;
@@ -123,6 +123,8 @@ class ItemRun {
     const { stderr } = this.#process;
     // The other processes probably got the same signal, and a second one could cut their saving short.
     if (isInterrupted) await this.#family.waitWhile(() => !context.signal.aborted);
+    // Stopping leftovers may take the whole grace, and the end of a drain must not discard the result meanwhile.
+    context.markFinished?.();
     await this.#stop();
     await this.#process.close();
     if (isInterrupted) throw new WorkStopped('draining', 'this worker is stopping');

@@ -1,5 +1,5 @@
 /** The signals that stop a worker or an agent. */
-import { fstatSync } from 'node:fs';
+import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
 
 /** The signals that request termination. Ctrl-C in a terminal sends SIGINT. */
@@ -18,7 +18,9 @@ export function onTerminate(task: () => void): () => void {
  * send SIGHUP twice, so SIGHUP never counts as a second request.
  */
 export function onTerminateOrHangUp(task: () => void): () => void {
-  let ignoresHangUp = isDetached();
+  const terminals = [0, 1, 2].filter((fd) => isatty(fd));
+  if (terminals.length > 0) process.once('exit', () => closeHungUp(terminals));
+  let ignoresHangUp = terminals.length === 0 && isStdoutFile();
   const terminate = (): void => {
     ignoresHangUp = true;
     task();
@@ -33,10 +35,15 @@ export function onTerminateOrHangUp(task: () => void): () => void {
 }
 
 /**
- * Reports whether there is no terminal and stdout goes to a file, which is how `nohup` leaves a process. Node resets
- * ignored signals when it starts, so the ignored SIGHUP itself cannot be seen.
+ * `nohup` leaves a process with no terminal, and with stdout in a file. Node resets ignored signals when it starts, so
+ * the ignored SIGHUP itself cannot be seen.
  */
-function isDetached(): boolean {
+function isStdoutFile(): boolean {
   const stdout = fstatSync(1);
-  return ![0, 1, 2].some((fd) => isatty(fd)) && !stdout.isFIFO() && !stdout.isSocket();
+  return !stdout.isFIFO() && !stdout.isSocket();
+}
+
+/** Node 20 crashes at exit if it cannot restore the settings of a terminal. It skips descriptors that are closed. */
+function closeHungUp(terminals: readonly number[]): void {
+  for (const fd of terminals) if (!isatty(fd)) closeSync(fd);
 }

@@ -137,12 +137,10 @@ test('a worker under nohup goes on after SIGHUP, and its log is complete', async
 test('a worker whose name another machine has claims nothing until that machine leaves', async () => {
   const load = { cpu_percent: 0, memory_percent: 0, disk_percent: 0 };
   const other = { machine: 'another-machine', process: 1, load };
-  await until('the node takes reports', () =>
-    quorate.nodes
-      .register({ node_id: 'gpu-1' })
-      .then(() => quorate.nodes.report('gpu-1', { ...other, leaves: false }))
-      .catch(() => undefined),
+  await until('the rules take the registration', () =>
+    quorate.nodes.register({ node_id: 'gpu-1', reports: true }).catch(() => undefined),
   );
+  await quorate.nodes.report('gpu-1', { ...other, leaves: false });
   const worker = startWorker('true');
   let told = '';
   worker.stderr.on('data', (text) => (told += String(text)));
