@@ -113,7 +113,7 @@ class ItemRun {
   }
 
   async finish(): Promise<Result> {
-    const { command, context } = this.#setup;
+    const { command } = this.#setup;
     const startedAt = command.host.clock.monotonic();
     const ending = await this.#waitForExit();
     const [line, isInterrupted] = await Promise.all([
@@ -121,16 +121,21 @@ class ItemRun {
       this.#isInterrupted(ending, command.host.clock.monotonic() - startedAt),
     ]);
     const { stderr } = this.#process;
+    await this.#removeLeftovers(isInterrupted);
+    if (isInterrupted) throw new WorkStopped('draining', 'this worker is stopping');
+    if (ending === undefined) return this.#readResult(line);
+    const reason = command.redactor.redactTail(stderr, ERROR_BYTES_MAX).trim();
+    throw new WorkFailure(`${ending}\n${reason}`.trim());
+  }
+
+  async #removeLeftovers(isInterrupted: boolean): Promise<void> {
+    const { context } = this.#setup;
     // The other processes probably got the same signal, and a second one could cut their saving short.
     if (isInterrupted) await this.#family.waitWhile(() => !context.signal.aborted);
     // Stopping leftovers may take the whole grace, and the end of a drain must not discard the result meanwhile.
     context.markFinished?.();
     await this.#stop();
     await this.#process.close();
-    if (isInterrupted) throw new WorkStopped('draining', 'this worker is stopping');
-    if (ending === undefined) return this.#readResult(line);
-    const reason = command.redactor.redactTail(stderr, ERROR_BYTES_MAX).trim();
-    throw new WorkFailure(`${ending}\n${reason}`.trim());
   }
 
   #environment(): NodeJS.ProcessEnv {

@@ -3,6 +3,7 @@
  * dies without doing so. A watchdog that dies is replaced.
  */
 import { type ChildProcess, type SendHandle, spawn } from 'node:child_process';
+import { setMaxListeners } from 'node:events';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -51,6 +52,8 @@ export class Watchdog {
 
   constructor(options: WatchdogOptions) {
     this.#options = options;
+    // Each slot may listen.
+    setMaxListeners(0, this.#signalled.signal);
   }
 
   /**
