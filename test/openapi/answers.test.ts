@@ -169,6 +169,7 @@ const NODE: readonly Step[] = [
   ['PUT', '/v1/jobs/j/fence-token', {}],
   ['DELETE', '/v1/jobs/j', {}],
   ['POST', '/v1/nodes/gpu-1/heartbeat', { load: { cpu_percent: 50 } }],
+  ['POST', '/v1/nodes/gpu-1/unbench', {}],
   ['PUT', '/v1/training/hex8', { requires: { min_gpus: 1 } }],
   ['POST', '/v1/training/hex8/report', { games: 5, elo: 1500 }],
   ['POST', '/v1/training/hex8/resume', {}],

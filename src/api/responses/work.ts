@@ -1,5 +1,6 @@
 /** Response schemas for work items and queues. */
 import { z } from 'zod';
+import { BARS } from '../../projections/nodes/node-table.ts';
 import { TOTALS as TOTAL_NAMES } from '../../projections/work-queue/queues.ts';
 import { ON_DEPENDENCY_FAILURE } from '../../projections/work-queue/work-item.ts';
 import { STATUSES } from '../../projections/work-queue/work-table.ts';
@@ -108,6 +109,10 @@ export const Claimed = Written.partial({ index: true, term: true, outcome: true 
         'The items you now hold; empty if there was no work. A repeated claim leaves out those that you no longer hold.',
       ),
     results: z.array(Claim).optional().describe('The grant of each item, as it was made.'),
+    withheld: z
+      .enum(BARS)
+      .optional()
+      .describe('Why this machine gets no items at present; left out if it may have some.'),
   })
   .meta({
     id: 'Claimed',

@@ -15,12 +15,13 @@ import { z } from 'zod';
 import type { Command } from '../../log/format/command.ts';
 import type { Claim, ClaimRequest } from '../../projections/work-queue/claim-work.ts';
 import { hasClaimableWork } from '../../projections/work-queue/claim-work.ts';
-import { isBarred } from '../../projections/nodes/node-table.ts';
+import { barOf, isBarred, NODES } from '../../projections/nodes/node-table.ts';
 import { stillHeld } from '../../projections/work-queue/queries.ts';
 import { claimerOf } from '../../projections/work-queue/shape.ts';
 import { NEEDS_RULES_3 } from '../../projections/work-queue/work-queue.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import { CLAIM_FILTER } from '../../projections/placement/claim-filter.ts';
+import type { Group } from '../../protocols/group/group.ts';
 import { formatMib } from '../../base/byte-budget.ts';
 import { Claimed } from '../responses/work.ts';
 import { CUT_OFF } from '../state/group-contact.ts';
@@ -86,10 +87,13 @@ async function claim(serving: RequestContext, incoming: EndpointRequest): Promis
 
 /** The reply for each way in which a wait can end without an offer. */
 const UNPARKED: {
-  readonly [Kind in Exclude<ParkResult, 'offered'>]: (serving: RequestContext) => Reply;
+  readonly [Kind in Exclude<ParkResult, 'offered'>]: (
+    serving: RequestContext,
+    node_id: string,
+  ) => Reply;
 } = {
   // Without a leader, there may be work that this node has not applied.
-  late: ({ node }) =>
+  late: ({ node }, node_id) =>
     leaderOf(node.main) === undefined
       ? refusal(
           problem(
@@ -97,7 +101,7 @@ const UNPARKED: {
             'no leader is known, so there may be work that this node does not see; ask again',
           ),
         )
-      : ok(NOTHING),
+      : ok(nothingFor(node.main, node_id)),
   crowded: ({ node: { main }, claims }) =>
     refusal(
       problem(
@@ -113,6 +117,11 @@ const UNPARKED: {
 
 const NO_ITEMS: readonly object[] = [];
 const NOTHING = { claimed: NO_ITEMS, facts: [], results: [] };
+
+function nothingFor(main: Group, node_id: string): object {
+  const withheld = barOf(main.machine.tables.of(NODES).get(node_id), now(main));
+  return withheld === undefined ? NOTHING : { ...NOTHING, withheld };
+}
 
 function replyWith(claimed: readonly object[], result: WriteResult): Reply {
   if (result.kind === 'problem') return replyTo(result);
@@ -154,7 +163,7 @@ class ClaimOperation {
         within,
         signal,
       });
-      if (parked !== 'offered') return UNPARKED[parked](this.#serving);
+      if (parked !== 'offered') return UNPARKED[parked](this.#serving, this.#request.node_id);
       this.#wasWoken = true;
     }
   }

@@ -135,8 +135,9 @@ function isGone(row: NodeRow): row is NodeRow & { readonly state: 'dead' | 'left
   return row.state === 'dead' || row.state === 'left';
 }
 
-/** The reason why a node is granted no items. */
-export type Bar = 'drained' | 'dead' | 'left' | 'benched' | 'slowed';
+/** The reasons why a node is granted no items. */
+export const BARS = ['drained', 'dead', 'left', 'benched', 'slowed'] as const;
+export type Bar = (typeof BARS)[number];
 
 /** Returns why a node is granted no items, or undefined if it may claim. An unregistered node may always claim. */
 export function barOf(row: NodeRow | undefined, { rules }: Pick<Moment, 'rules'>): Bar | undefined {

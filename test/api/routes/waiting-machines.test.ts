@@ -65,7 +65,10 @@ test.each(['dead', 'left'])('a machine that is %s is passed over until it is bac
   await observe('a', end);
   await ask.post('/v1/work', { work_id: 'w' });
   expect(woken).toEqual(['b']);
-  expect((await ask.post('/v1/work/claim', { node_id: 'a' })).body.claimed).toEqual([]);
+  expect((await ask.post('/v1/work/claim', { node_id: 'a' })).body).toMatchObject({
+    claimed: [],
+    withheld: end,
+  });
   await register('a');
   expect(woken).toEqual(['b', 'a']);
 });
