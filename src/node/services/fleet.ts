@@ -97,10 +97,12 @@ export class FleetService {
   }
 
   #reporter(): Reporter {
-    const { nodeId } = this.#options.config;
+    const { config, main } = this.#options;
+    const { nodeId } = config;
     return new Reporter({
       origin: this.#machine.origin,
-      load: () => this.#machine.load(),
+      // A worker with this node's name may have registered only a part of the CPUs.
+      load: () => this.#machine.load(main.machine.tables.of(NODES).get(nodeId)?.cpu_milli),
       register: () => this.#register(),
       report: (report) => this.#fleet.report(nodeId, report),
     });

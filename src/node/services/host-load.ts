@@ -58,8 +58,11 @@ export class HostMonitor {
     };
   }
 
-  /** Returns the current load. CPU usage is averaged since the previous call. A disk that cannot be measured is 0. */
-  async load(): Promise<Load> {
+  /**
+   * Returns the current load. CPU usage is averaged since the previous call. A disk that cannot be measured is 0.
+   * @param cpuMilli the CPUs that the machine is registered with, if another process may have changed them
+   */
+  async load(cpuMilli = this.#cpuMilli): Promise<Load> {
     const { busy, loadPerCpu } = this.#cpu.read();
     const [memory, disk = 0, gpus] = await Promise.all([
       this.#memory.read(),
@@ -67,7 +70,7 @@ export class HostMonitor {
       this.#gpus.read(),
     ]);
     // The leader divides the load average by the registered CPUs, so a part of a machine reports its share of it.
-    const cpus = Math.min(this.#cpuMilli / 1000, this.#cpu.count);
+    const cpus = Math.min(cpuMilli / 1000, this.#cpu.count);
     return {
       cpu_percent: percent(busy),
       memory_percent: percent(memory),

@@ -68,6 +68,10 @@ test.each([500, 4000, 32_000])(
   },
 );
 
+test('a node scales its load to the CPUs that a worker of its name registered', async () => {
+  expect((await monitor().load(4000)).load_average_1m).toBe(3);
+});
+
 test('a pinned process reports the CPUs of its affinity mask', async () => {
   files['/proc/self/status'] = 'Cpus_allowed:\t1c000001\nCpus_allowed_list:\t0,26-28\n';
   const machine = monitor({ availableParallelism: () => 4 });
