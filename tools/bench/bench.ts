@@ -22,6 +22,7 @@ import { elections } from './consensus/elections.ts';
 import { endurance } from './work/endurance.ts';
 import { FAILOVER } from './consensus/failover.ts';
 import { GOSSIP } from './fleet/gossip.ts';
+import { roughNight } from './fleet/rough-night.ts';
 import { idle } from './resources/idle.ts';
 import { memory } from './resources/memory.ts';
 import { Busy } from './harness/quiet.ts';
@@ -49,6 +50,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   stats,
   ...FAILOVER,
   ...GOSSIP,
+  roughNight,
   waking,
   elections,
   core,
@@ -63,7 +65,9 @@ interface Options {
   readonly jobs: number;
   readonly millions: number;
   readonly times: number;
-  readonly minutes: number;
+  readonly minutes?: number;
+  readonly workers: number;
+  readonly seed: number;
   readonly against?: string;
   readonly program: string;
   readonly directory: string;
@@ -103,7 +107,13 @@ const program = new Command('bench')
     1,
   )
   .option('--times <n>', 'how often a leader is lost or handed over', positive, 30)
-  .option('--minutes <m>', 'how long `elections` and `endurance` run', positive, 30)
+  .option(
+    '--minutes <m>',
+    'how long `elections` and `endurance` (30) and `rough-night` (10) run',
+    positive,
+  )
+  .option('--workers <n>', 'workers of `rough-night`', positive, 20)
+  .option('--seed <n>', 'decides the jobs and faults of `rough-night`', positive, 1)
   .option('--against <peer>', 'only peers with this in their name; none: ours alone')
   .option('--program <file>', 'the built command to measure, of this checkout or another', PROGRAM)
   .option('--directory <path>', 'where data directories are made', DEFAULT_DIRECTORY)
@@ -123,7 +133,7 @@ function chosen(names: readonly string[]): readonly Benchmark[] {
   });
 }
 
-function settingsOf(options: Options): Settings {
+function settingsOf(options: Options, { minutes = 30 }: Benchmark): Settings {
   return {
     rounds: options.rounds,
     seconds: options.seconds,
@@ -133,7 +143,9 @@ function settingsOf(options: Options): Settings {
     jobs: options.jobs,
     millions: options.millions,
     times: options.times,
-    minutes: options.minutes,
+    minutes: options.minutes ?? minutes,
+    workers: options.workers,
+    seed: options.seed,
     against: options.against,
     program: options.program,
     directory: options.directory,
@@ -168,13 +180,12 @@ async function reportOf(benchmark: Benchmark, settings: Settings): Promise<Repor
 async function main(): Promise<void> {
   program.parse();
   const options = program.opts<Options>();
-  const settings = settingsOf(options);
   const facts = await machineFacts();
   console.log(machineLine(facts));
   const reports: Report[] = [];
   for (const benchmark of chosen(program.args)) {
     console.error(`${benchmark.number} ${benchmark.title}`);
-    const report = await reportOf(benchmark, settings);
+    const report = await reportOf(benchmark, settingsOf(options, benchmark));
     console.log(plainReport(report));
     reports.push(report);
     await written(reports, facts, options);

@@ -20,8 +20,12 @@ export interface Settings {
   readonly millions: number;
   /** How often a leader is lost or handed over, where that is measured. */
   readonly times: number;
-  /** How long `elections` and `endurance` run, minutes. */
+  /** How long `elections`, `endurance` and `rough-night` run, minutes. */
   readonly minutes: number;
+  /** The number of workers of `rough-night`. */
+  readonly workers: number;
+  /** Decides the jobs and faults of `rough-night`. */
+  readonly seed: number;
   readonly against: string | undefined;
   /** The built `quorate` that is measured. */
   readonly program: string;
@@ -37,6 +41,8 @@ export interface Benchmark {
   readonly number: string;
   readonly name: string;
   readonly title: string;
+  /** Its default of `--minutes`, if that is not 30. */
+  readonly minutes?: number;
   run(settings: Settings): Promise<Report>;
 }
 

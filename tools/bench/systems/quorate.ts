@@ -1,6 +1,7 @@
 /** Three of our nodes, as an operator would start them: their defaults, and a list of peers. */
 import { join } from 'node:path';
 import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
+import { freePorts } from '../../../test/support/processes/free-ports.ts';
 import { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
 import { NODE_ID } from '../../read-log.ts';
 import { asked, type Cluster, type Founding, type Member, type NodeReport } from './cluster.ts';
@@ -73,6 +74,10 @@ export function quorateWith(env: Readonly<Record<string, string>>): Founding {
   return (directory, settings) => founded(directory, settings, env);
 }
 
+/** Each node keeps its HTTP port when it restarts, for clients that are given the addresses once. */
+export const quorateOnFixedPorts: Founding = async (directory, settings) =>
+  founded(directory, settings, {}, await freePorts(NODES));
+
 /** One node that is asked for no more: it agrees with itself. */
 export const quorateAlone: Founding = (directory, settings) =>
   Promise.resolve({ label: 'Quorate', members: [memberOf(directory, NODE_ID, settings, ALONE)] });
@@ -97,12 +102,14 @@ async function founded(
   directory: string,
   settings: Settings,
   env: Readonly<Record<string, string>>,
+  httpPorts: readonly number[] = [],
 ): Promise<Cluster> {
   const ports = await allocatePorts(0, NODES);
   const peers = ports.map((port, at) => `node-${at + 1}@127.0.0.1:1:${port}`).join(',');
   const members = ports.map((port, at) => {
     const id = `node-${at + 1}`;
     return memberOf(directory, id, settings, {
+      QUORATE_P2P_PORT: String(httpPorts[at] ?? 0),
       ...env,
       QUORATE_NODE_ID: id,
       QUORATE_PEERS: peers,
