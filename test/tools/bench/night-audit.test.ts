@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { realpath } from 'node:fs/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { audit, type Evidence, INSTANT_MS } from '../../../tools/bench/fleet/night-audit.ts';
-import { parseRuns } from '../../../tools/bench/fleet/night-evidence.ts';
+import { parseRuns, parseWithheld } from '../../../tools/bench/fleet/night-evidence.ts';
 import { childrenOf, processesIn } from '../../../tools/bench/fleet/night-processes.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 
@@ -28,9 +28,11 @@ const NIGHT: Evidence = {
   grants: [FIRST_GRANT, SECOND_GRANT],
   acceptances: [ACCEPTED],
   refusals: [{ ...first, index: 6 }],
+  withheld: [],
   kills: [],
   leftovers: [],
 };
+const WITHHELD = 'a lost: the result was refused: w2 has completed the item since\n';
 const LOST = 'the result of a (token 1) on w1 was lost';
 
 test('a result that is refused after a new grant passes, and counts as repeated work', () => {
@@ -55,6 +57,7 @@ test.each<[string, Partial<Evidence>, object]>([
     { refusals: [], kills: [{ worker: 'w1', at: 10_000 + INSTANT_MS }] },
     { killedAtFinish: 1 },
   ],
+  ['withheld', { refusals: [], withheld: parseWithheld('w1', WITHHELD) }, { superseded: 1 }],
   [
     'never finished',
     { refusals: [], runs: [{ ...FIRST_RUN, isFinished: false }, SECOND_RUN] },
@@ -75,6 +78,11 @@ test.each<[string, Partial<Evidence>, string]>([
   [
     'a loss while another worker was killed',
     { refusals: [], kills: [{ worker: 'w2', at: 10_000 }] },
+    LOST,
+  ],
+  [
+    'a loss that another worker reports',
+    { refusals: [], withheld: parseWithheld('w2', WITHHELD) },
     LOST,
   ],
   ['a second acceptance', { acceptances: [ACCEPTED, ACCEPTED] }, 'a was accepted 2 times'],

@@ -42,6 +42,8 @@ export interface Evidence {
   readonly grants: readonly Grant[];
   readonly acceptances: readonly Acceptance[];
   readonly refusals: readonly Refusal[];
+  /** Results that a worker withheld, and reported as refused, after it read that another claim had completed the item. */
+  readonly withheld: readonly Pick<Run, 'worker' | 'work_id'>[];
   readonly kills: readonly { readonly worker: string; readonly at: number }[];
   /** Describes each process that is left. */
   readonly leftovers: readonly string[];
@@ -106,12 +108,16 @@ function fateOf(run: Run, evidence: Evidence): Fate {
 
 /**
  * A later grant alone is no excuse, because a dropped result leads to one, too. The grant must precede the end of the
- * run, or the first refusal of its result.
+ * run, or the first refusal of its result. A result is withheld only after a later grant.
  */
 function isSuperseded(run: Run, evidence: Evidence): boolean {
   const refusal = evidence.refusals.find(sameAs(run));
+  const isWithheld = evidence.withheld.some(
+    ({ worker, work_id }) => worker === run.worker && work_id === run.work_id,
+  );
   return laterGrants(run, evidence).some(
-    ({ at, index }) => at <= run.endedAt || (refusal !== undefined && index < refusal.index),
+    ({ at, index }) =>
+      isWithheld || at <= run.endedAt || (refusal !== undefined && index < refusal.index),
   );
 }
 

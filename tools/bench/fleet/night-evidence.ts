@@ -1,4 +1,4 @@
-/** Collects what the audit of a rough night needs: the records of the jobs, and the log. */
+/** Collects what the audit of a rough night needs: the records of the jobs, the log, and the output of the workers. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Client, LogEntry } from '../../../src/client/client.ts';
@@ -22,6 +22,12 @@ export function parseRuns(name: string, text: string): Run[] {
     const isFinished = /^finished /m.test(record);
     return [{ worker, work_id, token: Number(token), startedAt, endedAt, isFinished }];
   });
+}
+
+/** A worker that finds an item completed does not send its result, so the log has no refusal of it. */
+export function parseWithheld(worker: string, output: string): Evidence['withheld'] {
+  const lines = output.matchAll(/^(\S+) lost: the result was refused: .* has completed the item/gm);
+  return [...lines].map(([, work_id]) => ({ worker, work_id: work_id! }));
 }
 
 export async function readLog(client: Client): Promise<LogEntry[]> {

@@ -1,4 +1,5 @@
 /** A machine of the rough night: a real worker, its links to the nodes, and the faults that it can suffer. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ChildUnderTest } from '../../../test/support/faults/processes.ts';
@@ -52,6 +53,11 @@ export class Machine {
     const machine = new Machine(options, await Promise.all(opening));
     await machine.#worker.start();
     return machine;
+  }
+
+  /** Everything that the worker has printed, over all restarts. */
+  get output(): string {
+    return readFileSync(this.#worker.outputFile, 'utf8');
   }
 
   /** Lets nothing pass while `during` runs, and tells neither end. */

@@ -14,7 +14,7 @@ import { series } from '../harness/series.ts';
 import { type Cluster, settled, withCluster } from '../systems/cluster.ts';
 import { quorateOnFixedPorts } from '../systems/quorate.ts';
 import { type Audit, audit, type Evidence } from './night-audit.ts';
-import { evidenceInLog, readLog, readRuns } from './night-evidence.ts';
+import { evidenceInLog, parseWithheld, readLog, readRuns } from './night-evidence.ts';
 import { FAULTS, LEASE_SECONDS, Machine, waitingBy } from './night-machine.ts';
 import { processesIn } from './night-processes.ts';
 
@@ -182,6 +182,7 @@ class Night {
       ...evidenceInLog(await readLog(connect((await settled(this.#cluster)).url))),
       items: this.#items,
       runs: await readRuns(this.#records),
+      withheld: this.#machines.flatMap(({ name, output }) => parseWithheld(name, output)),
       kills: this.#machines.flatMap(({ name, kills }) => kills.map((at) => ({ worker: name, at }))),
       leftovers,
     };
