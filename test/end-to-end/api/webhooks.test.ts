@@ -188,7 +188,7 @@ test('events outlive a trimmed log, a restore, a wrong key and a change of the k
 test('a node that decides an entry differently is announced', async () => {
   const text = 'const status = waitingStatus(';
   const project = await buildWithout({
-    file: join('projections', 'work-queue', 'adding.js'),
+    file: join('projections', 'work-queue', 'add-work.js'),
     text,
     instead: "const status = item.work_id === 'odd' ? 'scheduled' : waitingStatus(",
   });

@@ -18,7 +18,7 @@ const INTERNAL = 70;
 /** Of all items this one alone is scheduled where it should be pending. */
 const ODD = 'odd';
 const OTHER_RULE: Removal = {
-  file: join('projections', 'work-queue', 'adding.js'),
+  file: join('projections', 'work-queue', 'add-work.js'),
   text: 'const status = waitingStatus({ not_before: item.not_before, waiting_on }, ctx);',
   instead:
     `const status = item.work_id === '${ODD}' ? 'scheduled' : ` +
