@@ -5,6 +5,7 @@
  * still fits it, which keeps unused GPUs available.
  */
 import type { ClaimedWork, ClaimFilter } from './types.ts';
+import type { ClaimRequest } from './work-calls.ts';
 
 const WHOLE_MILLI = 1000;
 
@@ -24,6 +25,8 @@ export interface Allocation {
 }
 
 export class Capacity {
+  /** The resources of the machine when it runs nothing, or undefined if they are not counted. */
+  readonly total: ClaimRequest['capacity'];
   readonly #filter: WorkFilter;
   /** The free capacity of each GPU, in thousandths. */
   readonly #gpus: number[];
@@ -36,6 +39,8 @@ export class Capacity {
     const { cpu_milli, memory_mib } = filter.resources ?? NO_RESOURCES;
     this.#cpuMilli = cpu_milli;
     this.#memoryMib = memory_mib;
+    const gpus = this.#gpus.filter((free) => free === WHOLE_MILLI).length;
+    this.total = this.isCounted ? { gpus, cpu_milli, memory_mib } : undefined;
   }
 
   /** Reports whether the filter specifies GPUs or resources that running items consume. */

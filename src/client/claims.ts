@@ -19,12 +19,12 @@ interface UnresolvedClaim {
 
 export class Claims {
   readonly #calls: WorkCalls;
-  readonly #keepLease: NewerField;
+  readonly #newerFields: NewerField;
   #unanswered: UnresolvedClaim | undefined;
 
   constructor(calls: WorkCalls, clock: Clock) {
     this.#calls = calls;
-    this.#keepLease = new NewerField(clock);
+    this.#newerFields = new NewerField(clock);
   }
 
   /** Returns the maximum number of items that `next` can return for this request. */
@@ -34,8 +34,12 @@ export class Claims {
 
   /** Retries the unresolved claim if there is one, and otherwise sends `request`. */
   next(request: ClaimRequest, signal: AbortSignal): Promise<Grant> {
-    if (request.keep_lease !== true) return this.#next(request, signal);
-    return this.#keepLease.send((keep_lease) => this.#next({ ...request, keep_lease }, signal));
+    if (request.keep_lease !== true && request.capacity === undefined)
+      return this.#next(request, signal);
+    const older = { ...request, keep_lease: undefined, capacity: undefined };
+    return this.#newerFields.send((isSupported) =>
+      this.#next(isSupported ? request : older, signal),
+    );
   }
 
   #next(request: ClaimRequest, signal: AbortSignal): Promise<Grant> {

@@ -369,6 +369,7 @@ export class QueueWorker {
       filter,
       lease_seconds: this.#leaseSeconds,
       keep_lease: this.#options.lease_seconds === undefined ? undefined : true,
+      capacity: this.#capacity.total,
       wait_seconds: isSized ? SIZED_WAIT_SECONDS : WAIT_SECONDS,
     };
   }

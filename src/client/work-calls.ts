@@ -1,4 +1,5 @@
 /** Client methods for work items and queues. Each method sends one command or one read. */
+import type { Capacity } from '../projections/work-queue/reservations.ts';
 import {
   type Calls,
   type ListOptions,
@@ -32,6 +33,11 @@ export interface ClaimRequest {
   readonly lease_seconds?: number;
   /** If true, the claim lasts as long as its lease even if its machine falls silent. Needs rules version 3. */
   readonly keep_lease?: boolean | undefined;
+  /**
+   * The resources of the worker when it runs nothing. With them it keeps freed resources for an urgent item that does not
+   * fit yet. Needs rules version 3.
+   */
+  readonly capacity?: Capacity | undefined;
   /**
    * The process number that this process sends in its heartbeats. If the process dies while its node stays alive, its
    * items are requeued.

@@ -8,7 +8,7 @@ import {
   WorkStopped,
 } from '../../src/client/client.ts';
 import { until } from '../support/api/running-node.ts';
-import { serveNode, startWorker } from './served.ts';
+import { serveNode, serveUpgradedNode, startWorker } from './served.ts';
 
 /** Resolves when its signal is aborted, with the reason of that. */
 function stopped(signal: AbortSignal): Promise<WorkStopped> {
@@ -217,4 +217,31 @@ describe('a worker', () => {
     const failed = quorate.work({ queues: ['no queue'] }, async () => undefined);
     await expect(failed).rejects.toMatchObject({ code: 'validation-failed' });
   });
+});
+
+it('a worker with several slots keeps freed GPUs for an urgent item', async () => {
+  const quorate = connect((await serveUpgradedNode()).url);
+  const running = new Map<string, () => void>();
+  const small = ['s1', 's2', 's3'].map((work_id) => ({
+    work_id,
+    priority: 0,
+    requires: { min_gpus: 1 },
+  }));
+  await quorate.work.addAll(small);
+  const handler: WorkHandler = async ({ work_id }) => {
+    if (['s1', 's2'].includes(work_id))
+      await new Promise<void>((resolve) => running.set(work_id, resolve));
+  };
+  const { events } = startWorker(quorate, handler, {
+    slots: 2,
+    filter: { gpu: { model: 'H100', count: 2 } },
+  });
+  await until('two run', () => running.size === 2);
+  await quorate.work.add({ work_id: 'big', priority: 100, requires: { min_gpus: 2 } });
+  running.get('s1')?.();
+  await until('it waits', async () => (await quorate.work.get('big'))?.reserved_by === 'n7');
+  running.get('s2')?.();
+  await ends(quorate, 's3', 'completed');
+  const claimed = events.filter(({ kind }) => kind === 'claimed').map(({ work_id }) => work_id);
+  expect(claimed).toEqual(['s1', 's2', 'big', 's3']);
 });

@@ -8,7 +8,12 @@ import type { Qos, Task } from './trace.ts';
 const BATCH_MAX = 500;
 const LOOK_MS = 50;
 
-const PRIORITIES: Readonly<Record<Qos, number>> = { LS: 90, Guaranteed: 70, Burstable: 50, BE: 10 };
+export const PRIORITIES: Readonly<Record<Qos, number>> = {
+  LS: 90,
+  Guaranteed: 70,
+  Burstable: 50,
+  BE: 10,
+};
 /** A task of best effort that fails is tried twice more; the others outlive many vanished holders. */
 const ATTEMPTS: Readonly<Record<Qos, number>> = { LS: 10, Guaranteed: 10, Burstable: 10, BE: 3 };
 

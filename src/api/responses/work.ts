@@ -66,6 +66,12 @@ export const WorkItem = z
     added_at: TIME,
     position: COUNT,
     claimed_by: z.string().nullable(),
+    reserved_by: z
+      .string()
+      .optional()
+      .describe(
+        'The machine that keeps its freed resources for this pending item. Left out if none does.',
+      ),
     token: TOKEN.nullable(),
     claim_count: COUNT,
     claimed_at: TIME.nullable(),

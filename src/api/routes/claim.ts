@@ -14,10 +14,11 @@
 import { z } from 'zod';
 import type { Command } from '../../log/format/command.ts';
 import type { Claim, ClaimRequest } from '../../projections/work-queue/claim-work.ts';
-import { hasClaimableWork } from '../../projections/work-queue/claim-work.ts';
+import { hasClaimableWork, waitingClaimer } from '../../projections/work-queue/claim-work.ts';
 import { barOf, isBarred, NODES } from '../../projections/nodes/node-table.ts';
 import { stillHeld } from '../../projections/work-queue/queries.ts';
-import { claimerOf } from '../../projections/work-queue/shape.ts';
+import { reservationsOf } from '../../projections/work-queue/reservation-table.ts';
+import type { Claimer } from '../../projections/work-queue/shape.ts';
 import { NEEDS_RULES_3 } from '../../projections/work-queue/work-queue.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import { CLAIM_FILTER } from '../../projections/placement/claim-filter.ts';
@@ -63,7 +64,7 @@ const BODY = z.strictObject({
   wait_seconds: WAIT.default(0).describe('Seconds to wait for work if there is none.'),
 });
 /** The body before rules version 3. It has always accepted `process`, which rules version 1 ignores. */
-const BODY_2 = BODY.extend({ keep_lease: NEEDS_RULES_3 });
+const BODY_2 = BODY.extend({ keep_lease: NEEDS_RULES_3, capacity: NEEDS_RULES_3 });
 
 function bodySchemaOf({ node }: RequestContext): typeof BODY {
   return rulesInForce(node.main.machine.tables) < 3 ? BODY_2 : BODY;
@@ -135,6 +136,8 @@ class ClaimOperation {
   readonly #command: Command;
   readonly #request: ClaimRequest;
   #wasWoken = false;
+  /** The item for which the claim was last woken. */
+  #offered: string | undefined;
 
   constructor(serving: RequestContext, write: Write, request: ClaimRequest) {
     this.#serving = serving;
@@ -155,6 +158,7 @@ class ClaimOperation {
     for (;;) {
       const answer = await this.#attempt();
       this.#passOnIfBarred();
+      this.#passOnIfHeldBack();
       if (answer !== undefined) return answer;
       const within = until - clock.monotonic();
       const parked = await this.#serving.claims.park({
@@ -162,6 +166,7 @@ class ClaimOperation {
         sent: this.#sent,
         within,
         signal,
+        onOffer: (work_id) => (this.#offered = work_id),
       });
       if (parked !== 'offered') return UNPARKED[parked](this.#serving, this.#request.node_id);
       this.#wasWoken = true;
@@ -173,6 +178,18 @@ class ClaimOperation {
     const { node, claims } = this.#serving;
     if (this.#wasWoken && isBarred(node.main.machine.tables, this.#request.node_id, now(node.main)))
       claims.wakeNext(this.#claimer());
+  }
+
+  /** Offers the item to other waiters if the machine has begun to keep its resources for a more urgent one. */
+  #passOnIfHeldBack(): void {
+    const { node, claims } = this.#serving;
+    const offered = this.#offered;
+    this.#offered = undefined;
+    if (
+      offered !== undefined &&
+      reservationsOf(node.main.machine.tables, this.#request.node_id).length > 0
+    )
+      claims.offerAgain(offered);
   }
 
   /** Makes one attempt. Returns the reply, or undefined if there was nothing to claim. */
@@ -189,8 +206,7 @@ class ClaimOperation {
     const { main } = this.#serving.node;
     if (this.#request.work_id !== null) return true;
     if (main.machine.recognise(this.#command, main.now()) !== undefined) return true;
-    const { node_id, filter } = this.#request;
-    return hasClaimableWork(main.machine.tables, now(main), node_id, filter ?? ANYTHING);
+    return hasClaimableWork(main.machine.tables, now(main), this.#request.node_id, this.#filter);
   }
 
   async #propose(): Promise<WriteResult> {
@@ -218,9 +234,14 @@ class ClaimOperation {
     return replyWith(stillHeld(main.machine.tables, now(main), claimsIn(result)), result);
   }
 
-  #claimer(): ReturnType<typeof claimerOf> {
-    const { node_id, filter } = this.#request;
-    return claimerOf(this.#serving.node.main.machine.tables, node_id, filter ?? ANYTHING);
+  get #filter(): Parameters<typeof waitingClaimer>[3] {
+    const { filter, capacity } = this.#request;
+    return { ...(filter ?? ANYTHING), capacity };
+  }
+
+  #claimer(): Claimer {
+    const { main } = this.#serving.node;
+    return waitingClaimer(main.machine.tables, now(main), this.#request.node_id, this.#filter);
   }
 }
 

@@ -25,6 +25,7 @@ import { QUEUES, type QueueRow } from '../../projections/work-queue/queues.ts';
 import { ClaimSearch } from '../../projections/work-queue/claim-search.ts';
 import { FirstFitTree } from '../../projections/work-queue/first-fit.ts';
 import { BY_ARRIVAL, type ItemTree } from '../../projections/work-queue/pending-items.ts';
+import { type Reservation, RESERVATIONS } from '../../projections/work-queue/reservation-table.ts';
 import type { Claimer } from '../../projections/work-queue/shape.ts';
 import { WORK, type WorkRow } from '../../projections/work-queue/work-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
@@ -49,12 +50,17 @@ interface ParkRequest {
   readonly sent: number;
   readonly within: Milliseconds;
   readonly signal: AbortSignal;
+  /** Called with the item for which the claim is woken, if it is woken for one. */
+  readonly onOffer?: OfferListener | undefined;
 }
+
+type OfferListener = (work_id: string) => void;
 
 interface Waiter {
   readonly claimer: Claimer;
   readonly bytes: number;
   readonly search: ClaimSearch;
+  readonly onOffer: OfferListener | undefined;
   readonly settle: (parked: ParkResult) => void;
 }
 
@@ -92,6 +98,12 @@ export class ParkedClaims {
     for (const queue of queues) this.#wakeOneOf(queue);
   }
 
+  /** Offers an item to the remaining waiters if it is still pending. */
+  offerAgain(work_id: string): void {
+    const row = this.#group.machine.tables.of(WORK).get(work_id);
+    if (isPending(row)) this.#offer([row]);
+  }
+
   /** Ends all current and future waits with `stopped`. */
   stop(): void {
     this.#stopped = true;
@@ -116,7 +128,7 @@ export class ParkedClaims {
     return this.#waiters.size >= PARKED_MAX || this.#group.memory.clients.isFull;
   }
 
-  #wait({ claimer, sent, within, signal }: ParkRequest): Promise<ParkResult> {
+  #wait({ claimer, sent, within, signal, onOffer }: ParkRequest): Promise<ParkResult> {
     return new Promise((resolve) => {
       const late = (): void => waiter.settle('late');
       const cancel = this.#clock.after(within, late);
@@ -124,6 +136,7 @@ export class ParkedClaims {
         claimer,
         bytes: WAITER_BYTES + BODY_COPIES * sent,
         search: new ClaimSearch(claimer),
+        onOffer,
         settle: (parked) => {
           cancel();
           signal.removeEventListener('abort', late);
@@ -166,8 +179,11 @@ export class ParkedClaims {
     const offered = changes.flatMap(offeredBy);
     if (offered.length > 0) this.#offer(offered);
     for (const queue of changes.flatMap(resumedBy)) this.#wakeAllOf(queue);
-    const readmitted = changes.flatMap((change) => this.#readmittedBy(change));
-    if (readmitted.length > 0) this.#wakeMachines(new Set(readmitted));
+    const changed = [
+      ...changes.flatMap((change) => this.#readmittedBy(change)),
+      ...changes.flatMap(unreservedBy),
+    ];
+    if (changed.length > 0) this.#wakeMachines(new Set(changed));
   }
 
   #offer(rows: readonly WorkRow[]): void {
@@ -205,6 +221,7 @@ export class ParkedClaims {
     const rank = this.#rankOf(waiter);
     if (!ranks.includes(rank)) return void passed.add(rank);
     items.take(row);
+    waiter.onOffer?.(row.work_id);
     waiter.settle('offered');
   }
 
@@ -281,6 +298,13 @@ function resumedBy({ table, before, after }: Change): readonly string[] {
   if (!isOf(table, QUEUES)) return [];
   const [was, is] = [before as QueueRow | undefined, after as QueueRow | undefined];
   return isPaused(was) && !isPaused(is) ? [was.queue] : [];
+}
+
+/** Returns the name of the machine that ceased to wait for an item. Its claim may now take the items that it held back. */
+function unreservedBy({ table, before, after }: Change): readonly string[] {
+  if (!isOf(table, RESERVATIONS) || before === undefined) return [];
+  const { node_id } = before as Reservation;
+  return { ...(after as Reservation | undefined) }.node_id === node_id ? [] : [node_id];
 }
 
 function isPaused(row: QueueRow | undefined): row is QueueRow {

@@ -261,6 +261,7 @@ function factsOf(item: WorkItem, now: number): readonly Fact[] {
     ['added', formatRelativeTime(item.added_at, now)],
     ['not before', momentOf(item.not_before, now)],
     ['waits for', item.waiting_on.join(', ')],
+    ['reserved', item.reserved_by && `${item.reserved_by} keeps freed resources for it`],
     ['requires', formatRequirements(item.requires)],
     ['only on', item.target_node ?? undefined],
     ['not on', item.excluded_nodes.join(', ')],

@@ -14,7 +14,7 @@
 import { compareKeys, type IndexKey } from '../tables/ordered-index.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import { isBarred } from '../nodes/node-table.ts';
-import { ClaimSearch } from './claim-search.ts';
+import type { ItemSearch } from './claim-search.ts';
 import type { Search } from './first-fit.ts';
 import { itemsByLane, joinLane, leaveLane, serveLanes } from './lanes.ts';
 import type { LeastDemand } from './least-demand.ts';
@@ -27,7 +27,7 @@ import {
   type WaitingGroup,
 } from './pending-items.ts';
 import { openQueues } from './queues.ts';
-import type { Claimer } from './shape.ts';
+import { removeReservation } from './reservation-table.ts';
 import { beginWaiting, endWaiting, type ClaimPosition, servedAt, serveGroup } from './turns.ts';
 import { WORK, type WorkRow } from './work-table.ts';
 
@@ -48,6 +48,7 @@ export function leaveOrder(
   row: WorkRow,
   { rules, isClaimed }: InForce & { readonly isClaimed: boolean },
 ): void {
+  removeReservation(tables, row.work_id);
   if (rules < 2) leaveLane(tables, row);
   else if (!isClaimed) endWaiting(tables, row);
 }
@@ -68,20 +69,20 @@ export function recordTurn(
  */
 export function inClaimOrder(
   tables: ReadonlyTables,
-  claimer: Claimer,
+  search: ItemSearch,
   { rules }: InForce,
 ): Iterable<WorkRow> {
+  const { claimer } = search;
   if (isBarred(tables, claimer.node_id, { rules })) return [];
   const queues = openQueues(tables, claimer.queues);
-  return rules < 2 ? itemsByLane(tables, claimer, queues) : itemsInTurn(tables, claimer, queues);
+  return rules < 2 ? itemsByLane(tables, claimer, queues) : itemsInTurn(tables, search, queues);
 }
 
 function* itemsInTurn(
   tables: ReadonlyTables,
-  claimer: Claimer,
+  search: ItemSearch,
   queues: readonly string[],
 ): Generator<WorkRow> {
-  const search = new ClaimSearch(claimer);
   const walks = queues.map((queue) => new QueueWalk(tables, queue, search));
   for (;;) {
     const next = walks.reduce<Offer | undefined>(
@@ -89,6 +90,7 @@ function* itemsInTurn(
       undefined,
     );
     if (next === undefined) return;
+    if (!search.accept(next.row)) continue;
     yield next.row;
     search.spend(next.row);
   }
@@ -113,7 +115,7 @@ function sooner(one: WorkRow | undefined, other: WorkRow | undefined): WorkRow |
 /** Iterates round-robin over the groups of one queue. */
 class QueueWalk implements Search<WaitingGroup> {
   readonly #tables: ReadonlyTables;
-  readonly #search: ClaimSearch;
+  readonly #search: ItemSearch;
   /** The queue's priorities. A claim makes no item pending, so no priority is added during the walk. */
   readonly #priorities: readonly PriorityLevel[];
   /** The current index into `#priorities`. `#order` is the order of the current group. */
@@ -125,7 +127,7 @@ class QueueWalk implements Search<WaitingGroup> {
   #row: WorkRow | undefined;
   #offer: Offer | undefined;
 
-  constructor(tables: ReadonlyTables, queue: string, search: ClaimSearch) {
+  constructor(tables: ReadonlyTables, queue: string, search: ItemSearch) {
     this.#tables = tables;
     this.#search = search;
     this.#priorities = tables.of(WORK).own(PENDING).prioritiesOf(queue);

@@ -11,7 +11,15 @@ import { type Claimer, demandOfRow, canClaim, subtractDemand } from './shape.ts'
 import { NO_REQUIREMENTS } from './work-item.ts';
 import type { WorkRow } from './work-table.ts';
 
-export class ClaimSearch implements Search<WorkRow> {
+export interface ItemSearch extends Search<WorkRow> {
+  readonly claimer: Claimer;
+  /** Reports whether to grant an item that was found. If not, the search no longer finds it. */
+  accept(row: WorkRow): boolean;
+  /** Subtracts the demand of a granted item from the claimer's free resources. */
+  spend(row: WorkRow): void;
+}
+
+export class ClaimSearch implements ItemSearch {
   #claimer: Claimer;
   readonly #bits: ClaimerBits;
 
@@ -36,7 +44,10 @@ export class ClaimSearch implements Search<WorkRow> {
     return canClaim(this.#claimer, row);
   }
 
-  /** Subtracts the demand of a granted item from the claimer's free resources. */
+  accept(): boolean {
+    return true;
+  }
+
   spend(row: WorkRow): void {
     if (row.requires === NO_REQUIREMENTS) return;
     const free = subtractDemand(this.#claimer.free, demandOfRow(row));

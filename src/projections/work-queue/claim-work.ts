@@ -11,11 +11,21 @@ import { realTime } from '../machine/real-time.ts';
 import { bytesOf } from '../tables/row-bytes.ts';
 import { barOf, isBarred, NODES } from '../nodes/node-table.ts';
 import { inClaimOrder } from './claim-order.ts';
+import type { ItemSearch } from './claim-search.ts';
 import { activateReady } from './dependencies.ts';
 import { expire } from './duties.ts';
 import { emitWorkFact } from './facts.ts';
 import { openQueues, queueRow } from './queues.ts';
-import { claimerOf, demandOfRow, fits, canClaim, nodeVetoOf, vetoOf } from './shape.ts';
+import { type Capacity, recordReservation, ReservingSearch, searchFor } from './reservations.ts';
+import {
+  type Claimer,
+  claimerOf,
+  demandOfRow,
+  fits,
+  canClaim,
+  nodeVetoOf,
+  vetoOf,
+} from './shape.ts';
 import { CLAIM_FILTER, type ClaimFilter } from '../placement/claim-filter.ts';
 import {
   type HeldRow,
@@ -52,6 +62,8 @@ export interface ClaimRequest {
   readonly lease_seconds: number;
   /** See `kept-claims.ts`. */
   readonly keep_lease?: boolean | undefined;
+  /** See `reservations.ts`. */
+  readonly capacity?: Capacity | undefined;
 }
 
 /** The result for one claimed item. The item's fields are in the work table. */
@@ -71,28 +83,50 @@ export function claimWork(ctx: RuleContext, request: ClaimRequest): Decision {
     : claimNamed(ctx, request, work_id);
 }
 
-/** Reports whether a claim with this filter would be granted an item now. Uses the same selection as the claim. */
+type FilterAndCapacity = ClaimFilter & Pick<ClaimRequest, 'capacity'>;
+
+/** Reports whether a claim would be granted an item now, or would reserve one. Uses the same selection as the claim. */
 export function hasClaimableWork(
   tables: ReadonlyTables,
   moment: Moment,
   node_id: string,
-  filter: ClaimFilter,
+  filter: FilterAndCapacity,
 ): boolean {
   if (isBarred(tables, node_id, moment)) return false;
   const claimer = claimerOf(tables, node_id, filter);
-  const [next] = inClaimOrder(tables, claimer, moment);
-  if (next !== undefined) return true;
+  if (hasEffect(tables, moment, searchFor({ tables, moment, claimer }, filter.capacity)))
+    return true;
   return openQueues(tables, claimer.queues)
     .flatMap((queue) => dueItemsIn(tables, moment, queue))
     .some((row) => canClaim(claimer, row));
 }
 
+function hasEffect(tables: ReadonlyTables, moment: Moment, search: ItemSearch): boolean {
+  const [next] = inClaimOrder(tables, search, moment);
+  return next !== undefined || (search instanceof ReservingSearch && search.change() !== undefined);
+}
+
+/** Returns the claimer of a claim that found nothing, without the resources that it keeps for a reserved item. */
+export function waitingClaimer(
+  tables: ReadonlyTables,
+  moment: Moment,
+  node_id: string,
+  filter: FilterAndCapacity,
+): Claimer {
+  const claimer = claimerOf(tables, node_id, filter);
+  const search = searchFor({ tables, moment, claimer }, filter.capacity);
+  if (!(search instanceof ReservingSearch)) return claimer;
+  const [next] = inClaimOrder(tables, search, moment);
+  return next === undefined && search.isReserved ? search.claimer : claimer;
+}
+
 function claimNext(ctx: RuleContext, request: ClaimRequest, filter: ClaimFilter): Decision {
   const claimer = claimerOf(ctx.tables, request.node_id, filter);
   for (const queue of openQueues(ctx.tables, claimer.queues)) activateDueItems(ctx, queue);
-  return {
-    results: grantInOrder(ctx, request, inClaimOrder(ctx.tables, claimer, ctx), filter.max),
-  };
+  const search = searchFor({ tables: ctx.tables, moment: ctx, claimer }, request.capacity);
+  const results = grantInOrder(ctx, request, inClaimOrder(ctx.tables, search, ctx), filter.max);
+  recordReservation(ctx, search);
+  return { results };
 }
 
 function grantInOrder(

@@ -23,6 +23,7 @@ import {
   type QueueLevel,
   queueRow,
 } from './queues.ts';
+import { removeReservation, type ReservationFacts, RESERVATIONS } from './reservation-table.ts';
 import { newRow } from './new-row.ts';
 import {
   forgetExclusion,
@@ -40,6 +41,7 @@ import { isEnd, UNHELD, WORK, type WorkRow, workRow } from './work-table.ts';
 type Waiting = 'pending' | 'scheduled';
 
 export type Facts =
+  | ReservationFacts
   | {
       readonly type: 'work_added';
       readonly work_id: string;
@@ -266,6 +268,9 @@ export const folds: FoldsOf<Facts> = {
     recordTurn(tables, row, { index: moment.index, place, rules: moment.rules });
     incrementTotal(tables, row.queue, 'claimed');
   },
+  work_reserved: (tables, { type: _type, ...reservation }) =>
+    tables.of(RESERVATIONS).put(reservation),
+  work_unreserved: (tables, { work_id }) => removeReservation(tables, work_id),
   work_started: (tables, { work_id }, moment) =>
     void change(tables, { work_id, moment }, { status: 'running', started_at: moment.at }),
   work_extended: (tables, { work_id, lease_ms, deadline_at }, moment) =>

@@ -20,6 +20,7 @@ import {
   TOTALS,
   waitingIn,
 } from './queues.ts';
+import { RESERVATIONS } from './reservation-table.ts';
 import type { Requirements } from './work-item.ts';
 import {
   holderAt,
@@ -46,6 +47,8 @@ export interface WorkView extends Omit<
   readonly deadline_at: number | null;
   /** Whole seconds until the claim expires, at least 1. Null if the item is not held. */
   readonly expires_in: number | null;
+  /** The machine that keeps its freed resources for this item, if any. */
+  readonly reserved_by?: string;
 }
 
 /** Returns the view of an item, or undefined if the item does not exist. */
@@ -55,7 +58,7 @@ export function workView(
   work_id: string,
 ): WorkView | undefined {
   const row = tables.of(WORK).get(work_id);
-  return row && viewOf(row, moment);
+  return row && withReservation(tables, viewOf(row, moment));
 }
 
 /**
@@ -121,6 +124,13 @@ function viewOf(row: WorkRow, moment: QueryMoment): WorkView {
   return moment.rules < 2 ? view : Object.assign(view, { on_dependency_failure });
 }
 
+function withReservation(tables: ReadonlyTables, view: WorkView): WorkView {
+  const reservation = tables.of(RESERVATIONS).get(view.work_id);
+  return reservation === undefined
+    ? view
+    : Object.assign(view, { reserved_by: reservation.node_id });
+}
+
 function viewOfRequirements(requires: Requirements): WorkView['requires'] {
   return {
     min_gpu_power: requires.min_gpu_power_milli / 1000,
@@ -150,7 +160,7 @@ export function listWork(
 ): Page<WorkView> {
   const { rows, next } = pageOfRows(tables.of(WORK), selectionOf(query), query);
   const asked = rows.filter((row) => matchesQuery(row, query));
-  return { rows: asked.map((row) => viewOf(row, moment)), next };
+  return { rows: asked.map((row) => withReservation(tables, viewOf(row, moment))), next };
 }
 
 /** Chooses the most selective index. `matchesQuery` applies the remaining filters. */

@@ -20,7 +20,7 @@ interface Shaped extends Pick<WorkItem, 'queue' | 'work_type' | 'requires' | 'ta
 }
 
 /** Resources that an item needs or a claimer has free. `gpu_share_milli` is in thousandths of one GPU. */
-interface Amounts {
+export interface Amounts {
   readonly gpus: number;
   readonly gpu_share_milli: number;
   readonly cpu_milli: number;

@@ -44,6 +44,8 @@ import {
 } from './operator-commands.ts';
 import { TEMPORARY_EXCLUSIONS } from './temporary-exclusions.ts';
 import { LIMITS, queueRow, QUEUES } from './queues.ts';
+import { RESERVATIONS } from './reservation-table.ts';
+import { CAPACITY } from './reservations.ts';
 import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import {
   BATCH_MAX,
@@ -131,10 +133,11 @@ const holderCommands = {
         .boolean()
         .optional()
         .describe('The claim lasts as long as its lease, even if the machine is found dead.'),
+      capacity: CAPACITY.optional(),
     }),
     former: [
-      { until: 3, schema: CLAIM_2.extend({ keep_lease: NEEDS_RULES_3 }) },
-      { until: 2, schema: CLAIM_1.extend({ keep_lease: NEEDS_RULES_3 }) },
+      { until: 3, schema: CLAIM_2.extend({ keep_lease: NEEDS_RULES_3, capacity: NEEDS_RULES_3 }) },
+      { until: 2, schema: CLAIM_1.extend({ keep_lease: NEEDS_RULES_3, capacity: NEEDS_RULES_3 }) },
     ],
     decide: claimWork,
   }),
@@ -311,6 +314,7 @@ export const workQueue = projection<Facts>({
     KEPT_CLAIMS,
     LAPSED_CLAIMS,
     FAILING,
+    RESERVATIONS,
   ],
   commands: {
     ...producerCommands,

@@ -1,5 +1,5 @@
 import { request } from 'node:http';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Asking, type Said } from '../ask.ts';
 import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 
@@ -160,4 +160,38 @@ test('two hundred items and fifty waiters: every item goes to one of them, none 
   await Promise.all(workers);
   expect(got).toHaveLength(200);
   expect(new Set(got).size).toBe(200);
+});
+
+describe('a machine that has one of its eight GPUs free', () => {
+  const filter = { gpu: { model: 'H100', count: 1 } };
+  const capacity = { gpus: 8, cpu_milli: 0, memory_mib: 0 };
+  const small = { work_id: 'small', priority: 0, requires: { min_gpus: 1 } };
+  let waiting: Promise<Said>;
+
+  beforeEach(async () => {
+    for (const version of [2, 3])
+      await node.group.propose({ type: 'raise_rules_version', data: { version } }, 'control');
+    await ask.post('/v1/work', { work_id: 'big', requires: { min_gpus: 8 } });
+    waiting = ask.post('/v1/work/claim', { node_id: 'a', filter, capacity, wait_seconds: 30 });
+    await parked(1);
+  });
+
+  test('passes a small item on to the next waiter, and waits for the big one', async () => {
+    const next = claim('b', filter);
+    await parked(2);
+    await ask.post('/v1/work', small);
+    expect(ids(await next)).toEqual(['small']);
+    expect((await ask.get('/v1/work/big')).body['reserved_by']).toBe('a');
+  });
+
+  test('gets the small item as soon as the big one is cancelled', async () => {
+    await ask.post('/v1/work', small);
+    await until(
+      'it waits for the big item',
+      async () => 'reserved_by' in (await ask.get('/v1/work/big')).body,
+    );
+    await parked(1);
+    await ask.post('/v1/work/big/cancel', {});
+    expect(ids(await waiting)).toEqual(['small']);
+  });
 });

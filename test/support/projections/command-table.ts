@@ -453,8 +453,9 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
       lease_seconds: leaseSeconds,
       process: fc.constantFrom(undefined, 1, 2),
       keep_lease: fc.boolean(),
+      capacity: fc.constantFrom(undefined, { gpus: 8, cpu_milli: 64_000, memory_mib: 256_000 }),
     },
-    withoutEarly('keep_lease', asGenerated),
+    withoutEarly('capacity', withoutEarly('keep_lease', asGenerated)),
   ),
   start_work: recipe({ which, work_id: workId, token: tokenOrNone }, at(HELD_WORK)),
   extend_work: recipe(
