@@ -1,12 +1,13 @@
 /** `quorate worker` and `quorate agent` with the tokens of their machines, on three nodes that gossip. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
+import { Link } from '../../support/faults/proxy.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
@@ -24,12 +25,22 @@ trap 'touch "$at.stopped"; exit 1' TERM
 touch "$at.started"
 until [ -e "$at.go" ]; do sleep 0.1; done
 echo '{"loss": 1}'
-touch "$at.done"
 `;
 
 async function newToken(node: string): Promise<{ token: string; entry: object }> {
   const { stdout } = await quorate('token', 'new', '--node', node, '-o', 'json');
   return JSON.parse(stdout) as { token: string; entry: object };
+}
+
+async function linkTo(url: string): Promise<Link> {
+  const link = await Link.open({ host: '127.0.0.1', port: Number(new URL(url).port) });
+  onTestFinished(() => link.close());
+  return link;
+}
+
+function hasKeptResult(folder: string, work_id: string): boolean {
+  const names = readdirSync(join(folder, 'state', 'results', 'gpu-1'));
+  return names.some((name) => name.startsWith(`${work_id}.`) && name.endsWith('.result.json'));
 }
 
 function startWorker(folder: string, options: readonly string[]) {
@@ -64,7 +75,9 @@ test('a worker and an agent need no more than the token of their machine', async
   const becomes = (id: string, state: string) =>
     until(`${id} is ${state}`, async () => (await admin.nodes.get(id))?.state === state);
 
-  const access = ['--url', urls.join(','), '--token', one.token];
+  const links = await Promise.all(urls.map(linkTo));
+  const linked = links.map(({ port }) => `http://127.0.0.1:${port}`);
+  const access = ['--url', linked.join(','), '--token', one.token];
   const impostor = startWorker(folder, [...access, '--as', 'gpu-2']);
   const worker = startWorker(folder, [...access, '--as', 'gpu-1', '--slots', '2', '--lease', '1h']);
   const agent = startAgent(['--join', urls.join(','), '--token', two.token, '--as', 'gpu-2']);
@@ -93,16 +106,17 @@ test('a worker and an agent need no more than the token of their machine', async
   await left('late.started');
 
   // The leases outlast the silence of the machine, until they are shortened.
-  worker.child.kill('SIGSTOP');
+  for (const link of links) link.cut();
   await release('late');
-  await Promise.all([left('late.done'), becomes('gpu-1', 'dead')]);
+  await until('the result is on disk', () => hasKeptResult(folder, 'late'));
+  await becomes('gpu-1', 'dead');
   const { items } = await admin.work.list({ holder: 'gpu-1' }, { consistency: 'linearizable' });
   expect(items.map(({ work_id }) => work_id)).toEqual(['lost', 'late']);
   for (const { work_id, token } of items)
     await admin.work.extend({ work_id, token: Number(token), lease_seconds: 1 });
   await Promise.all([reaches('lost', 'pending'), reaches('late', 'timeout')]);
   await admin.work.claim({ node_id: 'another', work_id: 'lost', lease_seconds: 3600 });
-  worker.child.kill('SIGCONT');
+  for (const link of links) link.heal();
   await Promise.all([left('lost.stopped'), reaches('late', 'completed')]);
   expect(await admin.work.get('late')).toMatchObject({ result: { loss: 1 }, claim_count: 1 });
 
