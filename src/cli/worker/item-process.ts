@@ -121,19 +121,18 @@ class ItemRun {
       this.#isInterrupted(ending, command.host.clock.monotonic() - startedAt),
     ]);
     const { stderr } = this.#process;
-    await this.#removeLeftovers(isInterrupted);
+    await this.#removeLeftovers(ending, isInterrupted);
     if (isInterrupted) throw new WorkStopped('draining', 'this worker is stopping');
     if (ending === undefined) return this.#readResult(line);
     const reason = command.redactor.redactTail(stderr, ERROR_BYTES_MAX).trim();
     throw new WorkFailure(`${ending}\n${reason}`.trim());
   }
 
-  async #removeLeftovers(isInterrupted: boolean): Promise<void> {
+  async #removeLeftovers(ending: string | undefined, isInterrupted: boolean): Promise<void> {
     const { context } = this.#setup;
     // The other processes probably got the same signal, and a second one could cut their saving short.
-    if (isInterrupted) await this.#family.waitWhile(() => !context.signal.aborted);
-    // Stopping leftovers may take the whole grace, and the end of a drain must not discard the result meanwhile.
-    context.markFinished?.();
+    if (isInterrupted && ending !== undefined)
+      await this.#family.waitWhile(() => !context.signal.aborted);
     await this.#stop();
     await this.#process.close();
   }
@@ -162,6 +161,8 @@ class ItemRun {
     if (!command.marker.usesLimit) void this.#track(exited.signal);
     const ending = await this.#process.exited;
     exited.abort();
+    // A lost lease or the end of a drain must not discard the result while output and leftovers are awaited.
+    if (ending === undefined) context.markFinished?.();
     command.watchdog.markExited(mark);
     return ending;
   }

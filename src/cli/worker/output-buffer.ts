@@ -15,7 +15,7 @@ export const BUFFER_BYTES_MAX = 8 * 2 ** 20;
 const RESERVE_BYTES = 4 * 2 ** 20;
 /** The memory of a pending write beyond its bytes. It bounds the number of tiny writes. */
 const WRITE_BYTES = 256;
-const CATCH_UP_MS: Milliseconds = 500;
+const CATCH_UP_MS: Milliseconds = 2_000;
 
 export class OutputBuffer {
   readonly #to: Writable;

@@ -37,10 +37,12 @@ interface Surroundings extends Partial<ItemCommand> {
   /** The `$1` of the script. */
   readonly folder?: string;
   readonly isStalled?: boolean;
+  readonly markFinished?: () => void;
 }
 
 async function run(script: string, surroundings: Surroundings = {}) {
   const { signal = NEVER, draining = NEVER, signalled = NEVER, gpus = [] } = surroundings;
+  const { markFinished = () => undefined } = surroundings;
   const seen = { printed: '', told: '' };
   const reader = (name: keyof typeof seen): Writable =>
     new Writable({
@@ -62,7 +64,7 @@ async function run(script: string, surroundings: Surroundings = {}) {
     watchdog: { watch() {}, markExited() {}, forget() {}, signalled },
     ...surroundings,
   };
-  const result = await runItem(command, ITEM, { signal, draining, gpus });
+  const result = await runItem(command, ITEM, { signal, draining, gpus, markFinished });
   return { result, ...seen };
 }
 
@@ -175,6 +177,14 @@ describe('a command', () => {
     const watchdog = { watch() {}, markExited, forget() {}, signalled: NEVER };
     const running = run('kill $$', { draining: drain.signal, watchdog });
     await expect(running).rejects.toMatchObject({ why: 'draining' });
+  });
+
+  it('marks its work as finished as soon as it exits with 0', async () => {
+    const events: string[] = [];
+    const markExited = (): void => void events.push('exited');
+    const watchdog = { watch() {}, markExited, forget() {}, signalled: NEVER };
+    await run('true', { watchdog, markFinished: () => void events.push('finished') });
+    expect(events).toEqual(['finished', 'exited']);
   });
 
   it('completes by exit code 0 in a drain, unless every process was signalled', async () => {
