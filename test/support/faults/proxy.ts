@@ -37,6 +37,15 @@ interface Delayed {
   readonly bytes: number;
 }
 
+/**
+ * libuv refuses to reset a socket while its shutdown is pending. Node 20 then never closes the handle, and hangs when
+ * the process exits. Such a socket is closed without a reset.
+ */
+function resetSocket(socket: Socket): void {
+  if (socket.writableEnded && !socket.writableFinished) socket.destroy();
+  else socket.resetAndDestroy();
+}
+
 /** One direction of one connection. */
 class Flow {
   readonly #from: Socket;
@@ -53,7 +62,7 @@ class Flow {
     from.on('data', (bytes) => this.#take(bytes.length, () => void to.write(bytes)));
     from.on('end', () => this.#take(0, () => void to.end()));
     // A reset, too, takes its time and may be held up.
-    from.on('error', () => this.#take(0, () => void to.resetAndDestroy()));
+    from.on('error', () => this.#take(0, () => resetSocket(to)));
     from.on('close', () => this.#take(0, () => to.destroySoon()));
     to.on('drain', () => this.#pump());
     this.#pump();
@@ -122,7 +131,7 @@ export class Connection {
   /** Both ends are told. */
   reset(): void {
     for (const flow of Object.values(this.#flows)) flow.stop();
-    for (const socket of this.#sockets) socket.resetAndDestroy();
+    for (const socket of this.#sockets) resetSocket(socket);
   }
 
   get isOver(): boolean {
