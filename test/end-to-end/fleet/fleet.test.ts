@@ -13,11 +13,9 @@ const WORKERS = 20;
 const KILLED = 5;
 /** Twenty processes that start on a busy machine. */
 const PATIENCE_MS = 600_000;
-/** Longer than the test may take: what waited for it would be late. */
-const LEASE = '1h';
 
 function startWorker(url: string, name: string, go: string): ChildProcess {
-  const words = ['worker', '--url', url, '--as', name, '--lease', LEASE, '--grace', '1s', '--'];
+  const words = ['worker', '--url', url, '--as', name, '--grace', '1s', '--'];
   const command = ['sh', '-c', `while [ ! -e ${go} ]; do sleep 0.5; done`];
   const worker = spawn(process.execPath, [MAIN, ...words, ...command], { stdio: 'ignore' });
   onTestFinished(() => void worker.kill('SIGTERM'));
@@ -64,6 +62,9 @@ test('the work of five workers that are killed goes to the others, and ends exac
     },
     PATIENCE_MS,
   );
+  // Without `--lease`, the entry that records a death also ends the claims.
+  const holders = await heldBy(quorate);
+  expect(killed.filter((name) => holders.has(name))).toEqual([]);
   await writeFile(go, '');
   await until(
     'everything is completed',
