@@ -23,7 +23,7 @@ const IN_BOTH = {
   deps: { interopDefault: false },
   // Many tests wait for time-outs and elections. One more worker than cores uses that time.
   maxWorkers: availableParallelism() + 1,
-  setupFiles: ['test/seed.ts'],
+  setupFiles: ['test/seed.ts', 'test/state-home.ts'],
   // By default `expect.poll` gives up after a second. One flush of a busy disk can take longer.
   expect: { poll: { timeout: 120_000 } },
 };

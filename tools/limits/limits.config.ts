@@ -67,7 +67,7 @@ const CAPPED = {
   hookTimeout: 120_000,
   maxWorkers: 1,
   deps: { interopDefault: false },
-  setupFiles: ['test/seed.ts'],
+  setupFiles: ['test/seed.ts', 'test/state-home.ts'],
   expect: { poll: { timeout: 120_000 } },
 };
 
