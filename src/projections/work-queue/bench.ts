@@ -212,7 +212,7 @@ const folds: FoldsOf<Facts> = {
 export const bench = projection<Facts>({
   name: 'bench',
   summary: 'Machines that get no work for a while, because they fail item after item.',
-  tables: [],
+  tables: [FAILING],
   commands: {
     unbench_node: command({
       summary: 'Let a benched or slowed node take work again, and forget its failures.',

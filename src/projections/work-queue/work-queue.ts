@@ -27,7 +27,6 @@ import { activateWork, due, endClaims, expireWork } from './duties.ts';
 import { settleDependents } from './dependencies.ts';
 import { FINISHED, UNMEETABLE } from './dependency-failures.ts';
 import { type Facts, folds } from './facts.ts';
-import { FAILING } from './failing-nodes.ts';
 import { extendWork, failWork, releaseWork, startWork } from './holder-commands.ts';
 import { KEPT_CLAIMS } from './kept-claims.ts';
 import { LANES, turnLanesIntoGroups } from './lanes.ts';
@@ -313,7 +312,6 @@ export const workQueue = projection<Facts>({
     CLAIM_PROCESSES,
     KEPT_CLAIMS,
     LAPSED_CLAIMS,
-    FAILING,
     RESERVATIONS,
   ],
   commands: {

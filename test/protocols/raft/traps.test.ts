@@ -105,7 +105,7 @@ test('first version 10: replicas whose clocks are a day apart decide every lease
     n2: { clock: setBy(DAY) },
     n3: { clock: setBy(-DAY) },
   });
-  const leases = drawn(600).filter(({ type }) => LEASES.has(type));
+  const leases = drawn(800).filter(({ type }) => LEASES.has(type));
   expect(await askedOfAll(cluster, leases)).toBeGreaterThan(50);
   await cluster.untilEqual();
   await expectSameAsLog(cluster);
