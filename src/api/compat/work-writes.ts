@@ -75,9 +75,8 @@ const ADDING: readonly LegacyRoute[] = [
     problems: ADD_MANY.problems ?? [],
     reply: async ({ sent, ...asked }) => {
       const items = sent.items.map((item) => ({ ...item, work_id: randomUUID() }));
-      return mapReplyBody(await relay(asked, ADD_MANY, { body: { items } }), ({ results }) =>
-        batchAdded(results as readonly Result[]),
-      );
+      const reply = await relay(asked, ADD_MANY, { body: { items }, keyed: sent });
+      return mapReplyBody(reply, ({ results }) => batchAdded(results as readonly Result[]));
     },
   }),
 ];

@@ -86,3 +86,11 @@ test('a lock belongs to the node that is asked, or to the owner that is named', 
   expect((await ask.send('DELETE', '/raft/lock/gate')).body['released']).toBe(true);
   expect((await ask.post('/raft/lock/gate', { owner: 'ann' })).body['acquired']).toBe(true);
 });
+
+test('a batch that is repeated with its key returns the ids of the first request', async () => {
+  const send = () =>
+    ask.post('/work/add_batch', { items: [{}, {}] }, { 'idempotency-key': 'batch' });
+  const first = await send();
+  expect(first.body).toMatchObject({ count: 2 });
+  expect((await send()).body).toEqual(first.body);
+});
