@@ -108,7 +108,11 @@ export class ExportFile {
 
   /** Appends encoded entries. `last` is the last entry in `bytes`. */
   async append(bytes: Uint8Array, last: AuditEntry): Promise<void> {
-    await this.#file.write(bytes, 0, bytes.length, this.#manifest.bytes);
+    // A write can be short, for example when the disk fills up.
+    for (let done = 0; done < bytes.length;) {
+      const position = this.#manifest.bytes + done;
+      done += (await this.#file.write(bytes, done, bytes.length - done, position)).bytesWritten;
+    }
     this.#manifest = {
       ...this.#manifest,
       last: last.index,
