@@ -2,6 +2,7 @@
  * Real workers run real jobs on three nodes, while links are cut and workers and leaders are killed. Then the faults
  * end, all items finish, and `night-audit.ts` judges the night. docs/benchmarks.md describes the method.
  */
+import { setMaxListeners } from 'node:events';
 import { cp, mkdir, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -54,6 +55,8 @@ class Night {
     );
     this.#folder = join(directory, 'workers');
     this.#records = join(this.#folder, 'records');
+    // Every machine waits on this signal.
+    setMaxListeners(0, this.#closed.signal);
   }
 
   async run(): Promise<Report> {
