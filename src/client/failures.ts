@@ -64,16 +64,24 @@ function describeFailure(url: string, error: unknown): string {
     : `${url} does not answer (${reason}); check that the node runs and that the address is right`;
 }
 
+/**
+ * A node sends this when a link stalls between the connection and the request. Every release gives it the code
+ * `validation-failed`, but the request was not at fault and must be retried.
+ */
+const REQUEST_TIMEOUT = 'the request did not arrive in time';
+/** The statuses with which a proxy reports a stalled request or an unreachable node. */
+const LINK_STATUSES: ReadonlySet<number> = new Set([408, 502, 503, 504]);
+
 /** Parses an error response, which may come from a proxy instead of a node. */
 export function parseErrorResponse(url: string, status: number, text: string): QuorateError {
   const found = parseProblem(tryParseJson(text));
-  if (found !== undefined) return found;
-  return unexpectedResponseError(url, status);
+  if (found === undefined) return unexpectedResponseError(url, status);
+  if (!found.detail.startsWith(REQUEST_TIMEOUT)) return found;
+  return new QuorateError({ code: 'unreachable', detail: `${url} answers that ${found.detail}` });
 }
 
 export function unexpectedResponseError(url: string, status: number): QuorateError {
-  // A gateway error (502 to 504) is treated like an unreachable node.
-  const code = status >= 502 && status <= 504 ? 'unreachable' : 'not-understood';
+  const code = LINK_STATUSES.has(status) ? 'unreachable' : 'not-understood';
   const detail = `${url} answers ${status}, but not as a Quorate node does; check the address`;
   return new QuorateError({ code, status, detail });
 }

@@ -2,6 +2,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { array, assert, asyncProperty, constantFrom } from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { handleClientError } from '../../src/api/server/fallbacks.ts';
 import { connect } from '../../src/client/client.ts';
 import { realClock } from '../../src/base/real-clock.ts';
 import { failing, type Fate, hurried, serveNode } from './served.ts';
@@ -101,6 +102,14 @@ describe('failover and repetition', () => {
     await quorate.work.add({ work_id: 'w1' });
     await quorate.work.add({ work_id: 'w2' });
     expect(network.sent).toBe(3);
+  });
+
+  it('repeats a request that a stalled link delivered too late for the node', async () => {
+    const { url } = await serveNode();
+    const timeout = Object.assign(new Error('timeout'), { code: 'ERR_HTTP_REQUEST_TIMEOUT' });
+    const stalled = await serve(({ socket }) => handleClientError(timeout, socket));
+    const quorate = connect([stalled, url]);
+    expect(await quorate.work.add({ work_id: 'w1' })).toMatchObject({ work_id: 'w1' });
   });
 
   it('applies every command once, whatever is lost on the way', async () => {

@@ -186,6 +186,7 @@ const PROBLEMS: Readonly<Record<string, Problem>> = {
     'too-large',
     'the headers of a request have at most 16 KiB; send fewer or shorter ones',
   ),
+  // The client recognises the beginning of this text, and retries.
   ERR_HTTP_REQUEST_TIMEOUT: problem(
     'validation-failed',
     'the request did not arrive in time; send the headers within 10 s and the body within 30 s',
