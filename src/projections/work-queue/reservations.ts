@@ -37,7 +37,7 @@ const DOUBLINGS_MAX = 10;
 
 export const CAPACITY = z
   .strictObject({
-    gpus: z.int().min(0).max(1024),
+    gpus: z.int().min(0).max(1024).describe('The number of whole GPUs.'),
     cpu_milli: MILLI,
     memory_mib: z.int().min(0).max(1_000_000_000),
   })
