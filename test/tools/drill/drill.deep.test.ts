@@ -112,7 +112,7 @@ test('what a drill begins with is not tried again', async () => {
 
 const WAITS = `
 import { test } from 'vitest';
-import { until } from './end-to-end/condition.ts';
+import { until } from './support/condition.ts';
 test('waits for what does not come', () => until('it comes', () => false, 10));
 `;
 const HANGS = `
