@@ -74,5 +74,7 @@ function toResponse({ statusCode, headersDistinct }: IncomingMessage, bytes: Buf
   const headers = Object.entries(headersDistinct).flatMap(([name, values = []]) =>
     values.map((value): [string, string] => [name, value]),
   );
-  return new Response(WITHOUT_BODY.has(status) ? null : bytes, { status, headers });
+  // The types of the DOM accept no view of a shared buffer. This one is never shared.
+  const body = WITHOUT_BODY.has(status) ? null : (bytes as Buffer<ArrayBuffer>);
+  return new Response(body, { status, headers });
 }
