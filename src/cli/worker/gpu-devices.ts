@@ -6,7 +6,7 @@ import type { Card, Inventory, MigDevice } from './nvidia-smi.ts';
 /** The most GPUs that a claim can offer. */
 export const DEVICES_MAX = 1024;
 
-/** What identifies a device among the workers of a machine. At least one field is set. */
+/** The identifiers by which the workers of a machine recognise a device. At least one field is set. */
 export interface DeviceId {
   readonly index?: number | undefined;
   /** A complete UUID ends with a slash, and that of a MIG device follows its card's: `GPU-…/MIG-…/`. */

@@ -33,7 +33,7 @@ export interface ItemCommand {
   readonly env: NodeJS.ProcessEnv;
   readonly variablesFor: (gpus: readonly number[]) => NodeJS.ProcessEnv;
   readonly graceMs: Milliseconds;
-  /** Where the folder of the result file is created. The first one that can be written is used. */
+  /** Candidate parents for the folder of the result file. The worker uses the first writable one. */
   readonly temporaryFolders: readonly string[];
   readonly output: Omit<WorkerOutput, 'close'>;
   readonly redactor: Redactor;

@@ -84,7 +84,7 @@ export function refuse(
 
 /** A refusal with a fixed text, declared together with its remedy. List it in the `refusals` of its projection. */
 export interface RefusalReason extends Pick<Refusal, 'code' | 'detail'> {
-  /** What the caller can do. The API appends it to the detail. It is not recorded, so it can change in any release. */
+  /** Advice for the caller, which the API appends to the detail. It is not recorded, so any release may change it. */
   readonly remedy: string;
 }
 
