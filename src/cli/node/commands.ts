@@ -1,0 +1,85 @@
+/** Declares the commands that take the settings of a node: `start` and `config`. */
+import { type Command, Option } from 'commander';
+import { isSettingName, type SettingName } from '../../config/settings.ts';
+import {
+  awaitAndPrint,
+  type ExitCallback,
+  formatExamples,
+  type OutputFlags,
+  outputOption,
+} from '../terminal/declare.ts';
+import type { Exit } from '../terminal/exit.ts';
+import type { Invocation } from '../terminal/screen.ts';
+import { type ConfigOptions, SETTING_FLAGS, showConfig } from './config.ts';
+
+export function addStart(program: Command, invocation: Invocation, ends: ExitCallback): void {
+  withSettings(program.command('start').description('run a node until it is stopped'))
+    .addHelpText(
+      'after',
+      formatExamples(
+        'quorate start',
+        'quorate start --data-dir /var/lib/quorate --p2p-port 8770',
+        'quorate start --node-id node-1 --peers node-2@127.0.0.1:8771:4322,node-3@127.0.0.1:8772:4323',
+        'quorate start --node-id node-4 --p2p-port 8773 --raft-port 4324 --join 127.0.0.1:4321',
+      ),
+    )
+    .action((options: SettingOptions) => ends(loadAndStart(invocation, configOptions(options))));
+}
+
+/** Imports the node's modules lazily, so that other commands start quickly. */
+async function loadAndStart(invocation: Invocation, options: ConfigOptions): Promise<Exit> {
+  const { start } = await import('./start.ts');
+  return start(invocation, options);
+}
+
+export function addConfig(program: Command, invocation: Invocation, ends: ExitCallback): void {
+  withSettings(
+    program
+      .command('config')
+      .description('list all settings with their values and where they come from'),
+  )
+    .addOption(outputOption())
+    .addHelpText(
+      'after',
+      formatExamples('quorate config', 'QUORATE_P2P_PORT=0 quorate config -o json'),
+    )
+    .action((options: SettingOptions & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, showConfig(invocation, configOptions(options)))),
+    );
+}
+
+/** Flag values by commander's option name, such as `p2pPort`. A switch without a value is `true`. */
+type SettingOptions = Readonly<Record<string, string | true>> & { readonly config?: string };
+
+function withSettings(command: Command): Command {
+  command.option(
+    '--config <file>',
+    'file with a JSON object of settings, for example { "p2p_port": 8770 }',
+  );
+  for (const { flag, value, takesList, description } of SETTING_FLAGS) {
+    const option = new Option(`${flag} ${value}`, description);
+    command.addOption(takesList ? option.argParser(joinValues) : option);
+  }
+  return command;
+}
+
+/** Joins the values of a repeated flag, so that `--peers a --peers b` equals `--peers a,b`. */
+function joinValues(text: string, before: string | undefined): string {
+  return before === undefined ? text : `${before},${text}`;
+}
+
+function configOptions({ config, ...options }: SettingOptions): ConfigOptions {
+  const said = Object.entries(options).map(([name, text]) => [settingOf(name), text] as const);
+  const flags: Partial<Record<SettingName, string>> = {};
+  for (const [name, text] of said) if (isSettingName(name)) flags[name] = wordFor(text);
+  return config === undefined ? { flags } : { flags, config };
+}
+
+function wordFor(text: string | true): string {
+  return text === true ? 'yes' : text;
+}
+
+/** Converts an option name to a setting name, such as `p2pPort` to `P2P_PORT`. */
+function settingOf(option: string): string {
+  return option.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
+}
