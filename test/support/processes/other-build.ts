@@ -23,6 +23,9 @@ export async function buildWithout({ file, text, instead }: Removal): Promise<st
   const compiled = await readFile(path, 'utf8');
   assert.equal(compiled.split(text).length, 2, `${file} has "${text}" exactly once`);
   await writeFile(path, compiled.replace(text, instead));
+  // The bundle contains its own copy of the file, so this entry point loads the compiled modules instead.
+  const main = await readFile(join(PROJECT, 'src', 'cli', 'main.ts'), 'utf8');
+  await writeFile(join(folder, 'dist', 'cli', 'main.js'), main.replaceAll(".ts'", ".js'"));
   return folder;
 }
 
