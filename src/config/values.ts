@@ -321,6 +321,8 @@ export function pathReader(exists: (path: string) => boolean): z.ZodType<string,
 
 export const path = pathReader(existsSync);
 
+export const paths = list('paths of files, between commas', (part) => path.safeParse(part).data);
+
 /** Accepts only an "off" value. TLS is enabled by configuring a certificate. */
 export const off = reader('off; a certificate and its key turn TLS on', (text) =>
   switchIn(text) === false ? ('off' as const) : undefined,

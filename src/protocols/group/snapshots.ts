@@ -3,7 +3,8 @@
  *
  * ```
  *  due? ─ no ─▶ wait
- *   │ log bytes since the last snapshot ≥ threshold, or the interval has passed and they are ≥ 10 % of it
+ *   │ log bytes since the last snapshot ≥ threshold, or the interval has passed and they are ≥ 10 % of it,
+ *   │ or the operator's interval has passed and there is a new entry
  *   ▼
  *  cut (references) ─▶ throttled slices ─▶ file durable ─▶ state_root proposed ─▶ old snapshots deleted, log trimmed
  * ```
@@ -58,6 +59,8 @@ export interface SnapshotsOptions {
   readonly configuration: (at: number) => Members;
   readonly retention: Retention;
   readonly historyBytes: number;
+  /** If true, the periodic check takes a snapshot after any new entry, however small. */
+  readonly snapshotsEveryInterval?: boolean;
   readonly clock: Clock;
   readonly now: () => number;
   readonly yieldTurn: () => Promise<void>;
@@ -95,6 +98,8 @@ export class Snapshots {
   #lastIndex = 0;
   #lastBytes = 0;
   #bytesSince = 0;
+  /** Whether an entry other than a state root was applied since the last snapshot. */
+  #hasNewEntries = false;
   #current: Promise<number> | undefined;
   /** Serializes operations on the snapshot files. */
   #working: Promise<unknown> = Promise.resolve();
@@ -144,6 +149,7 @@ export class Snapshots {
     machine.adopt(restored);
     this.#lastIndex = index;
     this.#bytesSince = 0;
+    this.#hasNewEntries = false;
   }
 
   /**
@@ -192,9 +198,10 @@ export class Snapshots {
     for (const { index } of listed.filter(isWrong)) await snapshots.discard(index, 'wrong');
   }
 
-  /** Counts the bytes of applied frames. */
-  noteApplied(bytes: number): void {
+  /** Counts an applied frame. A state root is no new entry, or each snapshot would cause the next one. */
+  noteApplied(bytes: number, type?: string): void {
     this.#bytesSince += bytes;
+    if (type !== 'state_root') this.#hasNewEntries = true;
   }
 
   /** Reports whether the log has grown enough to take a snapshot without waiting for the interval. */
@@ -207,9 +214,13 @@ export class Snapshots {
    * the last snapshot, because entries that had to be retained then may no longer be needed.
    */
   async takeIfDue(): Promise<void> {
-    if (this.#bytesSince < this.#threshold() * INTERVAL_SHARE)
-      await this.#serialize(() => this.#trim(this.#lastIndex));
+    if (!this.#isDue) await this.#serialize(() => this.#trim(this.#lastIndex));
     else if (!this.#wouldFillDisk) await this.take();
+  }
+
+  get #isDue(): boolean {
+    if (this.#options.snapshotsEveryInterval === true && this.#hasNewEntries) return true;
+    return this.#bytesSince >= this.#threshold() * INTERVAL_SHARE;
   }
 
   /**
@@ -273,6 +284,7 @@ export class Snapshots {
     const { index } = cut.position;
     if (await this.#isThere(index)) return undefined;
     this.#bytesSince = 0;
+    this.#hasNewEntries = false;
     const sealed = await this.#write(index, encodeSnapshot(cut, this.#identity(index)));
     if (sealed === undefined || by !== this.#generation) return undefined;
     this.#taken += 1;
