@@ -5,6 +5,7 @@ import {
   getSoloUpgrade,
   type UpgradeStatus,
 } from '../../protocols/upgrade/upgrade.ts';
+import { actorOf } from '../access/roles.ts';
 import type { ServedNode, UpgradeControl } from '../state/served-node.ts';
 import { Upgrade } from '../responses/upgrade.ts';
 import { problem } from '../wire/problem.ts';
@@ -27,12 +28,12 @@ function upgradeOf({ peering, nodeId, version, clock, main }: ServedNode): Upgra
 
 const OPTIONS = z.strictObject({ timeout: WRITE.timeout });
 
-async function finish({ node }: RequestContext, incoming: EndpointRequest): Promise<Reply> {
+async function finish({ node, caller }: RequestContext, incoming: EndpointRequest): Promise<Reply> {
   const request = combineParts({ query: readPart('query', OPTIONS, incoming) });
   if (request.kind === 'problem') return refusal(request.problem);
   const { timeout: within } = request.values.query;
   const limit = { clock: node.clock, within, otherwise: undefined };
-  return finishReply(await withTimeout(upgradeOf(node).finish(), limit));
+  return finishReply(await withTimeout(upgradeOf(node).finish(actorOf(caller)), limit));
 }
 
 function finishReply(finished: FinishResult | undefined): Reply {

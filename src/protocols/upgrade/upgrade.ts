@@ -22,6 +22,8 @@ import type { NodeRpc } from '../transport/router.ts';
 
 /** How long all nodes must run a newer build before the leader finishes the upgrade automatically. */
 export const FINISHED_AFTER_MS: Milliseconds = 24 * 60 * 60 * 1000;
+/** The actor of an upgrade that the leader finishes by itself. */
+const UPGRADE_ACTOR = 'upgrade';
 /** The polling interval and the attempt limit for querying the nodes of a new cluster. */
 const BEGIN_MS: Milliseconds = 100;
 const BEGINNINGS_MAX = 100;
@@ -116,12 +118,15 @@ export class Upgrade implements Check {
     return isRising ? this.#lowestReported : inForce;
   }
 
-  /** Activates the newest version that all nodes support. */
-  async finish(): Promise<FinishResult> {
+  /**
+   * Activates the newest version that all nodes support.
+   * @param actor the operator who asks for it
+   */
+  async finish(actor?: string): Promise<FinishResult> {
     const status = await this.status();
     const reason = obstacleTo(status, this.#newest);
     if (reason !== undefined) return { kind: 'refused', reason, status };
-    await this.#raise(status);
+    await this.#raise(status, actor);
     return finishResultOf(await this.status());
   }
 
@@ -184,10 +189,10 @@ export class Upgrade implements Check {
     return (await foundedAt(history)) >= this.#startedAt;
   }
 
-  async #raise({ rules_version, supported }: UpgradeStatus): Promise<void> {
+  async #raise({ rules_version, supported }: UpgradeStatus, actor = UPGRADE_ACTOR): Promise<void> {
     const { group, build } = this.#options;
-    for (let version = rules_version + 1; version <= (supported ?? 0); version += 1) {
-      const command = { type: 'raise_rules_version', data: { version, build }, actor: 'upgrade' };
+    for (let version = rules_version + 1; version <= Number(supported); version += 1) {
+      const command = { type: 'raise_rules_version', data: { version, build }, actor };
       await group()?.propose(command, 'control', TIMEOUT_MS);
     }
   }
