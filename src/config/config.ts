@@ -49,6 +49,8 @@ export interface Config {
   readonly restored: boolean;
   /** Disk budget for snapshots other than the newest. */
   readonly historyBytes: number;
+  /** The heap of the process that reads the past. Undefined selects the default, and 0 turns such reads off. */
+  readonly pastBytes: number | undefined;
   /** Limits on the recent entries cached in memory, for all groups together. */
   readonly window: { readonly entries: number; readonly bytes: number };
   /** Limits on the recent changes kept in memory, per group. */
@@ -201,6 +203,7 @@ function buildConfig(values: SettingValues): Config {
     retention: Object.freeze(values.LOG_RETENTION),
     restored: values.RESTORED,
     historyBytes: values.HISTORY_BUDGET,
+    pastBytes: values.PAST_MEMORY,
     window: Object.freeze({ entries: values.LOG_WINDOW_ENTRIES, bytes: values.LOG_WINDOW_BYTES }),
     undo: Object.freeze({ entries: values.UNDO_ENTRIES, bytes: values.UNDO_BYTES }),
     disk: Object.freeze({ throttle: values.DISK_THROTTLE, reject: values.DISK_REJECT }),

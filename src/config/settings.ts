@@ -213,6 +213,13 @@ export const SETTINGS = {
     fallback: '1GiB',
     schema: bytes(0),
   }),
+  PAST_MEMORY: setting({
+    comment:
+      "Heap of the process that reads the past; 0 turns such reads off; default: the node's heap, within half of the free memory",
+    example: '2GiB',
+    fallback: undefined,
+    schema: bytes(0).optional(),
+  }),
   LOG_WINDOW_ENTRIES: setting({
     comment: 'Recent entries to keep in memory, for all groups together',
     example: '50000',

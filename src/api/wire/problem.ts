@@ -50,6 +50,8 @@ export const PROBLEMS = {
   'no-leader': { status: 503, title: 'No leader is known', retryAfter: 1 },
   behind: { status: 503, title: 'This node has not applied that entry yet', retryAfter: 1 },
   recovering: { status: 503, title: 'This node is still starting', retryAfter: 1 },
+  'past-not-ready': { status: 503, title: 'The past is still being rebuilt', retryAfter: 1 },
+  'past-unavailable': { status: 503, title: 'This node cannot read the past' },
   'group-limit': { status: 503, title: 'There are too many groups', retryAfter: 10 },
   'unknown-group': { status: 503, title: 'This node does not have the group', retryAfter: 5 },
   'upgrade-required': {
