@@ -40,7 +40,10 @@ export interface Config {
   readonly port: number;
   readonly http: HttpConfig;
   readonly logLevel: LogLevel;
+  /** How often a group checks whether a snapshot is due. */
   readonly snapshotIntervalMs: Milliseconds;
+  /** True if any new entry makes a snapshot due. Otherwise the log must have grown by enough bytes. */
+  readonly snapshotsEveryInterval: boolean;
   /** Idle time after which a group other than `main` is unloaded from memory. */
   readonly groupRestMs: Milliseconds;
   readonly sealedGroupRetentionMs: Milliseconds;
@@ -91,6 +94,8 @@ export interface ConfigSources {
   readonly env: NodeJS.ProcessEnv;
   readonly flags: Readonly<Partial<Record<SettingName, string>>>;
   readonly file?: ConfigFile | undefined;
+  /** Settings that follow from the others, such as those of a hosts file. They take precedence. */
+  readonly implied?: readonly SettingSource[];
 }
 
 /** The queue limits of the Python system that Quorate replaces. They fill in the others if any limit is set. */
@@ -100,9 +105,8 @@ const WORK_QUEUE: WorkQueueLimits = { soft: 500, hard: 1000, recovery: 200 };
  * Reads all sources. Flags override the environment, which overrides the file. Collects errors instead of stopping at
  * the first.
  */
-export function loadConfig({ env, flags, file }: ConfigSources): ConfigResult {
-  const files = file === undefined ? [] : [fromFile(file)];
-  const sources = [fromFlags(flags), fromEnvironment(env), ...files, fromDefaults()];
+export function loadConfig(given: ConfigSources): ConfigResult {
+  const sources = sourcesOf(given);
   const read = SETTING_NAMES.map((name) => readSetting(name, sources));
   const misread = [
     ...sources.flatMap((source) => source.faults),
@@ -114,6 +118,17 @@ export function loadConfig({ env, flags, file }: ConfigSources): ConfigResult {
   const contradictions = CHECKS.flatMap((find) => find(values));
   if (contradictions.length > 0) return { kind: 'faults', faults: contradictions };
   return { kind: 'ok', config: buildConfig(values), origins: read.map(({ origin }) => origin) };
+}
+
+/** Returns the sources in order of precedence. */
+export function sourcesOf({
+  env,
+  flags,
+  file,
+  implied = [],
+}: ConfigSources): readonly SettingSource[] {
+  const files = file === undefined ? [] : [fromFile(file)];
+  return [...implied, fromFlags(flags), fromEnvironment(env), ...files, fromDefaults()];
 }
 
 interface ParsedSetting {
@@ -187,6 +202,15 @@ function workQueueOf(values: SettingValues): WorkQueueLimits | undefined {
   return given.length === 0 ? undefined : { ...WORK_QUEUE, ...Object.fromEntries(given) };
 }
 
+const SNAPSHOT_CHECK_MS: Milliseconds = 60_000;
+
+function snapshotTimingOf({ RAFT_SNAPSHOT_INTERVAL: interval }: SettingValues) {
+  return {
+    snapshotIntervalMs: interval ?? SNAPSHOT_CHECK_MS,
+    snapshotsEveryInterval: interval !== undefined,
+  };
+}
+
 function buildConfig(values: SettingValues): Config {
   const workQueue = workQueueOf(values);
   return Object.freeze({
@@ -197,7 +221,7 @@ function buildConfig(values: SettingValues): Config {
     port: values.P2P_PORT,
     http: httpOf(values),
     logLevel: values.LOG_LEVEL,
-    snapshotIntervalMs: values.RAFT_SNAPSHOT_INTERVAL,
+    ...snapshotTimingOf(values),
     groupRestMs: values.GROUP_REST,
     sealedGroupRetentionMs: values.SEALED_GROUP_RETENTION,
     retention: Object.freeze(values.LOG_RETENTION),

@@ -21,6 +21,7 @@ import {
   retentionPeriod,
   logLevel,
   path,
+  paths,
   peers,
   retention,
   secret,
@@ -63,11 +64,17 @@ export const SETTINGS = {
   ...HTTP_SETTINGS,
   PEERS: setting({
     comment:
-      'Nodes of the cluster, each as id@host[:http port[:raft port]] or id@ws://host:port; further addresses of a node follow after |',
+      'Nodes of the cluster, each as id@host[:http port[:raft port]], id@ws://host:port or host:http port; further addresses of a node follow after |',
     example: 'node-2@10.0.0.2,node-3@10.0.0.3:8770:4321',
     fallback: undefined,
     schema: peers.optional(),
     source: ['PEERS', 'P2P_PEERS'],
+  }),
+  HOSTS: setting({
+    comment: 'YAML or JSON files that list the machines, their addresses, and which of them vote',
+    example: '/etc/quorate/hosts.yaml',
+    fallback: undefined,
+    schema: paths.optional(),
   }),
   P2P_VOTERS: setting({
     comment:
@@ -111,6 +118,13 @@ export const SETTINGS = {
     schema: secret.optional(),
     source: ['CLUSTER_SECRET', 'CLUSTER_AUTH_TOKEN'],
     isSecret: true,
+  }),
+  CLUSTER_SECRET_FILE: setting({
+    comment: 'File that holds the secret, read if CLUSTER_SECRET is not set',
+    example: '/etc/quorate/secret',
+    fallback: undefined,
+    schema: path.optional(),
+    source: ['CLUSTER_AUTH_TOKEN_FILE'],
   }),
   CLUSTER_FORMER_SECRET: setting({
     comment: 'Previous CLUSTER_SECRET, also accepted while you change the secret node by node',
@@ -175,10 +189,11 @@ export const SETTINGS = {
     schema: logLevel,
   }),
   RAFT_SNAPSHOT_INTERVAL: setting({
-    comment: 'Longest time between snapshots while there are new entries',
+    comment:
+      'Longest time between snapshots while there are new entries; default: none, snapshots follow the growth of the log',
     example: '60s',
-    fallback: '60s',
-    schema: duration(1_000),
+    fallback: undefined,
+    schema: duration(1_000).optional(),
     source: ['RAFT_SNAPSHOT_INTERVAL'],
   }),
   GROUP_REST: setting({

@@ -87,6 +87,7 @@ function openGroup(
     log,
     clock: realClock,
     snapshotInterval,
+    snapshotsEveryInterval: config.snapshotsEveryInterval,
     retention,
     historyBytes,
     yieldTurn,

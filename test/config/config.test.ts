@@ -37,6 +37,7 @@ describe('without anything said', () => {
       },
       logLevel: 'info',
       snapshotIntervalMs: 60_000,
+      snapshotsEveryInterval: false,
       groupRestMs: 30_000,
       sealedGroupRetentionMs: 30 * 24 * 3_600_000,
       retention: { kind: 'all' },

@@ -333,7 +333,7 @@ export class Group implements EngineSink {
     this.#answering.cacheOutcome(applied.entry.index, applied.outcome, frame.length);
     if (applied.page !== undefined) this.#recordPage(applied.page);
     if (this.#engine !== undefined) this.#agreement.rootChecking.note(applied);
-    this.snapshots.noteApplied(frame.length);
+    this.snapshots.noteApplied(frame.length, applied.entry.type);
     this.memory.trackUndo(this.id.incarnation, this.machine, applied.changes);
     // There are no listeners yet during the replay at startup.
     for (const listener of this.#listeners.keys()) listener(applied, frame);
@@ -391,6 +391,8 @@ export interface GroupOptions {
   /** The memory accounting shared by all groups of a node. Default: no limit. */
   readonly memory?: NodeMemory;
   readonly snapshotInterval: Milliseconds;
+  /** If true, any new entry makes a snapshot due at the next interval. */
+  readonly snapshotsEveryInterval?: boolean;
   readonly retention: Retention;
   readonly historyBytes: number;
   /** Yields to the event loop between slices of a long task. */
