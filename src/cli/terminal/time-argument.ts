@@ -3,6 +3,7 @@
  * as UTC.
  */
 import { InvalidArgumentError } from 'commander';
+import { isBare, parseDuration } from '../../base/quantities.ts';
 
 const DATE = String.raw`(?<date>\d{4}-\d{2}-\d{2})`;
 const CLOCK = String.raw`(?:[T ]\s*(?<clock>\d{1,2}:\d{2})(?<seconds>:\d{2}(?:[.,]\d+)?)?)?`;
@@ -40,4 +41,63 @@ function offsetOf(zone = ''): string {
 
 function isInCalendar(date: string): boolean {
   return new Date(date).toISOString().startsWith(date);
+}
+
+const TIME_OF_DAY = new RegExp(
+  String.raw`^(?<day>TODAY|YESTERDAY)?\s*(?:(?<clock>\d{1,2}:\d{2})(?<seconds>:\d{2}(?:[.,]\d+)?)?${ZONE})?$`,
+);
+const DAY_MS = 86_400_000;
+
+type PastTimeParser = (text: string, now: number) => number | undefined;
+
+const PAST_TIME_PARSERS: readonly PastTimeParser[] = [
+  (text, now) => (text === 'NOW' ? now : undefined),
+  (text) => (/^\d{13}$/.test(text) ? Number(text) : undefined),
+  (text) => (/^@?\d{10}$/.test(text) ? Number(text.replace('@', '')) * 1000 : undefined),
+  (text) => (TIME.test(text) ? parseTime(text) : undefined),
+  parseAgo,
+  parseTimeOfDay,
+];
+
+/**
+ * Parses a time in the past into ms since the epoch: `2h` or `2h ago`, `03:00` (the most recent one), `yesterday 23:00`,
+ * `now`, a Unix time in seconds or ms, or what `parseTime` accepts.
+ */
+export function parsePastTime(text: string): number {
+  const now = Date.now();
+  for (const parse of PAST_TIME_PARSERS) {
+    const time = parse(text.trim().toUpperCase(), now);
+    if (time !== undefined) return time;
+  }
+  throw new InvalidArgumentError(
+    'write a time like 2h (ago), 03:00, "yesterday 23:00", "2030-01-31 08:00" or 2030-01-31T08:00Z.',
+  );
+}
+
+function parseAgo(text: string, now: number): number | undefined {
+  const length = text.replace(/^-|\s*AGO$/, '');
+  // A number without a unit could be an index or an hour.
+  const ago = isBare(length) ? undefined : parseDuration(length);
+  return ago === undefined ? undefined : Math.max(0, now - ago);
+}
+
+function parseTimeOfDay(text: string, now: number): number | undefined {
+  const parts = TIME_OF_DAY.exec(text)?.groups;
+  if (parts === undefined || text === '') return undefined;
+  return mostRecent(parts, now);
+}
+
+function mostRecent(parts: Record<string, string>, now: number): number {
+  const daysAgo = (days: number): number => momentOf({ ...parts, date: localDate(now, days) });
+  if (parts['day'] !== undefined) return daysAgo(Number(parts['day'] === 'YESTERDAY'));
+  const today = daysAgo(0);
+  // In another zone, the date may differ from the local date.
+  if (parts['zone'] !== undefined) return today + Math.floor((now - today) / DAY_MS) * DAY_MS;
+  return today <= now ? today : daysAgo(1);
+}
+
+function localDate(now: number, daysAgo: number): string {
+  const local = new Date(now);
+  const day = Date.UTC(local.getFullYear(), local.getMonth(), local.getDate() - daysAgo);
+  return new Date(day).toISOString().slice(0, 10);
 }

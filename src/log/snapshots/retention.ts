@@ -4,6 +4,7 @@
  *
  * Every policy keeps the entries after the newest snapshot, and the entries that may be needed to respond to retries.
  */
+import { findFirst } from '../../base/binary-search.ts';
 import { timestampOf } from '../format/frame.ts';
 import type { GroupId } from '../format/group.ts';
 import type { Milliseconds } from '../../base/time.ts';
@@ -71,19 +72,12 @@ function wantedFrom<Kind extends Retention['kind']>(
  * Returns the oldest index for which `kept` is true, or `last + 1` if there is none. Uses binary search, so `kept` must
  * be monotonic.
  */
-async function oldest(
+function oldest(
   { log, group }: RetentionRequest,
   kept: (index: number) => Promise<boolean>,
 ): Promise<number> {
   const { first, last } = log.bounds(group);
-  let low = first;
-  let high = last + 1;
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    if (await kept(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return findFirst(first, last, kept);
 }
 
 /** Returns the timestamp of an entry, or 0 if the entry is no longer in the log. */

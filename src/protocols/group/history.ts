@@ -1,4 +1,6 @@
 /** Reads committed entries and their outcomes in stored form, for streams, `GET /v1/log` and audits. */
+import { findFirst } from '../../base/binary-search.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import { decodeEntry, packr } from '../../log/format/command.ts';
 import { Compacted } from '../../log/format/log-error.ts';
 import type { GroupId } from '../../log/format/group.ts';
@@ -12,7 +14,7 @@ import {
   pageDigest,
   pageOf,
 } from '../../log/format/outcome-page.ts';
-import { indexOf, splitFrames } from '../../log/format/frame.ts';
+import { indexOf, splitFrames, timestampOf } from '../../log/format/frame.ts';
 import type { OutcomePageReader } from '../../log/read/outcome-page-reader.ts';
 import type { Machine } from '../../projections/machine/machine.ts';
 import type { Outcome } from '../../projections/machine/outcome.ts';
@@ -35,7 +37,24 @@ export interface HistoryRange {
   readonly bytes?: number;
 }
 
+/** The entries from `first` to `last`, inclusive. The range is empty if `first` is greater. */
+export interface IndexRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** Rules out parts of a log for a search. */
+export interface SearchFilters {
+  /** Returns the parts of `range` that may hold a match, in order. A match has one key of each list. */
+  candidates(
+    range: IndexRange,
+    keys: readonly (readonly string[])[],
+  ): Promise<readonly IndexRange[]>;
+}
+
 export class History {
+  /** Undefined if a search has to read every entry. */
+  filters: SearchFilters | undefined;
   readonly #log: Log;
   readonly #group: GroupId;
   readonly #machine: Machine;
@@ -44,6 +63,31 @@ export class History {
     this.#log = log;
     this.#group = group;
     this.#machine = machine;
+  }
+
+  /** The entries that are applied and on this node's disk. */
+  get stored(): IndexRange {
+    const { first, last } = this.#log.bounds(this.#group);
+    return { first, last: Math.min(last, this.#machine.position.index) };
+  }
+
+  /** Returns `stored` after waiting for the entries that are applied but not yet on this node's disk. */
+  async applied(): Promise<IndexRange> {
+    if (this.stored.last < this.#machine.position.index) await this.#log.flush();
+    return this.stored;
+  }
+
+  /**
+   * Returns the index of the last applied entry with a timestamp at or before `time`. If every kept entry is later,
+   * returns the index before the oldest kept entry, which is 0 unless the log was trimmed.
+   */
+  async indexAt(time: Milliseconds): Promise<number> {
+    const { first, last } = await this.applied();
+    const later = await findFirst(first, last, async (index) => {
+      const frame = await this.#log.frame(this.#group, index);
+      return frame !== undefined && timestampOf(frame) > time;
+    });
+    return later - 1;
   }
 
   /**

@@ -1,0 +1,148 @@
+/** Searches the applied entries of a group by subject and actor. It reads only what the history's filters leave. */
+import { decodeEntry, type Entry } from '../../log/format/command.ts';
+import { Compacted } from '../../log/format/log-error.ts';
+import {
+  createEntryMatcher,
+  type EntryCriteria,
+  type EntryMatcher,
+} from '../../projections/history/entry-matcher.ts';
+import type { Outcome } from '../../projections/machine/outcome.ts';
+import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
+import type { History, IndexRange, RecordedEntry } from './history.ts';
+
+export interface HistoryQuery extends EntryCriteria {
+  /** The first index. Default: the oldest kept entry. */
+  readonly from?: number | undefined;
+  /** The last index. Default: the last applied entry. */
+  readonly to?: number | undefined;
+  readonly newestFirst?: boolean | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Yields to the event loop between chunks. */
+  readonly yieldTurn: () => Promise<void>;
+}
+
+export interface SearchStep {
+  /** The matches since the previous step, in the order of the search. There may be none. */
+  readonly entries: readonly RecordedEntry[];
+  /** The search has passed this index: upwards, or downwards if it runs newest first. */
+  readonly covered: number;
+  /** The number of entries that this step read. */
+  readonly scanned: number;
+}
+
+/** Bytes to process per event-loop turn. Cached entries are read without I/O, and would otherwise delay heartbeats. */
+const SLICE_BYTES = 64 * 1024;
+/** A backward search reads this many entries forwards at a time, and holds their matches. It is one outcome page. */
+const WINDOW_ENTRIES = 256;
+
+/** The key under which filters know an actor. `actor` is no kind of subject, so it cannot collide with one. */
+export function actorKey(actor: string): string {
+  return `actor:${actor}`;
+}
+
+/**
+ * Yields the matching entries in steps. The last step covers the end of the range.
+ * @throws Compacted if `from` was trimmed, or if trimming overtakes the search.
+ * @throws the reason of `signal`.
+ */
+export async function* searchHistory(
+  history: History,
+  query: HistoryQuery,
+): AsyncGenerator<SearchStep> {
+  const range = clamp(query, await history.applied());
+  if (range.first > range.last) return;
+  const parts = await candidatesIn(history, range, query);
+  const scan = { history, query, matches: createEntryMatcher(query) };
+  yield* query.newestFirst === true
+    ? searchBackwards(scan, parts, range)
+    : searchForwards(scan, parts, range);
+}
+
+export interface FoundEntry {
+  readonly entry: Entry;
+  readonly outcome: Outcome;
+}
+
+/** Like `searchHistory`, but yields each match, decoded. */
+export async function* findEntries(
+  history: History,
+  query: HistoryQuery,
+): AsyncGenerator<FoundEntry> {
+  for await (const { entries } of searchHistory(history, query))
+    for (const { frame, outcome } of entries) {
+      const entry = decodeEntry(frame);
+      yield { entry, outcome: decodeOutcome(outcome, entry.data) };
+    }
+}
+
+function clamp(query: HistoryQuery, stored: IndexRange): IndexRange {
+  const { from = stored.first, to = stored.last } = query;
+  if (Math.max(from, 1) < stored.first) throw new Compacted(stored.first, undefined);
+  return { first: Math.max(from, 1), last: Math.min(to, stored.last) };
+}
+
+async function candidatesIn(
+  { filters }: History,
+  range: IndexRange,
+  { subjects, actor }: EntryCriteria,
+): Promise<readonly IndexRange[]> {
+  const actors = actor === undefined ? undefined : [actorKey(actor)];
+  const keys = [subjects, actors].filter((list) => list !== undefined);
+  return filters === undefined || keys.length === 0 ? [range] : filters.candidates(range, keys);
+}
+
+interface Scan {
+  readonly history: History;
+  readonly query: HistoryQuery;
+  readonly matches: EntryMatcher;
+}
+
+async function* searchForwards(
+  scan: Scan,
+  parts: readonly IndexRange[],
+  range: IndexRange,
+): AsyncGenerator<SearchStep> {
+  for (const part of parts) yield* scanRange(scan, part);
+  yield { entries: [], covered: range.last, scanned: 0 };
+}
+
+async function* searchBackwards(
+  scan: Scan,
+  parts: readonly IndexRange[],
+  range: IndexRange,
+): AsyncGenerator<SearchStep> {
+  for (const part of parts.toReversed())
+    for (const window of windowsDownwards(part)) yield await scanWindow(scan, window);
+  yield { entries: [], covered: range.first, scanned: 0 };
+}
+
+function* windowsDownwards({ first, last }: IndexRange): Generator<IndexRange> {
+  for (let end = last; end >= first;) {
+    const start = Math.max(first, end - ((end - 1) % WINDOW_ENTRIES));
+    yield { first: start, last: end };
+    end = start - 1;
+  }
+}
+
+async function scanWindow(scan: Scan, window: IndexRange): Promise<SearchStep> {
+  const entries: RecordedEntry[] = [];
+  for await (const step of scanRange(scan, window)) entries.push(...step.entries);
+  return {
+    entries: entries.toReversed(),
+    covered: window.first,
+    scanned: window.last - window.first + 1,
+  };
+}
+
+async function* scanRange(
+  { history, query, matches }: Scan,
+  { first, last }: IndexRange,
+): AsyncGenerator<SearchStep> {
+  let covered = first - 1;
+  for await (const chunk of history.read(first, { to: last, bytes: SLICE_BYTES })) {
+    query.signal?.throwIfAborted();
+    covered += chunk.length;
+    yield { entries: chunk.filter(matches), covered, scanned: chunk.length };
+    await query.yieldTurn();
+  }
+}
