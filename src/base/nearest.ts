@@ -44,6 +44,14 @@ export function findNearest(word: string, known: readonly string[]): string | un
   return (near ?? ranked.find(({ name }) => sharePart(name, word)))?.name;
 }
 
+export function findNearestIgnoringCase(
+  word: string,
+  known: readonly string[],
+): string | undefined {
+  const names = new Map(known.map((name) => [name.toLowerCase(), name]));
+  return names.get(findNearest(word.toLowerCase(), [...names.keys()]) ?? '');
+}
+
 function sharePart(one: string, other: string): boolean {
   return isPart(one, other) || isPart(other, one);
 }

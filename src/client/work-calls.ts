@@ -1,4 +1,5 @@
 /** Client methods for work items and queues. Each method sends one command or one read. */
+import type { WorkExplanation } from '../projections/why/explanation.ts';
 import type { Capacity } from '../projections/work-queue/reservations.ts';
 import {
   type Calls,
@@ -257,6 +258,14 @@ export class WorkCalls {
       { consistency: 'linearizable', ...options },
     );
     return items[0];
+  };
+
+  /** Explains why the item waits. Returns undefined if it does not exist. */
+  readonly explain = (
+    work_id: string,
+    options?: ReadOptions,
+  ): Promise<WorkExplanation | undefined> => {
+    return this.#calls.find(path`/v1/work/${work_id}/explain`, options);
   };
 
   readonly list = (which: WorkListing = {}, options?: ListOptions): Promise<Page<WorkItem>> => {

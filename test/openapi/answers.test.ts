@@ -51,6 +51,7 @@ const WORK: readonly Step[] = [
   ['POST', '/v1/work/b/fail', { token: TOKEN, error: 'no luck' }],
   ['POST', '/v1/work/c/cancel', { reason: 'enough' }],
   ['POST', '/v1/work/c/retry', {}],
+  ['GET', '/v1/work/c/explain'],
   ['GET', '/v1/work?limit=2'],
   ['PUT', '/v1/queues/default', { soft: 1, hard: 2, recovery: 0 }],
   ['GET', '/v1/queues'],

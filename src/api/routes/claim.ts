@@ -163,6 +163,7 @@ class ClaimOperation {
       const within = until - clock.monotonic();
       const parked = await this.#serving.claims.park({
         claimer: this.#claimer(),
+        claim: { node_id: this.#request.node_id, filter: this.#filter },
         sent: this.#sent,
         within,
         signal,

@@ -10,12 +10,14 @@ import {
   workView,
 } from '../../projections/work-queue/queries.ts';
 import { STATUSES } from '../../projections/work-queue/work-table.ts';
+import { explainWork } from '../../projections/why/explain.ts';
+import { WorkExplanation } from '../../projections/why/explanation.ts';
 import type { ProblemCode } from '../wire/problem.ts';
 import { CLAIM } from './claim.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks, requireBody } from '../endpoint/strict-request.ts';
 import { list, LIST, singleItemPage } from '../endpoint/list.ts';
-import { now, query, resourceOr404 } from '../endpoint/query.ts';
+import { notFound, now, query, resourceOr404 } from '../endpoint/query.ts';
 import { onlyItemOf } from '../endpoint/wrapping.ts';
 import { command } from '../endpoint/write.ts';
 
@@ -88,6 +90,26 @@ const ENDPOINTS: readonly Endpoint[] = [
     reply: ({ group, params, incoming }) => {
       const view = workView(group.machine.tables, now(group), params.work_id);
       return resourceOr404(`work with the id ${params.work_id}`, view, incoming);
+    },
+  }),
+  query({
+    path: '/v1/work/{work_id}/explain',
+    operation: 'explainWork',
+    summary: 'Explain why an item waits, and what would let it start.',
+    response: WorkExplanation,
+    params: { work_id: IDENTIFIER },
+    consistency: 'linearizable',
+    problems: ['not-found'],
+    reply: ({ serving, group, params: { work_id }, query: asked }) => {
+      // The claims that wait on this node say nothing about the past.
+      const claims = 'at' in asked || 'at_time' in asked ? [] : serving.claims.claims();
+      const explanation = explainWork(group.machine.tables, now(group), work_id, claims);
+      return explanation === undefined
+        ? notFound(
+            `work with the id ${work_id}`,
+            `\`quorate why work ${work_id}\` shows whether there was one`,
+          )
+        : ok(explanation);
     },
   }),
   {

@@ -28,6 +28,7 @@ import { BY_ARRIVAL, type ItemTree } from '../../projections/work-queue/pending-
 import { type Reservation, RESERVATIONS } from '../../projections/work-queue/reservation-table.ts';
 import type { Claimer } from '../../projections/work-queue/shape.ts';
 import { WORK, type WorkRow } from '../../projections/work-queue/work-table.ts';
+import type { WaitingClaim } from '../../projections/why/machine-verdicts.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { WAITER_BYTES } from './applied-index.ts';
 import { type Contact, ALWAYS_IN_CONTACT } from './group-contact.ts';
@@ -46,6 +47,8 @@ export type ParkResult = 'offered' | 'late' | 'crowded' | 'stopped' | 'cut-off';
 
 interface ParkRequest {
   readonly claimer: Claimer;
+  /** The claim as it was sent, for `claims`. */
+  readonly claim?: WaitingClaim;
   /** The size of the request body in bytes. */
   readonly sent: number;
   readonly within: Milliseconds;
@@ -58,6 +61,7 @@ type OfferListener = (work_id: string) => void;
 
 interface Waiter {
   readonly claimer: Claimer;
+  readonly claim: WaitingClaim | undefined;
   readonly bytes: number;
   readonly search: ClaimSearch;
   readonly onOffer: OfferListener | undefined;
@@ -86,6 +90,11 @@ export class ParkedClaims {
 
   get size(): number {
     return this.#waiters.size;
+  }
+
+  /** Returns the claims that wait now. They show workers that have not registered. */
+  claims(): readonly WaitingClaim[] {
+    return [...this.#waiters].flatMap(({ claim }) => claim ?? []);
   }
 
   park(parking: ParkRequest): Promise<ParkResult> {
@@ -128,12 +137,13 @@ export class ParkedClaims {
     return this.#waiters.size >= PARKED_MAX || this.#group.memory.clients.isFull;
   }
 
-  #wait({ claimer, sent, within, signal, onOffer }: ParkRequest): Promise<ParkResult> {
+  #wait({ claimer, claim, sent, within, signal, onOffer }: ParkRequest): Promise<ParkResult> {
     return new Promise((resolve) => {
       const late = (): void => waiter.settle('late');
       const cancel = this.#clock.after(within, late);
       const waiter: Waiter = {
         claimer,
+        claim,
         bytes: WAITER_BYTES + BODY_COPIES * sent,
         search: new ClaimSearch(claimer),
         onOffer,

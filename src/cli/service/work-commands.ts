@@ -19,6 +19,7 @@ import {
   cancelWork,
   claimWork,
   completeWork,
+  explainWork,
   failWork,
   listWork,
   retryWork,
@@ -168,6 +169,12 @@ function list(work: Command, surroundings: CommandContext): void {
     .argument('<work-id>')
     .addHelpText('after', formatExamples('quorate work show w1'));
   setServiceAction(show, surroundings, showWork);
+  const explain = work
+    .command('explain')
+    .description('show every reason why an item waits, each with its remedy')
+    .argument('<work-id>')
+    .addHelpText('after', formatExamples('quorate work explain w1'));
+  setServiceAction(explain, surroundings, explainWork);
 }
 
 function operate(work: Command, surroundings: CommandContext): void {

@@ -1,5 +1,11 @@
 /** Implements the `quorate work …` commands. */
-import type { ClaimedWork, NewWork, WorkItem } from '../../client/client.ts';
+import {
+  type ClaimedWork,
+  type NewWork,
+  QuorateError,
+  type WorkItem,
+} from '../../client/client.ts';
+import type { WorkExplanation } from '../../projections/why/explanation.ts';
 import type { JsonObject } from '../terminal/arguments.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { formatColumns, formatDuration, formatRelativeTime } from '../terminal/layout.ts';
@@ -235,18 +241,53 @@ function listFilterOf({ status, queue, holder }: WorkListFlags) {
   };
 }
 
+function noSuchWork(work_id: string): CommandError {
+  const id = escapeControls(work_id);
+  return new CommandError(
+    EXIT.finding,
+    `there is no work "${id}"; \`quorate work list\` shows those that exist, and \`quorate why work ${id}\` whether there was one`,
+  );
+}
+
 export async function showWork(service: Service, _: unknown, work_id: string): Promise<Report> {
   const item = await service.client.work.get(work_id, service.call);
-  if (item === undefined)
-    throw new CommandError(
-      EXIT.finding,
-      `there is no work "${escapeControls(work_id)}"; \`quorate work list\` shows those that exist`,
-    );
-  return {
-    exit: EXIT.fine,
-    data: item,
-    lines: formatFields(service.screen, factsOf(item, service.now)),
+  if (item === undefined) throw noSuchWork(work_id);
+  const facts = factsOf(item, service.now).toSpliced(2, 0, ...(await waitFactsOf(service, item)));
+  return { exit: EXIT.fine, data: item, lines: formatFields(service.screen, facts) };
+}
+
+/** Returns the first reason why an item waits. Nodes of older releases give none. */
+async function waitFactsOf({ client, call }: Service, item: WorkItem): Promise<readonly Fact[]> {
+  if (!['pending', 'scheduled'].includes(item.status)) return [];
+  const { reasons } = {
+    reasons: [],
+    ...(await client.work.explain(item.work_id, call).catch(ignoreForbidden)),
   };
+  const more = `\`quorate work explain ${item.work_id}\` shows ${reasons.length - 1} more`;
+  return [...reasons.slice(0, 1).flatMap(reasonFacts), ['', reasons.length > 1 ? more : undefined]];
+}
+
+/** The token of a machine may read an item that it held, but not the explanation, which names other machines. */
+function ignoreForbidden(error: unknown): undefined {
+  if (!(error instanceof QuorateError) || error.code !== 'forbidden') throw error;
+}
+
+function reasonFacts({ detail, remedy }: WorkExplanation['reasons'][number]): readonly Fact[] {
+  return [
+    ['why it waits', detail],
+    ['remedy', remedy],
+  ];
+}
+
+export async function explainWork(service: Service, _: unknown, work_id: string): Promise<Report> {
+  const data = await service.client.work.explain(work_id, service.call);
+  if (data === undefined) throw noSuchWork(work_id);
+  const head = data.reasons.length === 0 ? data.summary : `${work_id} is ${data.status}, because:`;
+  const reasons = data.reasons.flatMap(({ detail, remedy }) => [
+    `- ${escapeControls(detail)}`,
+    service.screen.paint('dim', `  ${escapeControls(remedy)}`),
+  ]);
+  return { exit: EXIT.fine, data, rows: data.reasons, lines: [escapeControls(head), ...reasons] };
 }
 
 type Fact = readonly [label: string, value: string | undefined];

@@ -1,5 +1,8 @@
 /** Formats columns, numbers, sizes and times for the terminal. */
+import { formatDuration } from '../../base/format.ts';
 import { printedWidth } from './text.ts';
+
+export { formatCount, formatDuration, formatNumber } from '../../base/format.ts';
 
 export type Alignment = 'left' | 'right';
 
@@ -25,19 +28,6 @@ export function formatColumns(
   );
 }
 
-/** Formats a number with digit groups, such as `1 234 567`. */
-export function formatNumber(number: number): string {
-  return String(Math.round(number)).replaceAll(/\B(?=(\d{3})+$)/g, ' ');
-}
-
-export function formatCount(
-  number: number,
-  one: string,
-  many = `${one === 'entry' ? 'entrie' : one}s`,
-): string {
-  return `${formatNumber(number)} ${number === 1 ? one : many}`;
-}
-
 const SIZES = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 
 export function formatSize(bytes: number): string {
@@ -52,31 +42,6 @@ export function formatSeconds(milliseconds: number): string {
 
 export function formatTime(at: number | null): string {
   return at === null ? '-' : new Date(at).toISOString();
-}
-
-const UNITS = [
-  ['d', 86_400],
-  ['h', 3_600],
-  ['min', 60],
-  ['s', 1],
-] as const;
-
-/** Formats a duration with at most two units, such as `45 s`, `3 min`, `2 h 5 min` or `12 d`. */
-export function formatDuration(milliseconds: number): string {
-  const whole = Math.round(milliseconds / 1000);
-  const at = UNITS.findIndex(([, unit]) => whole >= unit);
-  if (at === -1) return '0 s';
-  const [name, unit] = UNITS[at] as (typeof UNITS)[number];
-  const count = Math.floor(whole / unit);
-  // Omit the smaller unit if the larger one has a count of ten or more.
-  const rest = count < 10 ? restOf(whole - count * unit, at + 1) : '';
-  return `${count} ${name}${rest}`;
-}
-
-function restOf(seconds: number, at: number): string {
-  const [name, unit] = UNITS[at] ?? ['', Infinity];
-  const count = Math.floor(seconds / unit);
-  return count === 0 ? '' : ` ${count} ${name}`;
 }
 
 /** Formats a relative time, such as `3 min ago`, `in 25 s` or `now`. Returns `-` for null. */

@@ -200,7 +200,7 @@ export function recordReservation(ctx: RuleContext, search: ItemSearch): void {
 }
 
 /** A machine has at least what is free on it, whatever it registered. */
-function atLeast(capacity: Capacity, free: Amounts): Amounts {
+export function atLeast(capacity: Capacity, free: Amounts): Amounts {
   return {
     gpus: Math.max(capacity.gpus, free.gpus),
     gpu_share_milli: free.gpu_share_milli,
@@ -210,7 +210,7 @@ function atLeast(capacity: Capacity, free: Amounts): Amounts {
 }
 
 /** Returns the free resources that an awaited item does not need. A partly used GPU is left to become free. */
-function spareBeside(demand: Amounts, free: Amounts): Amounts {
+export function spareBeside(demand: Amounts, free: Amounts): Amounts {
   const gpus = demand.gpus + Math.min(demand.gpu_share_milli, 1);
   return {
     gpus: Math.max(0, free.gpus - gpus),

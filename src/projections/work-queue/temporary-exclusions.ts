@@ -89,11 +89,15 @@ function getsWork(node: NodeRow, rules: number): boolean {
 }
 
 function canTake(tables: ReadonlyTables, node: NodeRow, row: WorkRow): boolean {
+  const filter = registeredFilter(node);
+  return filter !== undefined && canClaim(claimerOf(tables, node.node_id, filter), row);
+}
+
+/** Returns the filter with which a machine claims while it runs nothing, or undefined if it runs no worker. */
+export function registeredFilter(node: NodeRow): ClaimFilter | undefined {
   const { worker, cpu_milli, memory_mib } = node;
-  if (worker === null) return false;
-  const resources = { cpu_milli, memory_mib };
-  const filter = { ...ANYTHING, ...worker, gpu: gpusOf(node), resources };
-  return canClaim(claimerOf(tables, node.node_id, filter), row);
+  if (worker === null) return undefined;
+  return { ...ANYTHING, ...worker, gpu: gpusOf(node), resources: { cpu_milli, memory_mib } };
 }
 
 function gpusOf({ gpu_model, gpu_count: count }: NodeRow): ClaimFilter['gpu'] {

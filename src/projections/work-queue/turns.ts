@@ -67,6 +67,12 @@ function orderOf({ served, waits_since }: TurnInLine): number {
   return served === 0 ? waits_since : SERVED_FROM + served;
 }
 
+/** Returns the sort key of a pending item's group within its priority, or undefined before rules version 2. */
+export function turnOrderOf(tables: ReadonlyTables, row: GroupFields): number | undefined {
+  const turn = tables.of(TURNS).get(groupOf(row));
+  return isInLine(turn) ? orderOf(turn) : undefined;
+}
+
 /** Keeps the groups in `PendingItems` sorted by turn. */
 class TurnOrder implements CustomIndex<Turn> {
   readonly #pending: PendingItems;
