@@ -217,6 +217,7 @@ export type { WorkFilter } from './capacity.ts';
 export type { WorkOptions } from './queue-worker.ts';
 export type { Training, TrainingReport, TrainingSetup } from './training-calls.ts';
 export type { Webhook, WebhookSetup } from './webhook-calls.ts';
+export type { WaitReason, WorkExplanation } from '../projections/why/explanation.ts';
 export type { Measuring } from './measuring.ts';
 export type { SubscribeOptions } from './subscription.ts';
 export type { HeldJob, HeldLock } from './area-calls.ts';

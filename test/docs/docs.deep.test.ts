@@ -21,6 +21,7 @@ const PAGES = [
   'how-to/back-up',
   'upgrading',
   'audit',
+  'waiting',
 ].map((name) => `docs/${name}.md`);
 
 /** Each is followed in a clone of its own. */

@@ -11,7 +11,7 @@ const ORDER = `
   log/format log/proofs log/store log/leveldb log/read log/write log/snapshots log/recovery log/offline log
   projections/tables projections/machine projections/placement projections/nodes projections/work-queue
   projections/locks projections/assignments projections/jobs projections/dc-jobs projections/stats
-  projections/webhooks projections/training projections/groups projections projections/history
+  projections/webhooks projections/training projections/groups projections projections/history projections/why
   protocols protocols/transport protocols/membership protocols/catch-up protocols/solo protocols/raft/core
   protocols/raft protocols/group protocols/hosting protocols/swim/core protocols/swim protocols/fleet
   protocols/upgrade protocols/webhooks
