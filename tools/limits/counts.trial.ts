@@ -99,12 +99,13 @@ test('a file takes 10 000 tokens', () => {
 
 test('10 000 addresses with wrong tokens and 100 000 accepted pairs are remembered', () => {
   const tokens = new AuthThrottle(new VirtualClock());
-  times(20, () => tokens.recordFailure('first'));
-  times(100_001, (n) => tokens.recordSuccess('first', `t${n}`));
-  times(9999, (n) => tokens.recordFailure(`a${n}`));
-  expect(['t0', 't1'].map((mark) => tokens.delayFor('first', mark))).toEqual([60_000, 0]);
-  tokens.recordFailure('last');
-  expect(tokens.delayFor('first', 't0')).toBe(0);
+  const attempt = (address: string, mark: string) => ({ address, mark, length: 16 });
+  times(100_001, (n) => tokens.onValid(attempt('first', `t${n}`)));
+  times(10, (n) => tokens.onInvalid(attempt('first', `wrong${n}`)));
+  times(9999, (n) => tokens.onInvalid(attempt(`a${n}`, 'wrong')));
+  expect(['t0', 't1'].map((mark) => tokens.onValid(attempt('first', mark)))).toEqual([1_000, 0]);
+  tokens.onInvalid(attempt('last', 'wrong'));
+  expect(tokens.onValid(attempt('first', 't0'))).toBe(0);
 });
 
 test('10 000 ended browser sessions are remembered, and each ends after 12 hours', async () => {

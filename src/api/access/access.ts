@@ -150,15 +150,14 @@ export class TokenAccess implements Access {
   }
 
   #identifyByToken(token: string, address: string): Admission {
-    const wait = this.#wrong.delayFor(address, this.#table.markOf(token));
-    if (wait > 0) return rejectAdmission(rateLimitProblem(wait));
+    const attempt = { address, mark: this.#table.markOf(token), length: token.length };
     const known = this.#table.find(token);
-    if (known === undefined) {
-      this.#wrong.recordFailure(address);
-      return rejectAdmission(WRONG_TOKEN);
-    }
-    this.#wrong.recordSuccess(address, known.mark);
-    return { kind: 'admitted', caller: callerOf(known) };
+    const wait =
+      known === undefined ? this.#wrong.onInvalid(attempt) : this.#wrong.onValid(attempt);
+    if (wait > 0) return rejectAdmission(rateLimitProblem(wait));
+    return known === undefined
+      ? rejectAdmission(WRONG_TOKEN)
+      : { kind: 'admitted', caller: callerOf(known) };
   }
 }
 
@@ -180,7 +179,7 @@ function rejectAdmission(found: Problem): Extract<Admission, { readonly kind: 'r
 
 function rateLimitProblem(wait: number): Problem {
   const seconds = Math.ceil(wait / 1000);
-  const detail = `too many wrong tokens came from this address; try again in ${seconds} s`;
+  const detail = `too many wrong tokens came from this address; check yours, and try again in ${seconds} s`;
   return problem('rate-limited', detail, { retry_after_seconds: seconds });
 }
 

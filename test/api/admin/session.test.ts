@@ -2,6 +2,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { TokenAccess, TokenAccessOptions } from '../../../src/api/access/access.ts';
 import { SESSION_SECONDS } from '../../../src/api/access/sessions.ts';
+import { digestOf } from '../../../src/api/access/tokens.ts';
 import { Asking } from '../ask.ts';
 import { Listening } from '../../support/api/listening.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
@@ -139,6 +140,29 @@ test('an address that sends wrong tokens has to wait, but not with a token it us
   now += 600_000;
   expect((await tried('wrong')).status).toBe(401);
   expect((await tried('wrong')).status).toBe(401);
+});
+
+test('a client that repeats an outdated token does not delay a neighbour at its address', async () => {
+  await start({ clock: { now: () => 0, monotonic: () => 0 } });
+  for (let time = 0; time < 30; time++) await ask.get('/status', bearing('outdated-token-of-old'));
+  expect((await ask.get('/status', bearing('outdated-token-of-old'))).status).toBe(429);
+  expect((await ask.get('/status', bearing(TOKENS.admin))).status).toBe(200);
+});
+
+test('a long token works at an address that guesses, and a short one looks like a wrong guess', async () => {
+  const long = `quorate_${'7'.repeat(43)}`;
+  const credentials = [
+    ...CREDENTIALS,
+    { actor: 'new', role: 'reader', digest: digestOf(long) } as const,
+  ];
+  await start({ credentials, clock: { now: () => 0, monotonic: () => 0 } });
+  for (let time = 0; time < 30; time++) await ask.get('/status', bearing(`guess-${time}`));
+  expect((await ask.get('/status', bearing(long))).status).toBe(200);
+  const [right, wrong] = [
+    await ask.get('/status', bearing(TOKENS.admin)),
+    await ask.get('/status', bearing('guess')),
+  ];
+  expect([right.status, right.body]).toEqual([429, wrong.body]);
 });
 
 test.each([
