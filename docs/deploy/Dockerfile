@@ -26,4 +26,5 @@ VOLUME /data
 # Directly and not through npm, which does not pass SIGTERM on. Give it 20 s to stop.
 ENTRYPOINT ["node", "--max-semi-space-size=8", "/opt/quorate/dist/cli/main.js"]
 CMD ["start"]
-HEALTHCHECK --start-period=60s CMD ["quorate", "status"]
+# The check reads the same variables as the node, so give settings as variables and not as flags. Docker expects exit code 1.
+HEALTHCHECK --start-period=60s CMD quorate probe || exit 1

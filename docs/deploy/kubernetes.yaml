@@ -67,35 +67,21 @@ spec:
             - name: QUORATE_CLUSTER_SECRET
               valueFrom: { secretKeyRef: { name: quorate, key: cluster-secret } }
           ports: [{ name: raft, containerPort: 4321 }]
-          # Kubernetes cannot reach loopback from outside the pod, so the probes ask from within.
+          # Kubernetes cannot reach loopback from outside the pod, so the probes ask from within. They take address,
+          # port and HTTPS from the variables above.
           startupProbe:
-            exec:
-              {
-                command:
-                  &alive [
-                    node,
-                    -e,
-                    "fetch('http://127.0.0.1:8770/livez').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))",
-                  ],
-              }
+            exec: { command: [quorate, probe, live] }
             periodSeconds: 5
+            timeoutSeconds: 10
             failureThreshold: 120
           livenessProbe:
-            exec: { command: *alive }
+            exec: { command: [quorate, probe, live] }
             periodSeconds: 20
             timeoutSeconds: 10
           readinessProbe:
-            exec:
-              {
-                command:
-                  [
-                    node,
-                    -e,
-                    "fetch('http://127.0.0.1:8770/readyz?ignore=space').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))",
-                  ],
-              }
-            periodSeconds: 5
-            timeoutSeconds: 5
+            exec: { command: [quorate, probe, ready] }
+            periodSeconds: 10
+            timeoutSeconds: 10
           resources:
             requests: { cpu: 500m, memory: 512Mi }
             limits: { memory: 1Gi }

@@ -39,6 +39,7 @@ const FAMILIES: readonly Family[] = [
   [['status'], async () => (await import('./cluster/status-command.ts')).addStatus],
   [['log'], async () => (await import('./log/commands.ts')).addLogCommands],
   [['backup', 'restore'], async () => (await import('./backup/commands.ts')).addBackupCommands],
+  [['probe'], async () => (await import('./node/commands.ts')).addProbe],
   [['config'], async () => (await import('./node/commands.ts')).addConfig],
 ];
 

@@ -1,5 +1,5 @@
-/** Declares the commands that take the settings of a node: `start` and `config`. */
-import { type Command, Option } from 'commander';
+/** Declares the commands that take the settings of a node. */
+import { Argument, type Command, Option } from 'commander';
 import { isSettingName, type SettingName } from '../../config/settings.ts';
 import {
   awaitAndPrint,
@@ -11,6 +11,7 @@ import {
 import type { Exit } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { type ConfigOptions, SETTING_FLAGS, showConfig } from './config.ts';
+import type { ProbeKind } from './probe.ts';
 
 export function addStart(program: Command, invocation: Invocation, ends: ExitCallback): void {
   withSettings(program.command('start').description('run a node until it is stopped'))
@@ -30,6 +31,20 @@ export function addStart(program: Command, invocation: Invocation, ends: ExitCal
 async function loadAndStart(invocation: Invocation, options: ConfigOptions): Promise<Exit> {
   const { start } = await import('./start.ts');
   return start(invocation, options);
+}
+
+export function addProbe(program: Command, invocation: Invocation, ends: ExitCallback): void {
+  withSettings(program.command('probe'))
+    .description('check the node that runs with these settings on this machine; needs no token')
+    .addArgument(new Argument('[check]').choices(['ready', 'live']).default('ready'))
+    .addHelpText(
+      'after',
+      formatExamples('quorate probe', 'quorate probe live --config /etc/quorate/quorate.json'),
+    )
+    .action(async (kind: ProbeKind, options: SettingOptions) => {
+      const { probe } = await import('./probe.ts');
+      return ends(probe(invocation, kind, configOptions(options)));
+    });
 }
 
 export function addConfig(program: Command, invocation: Invocation, ends: ExitCallback): void {

@@ -12,6 +12,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { loadConfig } from '../../../src/config/config.ts';
 import { Node } from '../../../src/node/node.ts';
+import { quorate } from '../../cli/command.ts';
 import { until } from '../../support/condition.ts';
 
 const FILES = join(import.meta.dirname, '../../support/certificates');
@@ -40,6 +41,23 @@ async function start(): Promise<{ readonly url: string; readonly directory: stri
   });
   return { url: node.url, directory };
 }
+
+test('quorate probe finds the port and the scheme of the node in its settings', async () => {
+  const { url, directory } = await start();
+  const plain = { QUORATE_P2P_PORT: new URL(url).port };
+  const env = {
+    ...plain,
+    QUORATE_HTTP_TLS_CERT: join(directory, 'http.crt'),
+    QUORATE_HTTP_TLS_KEY: join(directory, 'http.key'),
+  };
+  expect(await quorate(['probe'], env)).toMatchObject({ exit: 0, out: `${url} is ready\n` });
+  const chosen = ['probe', 'live', '--p2p-port', '0', '--data-dir', join(directory, 'data')];
+  expect(await quorate(chosen, env)).toMatchObject({ exit: 0, out: `${url} is live\n` });
+  expect(await quorate(['probe'], plain)).toMatchObject({
+    exit: 3,
+    err: expect.stringContaining('give this command the settings of the node'),
+  });
+});
 
 test('requests and websockets are encrypted; plain HTTP gets no answer', async () => {
   const { url } = await start();
