@@ -11,6 +11,15 @@ groups:
           summary: '{{ $labels.instance }} does not answer'
           description: Start the node again. The cluster works as long as more than half of its voters answer.
 
+      # Nodes that are down export nothing, so no other rule can notice that all of them are.
+      - alert: QuorateDown
+        expr: absent(up{job="quorate"} == 1)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No node answers
+          description: Start the nodes. If they run, check the address and the access token of the scrape job.
+
       - alert: QuorateNoLeader
         expr: max by (job) (quorate_leader_known) == 0
         for: 30s
@@ -82,9 +91,17 @@ groups:
           summary: 'An item of the queue {{ $labels.queue }} has waited for {{ $value | humanizeDuration }}'
           description: Either too few workers claim from this queue, or none has what the item requires.
 
+      # Not increase(), which misses the first sample of a new queue, and takes a node that catches up for new deaths.
+      # The rule rests while Prometheus has no earlier scrape to compare with.
       - alert: QuorateWorkDead
-        expr: max by (job, queue) (increase(quorate_work_events_total{event="dead"}[15m])) > 0
+        expr: |
+          max by (job, queue) (quorate_work_events_total{event="dead"})
+            > (
+              max by (job, queue) (max_over_time(quorate_work_events_total{event="dead"}[1h] offset 15m))
+                or max by (job, queue) (quorate_work_events_total{event="dead"}) * 0
+            )
+            unless on (job) (up unless on (job) max_over_time(up[1h] offset 15m) == 1)
         labels: { severity: warning }
         annotations:
           summary: 'Items of the queue {{ $labels.queue }} failed in every attempt'
-          description: GET /v1/work?status=dead shows them with their errors. POST /v1/work/ID/retry revives one.
+          description: quorate work list --status dead lists them, quorate why work ID tells what happened, and quorate work retry ID revives one.

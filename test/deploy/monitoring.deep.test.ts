@@ -13,6 +13,7 @@ const ALERTS = join(DEPLOY, 'prometheus-alerts.yml');
 /** For each alert: a series, its values minute by minute while all is well, and in trouble. */
 const CASES = [
   ['QuorateNodeDown', 'up{}', '1x10', '0x10'],
+  ['QuorateDown', 'up{}', '1x10', '1 1 stale'],
   ['QuorateNoLeader', 'quorate_leader_known{}', '1x9 0', '0x10'],
   ['QuorateNoSpareVoter', 'quorate_voters_alive{}', '4x10', '3x10'],
   ['QuorateDiskNearlyFull', 'quorate_log_disk_used_ratio{}', '0.8x10', '0.9x10'],
@@ -22,7 +23,7 @@ const CASES = [
   ['QuorateClockOff', 'quorate_clock_offset_seconds{}', '0.5x10', '-3x10'],
   ['QuorateLoopInTrouble', 'quorate_troubled_loops{}', '0x10', '1x10'],
   ['QuorateWorkNotClaimed', 'quorate_work_oldest_pending_seconds{}', '0+60x10', '3600+60x10'],
-  ['QuorateWorkDead', 'quorate_work_events_total{event="dead"}', '4x10', '4x9 5'],
+  ['QuorateWorkDead', 'quorate_work_events_total{event="dead"}', '0x10', '_x9 1'],
 ] as const;
 
 function promtool(words: readonly string[], input?: string): { code: number | null; said: string } {
@@ -53,11 +54,12 @@ function scenario(
   input_series: readonly object[],
   queries: readonly string[],
   isFound: boolean,
+  eval_time = '10m',
 ): object {
   const exp_samples = isFound ? [{ labels: '{}', value: 1 }] : [];
   const promql_expr_test = queries.map((query) => ({
     expr: `group(${query})`,
-    eval_time: '10m',
+    eval_time,
     exp_samples,
   }));
   return { interval: '1m', input_series, promql_expr_test };
@@ -86,6 +88,17 @@ test.each(CASES)('%s fires in trouble, and not otherwise', async (alert, series,
   ]);
 });
 
+test.each([
+  ['an item dies', '1x40', '4x35 5x4', true],
+  ['an item dies before its queue was scraped', '1x40', '_x35 1x5', true],
+  ['items died long ago', '1x40', '4x40', false],
+  ['the node catches up after a restart', '1x40', '4x33 1 2 4x4', false],
+  ['Prometheus sees the cluster for the first time', '_x35 1x5', '_x35 4x5', false],
+])('QuorateWorkDead, when %s', async (_when, up, dead, fires) => {
+  const series = [scraped('up{}', up), scraped('quorate_work_events_total{event="dead"}', dead)];
+  await expectPassed([scenario(series, ['ALERTS{alertname="QuorateWorkDead"}'], fires, '40m')]);
+});
+
 test('each query of the Grafana dashboard finds series that a node serves', async () => {
   const { panels } = JSON.parse(readFileSync(join(DEPLOY, 'grafana-dashboard.json'), 'utf8')) as {
     panels: { targets?: { expr: string }[] }[];
@@ -100,7 +113,6 @@ test('each query of the Grafana dashboard finds series that a node serves', asyn
   await expectPassed([scenario(series, queries, true)]);
 });
 
-test('the metrics follow the conventions, except for a name of the first release', async () => {
-  const { said } = promtool(['check', 'metrics'], await metricsOfNode());
-  expect(said.trim()).toMatch(/^quorate_divergences_total non-counter .*$/);
+test('the metrics follow the conventions', async () => {
+  expect(promtool(['check', 'metrics'], await metricsOfNode())).toEqual({ code: 0, said: '' });
 });

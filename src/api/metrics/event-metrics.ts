@@ -1,5 +1,5 @@
 /** Training and webhook metrics. Every node reports the same values, so aggregate with `max`, not `sum`. */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from 'prom-client';
 import { TRAINING } from '../../projections/training/training-table.ts';
 import { newGames, stateOf, TRAINING_STATES } from '../../projections/training/trigger.ts';
 import {
@@ -9,6 +9,7 @@ import {
   type WebhookRow,
 } from '../../projections/webhooks/outbox.ts';
 import type { ServedNode } from '../state/served-node.ts';
+import { addRisingCounter } from './rising-counter.ts';
 
 export function measureTraining(registry: Registry, { main }: ServedNode): void {
   const registers = [registry];
@@ -62,15 +63,17 @@ export function measureWebhooks(registry: Registry, { main, clock }: ServedNode)
       return next === undefined ? 0 : Math.max(0, clock.now() - next.at) / 1000;
     },
   );
-  const events: Counter = new Counter({
+  addRisingCounter(registry, {
     name: 'quorate_webhook_events_total',
     help: 'What became of the events of each webhook.',
     labelNames: ['webhook', 'result'],
-    registers,
-    collect: () => {
-      events.reset();
-      for (const row of allWebhooks(main.machine.tables))
-        for (const result of RESULTS) events.inc({ webhook: row.id, result }, row[result]);
-    },
+    read: () =>
+      allWebhooks(main.machine.tables).flatMap((row) =>
+        RESULTS.map((result) => ({
+          labels: { webhook: row.id, result },
+          value: row[result],
+          source: row.incarnation,
+        })),
+      ),
   });
 }

@@ -1,8 +1,9 @@
 /** Metrics for fleet nodes and gossip. */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from 'prom-client';
 import { NODE_LEVELS, NODE_STATES, NODES } from '../../projections/nodes/node-table.ts';
 import type { Gossip } from '../../protocols/swim/gossip.ts';
 import type { ServedNode, ServedSwim } from '../state/served-node.ts';
+import { addRisingCounter, type CounterSpec, type Reading } from './rising-counter.ts';
 
 /** Registers the fleet metrics. Every node reports the same node counts, so aggregate with `max`, not `sum`. */
 export function measureFleet(registry: Registry, { main, swim }: ServedNode): void {
@@ -81,21 +82,31 @@ const GOSSIP_METRICS: readonly GossipMetric[] = [
 ];
 
 function measureGossip(registry: Registry, swim: ServedSwim): void {
-  for (const { name, help, label, read } of GOSSIP_METRICS) {
-    const collect = (): void => {
-      metric.reset();
-      for (const [key, value] of Object.entries(swim.gossip === undefined ? {} : read(swim.gossip)))
-        metric.inc(label === undefined ? {} : { [label]: key }, value);
-    };
-    const options = {
-      name,
-      help,
-      labelNames: label === undefined ? [] : [label],
-      registers: [registry],
-      collect,
-    };
-    const metric: Pick<Gauge, 'inc' | 'reset'> = name.endsWith('_total')
-      ? new Counter(options)
-      : new Gauge(options);
+  for (const metric of GOSSIP_METRICS) {
+    const { name, help, label } = metric;
+    const spec = { name, help, labelNames: label === undefined ? [] : [label] };
+    const read = (): readonly Reading[] => readingsOf(metric, swim.gossip);
+    if (name.endsWith('_total')) addRisingCounter(registry, { ...spec, read });
+    else addGauge(registry, { ...spec, read });
   }
+}
+
+function readingsOf({ label, read }: GossipMetric, gossip: Gossip | undefined): readonly Reading[] {
+  if (gossip === undefined) return [];
+  return Object.entries(read(gossip)).map(([key, value]) => ({
+    labels: label === undefined ? {} : { [label]: key },
+    value,
+    source: gossip,
+  }));
+}
+
+function addGauge(registry: Registry, { read, ...spec }: CounterSpec): void {
+  const gauge: Gauge = new Gauge({
+    ...spec,
+    registers: [registry],
+    collect: () => {
+      gauge.reset();
+      for (const { labels, value } of read()) gauge.set(labels, value);
+    },
+  });
 }

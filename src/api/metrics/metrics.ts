@@ -3,7 +3,7 @@
  * updated as events happen.
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
-import { Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { Gauge, Histogram, Registry } from 'prom-client';
 import type { Usage } from '../../log/write/usage.ts';
 import { countUnhealthyLoops } from '../state/background-loops.ts';
 import { DurationHistogram } from './histogram.ts';
@@ -11,6 +11,7 @@ import { measureTraining, measureWebhooks } from './event-metrics.ts';
 import { measureFleet } from './fleet-metrics.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { quorumOf } from '../state/quorum.ts';
+import { addRisingCounter } from './rising-counter.ts';
 import { measureWork } from './work-metrics.ts';
 
 /** The sampling interval for event-loop delay. It is long, so that an idle node uses little CPU. */
@@ -25,8 +26,6 @@ interface ScrapedMetric {
   readonly name: string;
   readonly help: string;
   readonly read: (node: ServedNode) => number;
-  /** Forces a gauge for a metric that can decrease although its name ends in `_total`. */
-  readonly isGauge?: boolean;
 }
 
 const LEVELS = { none: 0, throttle: 1, batch: 2, reject: 3 } as const;
@@ -133,12 +132,6 @@ const READINGS: readonly ScrapedMetric[] = [
     read: divergencesOf,
   },
   {
-    name: 'quorate_divergences_total',
-    help: 'The old name of quorate_divergences. It can fall, so do not use it with rate().',
-    read: divergencesOf,
-    isGauge: true,
-  },
-  {
     name: 'quorate_troubled_loops',
     help: 'Background loops that fail more often than not; background_loops in /status names them.',
     read: countUnhealthyLoops,
@@ -164,6 +157,19 @@ function divergencesOf(node: ServedNode): number {
     .reduce((sum, { digestCheck: comparing }) => sum + comparing.divergences.found, 0);
 }
 
+/** Returns a reader of the number of divergences, which keeps those of groups that have been unloaded. */
+function divergenceCounter(): (node: ServedNode) => number {
+  const counted = new WeakMap<object, number>();
+  let total = 0;
+  return (node) => {
+    for (const { digestCheck } of node.groups()) {
+      total += digestCheck.divergences.found - (counted.get(digestCheck) ?? 0);
+      counted.set(digestCheck, digestCheck.divergences.found);
+    }
+    return total;
+  };
+}
+
 interface RequestLabels {
   readonly method: string;
   readonly route: string;
@@ -187,6 +193,11 @@ export class Metrics {
   constructor(node: ServedNode) {
     this.#node = node;
     for (const reading of READINGS) this.gauge(reading);
+    this.gauge({
+      name: 'quorate_divergences_total',
+      help: 'Entries found to be decided differently, since this process started.',
+      read: divergenceCounter(),
+    });
     measureWork(this.#registry, node);
     measureFleet(this.#registry, node);
     measureTraining(this.#registry, node);
@@ -203,8 +214,7 @@ export class Metrics {
 
   /** Registers a metric that is read on scrape. */
   gauge(reading: ScrapedMetric): void {
-    const isCounter = reading.name.endsWith('_total') && reading.isGauge !== true;
-    if (isCounter) this.#counter(reading);
+    if (reading.name.endsWith('_total')) this.#counter(reading);
     else this.#gauge(reading);
   }
 
@@ -219,15 +229,10 @@ export class Metrics {
   }
 
   #counter({ name, help, read }: ScrapedMetric): void {
-    const node = this.#node;
-    const counter: Counter = new Counter({
+    addRisingCounter(this.#registry, {
       name,
       help,
-      registers: [this.#registry],
-      collect: () => {
-        counter.reset();
-        counter.inc(read(node));
-      },
+      read: () => [{ labels: {}, value: read(this.#node) }],
     });
   }
 

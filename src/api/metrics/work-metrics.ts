@@ -1,15 +1,17 @@
 /**
  * Per-queue work metrics.
  *
- * Every node reports the same values for all queues, so aggregate over nodes with `max`, not `sum`. At most
- * QUEUES_SHOWN queues have their own series. The rest are summed under one label that is not a valid queue name.
+ * Every node reports the same values for all queues, so aggregate over nodes with `max`, not `sum`. In gauges, at most
+ * QUEUES_SHOWN queues have their own series, and the rest are summed under one label that is not a valid queue name.
+ * Counters name every queue, because a sum would jump whenever a new queue displaces another one.
  */
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from 'prom-client';
 import { listQueues, type QueueView } from '../../projections/work-queue/queries.ts';
 import { QUEUES_MAX, TOTALS } from '../../projections/work-queue/queues.ts';
 import { HELD, readyAt, WAITING, WORK } from '../../projections/work-queue/work-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { ServedNode } from '../state/served-node.ts';
+import { addRisingCounter } from './rising-counter.ts';
 
 export const QUEUES_SHOWN = 100;
 const OTHERS = '(others)';
@@ -34,16 +36,14 @@ export function measureWork(registry: Registry, { main }: ServedNode): void {
     },
   });
 
-  const events: Counter = new Counter({
+  addRisingCounter(registry, {
     name: 'quorate_work_events_total',
     help: 'What happened to the items of each queue, since it began.',
     labelNames: ['queue', 'event'],
-    registers,
-    collect: () => {
-      events.reset();
-      for (const [queue, view] of labelQueues(queues()))
-        for (const event of TOTALS) events.inc({ queue, event }, view.totals[event]);
-    },
+    read: () =>
+      queues().flatMap(({ queue, totals }) =>
+        TOTALS.map((event) => ({ labels: { queue, event }, value: totals[event] })),
+      ),
   });
 
   const oldest: Gauge = new Gauge({

@@ -1,6 +1,8 @@
 import { readFile } from 'node:fs/promises';
+import { Registry } from 'prom-client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { delayIn } from '../../../src/api/metrics/metrics.ts';
+import { addRisingCounter } from '../../../src/api/metrics/rising-counter.ts';
 import { QUEUES_SHOWN } from '../../../src/api/metrics/work-metrics.ts';
 import { Asking } from '../ask.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
@@ -42,12 +44,38 @@ test('however many queues there are, their number of series is bounded', async (
   expect(waiting.at(-1)).toBe('quorate_work_items{queue="(others)",state="waiting"} 6');
 });
 
+test('a new queue does not move the counts of others', async () => {
+  const added = async () => (await numbers()).match(/^quorate_work_events_total.*"added".*$/gm)!;
+  const before = await added();
+  await ask.post('/v1/work', { queue: 'a-first' });
+  expect(await added()).toEqual([
+    'quorate_work_events_total{queue="a-first",event="added"} 1',
+    ...before,
+  ]);
+});
+
+test('a counter stands still while tables are rebuilt, and goes on when its source is replaced', async () => {
+  const registry = new Registry();
+  const readings = [
+    [5, 'a'],
+    [2, 'a'],
+    [6, 'a'],
+    [1, 'b'],
+    [3, 'b'],
+  ] as const;
+  let [reading] = readings as readonly (readonly [number, string])[];
+  const read = () => [{ labels: {}, value: reading![0], source: reading![1] }];
+  addRisingCounter(registry, { name: 'seen_total', help: 'Seen.', read });
+  const scraped = [];
+  for (reading of readings) scraped.push(/^seen_total (\d+)/m.exec(await registry.metrics())![1]);
+  expect(scraped).toEqual(['5', '5', '6', '7', '9']);
+});
+
 test('what only rises is a counter', async () => {
   const types = [...(await numbers()).matchAll(/^# TYPE (\S+_total) (\S+)$/gm)];
   expect(types.length).toBeGreaterThan(5);
   const gauges = types.filter(([, , type]) => type !== 'counter').map(([, name]) => name);
-  // It can fall, and keeps its name for those who use it.
-  expect(gauges).toEqual(['quorate_divergences_total']);
+  expect(gauges).toEqual([]);
 });
 
 test('the delay of the event loop is without the interval in which it is sampled', () => {
