@@ -12,7 +12,7 @@ import type { Clock } from '../base/time.ts';
 import type { HeapLevel } from '../protocols/group/node-memory.ts';
 
 const MIB = 1024 * 1024;
-/** The maximum size of V8's young generation, which is included in the heap limit. */
+/** The size of V8's young generation for which the shares are designed. It is included in the heap limit. */
 const YOUNG_BYTES = 48 * MIB;
 /** Headroom for the results of running work and for a snapshot. */
 const RESERVE_BYTES = 80 * MIB;
@@ -30,10 +30,53 @@ export interface Heap {
 export function realHeap(): Heap {
   let collect: (() => void) | undefined;
   return {
-    limit: getHeapStatistics().heap_size_limit - YOUNG_BYTES,
+    limit: realHeapBytes() - YOUNG_BYTES,
     used: () => getHeapStatistics().used_heap_size,
     collect: () => (collect ??= collector())(),
   };
+}
+
+function realHeapBytes(): number {
+  return heapBytesOf({
+    limit: getHeapStatistics().heap_size_limit,
+    flags: [process.env['NODE_OPTIONS'], ...process.execArgv].join(' '),
+    v8: Number.parseInt(process.versions.v8, 10),
+  });
+}
+
+interface Runtime {
+  /** The heap limit that V8 reports, with both generations. */
+  readonly limit: number;
+  /** The flags of the process. A later flag overrides an earlier one. */
+  readonly flags: string;
+  /** The major version of V8. */
+  readonly v8: number;
+}
+
+/**
+ * Returns the heap limit without the part of the young generation that exceeds YOUNG_BYTES. Rows live in the old
+ * generation, so a larger young generation holds no more of them.
+ */
+export function heapBytesOf(runtime: Runtime): number {
+  return runtime.limit - Math.max(0, youngBytesOf(runtime) - YOUNG_BYTES);
+}
+
+/** V8 does not report the limit of a generation, so it is derived from the flags. */
+function youngBytesOf({ limit, flags, v8 }: Runtime): number {
+  const old = flagBytes(flags, 'old');
+  if (old > 0) return limit - old;
+  const semi = flagBytes(flags, 'semi');
+  // The young generation is three semi-spaces, and V8 rounds their size up to a power of two.
+  if (semi > 0) return 3 * 2 ** Math.ceil(Math.log2(semi));
+  // The default is at most 48 MiB in Node.js 20 and 22, and 192 MiB in Node.js 24. It shrinks with the machine's memory.
+  return v8 < 13 ? YOUNG_BYTES : Math.min(192 * MIB, limit / 2);
+}
+
+/** Returns the value of `--max-old-space-size` or `--max-semi-space-size` in bytes, or 0 if the flag is absent. */
+function flagBytes(flags: string, space: 'old' | 'semi'): number {
+  const pattern = new RegExp(String.raw`--max-${space}-space-size="?(\d+)`, 'g');
+  const last = [...flags.replaceAll('_', '-').matchAll(pattern)].at(-1);
+  return Number(last?.[1] ?? 0) * MIB;
 }
 
 function collector(): () => void {
@@ -95,6 +138,6 @@ const FINISHED_BYTES = 96 * MIB;
 /** The minimum share. A node with a heap that is too small still accepts some work, at the operator's risk. */
 const LEAST_BYTES = 16 * MIB;
 
-export function stateShare(heapBytes = getHeapStatistics().heap_size_limit): number {
+export function stateShare(heapBytes = realHeapBytes()): number {
   return Math.max(LEAST_BYTES, (heapBytes - OWN_BYTES - FINISHED_BYTES) / 2);
 }
