@@ -68,6 +68,19 @@ async function served(changes: Partial<WebhookConfig> = {}) {
   };
 }
 
+test('Slack gets at most one message a second, also from two webhooks with one URL', async () => {
+  const { client, drains } = await served();
+  const receiver = await Receiver.up();
+  const times: number[] = [];
+  receiver.behaviour = (response) => response.end(String(times.push(performance.now())));
+  for (const id of ['a', 'b'])
+    await client.webhooks.put(id, { url: receiver.url, format: 'slack' });
+  for (const id of ['a', 'a', 'b']) await client.webhooks.test(id);
+  await Promise.all([drains('a'), drains('b')]);
+  const gaps = times.slice(1).map((time, before) => time - times[before]!);
+  expect(gaps.map((gap) => gap >= 1_000)).toEqual([true, true]);
+});
+
 test('a receiver that is down, answers 500, redirects and hangs up gets every event in order', async () => {
   const { client, hook, fails, drains, lines, ask } = await served({ retry: NEVER });
   const [receiver, elsewhere] = [await Receiver.down(), await Receiver.up()];

@@ -83,10 +83,10 @@ test('a signing secret has 24 to 64 bytes in plain base64', () => {
   ]);
 });
 
-test('in Slack the error of a worker stays text', () => {
+test('in Slack and Discord the error of a worker stays text', () => {
   const event = {
     type: 'work_dead',
-    data: { work_id: 'w', status: 'dead', error: '<!channel> & *all*' },
+    data: { work_id: 'w', status: 'dead', error: '<!channel> & *all* @here <@7> [a](b)' },
   } as const;
   const { body } = buildMessage(
     { format: 'slack', incarnation: 1 },
@@ -95,7 +95,7 @@ test('in Slack the error of a worker stays text', () => {
     0,
   );
   expect(JSON.parse(body)).toEqual({
-    text: 'Work w is given up (dead): &lt;!channel&gt; &amp; *all*',
+    text: 'Work w is given up (dead): &lt;!channel&gt; &amp; *all* @\u200Bhere &lt;\u200B@7&gt; [a]\u200B(b)',
     mrkdwn: false,
   });
 });

@@ -11,6 +11,7 @@
  * webhook, and a leader that has lost its quorum sends no further events.
  */
 import { setMaxListeners } from 'node:events';
+import { LruMap } from '../../base/lru-map.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import {
   allWebhooks,
@@ -18,6 +19,7 @@ import {
   type OutboxRow,
   type WebhookRow,
   WEBHOOKS,
+  WEBHOOKS_MAX,
 } from '../../projections/webhooks/outbox.ts';
 import type { Group } from '../group/group.ts';
 import type { Keyring } from './keyring.ts';
@@ -28,6 +30,8 @@ const PAUSE_MS_MAX = 5 * 60_000;
 const RETRY_AFTER_MS_MAX = 60 * 60_000;
 /** The random fraction of a retry delay, so that webhooks with the same receiver do not retry together. */
 const JITTER = 0.2;
+/** Slack accepts one message a second for each URL, and may drop the messages of a burst. */
+const SLACK_INTERVAL_MS = 1_000;
 const UNREADABLE =
   'the leader lacks the WEBHOOK_KEY that sealed this webhook; set it, or put the webhook again';
 
@@ -62,6 +66,8 @@ export class Deliveries {
   readonly #options: DeliveriesOptions;
   readonly #sending = new Map<string, Promise<void>>();
   readonly #pauses = new Map<string, Pause>();
+  /** For each Slack URL in use, the monotonic time before which nothing is sent to it. */
+  readonly #slackFreeAt = new LruMap<Milliseconds>(2 * WEBHOOKS_MAX);
   readonly #stopping = new AbortController();
 
   constructor(options: DeliveriesOptions) {
@@ -117,11 +123,37 @@ export class Deliveries {
   async #sendAll(id: string): Promise<void> {
     let failures = 0;
     for (let next = this.#next(id); next !== undefined; next = this.#next(id)) {
-      const attempt = await this.#attempt(next);
-      failures = (await this.#settle(next, attempt)) ? 0 : failures + 1;
-      if (failures > 0)
-        await this.#pause(next.webhook, pauseAfter(failures, attempt, this.#options));
+      const wait = this.#slackWait(next.webhook);
+      if (wait > 0) await this.#pause(next.webhook, wait);
+      else failures = await this.#send(next, failures);
     }
+  }
+
+  /** Makes one attempt, and pauses if it fails. Returns the number of consecutive failures. */
+  async #send(delivery: Delivery, failures: number): Promise<number> {
+    this.#holdSlack(delivery.webhook);
+    const attempt = await this.#attempt(delivery);
+    // The request may have arrived at any time until now.
+    this.#holdSlack(delivery.webhook);
+    if (await this.#settle(delivery, attempt)) return 0;
+    await this.#pause(delivery.webhook, pauseAfter(failures + 1, attempt, this.#options));
+    return failures + 1;
+  }
+
+  #slackWait(webhook: WebhookRow): Milliseconds {
+    const url = this.#slackUrl(webhook);
+    const freeAt = url === undefined ? undefined : this.#slackFreeAt.get(url);
+    return freeAt === undefined ? 0 : freeAt - this.#options.clock.monotonic();
+  }
+
+  #holdSlack(webhook: WebhookRow): void {
+    const url = this.#slackUrl(webhook);
+    if (url !== undefined)
+      this.#slackFreeAt.set(url, this.#options.clock.monotonic() + SLACK_INTERVAL_MS);
+  }
+
+  #slackUrl({ id, format, sealed }: WebhookRow): string | undefined {
+    return format === 'slack' ? this.#options.keyring?.decrypt(id, sealed)?.url : undefined;
   }
 
   async #attempt({ webhook, event }: Delivery): Promise<Attempt> {

@@ -77,9 +77,16 @@ const BODIES: Readonly<Record<Format, (row: OutboxRow) => object>> = {
   slack: ({ event }) => ({ text: escapeForSlack(sentenceOf(event)), mrkdwn: false }),
 };
 
-/** Escapes text for Slack, so that a worker's error message cannot become a mention or a disguised link. */
+/**
+ * Escapes text for Slack, so that a worker's error message cannot become a mention or a disguised link. Discord accepts
+ * the same body, and has its own forms of both, which a zero-width space breaks.
+ */
 function escapeForSlack(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+  return text
+    .replaceAll(/@(?=everyone|here)|<(?=@)|\](?=\()/g, '$&\u200B')
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;');
 }
 
 const SENTENCES: { readonly [Type in EventType]: (data: EventData[Type]) => string } = {
