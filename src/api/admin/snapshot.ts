@@ -53,14 +53,17 @@ function newestOf({ snapshots }: Group): Promise<number> {
 }
 
 export const SNAPSHOT: readonly Endpoint[] = [
-  longQuery({
-    path: '/v1/groups/{group}/snapshot',
-    operation: 'getSnapshot',
-    summary: 'Get a part of the newest snapshot, as it is stored. `quorate backup` reads it.',
-    params: GROUP_PARAMS,
-    query: PART,
-    consistency: 'local',
-    problems: ['not-found'],
-    reply: part,
-  }),
+  {
+    ...longQuery({
+      path: '/v1/groups/{group}/snapshot',
+      operation: 'getSnapshot',
+      summary: 'Get a part of the newest snapshot, as it is stored. `quorate backup` reads it.',
+      params: GROUP_PARAMS,
+      query: PART,
+      consistency: 'local',
+      problems: ['not-found'],
+      reply: part,
+    }),
+    produces: ['application/octet-stream'],
+  },
 ];

@@ -175,13 +175,16 @@ export const NODE_ROUTES: readonly LegacyRoute[] = [
     awaitsMembership: ['issues.code_version_mismatches', 'issues.memory_warnings'],
     reply: ({ serving }) => ok(healthOf(serving.node)),
   }),
-  legacyRoute({
-    method: 'GET',
-    path: '/metrics/prometheus',
-    operation: 'getPrometheusMetrics',
-    summary: 'Get the metrics of the node, as `/metrics` does.',
-    role: 'reader',
-    reply: async ({ serving: { metrics } }) =>
-      content(await metrics.text(), { 'content-type': metrics.contentType }),
-  }),
+  {
+    ...legacyRoute({
+      method: 'GET',
+      path: '/metrics/prometheus',
+      operation: 'getPrometheusMetrics',
+      summary: 'Get the metrics of the node, as `/metrics` does.',
+      role: 'reader',
+      reply: async ({ serving: { metrics } }) =>
+        content(await metrics.text(), { 'content-type': metrics.contentType }),
+    }),
+    produces: ['text/plain'],
+  },
 ];

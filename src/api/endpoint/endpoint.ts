@@ -77,8 +77,12 @@ export interface Endpoint extends Audience {
   readonly query?: z.ZodObject | undefined;
   readonly headers?: z.ZodObject | undefined;
   readonly body?: z.ZodType | undefined;
+  /** True if the body must be sent although none of its fields is required. */
+  readonly needsBody?: boolean;
   /** The schema of a 200 response. Absent if the response is not JSON. */
   readonly response?: z.ZodType;
+  /** The media types of a 200 response other than JSON. */
+  readonly produces?: readonly string[];
   /** The OpenAPI operation id. By default it is derived from the method and path. */
   readonly operation?: string;
   /** The problem codes that the endpoint can return in addition to those common to all requests. */

@@ -97,6 +97,7 @@ function takesData({ method, body = NO_FIELDS }: Endpoint): boolean {
 export function requireBody(endpoint: Endpoint): Endpoint {
   return {
     ...endpoint,
+    needsBody: true,
     reply: (serving, incoming) =>
       incoming.body === undefined
         ? refusal(validationProblem([EMPTY_BODY]))

@@ -26,7 +26,7 @@ const COMMON_PROBLEMS: readonly ProblemCode[] = [
 ];
 
 /** Additional problem codes of requests that require a role. */
-const AUTH_PROBLEMS: readonly ProblemCode[] = ['unauthenticated'];
+const AUTH_PROBLEMS: readonly ProblemCode[] = ['unauthenticated', 'rate-limited'];
 
 const SECURITY_SCHEMES = {
   bearer: {
@@ -59,7 +59,7 @@ export interface Operation {
   readonly summary: string;
   readonly description: string;
   readonly parameters: readonly Parameter[];
-  readonly requestBody?: Content;
+  readonly requestBody?: RequestBody;
   readonly responses: Responses;
   readonly 'x-quorate-role'?: Role;
 }
@@ -68,6 +68,10 @@ interface Content {
   readonly content: Readonly<
     Record<string, { readonly schema: JsonSchema; readonly example?: unknown }>
   >;
+}
+
+interface RequestBody extends Content {
+  readonly required: boolean;
 }
 
 /** Responses by HTTP status. */
@@ -116,22 +120,29 @@ class OperationBuilder {
     });
   }
 
-  #body(endpoint: Endpoint, body: z.ZodType): Content {
+  #body(endpoint: Endpoint, body: z.ZodType): RequestBody {
     const schema = this.schemas.of(body);
     const example = exampleOf(endpoint, schema);
-    return { content: { 'application/json': { schema, example } } };
+    // Otherwise, a missing body is read as an empty object.
+    const required = endpoint.needsBody ?? !body.safeParse({}).success;
+    return { required, content: { 'application/json': { schema, example } } };
   }
 
-  #json(schema: z.ZodType): Content {
-    return { content: { 'application/json': { schema: this.schemas.of(schema) } } };
+  #json(schema: z.ZodType | undefined): Content['content'] {
+    return schema === undefined ? {} : { 'application/json': { schema: this.schemas.of(schema) } };
+  }
+
+  #success(endpoint: Endpoint): Responses {
+    const types = { ...this.#json(responseOf(endpoint)), ...opaqueTypes(endpoint) };
+    // Only a websocket has no media type.
+    return Object.keys(types).length === 0
+      ? { 101: { description: 'The connection is now a websocket.' } }
+      : { 200: { description: 'Success.', content: types } };
   }
 
   /** Returns the responses by HTTP status. Problem codes with the same status share one response. */
   #responses(endpoint: Endpoint): Responses {
-    const answer = responseOf(endpoint);
-    const responses: Record<string, Responses[string]> = {
-      200: { description: 'Success.', ...(answer === undefined ? {} : this.#json(answer)) },
-    };
+    const responses: Record<string, Responses[string]> = { ...this.#success(endpoint) };
     for (const [status, codes] of byStatus(problemsOf(endpoint)))
       responses[status] = this.#problem(codes);
     return responses;
@@ -143,6 +154,16 @@ class OperationBuilder {
       content: { [PROBLEM_TYPE]: { schema: this.schemas.of(Problem) } },
     };
   }
+}
+
+function opaqueTypes({ produces = [] }: Endpoint): Content['content'] {
+  return Object.fromEntries(produces.map((type) => [type, { schema: opaqueSchema(type) }]));
+}
+
+/** Returns the schema of a response that has no declared structure. */
+function opaqueSchema(type: string): JsonSchema {
+  if (type === 'application/json') return { type: 'object' };
+  return type.startsWith('text/') ? { type: 'string' } : { type: 'string', format: 'binary' };
 }
 
 /** Returns an example request body. Compatibility routes supply their own sample request. */
@@ -207,6 +228,7 @@ export function createDocsEndpoints(
     path: '/openapi.json',
     summary: 'Describe this API in OpenAPI 3.1.',
     role: null,
+    produces: ['application/json'],
     reply: () => ok(once()),
   };
   const shown: Endpoint = {
@@ -214,6 +236,7 @@ export function createDocsEndpoints(
     path: '/docs',
     summary: 'Show the documentation of this API.',
     role: null,
+    produces: ['text/html'],
     reply: () => content(renderDocsPage(once(), version), PAGE_HEADERS),
   };
   const all = [...endpoints, described, shown];

@@ -62,6 +62,7 @@ function asset(name: string, type: string): Endpoint {
     path: `/page/${name}`,
     summary: 'Get a file of the dashboard.',
     role: null,
+    produces: [type.replace(/;.*/, '')],
     problems: ['not-found'],
     reply: (_serving, { headers }): Reply => {
       const found = assetOf(name);
@@ -82,6 +83,7 @@ export const PAGE: readonly Endpoint[] = [
     path: '/',
     summary: 'Get the dashboard.',
     role: null,
+    produces: ['text/html'],
     reply: () =>
       content(PAGE_HTML, {
         ...SECURITY,

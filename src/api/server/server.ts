@@ -284,6 +284,7 @@ function exposition(metrics: Metrics): Endpoint {
     path: '/metrics',
     summary: 'Get the metrics for Prometheus.',
     role: 'reader',
+    produces: ['text/plain'],
     reply: async () => content(await metrics.text(), { 'content-type': metrics.contentType }),
   };
 }
