@@ -5,7 +5,7 @@
 import { configureGlobal } from 'fast-check';
 import { seeded } from './support/random.ts';
 
-const seed = Number(process.env['TEST_SEED'] ?? 20_261_120);
+export const seed = Number(process.env['TEST_SEED'] ?? 20_261_120);
 if (!Number.isSafeInteger(seed)) throw new Error('TEST_SEED must be a whole number');
 
 configureGlobal({ seed });

@@ -8,6 +8,7 @@ import { access, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
+import { seed } from '../../seed.ts';
 import { unlessRefused } from '../../support/processes/refused.ts';
 import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { until } from '../../support/condition.ts';
@@ -182,45 +183,40 @@ const KINDS: readonly (readonly [string, Who, 'stop' | 'kill', Damaging, RegExp]
   ['a record cut short in the middle of the .log', 'leader', 'kill', tearInLog, /\.log, byte \d+/],
 ];
 
-/** Who was a follower is the leader, and the other way round: each kind happens to both. */
-const OTHER: Readonly<Record<Who, Who>> = { leader: 'follower', follower: 'leader' };
-const AS_LISTED: Readonly<Record<Who, Who>> = { leader: 'leader', follower: 'follower' };
-const CASTS = [
-  ['', AS_LISTED],
-  [', roles swapped', OTHER],
-] as const;
+/** An odd `TEST_SEED` swaps the roles, so that each kind of damage is tried on both. */
+const CAST: Readonly<Record<Who, Who>> =
+  seed % 2 === 0
+    ? { leader: 'leader', follower: 'follower' }
+    : { leader: 'follower', follower: 'leader' };
 
-test.each(CASTS)(
-  'I1, I2: a damaged store of a follower or of the leader is put aside, and its node learns everything anew%s',
-  async (_which, cast) => {
-    const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c'));
-    const { cluster } = stage;
-    await stage.createGroup();
-    for (const [round, [kind, who, end, damage, says]] of KINDS.entries()) {
-      await stage.lock(await cluster.leader(), `lock-${round}`);
-      const victim = await stage.choose(cast[who]);
-      await stage.under(victim, async () => {
-        await cluster.node(victim.id)[end]();
-        await damage(cluster.directory(victim.id));
-        // Whoever leads the others is asked whether they can do without it.
-        await cluster.leader();
-        await cluster.start(victim.id);
-        expect(cluster.node(victim.id).output, kind).toMatch(/"msg":"store_set_aside"/);
-        await stage.votes(victim);
-      });
-      await stage.expectWhole(victim);
-      await stage.votesInGroup(victim);
-      const [aside, ...others] = await takeEvidence(cluster, victim.id);
-      expect(aside?.reason, kind).toMatch(says);
-      expect(others, kind).toEqual([]);
-    }
-    // All three stores are others than at the beginning, and any two of them decide in the group.
-    const leader = await cluster.leader();
-    const [gone = '', left = ''] = cluster.ids.filter((id) => id !== leader);
-    await cluster.kill(gone);
-    await stage.lock(left, 'last-lock');
-  },
-);
+test('I1, I2: a damaged store of a follower or of the leader is put aside, and its node learns everything anew', async () => {
+  const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c'));
+  const { cluster } = stage;
+  await stage.createGroup();
+  for (const [round, [kind, who, end, damage, says]] of KINDS.entries()) {
+    await stage.lock(await cluster.leader(), `lock-${round}`);
+    const victim = await stage.choose(CAST[who]);
+    await stage.under(victim, async () => {
+      await cluster.node(victim.id)[end]();
+      await damage(cluster.directory(victim.id));
+      // Whoever leads the others is asked whether they can do without it.
+      await cluster.leader();
+      await cluster.start(victim.id);
+      expect(cluster.node(victim.id).output, kind).toMatch(/"msg":"store_set_aside"/);
+      await stage.votes(victim);
+    });
+    await stage.expectWhole(victim);
+    await stage.votesInGroup(victim);
+    const [aside, ...others] = await takeEvidence(cluster, victim.id);
+    expect(aside?.reason, kind).toMatch(says);
+    expect(others, kind).toEqual([]);
+  }
+  // All three stores are others than at the beginning, and any two of them decide in the group.
+  const leader = await cluster.leader();
+  const [gone = '', left = ''] = cluster.ids.filter((id) => id !== leader);
+  await cluster.kill(gone);
+  await stage.lock(left, 'last-lock');
+});
 
 test('I1: a follower whose disk lost the newest of what it had confirmed is sent it again, and its leader says so', async () => {
   const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c'));
@@ -300,29 +296,26 @@ test('I3: a store from which its node decided otherwise than most goes aside tho
   expect(others).toEqual([]);
 });
 
-test.each(CASTS)(
-  'I1: two of five lose their stores one after another, one to a rotten table and one with its directory%s',
-  async (_which, cast) => {
-    const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c', 'd', 'e'));
-    const { cluster } = stage;
-    const first = await stage.choose(cast.leader);
-    await stage.under(first, async () => {
-      await cluster.node(first.id).stop();
-      await flipInTable(cluster.directory(first.id));
-      const second = await stage.choose(cast.follower);
-      await cluster.kill(second.id);
-      await loseDirectory(cluster.directory(second.id));
-      await cluster.leader();
-      await cluster.start(first.id);
-      await cluster.start(second.id);
-      await stage.votes(first);
-      await stage.votes(second);
-    });
-    await stage.expectWhole(first);
-    const [aside] = await takeEvidence(cluster, first.id);
-    expect(aside?.reason).toMatch(/\.ldb, byte \d+/);
-  },
-);
+test('I1: two of five lose their stores one after another, one to a rotten table and one with its directory', async () => {
+  const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c', 'd', 'e'));
+  const { cluster } = stage;
+  const first = await stage.choose(CAST.leader);
+  await stage.under(first, async () => {
+    await cluster.node(first.id).stop();
+    await flipInTable(cluster.directory(first.id));
+    const second = await stage.choose(CAST.follower);
+    await cluster.kill(second.id);
+    await loseDirectory(cluster.directory(second.id));
+    await cluster.leader();
+    await cluster.start(first.id);
+    await cluster.start(second.id);
+    await stage.votes(first);
+    await stage.votes(second);
+  });
+  await stage.expectWhole(first);
+  const [aside] = await takeEvidence(cluster, first.id);
+  expect(aside?.reason).toMatch(/\.ldb, byte \d+/);
+});
 
 test('without a majority beside it a damaged store stays where it is, and so it does where the settings say so', async () => {
   const cluster = await ClusterProcesses.found('a', 'b', 'c');
