@@ -19,10 +19,10 @@ export function requestedBy(actor: string): string {
 
 /**
  * Encodes the first entry of a term.
- * @param rules the rules version in force, as far as the new leader has applied its log
+ * @param rules returns the rules version in force, as far as the new leader has applied its log
  */
-export function encodeNoOp(leader_id: string, reason: string | undefined, rules = 1): Buffer {
-  if (rules < ATTRIBUTED_SINCE || reason === undefined)
+export function encodeNoOp(leader_id: string, reason: string | undefined, rules = () => 1): Buffer {
+  if (rules() < ATTRIBUTED_SINCE || reason === undefined)
     return encodeCommand({ type: 'no_op', data: { leader_id } });
   return encodeCommand({ type: 'no_op', data: { leader_id, reason }, actor: actorIn(reason) });
 }
