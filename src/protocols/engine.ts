@@ -96,6 +96,8 @@ export const VOTERS_MAX = 7;
 export interface Configuration {
   readonly voters: readonly string[];
   readonly learners: readonly string[];
+  /** The operator who asks for the change. The entry names the engine if there is none. */
+  readonly actor?: string | undefined;
 }
 
 /** Reasons for rejecting a membership change or a leadership transfer. After `unknown`, it may have taken effect. */
@@ -222,5 +224,7 @@ export interface StartEngine {
     /** Whether this node keeps its entire log. */
     readonly keepsHistory: boolean;
     readonly opening: TermOpening;
+    /** Returns the rules version in force. */
+    readonly rules?: () => number;
   }): Promise<Engine>;
 }

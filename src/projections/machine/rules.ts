@@ -106,7 +106,10 @@ export const rules = projection<Facts>({
       origin: 'engine',
       role: 'admin',
       traffic: 'control',
-      schema: z.object({ leader_id: z.string() }),
+      schema: z.object({
+        leader_id: z.string(),
+        reason: z.string().optional().describe('Why it stood for election. Since rules version 3.'),
+      }),
       decide: catchUp,
     }),
     configuration: command({

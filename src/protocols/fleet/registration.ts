@@ -22,7 +22,7 @@ export type Registration = Pick<
  * @param known the existing row for this node name, if any
  */
 export function mergeRegistration(own: Registration, known: NodeRow | undefined): Registration {
-  if (known?.state !== 'alive') return own;
+  if (known === undefined || !['alive', 'suspect'].includes(known.state)) return own;
   const roles = [...new Set([...known.roles, ...own.roles])].sort();
   return { ...own, ...gpusOf(own.gpu_count > 0 ? own : known), ...restOf(own, known), roles };
 }

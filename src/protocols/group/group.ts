@@ -182,8 +182,8 @@ export class Group implements EngineSink {
   }
 
   /** Transfers leadership to the given voter, or by default to the most up-to-date voter. */
-  transfer(to: string | undefined): Promise<ConfigurationChange> {
-    return this.#running().transfer(to);
+  transfer(to: string | undefined, why?: string): Promise<ConfigurationChange> {
+    return this.#running().transfer(to, why);
   }
 
   /**
@@ -283,6 +283,7 @@ export class Group implements EngineSink {
       digestBefore: (page) => this.history.digestBefore(page),
       keepsHistory: this.#options.retention.kind === 'all',
       opening: (after) => historyFrames(this.#options.newHistory?.(this.machine.tables), after),
+      rules: () => this.machine.momentAt(0).rules,
     });
     try {
       // The log has been replayed. Verify that the outcomes match the recorded ones.

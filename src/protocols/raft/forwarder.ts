@@ -8,6 +8,8 @@
  *  ["digest",   group, incarnation, index]           [hex, or "" if unavailable]
  *  ["transfer", group, incarnation, node or ""]      ["changed", index] | ["refused", code, reason]
  * ```
+ *
+ * `change` may end with the actor, and `transfer` with the reason. Earlier releases neither send nor read them.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import { TRAFFIC, type Traffic } from '../../log/format/traffic.ts';
@@ -43,7 +45,7 @@ export interface ForwarderOptions {
   /** This callback and the following ones run the request on this node, and never forward it. */
   readonly propose: (frame: Buffer, traffic: Traffic) => Promise<ProposalResult>;
   readonly change: (wanted: WantedMembers) => Promise<ConfigurationChange>;
-  readonly transfer: (to: string | undefined) => Promise<ConfigurationChange>;
+  readonly transfer: (to: string | undefined, why?: string) => Promise<ConfigurationChange>;
   readonly digestAt: (index: number) => Promise<string>;
 }
 
@@ -72,12 +74,15 @@ export class Forwarder {
     }
   }
 
-  change(leader: string, { voters, learners }: WantedMembers): Promise<ConfigurationChange> {
-    return this.#askForChange(leader, 'change', [{ voters, outgoing: [], learners }]);
+  change(leader: string, { voters, learners, actor }: WantedMembers): Promise<ConfigurationChange> {
+    return this.#askForChange(leader, 'change', [
+      { voters, outgoing: [], learners },
+      actor ?? null,
+    ]);
   }
 
-  transfer(leader: string, to: string | undefined): Promise<ConfigurationChange> {
-    return this.#askForChange(leader, 'transfer', [to ?? '']);
+  transfer(leader: string, to: string | undefined, why?: string): Promise<ConfigurationChange> {
+    return this.#askForChange(leader, 'transfer', [to ?? '', why ?? null]);
   }
 
   /** Returns another node's digest of all outcomes up to `index`, or undefined if that node cannot provide it. */
@@ -95,9 +100,14 @@ export class Forwarder {
   readonly topics: Readonly<Record<string, RequestHandler>> = {
     forward: (_from, question) => this.#answer(question),
     digest: async (_from, question) => [await this.#options.digestAt(question.uint())],
-    change: async (_from, question) => changeValues(await this.#options.change(question.members())),
+    change: async (_from, question) =>
+      changeValues(
+        await this.#options.change({ ...question.members(), actor: question.optionalText() }),
+      ),
     transfer: async (_from, question) =>
-      changeValues(await this.#options.transfer(question.text() || undefined)),
+      changeValues(
+        await this.#options.transfer(question.text() || undefined, question.optionalText()),
+      ),
   };
 
   async #askForChange(

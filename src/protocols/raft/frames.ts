@@ -6,6 +6,7 @@ import { decodeEntry, encodeCommand, type Command } from '../../log/format/comma
 import { ENVELOPE_BYTES, FRAME_HEADER_BYTES, indexOf, termOf } from '../../log/format/frame.ts';
 import { NO_MEMBERS, type Members } from '../../log/format/members.ts';
 import type { TermOpening } from '../engine.ts';
+import { encodeNoOp } from '../term-entry.ts';
 import type { Entry, FrameMaker } from './core/entry.ts';
 import { BadMessage, isMembers } from '../transport/fields.ts';
 
@@ -15,9 +16,9 @@ const BODY_AT = FRAME_HEADER_BYTES + ENVELOPE_BYTES;
  */
 const MAP_BYTES = 1;
 
-function membersCommand(members: Members): Command {
+function membersCommand(members: Members, actor = 'engine'): Command {
   const { voters, outgoing, learners } = members;
-  return { type: 'configuration', data: { voters, outgoing, learners }, actor: 'engine' };
+  return { type: 'configuration', data: { voters, outgoing, learners }, actor };
 }
 
 /** The bytes after the map header in every configuration frame: the encoded `type` key and its value. */
@@ -61,10 +62,14 @@ export function isStamped(frame: Buffer): boolean {
 }
 
 /** Creates the frame maker for the entries that the core of `nodeId` appends itself. */
-export function createFrameMaker(nodeId: string, opening: TermOpening = () => []): FrameMaker {
+export function createFrameMaker(
+  nodeId: string,
+  opening: TermOpening = () => [],
+  rules?: () => number,
+): FrameMaker {
   return {
     opening,
-    noOp: () => encodeCommand({ type: 'no_op', data: { leader_id: nodeId } }),
-    configuration: (members) => encodeCommand(membersCommand(members)),
+    noOp: (reason) => encodeNoOp(nodeId, reason, rules),
+    configuration: (members, actor) => encodeCommand(membersCommand(members, actor)),
   };
 }

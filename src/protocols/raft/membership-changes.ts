@@ -50,8 +50,8 @@ export class MembershipChanges {
    * Handles a change forwarded by another node. The sender may list a store that has since been replaced, so only its
    * node ids are used, with the stores from the local configuration.
    */
-  changeFor({ voters, learners }: WantedMembers): Promise<ConfigurationChange> {
-    const names = { voters: voters.map(idOf), learners: learners.map(idOf) };
+  changeFor({ voters, learners, actor }: WantedMembers): Promise<ConfigurationChange> {
+    const names = { voters: voters.map(idOf), learners: learners.map(idOf), actor };
     return this.#resolveIds(names, (wanted) => this.changeHere(wanted));
   }
 
@@ -88,7 +88,7 @@ export class MembershipChanges {
   transfer(to: string | undefined, why?: string): Promise<ConfigurationChange> {
     const leader = this.otherLeader;
     if (leader === undefined) return this.transferHere(to, why);
-    return this.#options.forwarding().transfer(leader, to);
+    return this.#options.forwarding().transfer(leader, to, why);
   }
 
   /** The leader's id, or undefined if this node is the leader or there is none. */
@@ -102,13 +102,17 @@ export class MembershipChanges {
    * `admit`.
    */
   async #resolveIds(
-    { voters, learners }: Configuration,
+    { voters, learners, actor }: Configuration,
     change: (wanted: WantedMembers) => Promise<ConfigurationChange>,
   ): Promise<ConfigurationChange> {
     const known = membersById(this.#options.members());
     const unknown = [...voters, ...learners].find((id) => !known.has(id));
     if (unknown === undefined)
-      return change({ voters: pickMembers(known, voters), learners: pickMembers(known, learners) });
+      return change({
+        voters: pickMembers(known, voters),
+        learners: pickMembers(known, learners),
+        actor,
+      });
     const reason = `${unknown} is not a member; start it with --join first`;
     return { kind: 'refused', code: 'unknown-member', reason };
   }

@@ -70,6 +70,7 @@ export interface RaftOptions {
   /** Whether this node keeps its entire log, and therefore fetches the entries before an installed snapshot. */
   readonly keepsHistory: boolean;
   readonly opening?: Parameters<typeof createFrameMaker>[1];
+  readonly rules?: () => number;
   readonly onTrace: (trace: Trace) => void;
   /** Called on an error in an operation that will be retried. */
   readonly onError: (error: unknown) => void;
@@ -134,7 +135,7 @@ export class RaftEngine implements MemberEngine {
       ...options,
       propose: (frame, traffic) => this.#proposeHere(frame, traffic),
       change: (wanted) => this.membershipChanges.changeFor(wanted),
-      transfer: (to) => this.membershipChanges.transferHere(to),
+      transfer: (to, why) => this.membershipChanges.transferHere(to, why),
       digestAt: (index) => this.#digestHere(index),
     });
     const parts = [this.#forwarding, this.#history, this.#receiving];
@@ -161,7 +162,13 @@ export class RaftEngine implements MemberEngine {
     const restored = await readRestoredState(log, group, applied);
     const store = log.identity.storeId;
     const core = new RaftCore(
-      { ...options, id, store, frames: createFrameMaker(id, options.opening), restored },
+      {
+        ...options,
+        id,
+        store,
+        frames: createFrameMaker(id, options.opening, options.rules),
+        restored,
+      },
       clock.monotonic(),
     );
     // Unapplied entries have timestamps too, so log time must resume from the last entry on disk.

@@ -10,7 +10,6 @@
  * proposal is accepted, so that entries from before and after a restart can be distinguished.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { encodeCommand } from '../../log/format/command.ts';
 import {
   COMMAND_BYTES_MAX,
   FRAME_HEADER_BYTES,
@@ -33,6 +32,7 @@ import type {
   ReadPoint,
   TermOpening,
 } from '../engine.ts';
+import { encodeNoOp } from '../term-entry.ts';
 import { LogTime } from '../log-time.ts';
 
 export interface SoloOptions {
@@ -50,6 +50,8 @@ export interface SoloOptions {
   /** Yields to the event loop between the chunks of a long delivery. */
   readonly yieldTurn: () => Promise<void>;
   readonly opening?: TermOpening;
+  /** Returns the rules version in force. */
+  readonly rules?: () => number;
 }
 
 /**
@@ -114,7 +116,7 @@ export class SoloEngine implements Engine {
     const engine = new SoloEngine(options, term);
     await engine.#deliverDurable();
     // All entries before this term are committed, and log time continues from their last timestamp.
-    const noOp = encodeCommand({ type: 'no_op', data: { leader_id: nodeId } });
+    const noOp = encodeNoOp(nodeId, 'it started, and is the only voter', options.rules);
     await engine.#open([...opening(engine.#last), noOp]);
     return engine;
   }

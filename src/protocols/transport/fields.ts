@@ -45,6 +45,11 @@ export class Fields {
     return this.#take(isText, 'a text');
   }
 
+  /** Reads a text that may be null, or missing at the end of the message. */
+  optionalText(): string | undefined {
+    return this.#take(isOptionalText, 'a text or nothing') ?? undefined;
+  }
+
   bytes(): Buffer {
     return this.#take(isBytes, 'bytes');
   }
@@ -101,6 +106,10 @@ function isFlag(value: unknown): value is boolean {
 
 function isText(value: unknown): value is string {
   return typeof value === 'string';
+}
+
+function isOptionalText(value: unknown): value is string | null | undefined {
+  return isText(value ?? '');
 }
 
 function isBytes(value: unknown): value is Buffer {

@@ -21,6 +21,6 @@ export interface FrameMaker {
   /** Returns the frames that start a term, usually none. `after` is the index of the last entry before the term. */
   opening?(after: number): readonly Uint8Array[];
   /** Returns the no-op that a new leader appends. Committing it commits all earlier entries (§8). */
-  noOp(): Uint8Array;
-  configuration(configuration: Configuration): Uint8Array;
+  noOp(reason?: string): Uint8Array;
+  configuration(configuration: Configuration, actor?: string): Uint8Array;
 }

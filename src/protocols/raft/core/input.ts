@@ -63,6 +63,8 @@ export interface Proposal {
 export interface WantedMembers {
   readonly voters: readonly Member[];
   readonly learners: readonly Member[];
+  /** The operator who asked for the change, if any. */
+  readonly actor?: string | undefined;
 }
 
 /** The result of a proposal, membership change, read or transfer. Each id gets exactly one. */

@@ -40,7 +40,7 @@ export function becomeLeader(raft: Raft): void {
   trackMembers(raft, leader, leader.termStart);
   const { frames } = options;
   for (const frame of frames.opening?.(log.last.index) ?? []) appendOwn(raft, leader, frame);
-  appendOwn(raft, leader, frames.noOp());
+  appendOwn(raft, leader, frames.noOp(reasonOf(raft)));
 }
 
 /**
@@ -130,4 +130,9 @@ function markOfStore(
   markOf: (progress: Progress) => number,
 ): number {
   return progress?.store === store ? markOf(progress) : 0;
+}
+
+/** Returns why this node stood for election. */
+function reasonOf({ election }: Raft): string | undefined {
+  return election?.why;
 }

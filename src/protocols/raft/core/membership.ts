@@ -44,7 +44,7 @@ export function promoteWhenAnswered(raft: Raft, leader: Leader): void {
   const refusal = refusalOf(raft, leader, wanted);
   if (refusal !== undefined) return refuse(raft, id, refusal);
   const configuration = nextConfiguration(configurationOf(raft), wanted);
-  const frame = raft.options.frames.configuration(configuration);
+  const frame = raft.options.frames.configuration(configuration, wanted.actor);
   raft.waiting.add(id, appendOwn(raft, leader, frame, configuration));
 }
 
