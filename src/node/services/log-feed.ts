@@ -2,25 +2,34 @@
 import { performance } from 'node:perf_hooks';
 import type { Logger } from 'pino';
 import { realClock, yieldTurn } from '../../base/real-clock.ts';
+import { fileSystem } from '../../log/store/files.ts';
+import { filterDirectory, FilterFiles } from '../../log/store/filter-files.ts';
+import { SUBJECTS_VERSION } from '../../projections/subjects.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { type LogConsumer, LogFeed } from '../../protocols/group/log-feed.ts';
+import { SubjectFilters } from '../../protocols/group/subject-filters.ts';
 
 /** The utilization of the event loop above which the node counts as busy. The feed itself causes up to 0.2. */
 const BUSY_UTILIZATION = 0.7;
 const SAMPLE_MS = 250;
 
 interface FeedParts {
+  readonly config: { readonly dataDir: string };
   readonly main: Group;
   readonly logger: Logger;
 }
 
+/** Creates a feed for the search filters and for `consumers`. */
 export function createLogFeed(
-  { main, logger }: FeedParts,
+  { config, main, logger }: FeedParts,
   consumers: readonly LogConsumer[],
 ): LogFeed {
+  const files = new FilterFiles(filterDirectory(config.dataDir), fileSystem, SUBJECTS_VERSION);
+  const filters = new SubjectFilters(main.history, files);
+  main.history.filters = filters;
   return new LogFeed({
     history: main.history,
-    consumers,
+    consumers: [filters, ...consumers],
     clock: realClock,
     yieldTurn,
     isBusy: createBusyGauge(),

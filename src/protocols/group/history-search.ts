@@ -1,6 +1,5 @@
 /** Searches the applied entries of a group by subject and actor. It reads only what the history's filters leave. */
 import { decodeEntry, type Entry } from '../../log/format/command.ts';
-import { Compacted } from '../../log/format/log-error.ts';
 import {
   createEntryMatcher,
   type EntryCriteria,
@@ -49,7 +48,7 @@ export async function* searchHistory(
   history: History,
   query: HistoryQuery,
 ): AsyncGenerator<SearchStep> {
-  const range = clamp(query, await history.applied());
+  const range = await rangeOf(history, query);
   if (range.first > range.last) return;
   const parts = await candidatesIn(history, range, query);
   const scan = { history, query, matches: createEntryMatcher(query) };
@@ -75,20 +74,28 @@ export async function* findEntries(
     }
 }
 
-function clamp(query: HistoryQuery, stored: IndexRange): IndexRange {
-  const { from = stored.first, to = stored.last } = query;
-  if (Math.max(from, 1) < stored.first) throw new Compacted(stored.first, undefined);
-  return { first: Math.max(from, 1), last: Math.min(to, stored.last) };
+async function rangeOf(
+  history: History,
+  { from, to = Infinity }: HistoryQuery,
+): Promise<IndexRange> {
+  const { first, last } = to > history.stored.last ? await history.applied() : history.stored;
+  return { first: Math.max(from ?? first, 1), last: Math.min(to, last) };
 }
 
 async function candidatesIn(
-  { filters }: History,
+  { filters, stored }: History,
   range: IndexRange,
-  { subjects, actor }: EntryCriteria,
+  criteria: EntryCriteria,
 ): Promise<readonly IndexRange[]> {
+  const keys = keysOf(criteria);
+  // Filters could skip a trimmed start, which must be reported.
+  const mustRead = keys.length === 0 || range.first < stored.first;
+  return mustRead || filters === undefined ? [range] : filters.candidates(range, keys);
+}
+
+function keysOf({ subjects, actor }: EntryCriteria): readonly (readonly string[])[] {
   const actors = actor === undefined ? undefined : [actorKey(actor)];
-  const keys = [subjects, actors].filter((list) => list !== undefined);
-  return filters === undefined || keys.length === 0 ? [range] : filters.candidates(range, keys);
+  return [subjects, actors].filter((list) => list !== undefined);
 }
 
 interface Scan {
