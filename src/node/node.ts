@@ -37,6 +37,8 @@ import { NewHistories } from './new-histories.ts';
 import { hostGroups, type MainParts, openMain, putQueueLimits } from './node-groups.ts';
 import { realClock } from '../base/real-clock.ts';
 import { createThresholdsLoop } from './services/training-thresholds.ts';
+import type { LogFeed } from '../protocols/group/log-feed.ts';
+import { createLogFeed } from './services/log-feed.ts';
 import { VERSION } from '../base/version.ts';
 import { WebhookService } from './services/webhooks.ts';
 
@@ -70,6 +72,7 @@ export class Node {
   readonly #fleetSide: FleetService;
   readonly #webhooks: WebhookService;
   readonly #thresholds: Loop;
+  readonly #feed: LogFeed;
   #url = '';
   #stopping: Promise<void> | undefined;
   #fault: Error | undefined;
@@ -86,6 +89,8 @@ export class Node {
     this.#fleetSide = new FleetService({ ...parts, exchange, url: () => this.#url });
     this.#webhooks = new WebhookService(parts);
     this.#thresholds = createThresholdsLoop(parts.main, parts.config.training);
+    this.#feed = createLogFeed(parts, []);
+    parts.main.snapshots.holdLog(() => this.#feed.held());
     this.#servedNode = this.#served();
     this.#server = buildServer(this.#servedNode, {
       logger: httpLogger(parts.logger),
@@ -150,6 +155,7 @@ export class Node {
     this.#fleetSide.start();
     this.#webhooks.start();
     this.#thresholds.start().poke();
+    this.#feed.start();
   }
 
   /** The URL that the node listens on, such as http://127.0.0.1:8770. */
@@ -199,6 +205,7 @@ export class Node {
       this.#fleetSide.stop(),
       this.#webhooks.stop(),
       this.#thresholds.stop(),
+      this.#feed.stop(),
     ]);
     await groups.stop();
     await main.stop();
@@ -245,6 +252,7 @@ export class Node {
         { name: 'groups', loops: () => groups.loops() },
         { name: 'cluster', loops: () => cluster?.loops() ?? [] },
         { name: 'fleet', loops: () => this.#fleetSide.loops() },
+        { name: 'feed', loops: () => [this.#feed.status()] },
         { name: 'events', loops: () => [this.#webhooks.status(), this.#thresholds.status()] },
       ],
       ...this.#fleetSide.served,

@@ -108,6 +108,7 @@ export class Snapshots {
   /** Accumulated sleep time that has not been slept yet. */
   #owed: Milliseconds = 0;
   #stopped = false;
+  #unconsumed: () => readonly number[] = () => [];
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
@@ -196,6 +197,11 @@ export class Snapshots {
     const left = listed.filter((snapshot) => !isWrong(snapshot)).map(({ index }) => index);
     if (Math.max(0, ...left) < log.floor(group).index) return;
     for (const { index } of listed.filter(isWrong)) await snapshots.discard(index, 'wrong');
+  }
+
+  /** Keeps trimming below the indexes that `unconsumed` returns, unless disk space is low. */
+  holdLog(unconsumed: () => readonly number[]): void {
+    this.#unconsumed = unconsumed;
   }
 
   /** Counts an applied frame. A state root is no new entry, or each snapshot would cause the next one. */
@@ -366,12 +372,12 @@ export class Snapshots {
   }
 
   /**
-   * Returns the indexes to retain for retries. Returns none if disk space is low, because room for new work has
-   * priority.
+   * Returns the indexes to retain for retries and consumers. Returns none if disk space is low, because room for new
+   * work has priority.
    */
   #held(now: Milliseconds): readonly number[] {
     const { log, machine } = this.#options;
-    return log.usage().disk_level === 'none' ? machine.held(now) : [];
+    return log.usage().disk_level === 'none' ? [...machine.held(now), ...this.#unconsumed()] : [];
   }
 
   async #trim(snapshotIndex: number): Promise<void> {
