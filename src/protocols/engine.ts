@@ -90,8 +90,11 @@ export interface ElectionReport {
   readonly at: Milliseconds;
 }
 
-/** Maximum number of voters. More voters slow down every commit without improving safety. */
-export const VOTERS_MAX = 7;
+/** Maximum number of voters. Each voter costs the leader one more copy of every entry. */
+export const VOTERS_MAX = 11;
+/** Builds before rules version 3 refuse every change of a group with more voters than this. */
+export const FORMER_VOTERS_MAX = 7;
+export const RULES_OF_VOTERS_MAX = 3;
 
 export interface Configuration {
   readonly voters: readonly string[];

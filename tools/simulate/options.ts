@@ -2,6 +2,10 @@
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { VOTERS_MAX } from '../../src/protocols/raft/core/configuration.ts';
+import {
+  CONSENSUS_CHOICES,
+  type ConsensusChoice,
+} from '../../test/support/simulation/plan-in-common.ts';
 import { CORES, type Simulated, type Wanted, WHOLE_NODES } from './kinds.ts';
 
 export const KINDS = { whole: WHOLE_NODES, core: CORES } as const satisfies Record<
@@ -51,6 +55,7 @@ interface Options {
   readonly fresh?: number;
   readonly processes?: number;
   readonly voters?: number;
+  readonly consensus?: ConsensusChoice;
   readonly minutes?: number;
   readonly faults?: readonly string[];
   readonly story: number;
@@ -91,11 +96,12 @@ export function read(words: readonly string[], say?: (text: string) => void): As
 
 /** The command that runs this seed again, as it was run. */
 export function again({ kind, wanted }: Pick<Asked, 'kind' | 'wanted'>, seed: number): string {
-  const { nodes, voters, milliseconds, faults } = wanted;
+  const { nodes, voters, consensus, milliseconds, faults } = wanted;
   const said: readonly (readonly [option: string, value: string | number | undefined])[] = [
     ['seed', seed],
     ['nodes', kind === 'core' ? kind : nodes],
     ['voters', voters],
+    ['consensus', consensus],
     ['minutes', milliseconds === undefined ? undefined : milliseconds / 60_000],
     ['faults', faults?.join(',')],
   ];
@@ -120,6 +126,12 @@ function program(): Command {
       'whole',
     )
     .option('--voters <n>', 'voters at the beginning (drawn per seed)', upToVotersMax)
+    .addOption(
+      new Option(
+        '--consensus <mode>',
+        'CONSENSUS_MODE; mixed: drawn at every start of a node',
+      ).choices(CONSENSUS_CHOICES),
+    )
     .option('--minutes <m>', 'simulated minutes with faults, before all must get well', positive)
     .option(
       '--faults <list>',
@@ -143,6 +155,7 @@ function wantedOf(options: Options, usual: number | undefined): Wanted {
   return {
     nodes: typeof size === 'number' ? size : undefined,
     voters,
+    consensus: options.consensus,
     milliseconds: minutes === undefined ? undefined : Math.round(minutes * 60_000),
     faults: faults?.includes('all') === true ? undefined : faults,
   };

@@ -9,6 +9,7 @@
  * | `address-update.ts` | store this node's new address | the log holds a different address |
  * | `second-cluster.ts` | stop a node that founded a second cluster | a foreign store runs at a member's address |
  * | `clock-skew-handover.ts` | transfer leadership | this node is leader and its clock is skewed |
+ * | `raft/leader-preference.ts` | transfer leadership to the highest voter | the consensus mode is `bully` |
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { Loop } from '../../base/loop.ts';

@@ -6,7 +6,7 @@
  *
  *   already a voter ─────────────────────▶ ["voter", cluster]
  *   learner ─── promoted if caught up ───▶ ["learner", cluster]    the sender retries until it is a voter
- *      └─────── there are 7 voters ──────▶ ["full", reason]        the sender stays a learner
+ *      └──── no more voters are allowed ─▶ ["full", reason]        the sender stays a learner
  *   admitted before, no longer a member ─▶ ["removed", ""]         removed by an operator; does not rejoin
  *   fails the admission check ───────────▶ ["refused", reason]
  *   otherwise, added as a learner ───────▶ ["learner", cluster]    a lost store with the same id is removed

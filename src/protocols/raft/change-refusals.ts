@@ -1,5 +1,5 @@
 /** The codes and messages for rejected membership changes and leadership transfers. */
-import type { ChangeRefusal, ConfigurationChange } from '../engine.ts';
+import { type ChangeRefusal, type ConfigurationChange, VOTERS_MAX } from '../engine.ts';
 import type { Refusal } from './core/input.ts';
 import type { Settlement } from './pending-requests.ts';
 
@@ -29,7 +29,7 @@ const REFUSAL_TEXTS: Readonly<Record<Refusal, RefusalText>> = {
   },
   invalid_members: {
     code: 'invalid',
-    reason: 'a group has 1 to 7 voters and up to 16 learners, and names each of them once',
+    reason: `a group has 1 to ${VOTERS_MAX} voters and up to 16 learners, and names each of them once`,
   },
   unknown_member: {
     code: 'unknown-member',

@@ -12,7 +12,13 @@ import {
   membersById,
   pickMembers,
 } from '../../log/format/members.ts';
-import type { Configuration, ConfigurationChange, StopReason } from '../engine.ts';
+import {
+  type Configuration,
+  type ConfigurationChange,
+  FORMER_VOTERS_MAX,
+  RULES_OF_VOTERS_MAX,
+  type StopReason,
+} from '../engine.ts';
 import { toChangeResult, refuseChange } from './change-refusals.ts';
 import type { Timing, WantedMembers } from './core/input.ts';
 import type { CoreHost } from './core-host.ts';
@@ -26,6 +32,8 @@ export interface MembershipChangesOptions {
   readonly forwarding: () => Forwarder;
   readonly members: () => Members;
   readonly clock: Clock;
+  /** Returns the rules version in force. If undefined, the version does not limit the number of voters. */
+  readonly rules?: () => number;
   /** Returns a human-readable reason why the `leaving` nodes must not be removed, or undefined if they may be. */
   readonly objectionTo: (
     leaving: readonly string[],
@@ -34,6 +42,12 @@ export interface MembershipChangesOptions {
   /** A stopping leader waits for a successor for at most the maximum election timeout. */
   readonly timing: Pick<Timing, 'election'>;
 }
+
+const NEEDS_UPGRADE: ConfigurationChange = {
+  kind: 'refused',
+  code: 'invalid',
+  reason: `a cluster has at most ${FORMER_VOTERS_MAX} voters until \`quorate upgrade finish\` has put rules version ${RULES_OF_VOTERS_MAX} in force`,
+};
 
 export class MembershipChanges {
   readonly #options: MembershipChangesOptions;
@@ -119,6 +133,7 @@ export class MembershipChanges {
 
   async changeHere(wanted: WantedMembers): Promise<ConfigurationChange> {
     const { host, pending } = this.#options;
+    if (this.#needsUpgrade(wanted)) return NEEDS_UPGRADE;
     const refused = await this.#refusalOf(wanted);
     if (refused !== undefined) return refused;
     const { id, settled } = pending.register(toChangeResult);
@@ -160,6 +175,13 @@ export class MembershipChanges {
     const reason = await this.#objectionTo(wanted);
     if (reason !== undefined) return { kind: 'refused', code: 'history-held', reason };
     return this.#membersSince === before ? undefined : refuseChange('change_pending');
+  }
+
+  /** Reports whether the change adds voters beyond the limit of an older build that may still be a member. */
+  #needsUpgrade({ voters }: WantedMembers): boolean {
+    const { members, rules } = this.#options;
+    if (rules === undefined || rules() >= RULES_OF_VOTERS_MAX) return false;
+    return voters.length > Math.max(FORMER_VOTERS_MAX, members().voters.length);
   }
 
   /** The index of the current configuration entry. */

@@ -32,7 +32,7 @@ import type {
 import { LogTime } from '../log-time.ts';
 import { RaftCore } from './core/core.ts';
 import { CoreHost } from './core-host.ts';
-import type { Bounds, Input, Role, Timing, Trace } from './core/input.ts';
+import type { Bounds, ElectionOrder, Input, Role, Timing, Trace } from './core/input.ts';
 import type { Message } from './core/messages.ts';
 import type { CoreStatus } from './core/status.ts';
 import type { Exchange } from './exchange.ts';
@@ -55,6 +55,9 @@ export interface RaftOptions {
   readonly random: () => number;
   readonly timing: Timing;
   readonly bounds: Bounds;
+  readonly order?: ElectionOrder | undefined;
+  /** Returns the rules version in force, which limits the number of voters. Only `main` sets it. */
+  readonly rules?: () => number;
   readonly exchange: Exchange;
   readonly sink: EngineSink;
   /** The index that the sink has already restored from a snapshot. */
@@ -270,6 +273,11 @@ export class RaftEngine implements MemberEngine {
   /** Returns the time since a peer last responded to this leader, or undefined if that is unknown. */
   silenceOf(id: string): Milliseconds | undefined {
     return this.#host.status().peers.find((peer) => peer.id === id)?.last_contact;
+  }
+
+  /** Returns the status of the core, including the progress of each peer. */
+  coreStatus(): CoreStatus {
+    return this.#host.status();
   }
 
   digestOf(id: string, index: number): Promise<string | undefined> {

@@ -78,16 +78,16 @@ test('a voter that is removed and goes on running says so, says what to do, and 
   expect((await cluster.members(leader)).leader).toBe(leader);
 });
 
-test('an eighth node stays a learner, and asks for no vote; removed, it stays away', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c', 'd', 'e', 'f', 'g');
-  await cluster.start('h', { JOIN: cluster.address('a') });
+test('a node that P2P_VOTERS leaves out stays a learner; removed, it stays away', async () => {
+  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const PEERS = `a@127.0.0.1:1:${cluster.address('a').split(':')[1]}`;
+  await cluster.start('h', { JOIN: cluster.address('a'), PEERS, P2P_VOTERS: 'a' });
   await until(
     'h is content',
     async () => (await loop(cluster, 'h', 'joining')).status === 'stopped',
   );
-  expect(cluster.node('h').output).toMatch(/asked to join as h: full .*7 voters.*stays a learner/);
   const { voters, learners, leader } = await cluster.members('h');
-  expect([voters.length, learners]).toEqual([7, ['h']]);
+  expect([voters.length, learners]).toEqual([3, ['h']]);
   await cluster.change(leader!, '/v1/voters', { voters, learners: [] });
   await untilRemoved(cluster, 'h');
   expect((await cluster.members(leader!)).learners).toEqual([]);

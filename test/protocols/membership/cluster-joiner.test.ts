@@ -99,13 +99,13 @@ test.each(['removed', 'full'])('who is told %s asks no more', async (verdict) =>
   expect([asked.length, arrived]).toEqual([1, 1]);
 });
 
-test('seven voters found a cluster; eight are told that there are too many, since no change could mend it', async () => {
-  const seven = await founding(7);
-  expect(seven.founded).toBeGreaterThan(0);
-  const eight = await founding(8);
-  expect(eight.founded).toBe(0);
-  expect(eight.told).toEqual([
-    'the cluster would have 8 voters, but at most 7 are allowed: name the voters in P2P_VOTERS',
+test('eleven voters found a cluster; twelve are told that there are too many, since no change could mend it', async () => {
+  const eleven = await founding(11);
+  expect(eleven.founded).toBeGreaterThan(0);
+  const twelve = await founding(12);
+  expect(twelve.founded).toBe(0);
+  expect(twelve.told).toEqual([
+    'the cluster would have 12 voters, but at most 11 are allowed: name the voters in P2P_VOTERS',
   ]);
 });
 

@@ -45,7 +45,7 @@ function verdictOn({
   return admitting.handle(from, Fields.of(packr.pack(question)));
 }
 
-const FULL = { kind: 'refused', code: 'invalid', reason: 'there are 1 to 7 voters' };
+const FULL = { kind: 'refused', code: 'invalid', reason: 'there are 1 to 11 voters' };
 const BUSY = { kind: 'refused', code: 'busy', reason: 'another change is under way' };
 
 test.each<readonly [what: string, verdict: string, Case]>([
@@ -53,7 +53,7 @@ test.each<readonly [what: string, verdict: string, Case]>([
   ['a learner is promoted', 'learner', LEARNER],
   ['one that cannot be yet asks again', 'learner', { ...LEARNER, promotion: BUSY }],
   ['no word on what may be taken back', 'leader', { ...LEARNER, isCommitted: false }],
-  ['with seven voters it stays a learner', 'full', { ...LEARNER, promotion: FULL }],
+  ['with eleven voters it stays a learner', 'full', { ...LEARNER, promotion: FULL }],
   ['who was taken out stays out', 'removed', { wasIn: true }],
   ['not by the word of who leads no more', 'leader', { wasIn: true, read: 'refused' }],
   ['nor by a change that is not committed', 'leader', { wasIn: true, isCommitted: false }],

@@ -24,6 +24,21 @@ test.each(blocks)('I1, I2, I7: %i and the seeds after it keep every law', (first
   expect(failures).toEqual([]);
 });
 
+test.each(['bully', 'hybrid', 'mixed'] as const)(
+  'I1, I2, I7: every law holds with the consensus modes %s',
+  (consensus) => {
+    const outcomes = Array.from({ length: AT_ONCE }, (_, at) =>
+      run(drawPlan(at + 1, { consensus }), make),
+    );
+    expect(outcomes.flatMap(({ violations }) => violations)).toEqual([]);
+    const inOrder = (seed: number): boolean =>
+      run(drawPlan(seed, { consensus }), make, true).lines.some((line) =>
+        line.includes('its turn in the order'),
+      );
+    expect(outcomes.some((_, at) => inOrder(at + 1))).toBe(true);
+  },
+);
+
 test('a seed always tells the same story', () => {
   const plan = drawPlan(7);
   const [first, second] = [run(plan, make, true), run(plan, make, true)];

@@ -1,6 +1,11 @@
 /** What plans of cores and of whole nodes have in common: things that happen at a moment, to somebody, for a while. */
-import type { Chance } from './raft-core/chance.ts';
+import { CONSENSUS_MODES, type ConsensusMode } from '../../../src/config/consensus.ts';
+import { Chance } from './raft-core/chance.ts';
 import type { Noise } from './raft-core/network.ts';
+
+/** With `mixed`, a node draws its mode at every start, as during a rolling change. */
+export const CONSENSUS_CHOICES = [...CONSENSUS_MODES, 'mixed'] as const;
+export type ConsensusChoice = (typeof CONSENSUS_CHOICES)[number];
 
 export interface Happening<Fault extends string = string> {
   readonly at: number;
@@ -21,6 +26,8 @@ export interface PlanInCommon<Fault extends string = string> {
   readonly milliseconds: number;
   readonly clients: number;
   readonly noise: Noise;
+  /** Default: `raft`. */
+  readonly consensus?: ConsensusChoice | undefined;
   readonly happenings: readonly Happening<Fault>[];
 }
 
@@ -30,6 +37,7 @@ export interface Wanted<Fault extends string = string> {
   readonly nodes?: number | undefined;
   readonly voters?: number | undefined;
   readonly milliseconds?: number | undefined;
+  readonly consensus?: ConsensusChoice | undefined;
   /** These take part, and no others; undefined: those that are drawn. */
   readonly faults?: readonly Fault[] | undefined;
 }
@@ -55,4 +63,11 @@ export function sizeOf({ nodes, voters }: Wanted, drawn: Size): Size {
   if (nodes === undefined) return { voters: voters ?? drawn.voters, spares: drawn.spares };
   const spares = Math.min(drawn.spares, Math.max(0, nodes - (voters ?? VOTERS_RATHER)));
   return { voters: nodes - spares, spares };
+}
+
+/** Returns the consensus mode of a node in one of its lives. */
+export function modeOf(plan: PlanInCommon, id: string, life: number): ConsensusMode {
+  const { seed, consensus = 'raft' } = plan;
+  if (consensus !== 'mixed') return consensus;
+  return new Chance(seed).named(`mode of ${id} in life ${life}`).pick(CONSENSUS_MODES);
 }

@@ -98,7 +98,7 @@ export function finalConfiguration({ voters, learners }: Configuration): Configu
   return { voters, outgoing: [], learners };
 }
 
-/** Reports whether there are 1 to 7 voters, at most 16 learners, and no duplicate ids. */
+/** Reports whether there are 1 to 11 voters, at most 16 learners, and no duplicate ids. */
 export function isValid({ voters, learners }: Pick<Configuration, 'voters' | 'learners'>): boolean {
   const ids = new Set([...voters, ...learners].map(({ id }) => id));
   if (ids.size !== voters.length + learners.length) return false;

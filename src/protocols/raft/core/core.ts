@@ -246,6 +246,7 @@ function restore(options: CoreOptions, now: number): Raft {
     stale: false,
     summoned: false,
     election: undefined,
+    ledAt: now,
     elections: 0,
     question: Math.floor(random() * FIRST_REQUEST_NUMBER_MAX),
   };

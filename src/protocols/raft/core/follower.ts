@@ -66,6 +66,7 @@ function recordLeaderContact(raft: Raft, leader: string): Follower {
   const follower = known ? role : becomeFollower(raft, leader, 'it heard from a leader');
   follower.heard = raft.now;
   follower.quiesced = false;
+  raft.ledAt = raft.now;
   return follower;
 }
 

@@ -196,6 +196,15 @@ export interface CoreOptions {
   readonly random: () => number;
   readonly frames: FrameMaker;
   readonly restored: RestoredState;
+  /** If set, voters campaign in the order of their ids instead of at random (`election-order.ts`). */
+  readonly order?: ElectionOrder | undefined;
+}
+
+export interface ElectionOrder {
+  /** Time without a leader from which the order applies, in milliseconds. With 0, it always applies. */
+  readonly after: number;
+  /** Reports whether a voter, which may be this node, gives up its place in the order. */
+  readonly yields: (id: string) => boolean;
 }
 
 /** Timing parameters. Durations are in milliseconds. */

@@ -3,6 +3,7 @@
  * to candidate and leader are in `election.ts` and `leader.ts`.
  */
 import { isVoter } from './configuration.ts';
+import { isOrdered, noteLeadership, waitForTurn } from './election-order.ts';
 import type { Refusal, RequestResult } from './input.ts';
 import type { Message } from './messages.ts';
 import {
@@ -33,7 +34,17 @@ export function isEligible(raft: Raft): boolean {
 export function randomDeadline(raft: Raft, beats = 1): number {
   if (!isEligible(raft)) return Number.POSITIVE_INFINITY;
   const { least, most } = raft.options.timing.election;
+  if (isOrdered(raft)) return raft.now + orderedTimeout(raft) * beats;
   return raft.now + (least + raft.options.random() * (most - least)) * beats;
+}
+
+/**
+ * Returns the election timeout of a voter that waits for its turn. Even the first waits half a heartbeat longer than
+ * the minimum, because the others refuse their votes until the minimum has passed for them too.
+ */
+function orderedTimeout(raft: Raft): number {
+  const { timing, random } = raft.options;
+  return timing.election.least + waitForTurn(raft) + (timing.heartbeat * (1 + random())) / 2;
 }
 
 /** Maximum duration of an election, as a multiple of the normal timeout. */
@@ -53,13 +64,16 @@ const SPREAD = 10;
 const SPREAD_OF_LATENCY = 0.25;
 
 /** Returns a deadline in the near future, with just enough jitter to avoid a split vote. */
-export function earlyDeadline({ now, disk, options }: Raft): number {
+export function earlyDeadline(raft: Raft): number {
+  const { disk, options } = raft;
+  const turn = raft.now + (isOrdered(raft) ? waitForTurn(raft) : 0);
   const latency = disk.latency(options.timing.disk_timeout);
-  return now + options.random() * Math.max(SPREAD, latency * SPREAD_OF_LATENCY);
+  return turn + options.random() * Math.max(SPREAD, latency * SPREAD_OF_LATENCY);
 }
 
 export function becomeFollower(raft: Raft, leader: string | undefined, why: string): Follower {
   const before = raft.role;
+  noteLeadership(raft);
   const follower: Follower = {
     kind: 'follower',
     leader,

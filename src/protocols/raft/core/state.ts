@@ -40,6 +40,8 @@ export interface Raft {
    */
   summoned: boolean;
   election: LastElection | undefined;
+  /** The last time at which this node heard from a leader or stopped leading. Initially, the time of its start. */
+  ledAt: number;
   /** The number of elections in which this node has voted since its last contact with a leader. */
   elections: number;
   /** The number of this node's last vote request. It starts at a random value after each restart. */

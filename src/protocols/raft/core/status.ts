@@ -1,5 +1,6 @@
 /** The status of a core, as plain data. */
 import type { Configuration } from './configuration.ts';
+import { isOrdered } from './election-order.ts';
 import type { EntryId } from './entry.ts';
 import type { Role } from './input.ts';
 import type { Progress, ProgressState } from './progress.ts';
@@ -28,6 +29,8 @@ export interface CoreStatus {
   /** The target of the leadership transfer in progress, if any. */
   readonly transfer: string | undefined;
   readonly quiesced: boolean;
+  /** Whether this node now campaigns in the order of ids. */
+  readonly ordered: boolean;
   readonly disk: 'working' | 'stalled' | 'failed';
 }
 
@@ -64,6 +67,7 @@ export function statusOf(raft: Raft): CoreStatus {
     election,
     transfer: leads ? role.transfer?.to : undefined,
     quiesced: isQuiesced(role),
+    ordered: isOrdered(raft),
     disk: diskOf(raft),
   };
 }

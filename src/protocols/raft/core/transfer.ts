@@ -9,6 +9,7 @@
  *       └── aborted; a resigning leader steps down anyway
  * ```
  */
+import { preferredSuccessor } from './election-order.ts';
 import type { Progress } from './progress.ts';
 import { becomeFollower, refuse } from './roles.ts';
 import { configurationOf, type Leader, type Raft, type Transfer } from './state.ts';
@@ -94,7 +95,7 @@ function mostCaughtUp(raft: Raft, leader: Leader): string | undefined {
     ([id, progress]) => isSuccessor(raft, leader, id) && isPresent(raft, id, progress),
   );
   const [best] = present.sort(([, left], [, right]) => right.match - left.match);
-  return best?.[0];
+  return preferredSuccessor(raft, present) ?? best?.[0];
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Runs the timeouts that have expired at a wake-up, and computes the next wake-up time. Deadlines are plain data. */
 import { campaign } from './election.ts';
+import { explainCampaign } from './election-order.ts';
 import { checkQuorum } from './leader.ts';
 import { expirePromotion } from './membership.ts';
 import { beatsApart, mayQuiesce, nextBeat } from './quiescence.ts';
@@ -35,9 +36,10 @@ const DUE: Record<RoleState['kind'], (raft: Raft) => void> = {
  * Starts a campaign if the election deadline has passed. The deadline is extended while the term or vote is not
  * durable, because a node with a slow disk would otherwise abandon every election before it could be won.
  */
-function campaignWhenDue(raft: Raft, why: string): void {
+function campaignWhenDue(raft: Raft, cause: string): void {
   const { role, now, disk } = raft;
   if (role.kind === 'leader' || now < role.deadline) return;
+  const why = explainCampaign(raft, cause);
   if (disk.hasHardState) campaign(raft, why);
   else role.deadline = randomDeadline(raft);
 }

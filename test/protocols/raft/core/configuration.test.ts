@@ -19,7 +19,7 @@ import { member, members } from './cores.ts';
 
 const ids = Array.from({ length: 24 }, (_, at) => `n${at}`);
 
-test('1 to 7 voters and up to 16 learners make a group, each id once', () => {
+test('1 to 11 voters and up to 16 learners make a group, each id once', () => {
   const table: readonly (readonly [number, number, boolean])[] = [
     [0, 0, false],
     [0, 3, false],

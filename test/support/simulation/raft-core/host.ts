@@ -31,6 +31,7 @@ import type { Core } from './core-under-test.ts';
 import { type DiskState, SimulatedDisk } from './disk.ts';
 import type { LogImage, Snapshot } from './log-image.ts';
 import type { World } from './world.ts';
+import { orderOf } from './order.ts';
 
 /** Hosts round what they are to be woken at up to this. */
 const TICK_MS = 10;
@@ -58,6 +59,7 @@ const DOWN: CoreStatus = {
   election: undefined,
   transfer: undefined,
   quiesced: false,
+  ordered: false,
   disk: 'working',
 };
 
@@ -144,6 +146,7 @@ export class Host {
         bounds: plan.bounds,
         random: this.#chance.named(`life ${this.life}`).unit,
         frames: numbering,
+        order: orderOf(plan, this.id, this.life),
         restored: image.restored(),
       },
       this.#now(),

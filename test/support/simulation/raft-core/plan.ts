@@ -110,6 +110,7 @@ export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
     voters,
     spares,
     milliseconds,
+    consensus: wanted.consensus,
     clients: chance.whole(1, 4),
     noise: drawNoise(faults, chance.named('noise')),
     clocks: faults.has('clocks'),

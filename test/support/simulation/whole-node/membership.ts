@@ -19,7 +19,7 @@ import { KEY, TIMING } from '../../protocols/simulated-fleet.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import { Datagrams } from './datagrams.ts';
 import { Life } from './life.ts';
-import type { SimulatedNode } from './node.ts';
+import type { Seams, SimulatedNode } from './node.ts';
 import type { Plan } from './plan.ts';
 import { World } from './world.ts';
 
@@ -45,17 +45,22 @@ export class WatchedWorld {
   readonly sides = new Map<SimulatedNode, Side>();
   /** Machines that gossip does not reach. */
   readonly firewalled = new Set<string>();
+  /** How often voters report. The default is short, so that a world is ready soon. */
+  voterBeatMs = 1000;
+  /** Returns the time that an agent's next heartbeat takes to reach a node. */
+  reportDelay = (): number => 0;
   readonly #mode: MembershipMode;
   readonly #datagrams: Datagrams;
   readonly #chance: Chance;
   /** By index. */
   readonly #changes = new Map<number, readonly string[]>();
 
-  constructor(plan: Plan, mode: MembershipMode) {
+  constructor(plan: Plan, mode: MembershipMode, seams: Pick<Seams, 'networks'> = {}) {
     this.#mode = mode;
     this.world = new World(
       plan,
       {
+        ...seams,
         started: (node, exchange) => this.sides.set(node, this.#side(node, exchange)),
         stop: async (node, stop) =>
           void (await Promise.all([this.sides.get(node)?.stop(), stop()])),
@@ -100,6 +105,9 @@ export class WatchedWorld {
     };
     const beat = (): void => {
       life.after(HEARTBEAT_MS, beat);
+      life.later(this.reportDelay(), report);
+    };
+    const report = (): void => {
       const side = door();
       if (agent.reports && side !== undefined)
         reporter.beat().then(
@@ -157,7 +165,7 @@ export class WatchedWorld {
     const loop = new Loop({
       name: 'heartbeat',
       clock: life.clock,
-      interval: 1000,
+      interval: this.voterBeatMs,
       run,
       onError,
     }).start();

@@ -3,10 +3,12 @@
  * source puts together, above a simulated disk, network and clock. What is left out is what faces people:
  * HTTP, the command line, the configuration.
  */
+import type { ConsensusConfig } from '../../../../src/config/consensus.ts';
 import { Log } from '../../../../src/log/log.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
 import type { Retention } from '../../../../src/log/snapshots/retention.ts';
 import type { Projection } from '../../../../src/projections/machine/projection.ts';
+import { rulesInForce } from '../../../../src/projections/machine/rules.ts';
 import { GROUP_PROJECTIONS } from '../../../../src/projections/registry.ts';
 import { Group } from '../../../../src/protocols/group/group.ts';
 import type { EngineSink, StartEngine } from '../../../../src/protocols/engine.ts';
@@ -17,6 +19,7 @@ import { Exchange } from '../../../../src/protocols/raft/exchange.ts';
 import { startFoundedEngine } from '../../../../src/protocols/raft/founded-engine.ts';
 import { requestRejoin } from '../../../../src/protocols/membership/rejoin.ts';
 import { ClusterJoiner } from '../../../../src/protocols/membership/cluster-joiner.ts';
+import { LeaderPreference } from '../../../../src/protocols/raft/leader-preference.ts';
 import { PeerClocks } from '../../../../src/protocols/membership/peer-clocks.ts';
 import { RaftEngine, type RaftOptions } from '../../../../src/protocols/raft/raft-engine.ts';
 import { readHardState } from '../../../../src/protocols/raft/restore.ts';
@@ -26,7 +29,7 @@ import type { Chance } from '../raft-core/chance.ts';
 import type { SimulatedDisk } from './disk.ts';
 import type { EventLoop } from './event-loop.ts';
 import { Life, type Oscillator } from './life.ts';
-import type { SimulatedNetworks } from './network.ts';
+import type { NetworkParts, SimulatedNetworks } from './network.ts';
 import { SIMULATED_PROJECTIONS } from './stumbling.ts';
 
 export const MAIN: GroupId = { id: 'main', incarnation: 0 };
@@ -37,6 +40,10 @@ const TIMES: HostingTimes = { round: 200, rest: 2_000, sealTimeout: 3_000, led: 
 
 /** What a test may put in the place of parts: how laws are shown to notice. */
 export interface Seams {
+  /** Replaces the network of the world. */
+  readonly networks?: (parts: NetworkParts) => SimulatedNetworks;
+  /** Replaces the source of the election timeouts. */
+  readonly random?: () => number;
   /** In front of the disk. */
   readonly store?: (store: Store, disk: SimulatedDisk, life: Life) => Store;
   readonly projections?: (
@@ -77,6 +84,8 @@ export interface NodeParts {
   readonly voters: readonly string[];
   readonly timing: Timing;
   readonly bounds: Bounds;
+  /** Returns the settings of one life. */
+  readonly consensus: (life: number) => Omit<ConsensusConfig, 'isChosen'>;
   readonly retention: Retention;
   readonly seams: Seams;
   readonly watcher: Watcher;
@@ -93,6 +102,7 @@ export interface Running {
   /** Whether it still takes part. */
   readonly standing: RemovalCheck;
   readonly asking: Loop;
+  readonly preference: LeaderPreference;
 }
 
 /** What every engine of a node is given. */
@@ -115,6 +125,8 @@ export class SimulatedNode {
   isStopping = false;
   /** The voters of a new cluster, as it is told at its start. */
   voters: readonly string[];
+  /** Replaces the plan's settings from the next start on. */
+  consensus: Partial<ConsensusConfig> = {};
 
   constructor(parts: NodeParts) {
     this.parts = parts;
@@ -214,8 +226,22 @@ export class SimulatedNode {
       exchange,
       peers: () => (engine?.members().voters ?? []).map((voter) => voter.id).filter(isOther),
     });
-    const main = await this.#group(log, life, MAIN, SIMULATED_PROJECTIONS, async (start) => {
-      engine = await RaftEngine.start(this.#raft({ log, life, exchange, clocks }, start));
+    const preference = new LeaderPreference({
+      ...this.parts.consensus(this.lives),
+      ...this.consensus,
+      nodeId: id,
+      clock: clocks,
+      exchange,
+      engine: () => engine!,
+      tables: () => main.machine.tables,
+      onHandOver: () => undefined,
+    });
+    const main: Group = await this.#group(log, life, MAIN, SIMULATED_PROJECTIONS, async (start) => {
+      engine = await RaftEngine.start({
+        ...this.#raft({ log, life, exchange, clocks }, start),
+        order: preference.order,
+        rules: () => rulesInForce(main.machine.tables),
+      });
       return engine;
     });
     if (engine === undefined) throw new Error('the group has no engine');
@@ -225,7 +251,7 @@ export class SimulatedNode {
       name: 'standing',
       clock: life.clock,
       interval: 1_000,
-      run: () => standing.check(),
+      run: async () => void (await Promise.all([standing.check(), preference.check()])),
     });
     const groups = new Groups({
       nodeId: id,
@@ -252,7 +278,7 @@ export class SimulatedNode {
       },
       onError: (group, error) => watcher.complained(this, `group ${group}`, error),
     });
-    this.running = { log, main, engine, groups, joining, clocks, standing, asking };
+    this.running = { log, main, engine, groups, joining, clocks, standing, asking, preference };
     joining.start();
     clocks.start();
     asking.start();
@@ -344,7 +370,7 @@ export class SimulatedNode {
       log,
       nodeId: id,
       clock: clocks,
-      random: chance.unit,
+      random: seams.random ?? chance.unit,
       timing,
       bounds: seams.bounds?.(bounds) ?? bounds,
       exchange,

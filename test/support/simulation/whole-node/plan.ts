@@ -119,6 +119,7 @@ export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
     voters,
     spares,
     milliseconds,
+    consensus: wanted.consensus,
     clients: chance.whole(2, 5),
     objects: chance.whole(2, 8),
     thinking: chance.pick([100, 400, 1_000]),

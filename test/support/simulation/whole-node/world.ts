@@ -10,6 +10,7 @@ import type { ProposalResponse } from '../../../../src/protocols/group/proposal-
 import type { Group } from '../../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../../src/protocols/raft/core/input.ts';
 import { decodeMessages } from '../../../../src/protocols/raft/wire.ts';
+import { modeOf } from '../plan-in-common.ts';
 import { Chance } from '../raft-core/chance.ts';
 import { Administrator } from './administrator.ts';
 import { Chronicles } from './chronicle.ts';
@@ -27,6 +28,9 @@ import { Stumbler } from './stumbling.ts';
 import { told } from './told.ts';
 import { Trouble } from './trouble.ts';
 import { rulesAt, Upgrader } from './upgrader.ts';
+
+/** Short, so that hand-overs and fallbacks happen between the faults of a run. */
+const CONSENSUS = { leaseMs: 1_000, fallbackAfterMs: 1_000 };
 
 export class World implements Watcher {
   readonly plan: Plan;
@@ -50,7 +54,8 @@ export class World implements Watcher {
     this.plan = plan;
     this.chance = new Chance(plan.seed).named('world');
     this.story = new NodeStory(recorded);
-    this.networks = new SimulatedNetworks({
+    const { networks = (parts) => new SimulatedNetworks(parts) } = seams;
+    this.networks = networks({
       loop: this.loop,
       noise: plan.noise,
       chance: this.chance.named('network'),
@@ -197,6 +202,7 @@ export class World implements Watcher {
       voters,
       timing,
       bounds,
+      consensus: (life) => ({ ...CONSENSUS, mode: modeOf(plan, id, life) }),
       retention,
       seams,
       watcher: this,
