@@ -146,6 +146,11 @@ function struck(side: Side, blow: Blow, count: number, settings: Settings): Prom
   });
 }
 
+/** Kills the leader of one cluster of ours `count` times. */
+export function killLeaders(found: Founding, count: number, settings: Settings): Promise<Struck> {
+  return struck({ ...OURS, found }, KILLED, count, settings);
+}
+
 async function once(cluster: Cluster, load: ChildProcess, blow: Blow) {
   const leader = await settled(cluster);
   tell(load, { kind: 'urls', urls: urlsOf(cluster) });

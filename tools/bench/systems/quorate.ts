@@ -74,6 +74,12 @@ export function quorateWith(env: Readonly<Record<string, string>>): Founding {
   return (directory, settings) => founded(directory, settings, env);
 }
 
+/** With this many voters. */
+export function quorateOf(voters: number): Founding {
+  const anyPorts = Array.from({ length: voters }, () => 0);
+  return (directory, settings) => founded(directory, settings, {}, anyPorts);
+}
+
 /** Each node keeps its HTTP port when it restarts, for clients that are given the addresses once. */
 export const quorateOnFixedPorts: Founding = async (directory, settings) =>
   founded(directory, settings, {}, await freePorts(NODES));
@@ -102,14 +108,14 @@ async function founded(
   directory: string,
   settings: Settings,
   env: Readonly<Record<string, string>>,
-  httpPorts: readonly number[] = [],
+  httpPorts: readonly number[] = Array.from({ length: NODES }, () => 0),
 ): Promise<Cluster> {
-  const ports = await allocatePorts(0, NODES);
+  const ports = await allocatePorts(0, httpPorts.length);
   const peers = ports.map((port, at) => `node-${at + 1}@127.0.0.1:1:${port}`).join(',');
   const members = ports.map((port, at) => {
     const id = `node-${at + 1}`;
     return memberOf(directory, id, settings, {
-      QUORATE_P2P_PORT: String(httpPorts[at] ?? 0),
+      QUORATE_P2P_PORT: String(httpPorts[at]),
       ...env,
       QUORATE_NODE_ID: id,
       QUORATE_PEERS: peers,
