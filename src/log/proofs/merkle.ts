@@ -10,7 +10,7 @@ import { hash } from 'node:crypto';
 
 const LEAF = 0;
 const NODE = 1;
-const HASH_BYTES = 32;
+export const HASH_BYTES = 32;
 
 /** A hash as a string of 32 characters, one per byte. Creating it is five times as fast as creating a Buffer. */
 type HashText = string;
@@ -43,6 +43,32 @@ function hashOf(bytes: Buffer): HashText {
 
 function bytesOf(text: HashText): Buffer {
   return Buffer.from(text, 'latin1');
+}
+
+export function leafHash(data: Uint8Array): Buffer {
+  return bytesOf(hashOfLeaf(data, NOTHING));
+}
+
+export function nodeHash(left: Buffer, right: Buffer): Buffer {
+  return bytesOf(hashOfNode(left.toString('latin1'), right.toString('latin1')));
+}
+
+/** Returns the number of leaves in the left subtree of a tree that has at least two leaves. */
+export function leftSize(size: number): number {
+  let left = 1;
+  while (2 * left < size) left *= 2;
+  return left;
+}
+
+/** Returns the root above concatenated hashes, which are leaves or the roots of complete subtrees of one size. */
+export function rootOfHashes(hashes: Buffer): Buffer {
+  return bytesOf(hashes.length === 0 ? HASH_OF_NOTHING : rootOfText(hashes.toString('latin1')));
+}
+
+function rootOfText(hashes: string): HashText {
+  if (hashes.length === HASH_BYTES) return hashes;
+  const middle = leftSize(hashes.length / HASH_BYTES) * HASH_BYTES;
+  return hashOfNode(rootOfText(hashes.slice(0, middle)), rootOfText(hashes.slice(middle)));
 }
 
 interface Subtree {
