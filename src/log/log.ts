@@ -80,6 +80,9 @@ export interface ReadOptions {
   readonly uncommitted?: boolean;
 }
 
+/** Resolves to whether the entries up to `floor` may be deleted now. It can still read them. */
+export type TrimGuard = (group: GroupId, floor: number) => Promise<boolean>;
+
 interface LogParts extends OpenedLog {
   readonly onDamage: (fault: LogError) => void;
   readonly marker: LastBatchMarker;
@@ -100,6 +103,7 @@ export class Log {
   readonly #onDamage: (fault: LogError) => void;
   #closed: Promise<void> | undefined;
   #beforeClose = (): Promise<void> => Promise.resolve();
+  #trimGuard: TrimGuard | undefined;
 
   private constructor(opened: LogParts, writer: Writer, watermarks: Watermarks) {
     this.#onDamage = opened.onDamage;
@@ -328,11 +332,29 @@ export class Log {
    */
   async trim(group: GroupId, upTo: number): Promise<void> {
     const log = this.#logs.of(group);
-    const limit = Math.min(upTo, log.readable);
+    const wanted = Math.min(upTo, log.readable);
+    const guard = this.#trimGuard;
+    const limit = guard === undefined ? wanted : await this.#guardedFloor(log, wanted, guard);
     await this.#writer.submit(new Edit(log, () => planTrim(this.#store, log, limit)));
     if (this.#watermarks.level !== 'none')
       await this.snapshots(group).removeBefore(log.floor.index);
     await this.#writer.cleared;
+  }
+
+  /** Sets the guard that every trim waits for. A trim that the guard rejects deletes no entries. */
+  guardTrims(guard: TrimGuard): void {
+    this.#trimGuard = guard;
+  }
+
+  async #guardedFloor(log: GroupLog, upTo: number, guard: TrimGuard): Promise<number> {
+    const floor = await this.#floorAfterTrim(log, upTo);
+    return floor > log.floor.index && (await guard(log.id, floor)) ? floor : 0;
+  }
+
+  /** Returns the end of the last block that ends at or below `upTo`. */
+  async #floorAfterTrim(log: GroupLog, upTo: number): Promise<number> {
+    const kept = log.holds(upTo + 1) ? await blockAt(this.#store, log, upTo + 1) : undefined;
+    return kept === undefined ? upTo : kept.first - 1;
   }
 
   /** Deletes all data of a group, including its snapshots. The incarnation must never be used again. */

@@ -135,6 +135,11 @@ export class DigestCheck {
     return { found: this.#found, last: this.#last, agreed_root: this.agreedRoot };
   }
 
+  /** Reports whether a majority of the voters has this node's digest at an applied index. */
+  async isSharedByMajority(index: number): Promise<boolean> {
+    return (await this.#verdict(index)) === 'right';
+  }
+
   async #round(): Promise<void> {
     const index = this.#due;
     this.#due = this.#options.position();
