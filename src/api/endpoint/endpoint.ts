@@ -108,9 +108,12 @@ export function refusal(found: Problem, headers: Readonly<Record<string, string>
 /** The maximum length of a path parameter, in characters. */
 export const PARAM_LENGTH_MAX = 512;
 
-/** Converts an OpenAPI path to the router's syntax: `{id}` becomes `:id`. */
+/**
+ * Converts an OpenAPI path to the router's syntax: `{id}` becomes `:id`. A final `{path}` may contain slashes, and
+ * becomes the wildcard.
+ */
 export function routePattern(path: string): string {
-  return path.replaceAll(/\{(\w+)\}/g, ':$1');
+  return path.replace(/\{path\}$/, '*').replaceAll(/\{(\w+)\}/g, ':$1');
 }
 
 /**
@@ -118,10 +121,17 @@ export function routePattern(path: string): string {
  * and ids such as `stats` that collide with a route. No id contains a `~`.
  */
 export function unescapeParams(params: unknown): Readonly<Record<string, string>> {
-  const values = params as Readonly<Record<string, string>>;
+  const values = withWildcardNamed(params as Readonly<Record<string, string>>);
   for (const name in values)
     if (values[name]?.startsWith('~') === true) return withoutTildes(values);
   return values;
+}
+
+function withWildcardNamed(
+  values: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> {
+  const path = values['*'];
+  return path === undefined ? values : { ...values, path };
 }
 
 function withoutTildes(values: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
