@@ -14,6 +14,7 @@ import {
 } from './sources.ts';
 import { type ConfigFile, fromFile } from './config-file.ts';
 import { type ClusterConfig, checkClusterSettings, clusterOf } from './cluster.ts';
+import { type ConsensusConfig, consensusOf } from './consensus.ts';
 import { type HttpConfig, checkHttpSettings, httpOf } from './http.ts';
 import { type MembershipConfig, membershipOf } from './membership.ts';
 import {
@@ -65,6 +66,7 @@ export interface Config {
   readonly stopTimeoutMs: Milliseconds;
   /** The cluster configuration, or undefined for a standalone node. */
   readonly cluster: ClusterConfig | undefined;
+  readonly consensus: ConsensusConfig;
   readonly membership: MembershipConfig;
   readonly training: Thresholds;
   readonly webhooks: WebhookConfig;
@@ -234,6 +236,7 @@ function buildConfig(values: SettingValues): Config {
     workQueue: workQueue === undefined ? undefined : Object.freeze(workQueue),
     stopTimeoutMs: values.STOP_TIMEOUT,
     cluster: clusterOf(values),
+    consensus: consensusOf(values),
     training: trainingOf(values),
     webhooks: webhooksOf(values),
     membership: membershipOf(values),

@@ -6,6 +6,7 @@
  */
 import { hostname } from 'node:os';
 import { HTTP_SETTINGS } from './http-settings.ts';
+import { CONSENSUS_SETTINGS } from './consensus.ts';
 import { MEMBERSHIP_SETTINGS } from './membership.ts';
 import { type Setting as Row, setting } from './setting.ts';
 import {
@@ -172,6 +173,7 @@ export const SETTINGS = {
     fallback: '250ms',
     schema: shortDuration(30),
   }),
+  ...CONSENSUS_SETTINGS,
   ...MEMBERSHIP_SETTINGS,
   ...TRAINING_SETTINGS,
   ...WEBHOOK_SETTINGS,

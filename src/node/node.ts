@@ -256,6 +256,7 @@ export class Node {
         { name: 'events', loops: () => [this.#webhooks.status(), this.#thresholds.status()] },
       ],
       ...this.#fleetSide.served,
+      consensus: this.#parts.config.consensus,
       peering: cluster,
       sections: { set_aside: () => listQuarantined(this.#parts.config.dataDir) },
       get isStopping(): boolean {

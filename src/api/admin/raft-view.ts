@@ -7,6 +7,7 @@ import type { Group } from '../../protocols/group/group.ts';
 import type { HostingStatus } from '../../protocols/hosting/groups.ts';
 import type { EngineReport, EngineStatus } from '../../protocols/engine.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
+import { consensusModeOf, isRaftEnabled } from '../state/consensus-mode.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { nodeRoleOf, removalOf } from '../state/node-role.ts';
 
@@ -85,12 +86,12 @@ function legacyFields(node: ServedNode, status: EngineStatus): object {
     leader_address: leaderAddress(main),
   };
   return {
-    raft_enabled: status.engine === 'raft',
+    raft_enabled: isRaftEnabled(node),
     raft_available: true,
     // The legacy API named this field after its Raft library. It means that Raft is available.
     pysyncobj_available: true,
     raft_initialized: replicated.is_ready,
-    consensus_mode: status.engine,
+    consensus_mode: consensusModeOf(node),
     config: { bind_port: peering === undefined ? null : peering.port },
     work_queue: replicated,
     job_assignments: replicated,

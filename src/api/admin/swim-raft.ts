@@ -3,33 +3,52 @@ import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
 import { workStats } from '../../projections/work-queue/queries.ts';
 import { pickMemberPerNode } from '../../protocols/fleet/gossip-detector.ts';
 import { leaderAddress } from './raft-view.ts';
+import { consensusModeOf, isRaftEnabled } from '../state/consensus-mode.ts';
+import { alivePeers } from '../state/quorum.ts';
 import type { ServedNode } from '../state/served-node.ts';
 
 export function swimRaftOf(node: ServedNode): object {
-  const { main, swim } = node;
-  const { engine } = main.status();
-  const { by_status } = workStats(main.machine.tables);
-  const isReady = main.leader !== undefined;
-  const pending = by_status.scheduled + by_status.pending;
-  const claimed = by_status.claimed + by_status.running;
+  const { main, swim, peering } = node;
   const enabled = swim.config.mode !== 'http';
   const started = swim.gossip !== undefined;
   return {
     membership_mode: swim.config.mode,
-    consensus_mode: engine,
+    consensus_mode: consensusModeOf(node),
     swim: { enabled, available: true, started, ...memberCounts(observedNodes(node)) },
-    raft: {
-      enabled: engine === 'raft',
-      available: true,
-      initialized: isReady,
-      is_leader: main.isLeader,
-      leader_address: leaderAddress(main),
-      should_use_raft: isReady,
-      work_queue: { pending, claimed, completed: by_status.completed },
-      work_queue_size: pending + claimed,
-      pending_jobs: pending,
+    raft: raftOf(node),
+    http: { alive_peers: alivePeers(node).length, leader_id: main.leader ?? null },
+    bully: { passed_over: peering === undefined ? {} : peering.preference.passedOver() },
+    hybrid_status: {
+      swim_fallback_active: enabled && !started,
+      raft_fallback_active: isFallingBack(node),
     },
-    hybrid_status: { swim_fallback_active: enabled && !started, raft_fallback_active: false },
+  };
+}
+
+function isFallingBack({ peering }: ServedNode): boolean {
+  return peering?.preference.isFallingBack === true;
+}
+
+function raftOf(node: ServedNode): object {
+  const { main } = node;
+  const { by_status } = workStats(main.machine.tables);
+  const enabled = isRaftEnabled(node);
+  const hasLeader = main.leader !== undefined;
+  const pending = by_status.scheduled + by_status.pending;
+  const claimed = by_status.claimed + by_status.running;
+  return {
+    enabled,
+    available: true,
+    initialized: hasLeader,
+    ready: enabled && hasLeader,
+    is_leader: main.isLeader,
+    leader_address: leaderAddress(main),
+    should_use_raft: hasLeader,
+    work_queue: { pending, claimed, completed: by_status.completed },
+    work_queue_size: pending + claimed,
+    pending_jobs: pending,
+    pending_work: pending,
+    claimed_work: claimed,
   };
 }
 

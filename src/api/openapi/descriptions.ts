@@ -42,7 +42,8 @@ export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
   role: 'The role of the node.',
   group: 'The name of the group, such as `main` or `job/42`.',
   engine: 'How the group agrees: `solo` for one node, `raft` for several.',
-  consensus_mode: 'How the nodes agree: `solo` for one node, `raft` for several.',
+  consensus_mode:
+    'Who leads: `raft`, `bully` or `hybrid`; `solo` for a standalone node without a chosen mode.',
   voters: 'The members that vote.',
   learners: 'The members that follow and do not vote.',
   history: 'The part of the log that this node holds.',

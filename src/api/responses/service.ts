@@ -89,9 +89,10 @@ const SWIM_RAFT = z
       .describe('Membership by SWIM.'),
     raft: z
       .looseObject({
-        enabled: z.boolean().describe('The node is part of a cluster.'),
+        enabled: z.boolean().describe('The mode is `raft` or `hybrid`.'),
         available: z.boolean().describe('This build has Raft.'),
         initialized: z.boolean().describe('A leader is known.'),
+        ready: z.boolean().describe('The mode is `raft` or `hybrid`, and a leader is known.'),
         is_leader: z.boolean(),
         leader_address: z.string().nullable(),
         should_use_raft: z.boolean().describe('Requests are decided by Raft.'),
@@ -104,12 +105,31 @@ const SWIM_RAFT = z
           .describe('Items of work.'),
         work_queue_size: COUNT.describe('Items that wait or are held.'),
         pending_jobs: COUNT.describe('Items that wait.'),
+        pending_work: COUNT.describe('Items that wait.'),
+        claimed_work: COUNT.describe('Items that a node holds.'),
       })
       .describe('Consensus by Raft.'),
+    http: z
+      .looseObject({
+        alive_peers: COUNT.describe('The same as `alive_peers` of the status.'),
+        leader_id: z.string().nullable(),
+      })
+      .describe('Peers and the leader.'),
+    bully: z
+      .looseObject({
+        passed_over: z
+          .record(z.string(), z.string())
+          .describe('On a leader in the mode `bully`: why each higher voter does not lead.'),
+      })
+      .describe('The preference for the highest node id.'),
     hybrid_status: z
       .looseObject({
         swim_fallback_active: z.boolean().describe('Membership does without SWIM for now.'),
-        raft_fallback_active: z.boolean().describe('Consensus does without Raft for now.'),
+        raft_fallback_active: z
+          .boolean()
+          .describe(
+            'The mode `hybrid` has found no leader in time; the highest voter stands first.',
+          ),
       })
       .describe('Whether a mode is replaced by another one.'),
   })

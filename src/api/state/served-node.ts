@@ -1,4 +1,5 @@
 /** The interface through which the API accesses its node. */
+import type { ConsensusConfig } from '../../config/consensus.ts';
 import type { SwimConfig } from '../../config/membership.ts';
 import type { Log } from '../../log/log.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -8,6 +9,7 @@ import type { Group } from '../../protocols/group/group.ts';
 import type { HostingStatus } from '../../protocols/hosting/groups.ts';
 import type { Fleet } from '../../protocols/fleet/fleet.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
+import type { LeaderPreference } from '../../protocols/raft/leader-preference.ts';
 import type { Gossip } from '../../protocols/swim/gossip.ts';
 import type { Invitation } from '../../protocols/swim/invitation.ts';
 import type { LoopStatus } from '../../base/loop.ts';
@@ -41,6 +43,7 @@ export interface Peering {
   /** The configured voters compared with the committed voters. Undefined if either list is empty. */
   readonly voterConfig: VoterConfig | undefined;
   readonly upgrade: UpgradeControl;
+  readonly preference: Pick<LeaderPreference, 'isFallingBack' | 'passedOver'>;
   /** Queries whether the leader of `main` accepts commands. Resolves to undefined if no leader responds. */
   leaderIntake(): Promise<Intake | undefined>;
   /** Accepts a peer connection over a websocket. Undefined if such connections are disabled. */
@@ -84,6 +87,7 @@ export interface ServedNode {
   /** Receives the heartbeats of fleet nodes. */
   readonly fleet: Pick<Fleet, 'report' | 'intervalMs' | 'loadOf'>;
   readonly swim: ServedSwim;
+  readonly consensus: ConsensusConfig;
   /** Undefined on a standalone node. */
   readonly peering: Peering | undefined;
   /**

@@ -18,6 +18,7 @@ import type { Config } from '../../config/config.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { type Member, type Members, type MembersAt, NO_MEMBERS } from '../../log/format/members.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
 import { Group } from '../../protocols/group/group.ts';
 import type {
   ClockReport,
@@ -34,6 +35,7 @@ import { startFoundedEngine } from '../../protocols/raft/founded-engine.ts';
 import type { ClusterJoiner } from '../../protocols/membership/cluster-joiner.ts';
 import { type Check, createCheckLoop } from '../../protocols/membership/checks.ts';
 import { type Intake, LeaderIntake } from '../../protocols/membership/leader-intake.ts';
+import { LeaderPreference } from '../../protocols/raft/leader-preference.ts';
 import { LeaderReason } from '../../protocols/membership/leader-reason.ts';
 import { PeerClocks } from '../../protocols/membership/peer-clocks.ts';
 import { RaftEngine } from '../../protocols/raft/raft-engine.ts';
@@ -85,6 +87,7 @@ export class ClusterRuntime {
   readonly #removalCheck: RemovalCheck;
   readonly #leaderReason: LeaderReason;
   readonly #leaderIntake: LeaderIntake;
+  readonly preference: LeaderPreference;
   /** Tracks the rules versions that the nodes support, and activates the next version. */
   readonly upgrade: Upgrade;
   /** The loop that runs the periodic checks, most of which exchange state with peers. */
@@ -127,6 +130,7 @@ export class ClusterRuntime {
         isDiskFull: options.log.usage().disk_level === 'reject',
       }),
     });
+    this.preference = this.#createPreference();
     const checks = [this.#removalCheck, this.#leaderReason, ...this.#backgroundChecks()];
     this.#checks = createCheckLoop([...checks, this.upgrade, ...options.checks], realClock);
   }
@@ -160,6 +164,8 @@ export class ClusterRuntime {
       random: () => this.#clocks.electionJitter(Math.random()),
       timing: timingOf(cluster),
       bounds: BOUNDS,
+      order: this.preference.order,
+      rules: () => (this.#main === undefined ? 1 : rulesInForce(this.#main.machine.tables)),
       exchange: this.#exchange,
       onTrace: (trace) => this.#onMainTrace(trace),
       onError: (error) => logger.warn({ group: start.group.id, err: error }, 'raft'),
@@ -316,6 +322,7 @@ export class ClusterRuntime {
         clock: realClock,
         onHandOver: (to) => logger.warn({ to }, 'handing_over_for_wrong_clock'),
       }),
+      this.preference,
       new AddressUpdate({ exchange, engine, self: () => this.#self() }),
       new KnownPeers({
         directory: config.dataDir,
@@ -324,6 +331,19 @@ export class ClusterRuntime {
       }),
       new SecondClusterGuard({ ...this.#options, exchange, engine, links: () => this.links() }),
     ];
+  }
+
+  #createPreference(): LeaderPreference {
+    const { config, logger } = this.#options;
+    return new LeaderPreference({
+      ...config.consensus,
+      nodeId: config.nodeId,
+      clock: this.#clocks,
+      exchange: this.#exchange,
+      engine: () => this.#engineOfMain,
+      tables: () => this.#main?.machine.tables,
+      onHandOver: (to, why) => logger.info({ to, why }, 'handing_over_by_preference'),
+    });
   }
 
   #removalCheckWith(exchange: Exchange): RemovalCheck {

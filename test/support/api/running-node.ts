@@ -121,6 +121,7 @@ export async function startNode(changes: NodeChanges = {}): Promise<RunningNode>
     loops: [{ name: 'main', loops: () => group.loops() }],
     fleet,
     swim: NO_GOSSIP,
+    consensus: { mode: 'raft', isChosen: false, leaseMs: 30_000, fallbackAfterMs: 10_000 } as const,
     peering: undefined,
     sections: {},
     isStopping: false,
