@@ -31,6 +31,7 @@ import { restart } from './log/restart.ts';
 import { snapshot } from './log/snapshot.ts';
 import { stats } from './work/stats.ts';
 import { http, stream } from './consensus/throughput.ts';
+import { voters } from './consensus/voters.ts';
 import { waking } from './consensus/waking.ts';
 import { machineLine, markdownReport, plainReport, type Report } from './harness/report.ts';
 
@@ -49,6 +50,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   claims,
   stats,
   ...FAILOVER,
+  voters,
   ...GOSSIP,
   roughNight,
   waking,
