@@ -18,7 +18,6 @@ import type { Config } from '../../config/config.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { type Member, type Members, type MembersAt, NO_MEMBERS } from '../../log/format/members.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
 import { Group } from '../../protocols/group/group.ts';
 import type {
   ClockReport,
@@ -165,7 +164,6 @@ export class ClusterRuntime {
       timing: timingOf(cluster),
       bounds: BOUNDS,
       order: this.preference.order,
-      rules: () => (this.#main === undefined ? 1 : rulesInForce(this.#main.machine.tables)),
       exchange: this.#exchange,
       onTrace: (trace) => this.#onMainTrace(trace),
       onError: (error) => logger.warn({ group: start.group.id, err: error }, 'raft'),

@@ -5,6 +5,7 @@
  * An operator can name only existing members, so a misspelled id cannot make the quorum harder to reach.
  */
 import type { Clock } from '../../base/time.ts';
+import type { GroupId } from '../../log/format/group.ts';
 import {
   includesMember,
   type Member,
@@ -32,7 +33,8 @@ export interface MembershipChangesOptions {
   readonly forwarding: () => Forwarder;
   readonly members: () => Members;
   readonly clock: Clock;
-  /** Returns the rules version in force. If undefined, the version does not limit the number of voters. */
+  readonly group?: GroupId;
+  /** Returns the rules version in force, which limits the number of voters of `main`. */
   readonly rules?: () => number;
   /** Returns a human-readable reason why the `leaving` nodes must not be removed, or undefined if they may be. */
   readonly objectionTo: (
@@ -179,9 +181,14 @@ export class MembershipChanges {
 
   /** Reports whether the change adds voters beyond the limit of an older build that may still be a member. */
   #needsUpgrade({ voters }: WantedMembers): boolean {
-    const { members, rules } = this.#options;
-    if (rules === undefined || rules() >= RULES_OF_VOTERS_MAX) return false;
-    return voters.length > Math.max(FORMER_VOTERS_MAX, members().voters.length);
+    const most = Math.max(FORMER_VOTERS_MAX, this.#options.members().voters.length);
+    return voters.length > most && this.#rulesOfMain < RULES_OF_VOTERS_MAX;
+  }
+
+  /** Other groups only take back members that `main` has recorded for them, so no version limits them. */
+  get #rulesOfMain(): number {
+    const { group, rules } = this.#options;
+    return group?.id === 'main' && rules !== undefined ? rules() : Number.POSITIVE_INFINITY;
   }
 
   /** The index of the current configuration entry. */

@@ -56,8 +56,6 @@ export interface RaftOptions {
   readonly timing: Timing;
   readonly bounds: Bounds;
   readonly order?: ElectionOrder | undefined;
-  /** Returns the rules version in force, which limits the number of voters. Only `main` sets it. */
-  readonly rules?: () => number;
   readonly exchange: Exchange;
   readonly sink: EngineSink;
   /** The index that the sink has already restored from a snapshot. */

@@ -8,7 +8,6 @@ import { Log } from '../../../../src/log/log.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
 import type { Retention } from '../../../../src/log/snapshots/retention.ts';
 import type { Projection } from '../../../../src/projections/machine/projection.ts';
-import { rulesInForce } from '../../../../src/projections/machine/rules.ts';
 import { GROUP_PROJECTIONS } from '../../../../src/projections/registry.ts';
 import { Group } from '../../../../src/protocols/group/group.ts';
 import type { EngineSink, StartEngine } from '../../../../src/protocols/engine.ts';
@@ -240,7 +239,6 @@ export class SimulatedNode {
       engine = await RaftEngine.start({
         ...this.#raft({ log, life, exchange, clocks }, start),
         order: preference.order,
-        rules: () => rulesInForce(main.machine.tables),
       });
       return engine;
     });
