@@ -41,6 +41,7 @@ import { QueueCalls, WorkCalls } from './work-calls.ts';
 import { WorkerChannel } from './worker-channel.ts';
 import { QueueWorker, type QueueWorkerParts, type WorkOptions } from './queue-worker.ts';
 import { TrainingCalls } from './training-calls.ts';
+import { ProofCalls } from './proof-calls.ts';
 import { WebhookCalls } from './webhook-calls.ts';
 
 const TIMEOUT_MS: Milliseconds = 30_000;
@@ -89,6 +90,8 @@ export class Client {
   readonly training: TrainingCalls;
   readonly webhooks: WebhookCalls;
   readonly log: LogCalls;
+  /** Signed checkpoints of the log, and proofs of its entries. */
+  readonly proofs: ProofCalls;
   /** Operator calls: node status, voters, leadership and upgrades. */
   readonly cluster: ClusterCalls;
   readonly #requests: Requests;
@@ -116,6 +119,7 @@ export class Client {
     this.training = new TrainingCalls(this.#calls);
     this.webhooks = new WebhookCalls(this.#calls);
     this.log = new LogCalls(this.#calls);
+    this.proofs = new ProofCalls(this.#calls);
     this.cluster = new ClusterCalls(this.#requests);
   }
 

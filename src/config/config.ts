@@ -25,6 +25,7 @@ import {
   type SettingValues,
 } from './settings.ts';
 import type { LogLevel } from './values.ts';
+import type { PrivateKey } from '../log/proofs/note.ts';
 import type { Retention } from '../log/snapshots/retention.ts';
 import type { Milliseconds } from '../base/time.ts';
 import type { Thresholds } from '../projections/training/training-table.ts';
@@ -70,6 +71,8 @@ export interface Config {
   readonly membership: MembershipConfig;
   readonly training: Thresholds;
   readonly webhooks: WebhookConfig;
+  /** If undefined, the node signs checkpoints with a key in its data directory. */
+  readonly checkpointKey: PrivateKey | undefined;
 }
 
 export interface WorkQueueLimits {
@@ -239,6 +242,7 @@ function buildConfig(values: SettingValues): Config {
     consensus: consensusOf(values),
     training: trainingOf(values),
     webhooks: webhooksOf(values),
+    checkpointKey: values.CHECKPOINT_KEY,
     membership: membershipOf(values),
   });
 }

@@ -29,6 +29,7 @@ import {
   shortDuration,
 } from './values.ts';
 import { TRAINING_SETTINGS } from './training.ts';
+import { CHECKPOINT_SETTINGS } from './checkpoints.ts';
 import { WEBHOOK_SETTINGS } from './webhooks.ts';
 
 export const PREFIX = 'QUORATE_';
@@ -177,6 +178,7 @@ export const SETTINGS = {
   ...MEMBERSHIP_SETTINGS,
   ...TRAINING_SETTINGS,
   ...WEBHOOK_SETTINGS,
+  ...CHECKPOINT_SETTINGS,
   REPAIR_FROM_PEERS: setting({
     comment:
       'Whether a cluster node that finds its data damaged sets the data aside and copies it again from the other nodes',

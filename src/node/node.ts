@@ -18,6 +18,8 @@ import { buildServer, useCertificate } from '../api/server/server.ts';
 import { OpenRequests } from '../api/server/open-requests.ts';
 import type { ServedNode } from '../api/state/served-node.ts';
 import { type ClientAccess, openClientAccess } from './services/client-access.ts';
+import { createCheckpoints } from './services/checkpoints.ts';
+import type { Checkpoints } from '../protocols/checkpoints/checkpoints.ts';
 import { ClusterRuntime } from './engines/raft.ts';
 import { assertNoConflict } from './engines/conflict-marker.ts';
 import type { Config } from '../config/config.ts';
@@ -73,6 +75,7 @@ export class Node {
   readonly #webhooks: WebhookService;
   readonly #thresholds: Loop;
   readonly #feed: LogFeed;
+  readonly #checkpoints: Checkpoints;
   #url = '';
   #stopping: Promise<void> | undefined;
   #fault: Error | undefined;
@@ -87,6 +90,7 @@ export class Node {
     });
     const exchange = parts.cluster?.groupDirectory;
     this.#fleetSide = new FleetService({ ...parts, exchange, url: () => this.#url });
+    this.#checkpoints = createCheckpoints({ ...parts, rpc: exchange });
     this.#webhooks = new WebhookService(parts);
     this.#thresholds = createThresholdsLoop(parts.main, parts.config.training);
     this.#feed = createLogFeed(parts, []);
@@ -154,6 +158,7 @@ export class Node {
     groups.start();
     this.#fleetSide.start();
     this.#webhooks.start();
+    this.#checkpoints.start();
     this.#thresholds.start().poke();
     this.#feed.start();
   }
@@ -204,6 +209,7 @@ export class Node {
     const unwatched = Promise.all([
       this.#fleetSide.stop(),
       this.#webhooks.stop(),
+      this.#checkpoints.stop(),
       this.#thresholds.stop(),
       this.#feed.stop(),
     ]);
@@ -253,10 +259,12 @@ export class Node {
         { name: 'cluster', loops: () => cluster?.loops() ?? [] },
         { name: 'fleet', loops: () => this.#fleetSide.loops() },
         { name: 'feed', loops: () => [this.#feed.status()] },
+        { name: 'checkpoints', loops: () => [this.#checkpoints.status()] },
         { name: 'events', loops: () => [this.#webhooks.status(), this.#thresholds.status()] },
       ],
       ...this.#fleetSide.served,
       consensus: this.#parts.config.consensus,
+      checkpoints: this.#checkpoints,
       peering: cluster,
       sections: { set_aside: () => listQuarantined(this.#parts.config.dataDir) },
       get isStopping(): boolean {

@@ -14,7 +14,7 @@ const ORDER = `
   projections/webhooks projections/training projections/groups projections projections/history projections/why
   protocols protocols/transport protocols/membership protocols/catch-up protocols/solo protocols/raft/core
   protocols/raft protocols/group protocols/hosting protocols/swim/core protocols/swim protocols/fleet
-  protocols/upgrade protocols/webhooks
+  protocols/upgrade protocols/webhooks protocols/checkpoints
   config
   api/wire api/responses api/state api/validation api/access api/metrics api/endpoint api/stream api/openapi
   api/admin api/routes api/compat api/page/browser api/page/browser/views api/page api/server

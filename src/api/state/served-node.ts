@@ -6,6 +6,7 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { BatchReport } from '../../log/write/usage.ts';
 import type { GroupRow } from '../../projections/groups/group-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
+import type { Checkpoints } from '../../protocols/checkpoints/checkpoints.ts';
 import type { HostingStatus } from '../../protocols/hosting/groups.ts';
 import type { Fleet } from '../../protocols/fleet/fleet.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
@@ -88,6 +89,7 @@ export interface ServedNode {
   readonly fleet: Pick<Fleet, 'report' | 'intervalMs' | 'loadOf'>;
   readonly swim: ServedSwim;
   readonly consensus: ConsensusConfig;
+  readonly checkpoints: Pick<Checkpoints, 'treeOf' | 'publicKey'>;
   /** Undefined on a standalone node. */
   readonly peering: Peering | undefined;
   /**

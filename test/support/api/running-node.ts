@@ -16,6 +16,8 @@ import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { Group } from '../../../src/protocols/group/group.ts';
 import { Fleet } from '../../../src/protocols/fleet/fleet.ts';
 import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
+import { Checkpoints } from '../../../src/protocols/checkpoints/checkpoints.ts';
+import { derivePrivateKey } from '../../../src/log/proofs/note.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 
 export { until } from '../condition.ts';
@@ -106,6 +108,17 @@ export async function startNode(changes: NodeChanges = {}): Promise<RunningNode>
     loadMax: 80,
     onError: (error) => faults.push(error as Error),
   });
+  const checkpoints = new Checkpoints({
+    log,
+    clock,
+    dataDir: directory,
+    main: group,
+    groups: { inMemory: () => undefined, group: () => Promise.resolve(undefined) },
+    rpc: undefined,
+    key: () => Promise.resolve(derivePrivateKey('test', Buffer.alloc(32))),
+    yieldTurn: () => setImmediate(),
+    onError: (error) => faults.push(error as Error),
+  });
   const node = {
     nodeId: 'n1',
     version: '0.0.0-test',
@@ -120,6 +133,7 @@ export async function startNode(changes: NodeChanges = {}): Promise<RunningNode>
     hosting: undefined,
     loops: [{ name: 'main', loops: () => group.loops() }],
     fleet,
+    checkpoints,
     swim: NO_GOSSIP,
     consensus: { mode: 'raft', isChosen: false, leaseMs: 30_000, fallbackAfterMs: 10_000 } as const,
     peering: undefined,
@@ -137,6 +151,7 @@ export async function startNode(changes: NodeChanges = {}): Promise<RunningNode>
   const stop = async (): Promise<void> => {
     node.isStopping = true;
     await server.close();
+    await checkpoints.stop();
     await group.stop();
     await log.close();
     await rm(directory, { recursive: true, force: true });
