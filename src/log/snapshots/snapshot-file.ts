@@ -428,17 +428,19 @@ export interface SnapshotLimits {
   readonly newest: number;
   /** The total size limit for older snapshots, in bytes. The snapshots that are kept are spread evenly over the log. */
   readonly historyBytes: number;
+  /** The last trimmed index. The log does not continue the snapshots below it, so they are deleted first. Default: 0. */
+  readonly floor?: number;
 }
 
 /** Returns the older snapshots that must be deleted to stay within `historyBytes`. */
 export function selectSurplus<Snapshot extends Sized>(
   newestFirst: readonly Snapshot[],
-  { newest, historyBytes }: SnapshotLimits,
+  { newest, historyBytes, floor = 0 }: SnapshotLimits,
 ): readonly Snapshot[] {
   const history = newestFirst.slice(newest);
   const removed: Snapshot[] = [];
   while (totalBytes(history) > historyBytes)
-    removed.push(...history.splice(pickEviction(history), 1));
+    removed.push(...history.splice(pickEviction(history, floor), 1));
   return removed;
 }
 
@@ -447,9 +449,11 @@ function totalBytes(snapshots: readonly Sized[]): number {
 }
 
 /**
- * Returns the position of the snapshot whose neighbours are closest together. Deleting it leaves the most even spacing.
+ * Returns the position of the oldest snapshot if it is below the floor. Otherwise returns the position of the snapshot
+ * whose neighbours are closest together, because deleting it leaves the most even spacing.
  */
-function pickEviction(newestFirst: readonly Sized[]): number {
+function pickEviction(newestFirst: readonly Sized[], floor: number): number {
+  if (newestFirst.some(({ index }) => index < floor)) return newestFirst.length - 1;
   const gaps = newestFirst.map((_, position) => gapWithout(newestFirst, position));
   return gaps.indexOf(Math.min(...gaps));
 }

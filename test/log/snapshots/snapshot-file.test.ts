@@ -173,6 +173,12 @@ describe('keeping snapshots', () => {
     expect(kept[4]).toBeLessThanOrEqual(70);
   });
 
+  test('snapshots that the trimmed log does not continue are deleted first', async () => {
+    const snapshots = await storeOf(12);
+    await snapshots.keep({ newest: 3, historyBytes: 400, floor: 60 });
+    expect(await indices(snapshots)).toEqual([120, 110, 100, 90, 80, 70, 60]);
+  });
+
   test('a received copy goes when a newer one is finished, what is yet to be installed stays', async () => {
     const directory = await temporaryDirectory();
     const snapshots = new SnapshotStore(directory, MAIN);
