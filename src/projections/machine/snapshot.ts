@@ -299,7 +299,7 @@ export async function restoreSnapshot(
 type RowsMessage = readonly [place: number, rows: readonly (readonly unknown[])[]];
 
 /** Consumes the messages of a snapshot in order: manifest, rows, roots. */
-class SnapshotRestorer {
+export class SnapshotRestorer {
   readonly #machine: Machine;
   readonly #messages = new MessageSplitter();
   #manifest: SnapshotManifest | undefined;
