@@ -1,6 +1,7 @@
 /** Shared request helpers for the typed client methods: commands, reads, paged lists and their options. */
 import { checkOptions } from './checks.ts';
 import type { Call, CallOptions, CommandCall, Requests } from './requests.ts';
+import { type PastOptions, pastQuery } from './past.ts';
 import { QuorateError } from './errors.ts';
 import type { Shortcut } from './shortcut.ts';
 import type { Page, Written } from './types.ts';
@@ -28,6 +29,15 @@ export interface ReadOptions extends CallOptions {
   readonly consistency?: 'linearizable' | 'local' | undefined;
   /** Makes the serving node wait until it has applied this index. */
   readonly minIndex?: number | undefined;
+  /**
+   * Reads the state after this entry. The call goes on while the node rebuilds that state, for up to nine minutes unless
+   * the call has its own `timeoutMs`.
+   */
+  readonly at?: number | undefined;
+  /** Like `at`, for a time. A number is in milliseconds since 1970. */
+  readonly atTime?: Date | number | undefined;
+  /** Called about once a second while the node rebuilds the past. */
+  readonly onProgress?: PastOptions['onProgress'];
 }
 
 export interface ListOptions extends ReadOptions {
@@ -117,8 +127,29 @@ export class Calls {
 
   async read<Answer>(
     path: string,
-    { consistency, minIndex, waitMs, ...options }: ReadOptions & Pick<Call, 'waitMs'> = {},
+    { at, atTime, onProgress, ...options }: ReadOptions & Pick<Call, 'waitMs'> = {},
     query: Query = {},
+  ): Promise<Answer> {
+    if ([at, atTime].every((given) => given === undefined))
+      return this.#readPresent(path, options, query);
+    return this.readPast(path, { ...options, onProgress }, { ...query, ...pastQuery(at, atTime) });
+  }
+
+  /** Reads a path whose query names an index or a time, and waits while the node rebuilds that state. */
+  async readPast<Answer>(
+    path: string,
+    { consistency, minIndex, onProgress, ...options }: ReadOptions,
+    query: Query,
+  ): Promise<Answer> {
+    checkOptions(options, OPTIONS);
+    const asked = { group: this.#group, ...query, consistency, min_index: minIndex };
+    return this.#requests.past({ method: 'GET', path, query: asked }, { ...options, onProgress });
+  }
+
+  async #readPresent<Answer>(
+    path: string,
+    { consistency, minIndex, waitMs, ...options }: ReadOptions & Pick<Call, 'waitMs'>,
+    query: Query,
   ): Promise<Answer> {
     checkOptions(options, OPTIONS);
     const asked = { group: this.#group, ...query, consistency, min_index: minIndex };
@@ -131,11 +162,11 @@ export class Calls {
   /** Reads the binary representation of a path. */
   async bytes(
     path: string,
-    { consistency, minIndex, ...options }: ReadOptions = {},
+    { consistency, minIndex, at, atTime, ...options }: ReadOptions = {},
     query: Query = {},
   ): Promise<Buffer> {
     const headers = { accept: 'application/octet-stream' };
-    const asked = { ...query, consistency, min_index: minIndex };
+    const asked = { ...query, ...pastQuery(at, atTime), consistency, min_index: minIndex };
     const call = { method: 'GET', path, query: asked, headers } as const;
     const { body } = await this.#requests.reply(call, options);
     return Buffer.from(body);

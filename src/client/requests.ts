@@ -16,6 +16,7 @@ import type { Milliseconds } from '../base/time.ts';
 import type { Addresses } from './addresses.ts';
 import { QuorateError } from './errors.ts';
 import { toQuorateError } from './failures.ts';
+import { awaitPast, type PastOptions } from './past.ts';
 import type { Shortcut } from './shortcut.ts';
 import { isTransient } from './retry-policy.ts';
 import { Session, type Ticket, type TicketRequest } from './session.ts';
@@ -115,6 +116,13 @@ export class Requests {
   /** Like `reply`, but returns the JSON body of the response. */
   async json<Answer>(call: Call, options: CallOptions = {}): Promise<Answer> {
     return this.#run(new RetryingCall(call, options, this.#options), this.#jsonOverHttp) as Answer;
+  }
+
+  /** Like `json`, but repeats the request while the node rebuilds the past. */
+  async past<Answer>(call: Call, options: PastOptions): Promise<Answer> {
+    return awaitPast(this.#options.environment.clock, options, (query, attempt) =>
+      this.json({ ...call, query: { ...call.query, ...query } }, attempt),
+    );
   }
 
   /** Like `json`, but prefers the websocket. */

@@ -6,9 +6,10 @@
  * retries are left to the client, because only the client tracks whether a command may have been applied.
  */
 import type { Command } from 'commander';
-import { type CallOptions, type Client, connect, QuorateError } from '../../client/client.ts';
+import { type Client, connect, QuorateError, type ReadOptions } from '../../client/client.ts';
 import { realEnvironment } from '../../client/environment.ts';
 import { isNeverSent } from '../../client/failures.ts';
+import { assert } from '../../base/assert.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { type Problem, type ProblemCode, PROBLEMS } from '../../api/wire/problem.ts';
 import { CommandError, EXIT } from './exit.ts';
@@ -21,6 +22,8 @@ import {
 } from './declare.ts';
 import type { Invocation, Screen } from './screen.ts';
 import { readAddress, readToken, unreachableError } from './node-address.ts';
+import { addPastOptions, type PastFlags, wantsPast } from './past-options.ts';
+import { inPast } from './past-service.ts';
 import { refusalError } from './refusal.ts';
 import type { Report } from './report.ts';
 
@@ -29,12 +32,18 @@ const TIMEOUT_MS: Milliseconds = 15_000;
 /** The timeout of a single request to one node. Long logs are fetched in several requests. */
 const REQUEST_TIMEOUT_MS: Milliseconds = 30_000;
 
+/** The client needs an address, although nothing is sent to it. */
+const DIRECTORY_URL = 'http://directory.invalid';
+
 export interface Service {
   readonly client: Client;
   /** Options to pass to every call. Their signal aborts the call if no node is reachable. */
-  readonly call: CallOptions;
+  readonly call: Pick<
+    ReadOptions,
+    'signal' | 'timeoutMs' | 'retry' | 'at' | 'atTime' | 'onProgress'
+  >;
   readonly screen: Screen;
-  /** The start time of the command, in ms since the epoch. */
+  /** The start time of the command, or with `--at` the time of that state, in ms since the epoch. */
   readonly now: number;
 }
 
@@ -45,20 +54,40 @@ export interface CommandContext {
 
 /**
  * Sets `act` as the command's action. `act` receives the service connection, the options and the arguments. Also adds
- * the connection options and the output format option.
+ * the connection options, the output format option, and `--at` if the command reads tables.
  */
 export function setServiceAction<Options, Words extends readonly unknown[] = []>(
   command: Command,
   { invocation, ends }: CommandContext,
   act: (service: Service, options: Options & ConnectionFlags, ...words: Words) => Promise<Report>,
 ): Command {
-  return addConnectionOptions(command, invocation).action(() => {
-    const options = command.opts<Options & ConnectionFlags & OutputFlags>();
+  return addConnectionOptions(addPastOptions(command), invocation).action(() => {
+    const options = command.opts<Options & ConnectionFlags & OutputFlags & PastFlags>();
     // The cast is safe because commander has parsed the arguments as declared.
     const words = command.processedArgs as unknown as Words;
-    const report = withService(invocation, options, (service) => act(service, options, ...words));
+    const run = (service: Service): Promise<Report> => act(service, options, ...words);
+    const report = wantsPast(command)
+      ? withServiceOrDirectory(invocation, options, (service) => inPast(service, options, run))
+      : withService(invocation, options, run);
     return ends(awaitAndPrint(invocation, options, report));
   });
+}
+
+/** Like `withService`, but with `--data-dir` the directory of a stopped node answers the reads. */
+export async function withServiceOrDirectory<Result>(
+  invocation: Invocation,
+  { dataDir, group = 'main', ...asking }: ConnectionFlags & PastFlags,
+  work: (service: Service) => Promise<Result>,
+): Promise<Result> {
+  if (dataDir === undefined) return withService(invocation, asking, work);
+  assert(invocation.openDirectory !== undefined, 'the program can open directories');
+  const directory = await invocation.openDirectory(dataDir, group);
+  const connection = new Connection({ url: [DIRECTORY_URL] }, (url) => directory.fetch(url));
+  try {
+    return await use(invocation, connection, work);
+  } finally {
+    await directory.close();
+  }
 }
 
 /** Like `withService`, but without retries, which would hide the first response of the node. */
@@ -77,11 +106,18 @@ export function withNode<Result>(
  * @throws CommandError if a request fails or is rejected.
  */
 export async function withService<Result>(
-  { screen }: Invocation,
+  invocation: Invocation,
   asking: ConnectionFlags,
   work: (service: Service) => Promise<Result>,
 ): Promise<Result> {
-  const connection = new Connection(asking);
+  return use(invocation, new Connection(asking), work);
+}
+
+async function use<Result>(
+  { screen }: Invocation,
+  connection: Connection,
+  work: (service: Service) => Promise<Result>,
+): Promise<Result> {
   try {
     const { client, call } = connection;
     return await work({ client, call, screen, now: Date.now() });
@@ -90,9 +126,11 @@ export async function withService<Result>(
   }
 }
 
+type InProcess = (url: URL) => Promise<Response>;
+
 class Connection implements Pick<Service, 'client' | 'call'> {
   readonly client: Client;
-  readonly call: CallOptions;
+  readonly call: Service['call'];
   readonly #count: number;
   readonly #gone = new AbortController();
   /** The addresses that refused the connection, each with the error. */
@@ -100,8 +138,11 @@ class Connection implements Pick<Service, 'client' | 'call'> {
   #sent: unknown;
   #wasConnected = false;
 
-  constructor({ url, token }: ConnectionFlags) {
-    const environment = { fetch: this.#fetch.bind(this) };
+  /** @param inProcess answers the requests instead of a node */
+  constructor({ url, token }: ConnectionFlags, inProcess?: InProcess) {
+    const environment = {
+      fetch: inProcess === undefined ? this.#fetch.bind(this) : this.#withoutRetry(inProcess),
+    };
     const urls = url.map(readAddress);
     this.client = connect(urls, { token: readToken(token), timeoutMs: TIMEOUT_MS, environment });
     this.call = { signal: this.#gone.signal };
@@ -128,6 +169,15 @@ class Connection implements Pick<Service, 'client' | 'call'> {
       this.#note(new URL(url).origin, error);
       throw error;
     }
+  }
+
+  /** The client would take an error for a network failure, and try again. */
+  #withoutRetry(inProcess: InProcess): typeof fetch {
+    return (url) =>
+      inProcess(new URL(url)).catch((error: unknown) => {
+        this.#gone.abort(error);
+        throw error;
+      });
   }
 
   #note(origin: string, error: unknown): void {

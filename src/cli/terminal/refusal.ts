@@ -10,7 +10,7 @@ export type Refusal = Pick<Problem, 'code' | 'detail'> & Partial<Problem>;
  * Codes that have a retryable 5xx status but do not mean that the node is unreachable. With `unknown-group`, the node
  * responded that it has no such group.
  */
-const DEFINITE_CODES: ReadonlySet<ProblemCode> = new Set(['unknown-group']);
+const DEFINITE_CODES: ReadonlySet<ProblemCode> = new Set(['unknown-group', 'past-unavailable']);
 
 /** Advice for command-line users, by problem code. */
 const ADVICE: Readonly<Partial<Record<ProblemCode, readonly string[]>>> = {

@@ -99,7 +99,15 @@ export class Screen {
 
 // The context that every command receives in addition to its options.
 
+/** The directory of a stopped node, which answers reads of tables as a node would. */
+export interface OpenedDirectory {
+  fetch(url: URL): Promise<Response>;
+  close(): Promise<void>;
+}
+
 export interface Invocation {
   readonly screen: Screen;
   readonly env: NodeJS.ProcessEnv;
+  /** Opens the log of a group for `--data-dir`. */
+  readonly openDirectory?: (directory: string, group: string) => Promise<OpenedDirectory>;
 }
