@@ -8,7 +8,7 @@ import { VERSION } from '../base/version.ts';
 import { addCompletion } from './completion.ts';
 import type { ExitCallback } from './terminal/declare.ts';
 import { describeFailure, EXIT, type Exit } from './terminal/exit.ts';
-import { type Invocation, Screen, type Streams } from './terminal/screen.ts';
+import { type Invocation, type OpenedDirectory, Screen, type Streams } from './terminal/screen.ts';
 import { applyValueRules } from './terminal/value-rules.ts';
 
 type Declare = (program: Command, invocation: Invocation, ends: ExitCallback) => void;
@@ -38,6 +38,7 @@ const FAMILIES: readonly Family[] = [
   [['token'], async () => (await import('./node/token.ts')).addTokenCommands],
   [['status'], async () => (await import('./cluster/status-command.ts')).addStatus],
   [['log'], async () => (await import('./log/commands.ts')).addLogCommands],
+  [['diff'], async () => (await import('./service/diff.ts')).addDiffCommand],
   [['backup', 'restore'], async () => (await import('./backup/commands.ts')).addBackupCommands],
   [['probe'], async () => (await import('./node/commands.ts')).addProbe],
   [['config'], async () => (await import('./node/commands.ts')).addConfig],
@@ -54,11 +55,15 @@ Exit codes:
   74  disk full or failing
   78  wrong configuration`;
 
+async function openDirectory(directory: string, group: string): Promise<OpenedDirectory> {
+  return (await import('./log/directory-service.ts')).DirectoryService.open(directory, group);
+}
+
 /** Runs the command line `words`, and returns the exit code. */
 export async function run(words: readonly string[], streams: Streams): Promise<Exit> {
   const screen = new Screen(streams);
   try {
-    return await parseAndRun(words, { screen, env: streams.env });
+    return await parseAndRun(words, { screen, env: streams.env, openDirectory });
   } catch (error) {
     // Commander has printed the reason.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.fine : EXIT.usage;

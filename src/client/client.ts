@@ -33,6 +33,7 @@ import {
 } from './requests.ts';
 import { ResultFiles } from './result-files.ts';
 import { NodeCalls } from './node-calls.ts';
+import { PastCalls } from './past-calls.ts';
 import { readMessages, type StreamAddress } from './stream.ts';
 import { type SubscribeOptions, followLog } from './subscription.ts';
 import { jsonOverHttp } from './transport.ts';
@@ -92,6 +93,8 @@ export class Client {
   readonly log: LogCalls;
   /** Signed checkpoints of the log, and proofs of its entries. */
   readonly proofs: ProofCalls;
+  /** Compares states of the past. To read one, pass `at` or `atTime` to any read. */
+  readonly past: PastCalls;
   /** Operator calls: node status, voters, leadership and upgrades. */
   readonly cluster: ClusterCalls;
   readonly #requests: Requests;
@@ -120,6 +123,7 @@ export class Client {
     this.webhooks = new WebhookCalls(this.#calls);
     this.log = new LogCalls(this.#calls);
     this.proofs = new ProofCalls(this.#calls);
+    this.past = new PastCalls(this.#calls);
     this.cluster = new ClusterCalls(this.#requests);
   }
 
@@ -222,6 +226,8 @@ export type { WorkOptions } from './queue-worker.ts';
 export type { Training, TrainingReport, TrainingSetup } from './training-calls.ts';
 export type { Webhook, WebhookSetup } from './webhook-calls.ts';
 export type { WaitReason, WorkExplanation } from '../projections/why/explanation.ts';
+export type { PastProgress } from './past.ts';
+export type { Diff, DiffRange, RowChange } from './past-calls.ts';
 export type { Measuring } from './measuring.ts';
 export type { SubscribeOptions } from './subscription.ts';
 export type { HeldJob, HeldLock } from './area-calls.ts';

@@ -37,6 +37,7 @@ import type { Groups } from '../protocols/hosting/groups.ts';
 import type { Loop } from '../base/loop.ts';
 import { NewHistories } from './new-histories.ts';
 import { hostGroups, type MainParts, openMain, putQueueLimits } from './node-groups.ts';
+import { createPastReader } from './services/past.ts';
 import { realClock } from '../base/real-clock.ts';
 import { createThresholdsLoop } from './services/training-thresholds.ts';
 import type { LogFeed } from '../protocols/group/log-feed.ts';
@@ -76,6 +77,7 @@ export class Node {
   readonly #thresholds: Loop;
   readonly #feed: LogFeed;
   readonly #checkpoints: Checkpoints;
+  readonly #past: ServedNode['past'];
   #url = '';
   #stopping: Promise<void> | undefined;
   #fault: Error | undefined;
@@ -95,6 +97,7 @@ export class Node {
     this.#thresholds = createThresholdsLoop(parts.main, parts.config.training);
     this.#feed = createLogFeed(parts, []);
     parts.main.snapshots.holdLog(() => this.#feed.held());
+    this.#past = createPastReader(parts.config.pastBytes, parts.logger);
     this.#servedNode = this.#served();
     this.#server = buildServer(this.#servedNode, {
       logger: httpLogger(parts.logger),
@@ -202,6 +205,7 @@ export class Node {
   async #stop(): Promise<void> {
     const { log, main, groups, config, logger, cluster, clients } = this.#parts;
     clients.stop();
+    await this.#past?.stop();
     const server = this.#server;
     const cut = setTimeout(() => server.server.closeAllConnections(), config.stopTimeoutMs);
     const closed = server.close().catch((error: unknown) => logger.warn({ error }, 'close_failed'));
@@ -265,6 +269,7 @@ export class Node {
       ...this.#fleetSide.served,
       consensus: this.#parts.config.consensus,
       checkpoints: this.#checkpoints,
+      past: this.#past,
       peering: cluster,
       sections: { set_aside: () => listQuarantined(this.#parts.config.dataDir) },
       get isStopping(): boolean {

@@ -16,7 +16,7 @@ const ORDER = `
   protocols/raft protocols/group protocols/hosting protocols/swim/core protocols/swim protocols/fleet
   protocols/upgrade protocols/webhooks protocols/checkpoints
   config
-  api/wire api/responses api/state api/validation api/access api/metrics api/endpoint api/stream api/openapi
+  api/wire api/responses api/past api/state api/validation api/access api/metrics api/endpoint api/stream api/openapi
   api/admin api/routes api/compat api/page/browser api/page/browser/views api/page api/server
   node/engines node/services node
   client

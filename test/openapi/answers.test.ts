@@ -193,6 +193,7 @@ const NODE: readonly Step[] = [
   ['GET', '/v1/session'],
   ['POST', '/v1/session', { token: 'any' }],
   ['DELETE', '/v1/session'],
+  ['GET', '/v1/diff?from=1'],
 ];
 
 /** `test/api/source` asks the others. */

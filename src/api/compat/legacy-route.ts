@@ -23,6 +23,7 @@ import {
   type Reply,
   type RequestContext,
 } from '../endpoint/endpoint.ts';
+import { withPast } from '../endpoint/past.ts';
 import { readBody, readPart, type Read, combineParts } from '../endpoint/request.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -81,18 +82,23 @@ export function legacyRoute<const Shape extends z.ZodRawShape = Record<string, z
   const { fields, writes, isQueried, reply, ...row } = { ...PLAIN, ...spec };
   const hasBody = spec.method === 'POST' && !isQueried;
   const parts = partsOf(spec.path, fields, hasBody);
-  return {
+  const route = withPast({
     ...row,
     ...parts,
-    reply: async (serving, incoming) => {
+    reply: (serving, incoming) => {
       const obstacle = writes ? rejectUnintendedRequest(incoming) : undefined;
-      if (obstacle !== undefined) return addLegacyErrorFields(serving, obstacle);
+      if (obstacle !== undefined) return obstacle;
       const sent = parseFields(parts, incoming);
-      if (sent.kind === 'problem') return addLegacyErrorFields(serving, refusal(sent.problem));
+      if (sent.kind === 'problem') return refusal(sent.problem);
       // The cast is safe because the parsed parts together contain exactly the fields of the spec.
-      const asked = { serving, incoming, sent: sent.values } as unknown as LegacyRequest<Shape>;
-      return addLegacyErrorFields(serving, await reply(asked));
+      return reply({ serving, incoming, sent: sent.values } as unknown as LegacyRequest<Shape>);
     },
+  });
+  return {
+    ...row,
+    ...route,
+    reply: async (serving, incoming) =>
+      addLegacyErrorFields(serving, await route.reply(serving, incoming)),
   };
 }
 

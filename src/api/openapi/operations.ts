@@ -45,7 +45,7 @@ export const AREAS: readonly Area[] = [
   {
     name: 'Log',
     description: 'Committed entries with their outcomes, as pages or as a stream.',
-    paths: /^\/v1\/(log|tlog|groups|stream)/,
+    paths: /^\/v1\/(log|tlog|diff|groups|stream)/,
   },
   {
     name: 'Cluster',

@@ -100,9 +100,8 @@ const ENDPOINTS: readonly Endpoint[] = [
     params: { work_id: IDENTIFIER },
     consistency: 'linearizable',
     problems: ['not-found'],
-    reply: ({ serving, group, params: { work_id }, query: asked }) => {
-      // The claims that wait on this node say nothing about the past.
-      const claims = 'at' in asked || 'at_time' in asked ? [] : serving.claims.claims();
+    reply: ({ serving, group, params: { work_id } }) => {
+      const claims = serving.claims.claims();
       const explanation = explainWork(group.machine.tables, now(group), work_id, claims);
       return explanation === undefined
         ? notFound(

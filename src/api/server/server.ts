@@ -45,11 +45,13 @@ import {
   type ServerContext,
 } from '../endpoint/endpoint.ts';
 import { withMachineRights } from '../endpoint/machine-routes.ts';
+import { withPast } from '../endpoint/past.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { JOBS } from '../routes/jobs.ts';
 import { LOCKS } from '../routes/locks.ts';
 import { LOG } from '../routes/log.ts';
 import { DC_JOBS } from '../routes/dc-jobs.ts';
+import { DIFF } from '../routes/diff.ts';
 import { SNAPSHOT } from '../admin/snapshot.ts';
 import { createDocsEndpoints } from '../openapi/openapi.ts';
 import { PEERS_PATH, servePeers } from './peers.ts';
@@ -123,6 +125,7 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
   ...LOCKS,
   ...COMMANDS,
   ...LOG,
+  DIFF,
   ...SNAPSHOT,
   ...RAFT,
   ...NODES,
@@ -133,7 +136,7 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
 
 /** All endpoints, in documentation order. The legacy endpoints ignore unknown fields. */
 export const ENDPOINTS: readonly Endpoint[] = [
-  ...OWN_ENDPOINTS.map(withStrictChecks).map(withMachineRights),
+  ...OWN_ENDPOINTS.map(withStrictChecks).map(withMachineRights).map(withPast),
   ...LEGACY_ENDPOINTS,
   ...PAGE,
 ];
@@ -150,7 +153,7 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
   acceptJson(server);
   guard(server, node, access);
   measure(server, metrics);
-  const served = [...ENDPOINTS, exposition(metrics)];
+  const served = [...ENDPOINTS, withPast(exposition(metrics))];
   const streams = new Streams({
     node,
     metrics,

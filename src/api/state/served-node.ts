@@ -18,6 +18,7 @@ import type { ClockReport, ElectionReport, Removal } from '../../protocols/engin
 import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { Upgrade } from '../../protocols/upgrade/upgrade.ts';
 import type { VoterConfig } from '../../protocols/membership/voter-list.ts';
+import type { PastReader } from '../past/past-reader.ts';
 import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
 
 /**
@@ -90,6 +91,8 @@ export interface ServedNode {
   readonly swim: ServedSwim;
   readonly consensus: ConsensusConfig;
   readonly checkpoints: Pick<Checkpoints, 'treeOf' | 'publicKey'>;
+  /** Serves reads with `?at=`. Undefined if they are turned off. */
+  readonly past?: PastReader | undefined;
   /** Undefined on a standalone node. */
   readonly peering: Peering | undefined;
   /**

@@ -304,7 +304,8 @@ export class Snapshots {
   async #tidy({ at_index: index, by }: FinishedSnapshot): Promise<void> {
     if (by !== this.#generation) return;
     const { log, group, historyBytes } = this.#options;
-    await log.snapshots(group).keep({ newest: NEWEST_KEPT, historyBytes });
+    const { index: floor } = log.floor(group);
+    await log.snapshots(group).keep({ newest: NEWEST_KEPT, historyBytes, floor });
     await this.#trim(index);
   }
 

@@ -165,6 +165,21 @@ const WAYS: Partial<Record<ProblemCode, Way>> = {
     ask: (ask) => ask.get('/v1/groups'),
   },
   behind: { ask: (ask) => ask.get('/v1/work/w?min_index=1000&timeout=1ms') },
+  'past-not-ready': {
+    ask: async (ask, { group, log }) => {
+      await work(ask, 'w');
+      let goOn = (): void => undefined;
+      const stalled = new Promise<[]>((resolve) => (goOn = () => resolve([])));
+      const store = log.snapshots(group.id);
+      vi.spyOn(store, 'list').mockReturnValueOnce(stalled);
+      vi.spyOn(log, 'snapshots').mockReturnValueOnce(store);
+      return ask.get('/v1/work/w?at=1&timeout=1ms').finally(() => goOn());
+    },
+  },
+  'past-unavailable': {
+    changes: { served: { past: undefined } },
+    ask: (ask) => ask.get('/v1/work?at=1'),
+  },
   recovering: {
     changes: { mayFail: true },
     ask: async (ask, node) => {

@@ -8,7 +8,9 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance } from 'fastify';
 import type { Access } from '../../../src/api/access/access.ts';
-import { buildServer } from '../../../src/api/server/server.ts';
+import { PastReader } from '../../../src/api/past/past-reader.ts';
+import { buildServer, ENDPOINTS } from '../../../src/api/server/server.ts';
+import { localView, ViewHost } from '../../../src/api/server/view-host.ts';
 import type { ServedNode } from '../../../src/api/state/served-node.ts';
 import { Log } from '../../../src/log/log.ts';
 import type { BatchReport } from '../../../src/log/write/usage.ts';
@@ -68,6 +70,10 @@ const TIME_OUT_MS = 5_000;
 /** As the real clock, but for time-outs: those are minutes. */
 function afterLong(delay: number, task: () => void): () => void {
   return realClock.after(delay < TIME_OUT_MS ? delay : Math.max(delay, PATIENCE_MS), task);
+}
+
+function startView() {
+  return Promise.resolve(localView(new ViewHost(ENDPOINTS)));
 }
 
 export async function startNode(changes: NodeChanges = {}): Promise<RunningNode> {
@@ -136,6 +142,7 @@ export async function startNode(changes: NodeChanges = {}): Promise<RunningNode>
     checkpoints,
     swim: NO_GOSSIP,
     consensus: { mode: 'raft', isChosen: false, leaseMs: 30_000, fallbackAfterMs: 10_000 } as const,
+    past: new PastReader({ clock: patient, startView }),
     peering: undefined,
     sections: {},
     isStopping: false,
@@ -150,6 +157,7 @@ export async function startNode(changes: NodeChanges = {}): Promise<RunningNode>
   let stopped: Promise<void> | undefined;
   const stop = async (): Promise<void> => {
     node.isStopping = true;
+    await node.past?.stop();
     await server.close();
     await checkpoints.stop();
     await group.stop();
