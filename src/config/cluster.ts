@@ -5,10 +5,15 @@
  * is not a loopback address, nodes must authenticate with the cluster secret or a certificate.
  */
 import type { Milliseconds } from '../base/time.ts';
-import { isLoopback, parseAddress, type Target } from '../protocols/transport/address.ts';
+import {
+  formatEndpoint,
+  isLoopback,
+  parseAddress,
+  type Target,
+} from '../protocols/transport/address.ts';
 import { SETTINGS, type SettingValues } from './settings.ts';
 import type { SettingError } from './sources.ts';
-import { type ConfiguredPeer, RAFT_PORT } from './values.ts';
+import { type ConfiguredPeer, hasScheme, RAFT_PORT } from './values.ts';
 
 export interface ClusterConfig {
   readonly host: string;
@@ -24,9 +29,13 @@ export interface ClusterConfig {
   readonly tls: TlsFiles | undefined;
   /** The nodes in PEERS, excluding this node. */
   readonly peers: readonly ConfiguredPeer[];
-  /** The initial voters of a new cluster. */
+  /** The websocket addresses of the nodes that PEERS names without an id. */
+  readonly seeds: readonly string[];
+  /** Whether the public addresses of a peer are dialled before its private ones. */
+  readonly preferPublic: boolean;
+  /** The initial voters of a new cluster. Unless `saysVoters` is true, the seeds vote as well. */
   readonly voters: readonly string[];
-  /** True if PEERS or P2P_VOTERS is set. A node with only RAFT_PORT or JOIN has no explicit voters. */
+  /** True if P2P_VOTERS is set, or PEERS with all ids. A node with only RAFT_PORT or JOIN has no explicit voters. */
   readonly saysVoters: boolean;
   readonly join: readonly string[];
   /** Timer resolution. Raft timers fire at the next multiple of this value. */
@@ -65,6 +74,8 @@ function membership(values: SettingValues): ClusterConfig {
     formerSecret: values.CLUSTER_FORMER_SECRET,
     tls: tlsIn(values),
     peers: othersIn(values),
+    seeds: seedsIn(values),
+    preferPublic: values.PREFER_PUBLIC,
     voters: values.P2P_VOTERS ?? nodeIdsIn(values),
     saysVoters: saysVoters(values),
     join,
@@ -75,8 +86,36 @@ function membership(values: SettingValues): ClusterConfig {
   };
 }
 
-function saysVoters({ PEERS, P2P_VOTERS }: SettingValues): boolean {
-  return PEERS !== undefined || P2P_VOTERS !== undefined;
+function saysVoters(values: SettingValues): boolean {
+  return values.P2P_VOTERS !== undefined || (values.PEERS !== undefined && !hasSeeds(values));
+}
+
+function hasSeeds({ PEERS = [] }: SettingValues): boolean {
+  return PEERS.some(({ id }) => id === undefined);
+}
+
+/** A seed without a scheme is assumed to serve HTTPS if this node does. */
+function seedsIn(values: SettingValues): readonly string[] {
+  const { PEERS = [] } = values;
+  const seeds = PEERS.filter(({ id }) => id === undefined).flatMap(({ addresses, text }) =>
+    hasScheme(text) ? addresses : [`${schemeOf(values)}://${text}`],
+  );
+  return [...new Set(seeds)].filter((seed) => seed !== httpAddressOf(values));
+}
+
+function schemeOf({ HTTP_TLS_CERT, HTTP_TLS }: SettingValues): string {
+  return HTTP_TLS_CERT === undefined || HTTP_TLS === 'off' ? 'ws' : 'wss';
+}
+
+function httpAddressOf(values: SettingValues): string {
+  const { HOST, ADVERTISE_HOST = HOST, P2P_PORT } = values;
+  return `${schemeOf(values)}://${formatEndpoint(ADVERTISE_HOST, P2P_PORT)}`;
+}
+
+/** Reports whether the other nodes reach this one through its HTTP port, as a hosts file or a list of seeds implies. */
+function isOverHttp(values: SettingValues): boolean {
+  const isImplied = values.HOSTS !== undefined || hasSeeds(values);
+  return isImplied && values.P2P_PORT !== 0 && listedIn(values).every(hasScheme);
 }
 
 function tlsIn(values: SettingValues): TlsFiles | undefined {
@@ -97,14 +136,24 @@ function ownAddressOf(values: SettingValues): OwnAddress {
 }
 
 /** Returns this node's own addresses in PEERS, unless ADVERTISE_HOST overrides them. */
-function advertisedIn({ ADVERTISE_HOST, PEERS = [], NODE_ID }: SettingValues): readonly string[] {
-  if (ADVERTISE_HOST !== undefined) return [];
+function advertisedIn(values: SettingValues): readonly string[] {
+  if (isListed(values)) return listedIn(values);
+  return isOverHttp(values) ? [...new Set([httpAddressOf(values), ...listedIn(values)])] : [];
+}
+
+function isListed(values: SettingValues): boolean {
+  return values.ADVERTISE_HOST === undefined && listedIn(values).length > 0;
+}
+
+function listedIn({ PEERS = [], NODE_ID }: SettingValues): readonly string[] {
   return PEERS.filter(({ id }) => id === NODE_ID).flatMap(({ addresses }) => addresses);
 }
 
-/** Returns PEERS without this node, so that all nodes can share one list. */
+/** Returns the nodes of PEERS that have an id, without this node, so that all nodes can share one list. */
 function othersIn({ PEERS: peers = [], NODE_ID }: SettingValues): readonly ConfiguredPeer[] {
-  return peers.filter(({ id }) => id !== NODE_ID);
+  return peers.flatMap(({ id, addresses }) =>
+    id === undefined || id === NODE_ID ? [] : [{ id, addresses }],
+  );
 }
 
 function nodeIdsIn(values: SettingValues): readonly string[] {
@@ -114,9 +163,13 @@ function nodeIdsIn(values: SettingValues): readonly string[] {
 /** Returns the configured node ids and addresses through which a cluster member can be reached. */
 export function contactsOf({
   peers,
+  seeds,
   join,
 }: ClusterConfig): readonly ({ readonly nodeId: string } | { readonly address: string })[] {
-  return [...peers.map(({ id }) => ({ nodeId: id })), ...join.map((address) => ({ address }))];
+  return [
+    ...peers.map(({ id }) => ({ nodeId: id })),
+    ...[...seeds, ...join].map((address) => ({ address })),
+  ];
 }
 
 /** Returns an error for each inconsistent combination of cluster settings. */
@@ -133,7 +186,7 @@ function checkStandaloneVoters({
 }: SettingValues): readonly SettingError[] {
   const others = voters.filter((voter) => voter !== NODE_ID);
   if (others.length === 0) return [];
-  const problem = `names ${others.join(', ')}, but not their addresses, so each node would lead a cluster of its own; add the addresses to PEERS`;
+  const problem = `names ${others.join(', ')}, but not their addresses, so each node would lead a cluster of its own; add the addresses to PEERS, or name a hosts file with --hosts`;
   const peers = others.map((voter) => `${voter}@ADDRESS-OF-${voter}`).join(',');
   return [{ name: 'P2P_VOTERS', problem, example: `QUORATE_PEERS=${peers}` }];
 }
@@ -223,10 +276,15 @@ function targetsOf(addresses: readonly string[]): readonly Target[] {
  */
 function checkAdvertiseHost(values: SettingValues): readonly SettingError[] {
   const { RAFT_HOST, ADVERTISE_HOST: host = RAFT_HOST } = values;
-  if (advertisedIn(values).length > 0 || !isUnreachableHost(host, values)) return [];
-  const problem = `must be an address at which other nodes reach this one; ${host} is not`;
+  if (isListed(values) || !isUnreachableHost(host, values)) return [];
+  const problem = `must be an address at which other nodes reach this one; ${host} is not${unlistedHint(values)}`;
   const example = 'QUORATE_ADVERTISE_HOST=10.0.0.1 QUORATE_RAFT_HOST=0.0.0.0';
   return [{ name: 'ADVERTISE_HOST', problem, example }];
+}
+
+function unlistedHint({ HOSTS, NODE_ID, ADVERTISE_HOST }: SettingValues): string {
+  if (HOSTS === undefined || ADVERTISE_HOST !== undefined) return '';
+  return `, and ${HOSTS.join(', ')} has no address for the NODE_ID ${NODE_ID}`;
 }
 
 /** Reports whether `host` is a wildcard, or a loopback address in a cluster that spans several machines. */
@@ -236,15 +294,16 @@ function isUnreachableHost(host: string, values: SettingValues): boolean {
 }
 
 function checkDuplicatePeers({ PEERS = [] }: SettingValues): readonly SettingError[] {
-  const ids = PEERS.map(({ id }) => id);
+  const ids = PEERS.flatMap(({ id }) => id ?? []);
   const twice = ids.find((id, place) => ids.indexOf(id) < place);
   if (twice === undefined) return [];
   const problem = `names ${twice} more than once; every node has an id of its own`;
   return [{ name: 'PEERS', problem, example: 'QUORATE_PEERS=node-2@10.0.0.2,node-3@10.0.0.3' }];
 }
 
-/** Requires an address for every voter. Otherwise the nodes could found different clusters. */
+/** Requires an address for every voter, unless a seed may supply it. Otherwise the nodes could found different clusters. */
 function checkVotersKnown(values: SettingValues): readonly SettingError[] {
+  if (hasSeeds(values)) return [];
   const known = nodeIdsIn(values);
   const { P2P_VOTERS: voters = [] } = values;
   return voters

@@ -1,4 +1,7 @@
-/** Parses the `--config` file: a JSON object keyed by lower-case setting names, such as `{ "p2p_port": 8770 }`. */
+/**
+ * Parses the `--config` file: a JSON object keyed by lower-case setting names, such as `{ "p2p_port": 8770 }`, or lines
+ * of `NAME=value` (`env-file.ts`).
+ */
 import { z } from 'zod';
 import { type JsonMember, membersOf, describeSyntaxError } from '../base/json-errors.ts';
 import { isSettingName, type SettingName, SETTINGS } from './settings.ts';
@@ -8,13 +11,11 @@ import {
   type SettingSource,
   unknownSetting,
 } from './sources.ts';
+import { fromEnvFile, isEnvFile } from './env-file.ts';
+import type { TextFile } from './text-file.ts';
 import { isList } from './values.ts';
 
-export interface ConfigFile {
-  /** The file's path, used in error messages. */
-  readonly path: string;
-  readonly text: string;
-}
+export type ConfigFile = TextFile;
 
 const FILE = z.record(
   z.string(),
@@ -24,7 +25,11 @@ type FileSettings = z.output<typeof FILE>;
 
 const FILE_EXAMPLE = '{ "p2p_port": 8770, "data_dir": "/var/lib/quorate" }';
 
-export function fromFile({ path, text }: ConfigFile): SettingSource {
+export function fromFile(file: ConfigFile): SettingSource {
+  return isEnvFile(file) ? fromEnvFile(file) : fromJsonFile(file);
+}
+
+function fromJsonFile({ path, text }: ConfigFile): SettingSource {
   const read = settingsIn(path, text);
   if ('problem' in read) return { said: new Map(), faults: [read] };
   const members = membersOf(text);

@@ -3,7 +3,7 @@
  * errors for unknown names. In order of precedence:
  *
  * ```
- *   flags > environment: QUORATE_ > environment: RINGRIFT_ > file > default in the settings table
+ *   flags > environment: QUORATE_ > environment: RINGRIFT_ > file > hosts files > default in the settings table
  * ```
  */
 import { existsSync } from 'node:fs';
@@ -15,6 +15,7 @@ import {
   type Setting,
   type SettingName,
   SETTINGS,
+  type SettingValues,
   LEGACY_PREFIX,
   flagOf,
 } from './settings.ts';
@@ -43,6 +44,34 @@ export interface RawSetting {
 export interface SettingSource {
   readonly said: ReadonlyMap<SettingName, RawSetting>;
   readonly faults: readonly SettingError[];
+}
+
+/** Returns the text of a setting from the first source that has it. */
+export function findRaw(
+  name: SettingName,
+  sources: readonly SettingSource[],
+): RawSetting | undefined {
+  return sources.flatMap((source) => source.said.get(name) ?? [])[0];
+}
+
+/** Returns the value of one setting before all are checked. Returns undefined if it is unset or invalid. */
+export function peek<Name extends SettingName>(
+  name: Name,
+  sources: readonly SettingSource[],
+): SettingValues[Name] | undefined {
+  // The cast is safe because the value is parsed by the schema of its setting.
+  return SETTINGS[name].schema.safeParse(findRaw(name, sources)?.text).data as SettingValues[Name];
+}
+
+/** Returns a source for settings that follow from a file or from another setting, which `origin` names. */
+export function sourceOf(
+  origin: string,
+  texts: Readonly<Partial<Record<SettingName, string | undefined>>>,
+): SettingSource {
+  const said = SETTING_NAMES.filter((name) => texts[name] !== undefined).map(
+    (name) => [name, { kind: 'file', text: texts[name], as: origin, example: '' }] as const,
+  );
+  return { said: new Map(said), faults: [] };
 }
 
 /** Returns the defaults of all settings. */

@@ -2,6 +2,12 @@
 import { isUtf8 } from 'node:buffer';
 import { lineAt } from '../base/json-errors.ts';
 
+export interface TextFile {
+  /** The file's path, used in error messages. */
+  readonly path: string;
+  readonly text: string;
+}
+
 /** Detects UTF-16 from the first two bytes: a byte order mark, or an ASCII character paired with a zero byte. */
 const WIDE = [
   ['utf-16le', /^(?:fffe|(?!00)..00)/],

@@ -24,12 +24,14 @@ export const TRAINING_SETTINGS = {
     example: '5000',
     fallback: String(DEFAULT_THRESHOLDS.min_games),
     schema: count(1, GAMES_MAX),
+    source: ['MIN_TRAINING_GAMES'],
   }),
   TRAINING_INTERVAL_HOURS: setting({
     comment: 'Least time between two training runs of a configuration',
     example: '0.5',
     fallback: String(DEFAULT_THRESHOLDS.interval_ms / HOUR_MS),
     schema: hours,
+    source: ['MIN_HOURS_BETWEEN_TRAINING'],
   }),
   TRAINING_STALE_HOURS: setting({
     comment: 'Age of a model at which one new game triggers a training run',

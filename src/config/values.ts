@@ -235,28 +235,55 @@ export function parseNodeUrl(text: string): URL | undefined {
   return SCHEME.test(url) && URL.canParse(url) ? new URL(url) : undefined;
 }
 
-/** One element of the PEERS setting. */
+/** A node of the PEERS setting that has an id. */
 export interface ConfiguredPeer {
   readonly id: string;
   /** Raft addresses or websocket URLs of the peer, in order of preference. */
   readonly addresses: readonly string[];
 }
 
+/** One element of the PEERS setting. */
+export interface PeerEntry {
+  /** Undefined for a seed: a node that is named by its HTTP address alone. */
+  readonly id: string | undefined;
+  readonly addresses: readonly string[];
+  /** The element as it was written. */
+  readonly text: string;
+}
+
 const PEER = /^(?<id>[A-Za-z0-9._:-]{1,128})@(?<places>.+)$/;
 const PLACE = /^(?<host>\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+)(?<ports>(?::\d{1,5}){0,2})$/;
+export const HTTP_PORT = 8770;
 export const RAFT_PORT = 4321;
 /** The default HTTP and Raft ports of a peer. */
-const PORTS = ['8770', String(RAFT_PORT)];
+const PORTS = [HTTP_PORT, RAFT_PORT].map(String);
 
-function peerIn(text: string): ConfiguredPeer | undefined {
+function peerIn(text: string): PeerEntry | undefined {
   const found = PEER.exec(text)?.groups;
-  if (found === undefined) return undefined;
+  if (found === undefined) return seedIn(text);
   const places = String(found['places'])
     .split(/\s*\|\s*/)
     .map(parsePeerAddress);
   return places.every((place) => place !== undefined)
-    ? { id: String(found['id']), addresses: places }
+    ? { id: String(found['id']), addresses: places, text }
     : undefined;
+}
+
+/** Parses `host:http port` or a URL. The port is required, so that an id without its address is not taken for a host. */
+function seedIn(text: string): PeerEntry | undefined {
+  if (parseNodeUrl(text) === undefined || text.includes('@')) return undefined;
+  const address = addressIn(hasScheme(text) ? text : `ws://${text}`);
+  return seedAt(address, text);
+}
+
+function seedAt(address: string | undefined, text: string): PeerEntry | undefined {
+  return address === undefined
+    ? undefined
+    : { id: undefined, addresses: [address.replace(/\/$/, '')], text };
+}
+
+export function hasScheme(text: string): boolean {
+  return SCHEME.test(text);
 }
 
 /** Parses one peer address, given as a URL or as `host[:http port[:raft port]]`. */
@@ -280,7 +307,7 @@ function portsIn(text: string): readonly string[] {
 }
 
 export const peers = list(
-  'nodes like node-2@10.0.0.2, node-2@[fd00::7], node-2@10.0.0.2:8770:4321 or node-2@ws://10.0.0.2:8770, between commas',
+  'nodes like node-2@10.0.0.2, node-2@[fd00::7], node-2@10.0.0.2:8770:4321, node-2@ws://10.0.0.2:8770 or 10.0.0.2:8770, between commas',
   peerIn,
 );
 

@@ -284,6 +284,8 @@ describe('a cluster', () => {
       formerSecret: undefined,
       tls: undefined,
       peers: [],
+      seeds: [],
+      preferPublic: false,
       voters: ['node-1'],
       saysVoters: false,
       join: [],

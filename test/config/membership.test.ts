@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { loadConfig } from '../../src/config/config.ts';
-import { publicFirst } from '../../src/node/services/real-gossip.ts';
+import { publicFirst } from '../../src/protocols/transport/address.ts';
 
 describe.each(['QUORATE_', 'RINGRIFT_'])('under the prefix %s', (prefix) => {
   function swimOf(settings: Record<string, string | undefined>) {

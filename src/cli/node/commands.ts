@@ -1,5 +1,5 @@
 /** Declares the commands that take the settings of a node. */
-import { Argument, type Command, Option } from 'commander';
+import { Argument, Command, Option } from 'commander';
 import { isSettingName, type SettingName } from '../../config/settings.ts';
 import {
   awaitAndPrint,
@@ -22,6 +22,7 @@ export function addStart(program: Command, invocation: Invocation, ends: ExitCal
         'quorate start --data-dir /var/lib/quorate --p2p-port 8770',
         'quorate start --node-id node-1 --peers node-2@127.0.0.1:8771:4322,node-3@127.0.0.1:8772:4323',
         'quorate start --node-id node-4 --p2p-port 8773 --raft-port 4324 --join 127.0.0.1:4321',
+        'quorate start --config /etc/quorate/node.conf --hosts /etc/quorate/hosts.yaml',
       ),
     )
     .action((options: SettingOptions) => ends(loadAndStart(invocation, configOptions(options))));
@@ -63,19 +64,31 @@ export function addConfig(program: Command, invocation: Invocation, ends: ExitCa
     );
 }
 
+/** Returns the settings of a command line such as `quorate start --port 8771`, or undefined for any other command. */
+export function settingsAmong(words: readonly string[]): ConfigOptions | undefined {
+  const at = words.indexOf('start');
+  // Other programs, such as `env` and `docker`, may give the node other settings than this process sees.
+  const isDirect = /(?:^|\/)(?:quorate|node|npx|main\.js)$/.test(String(words[0]));
+  if (at < 0 || !isDirect) return undefined;
+  const command = withSettings(new Command('quorate start')).exitOverride();
+  return configOptions(command.parse(words.slice(at + 1), { from: 'user' }).opts<SettingOptions>());
+}
+
 /** Flag values by commander's option name, such as `p2pPort`. A switch without a value is `true`. */
 type SettingOptions = Readonly<Record<string, string | true>> & { readonly config?: string };
 
 function withSettings(command: Command): Command {
   command.option(
     '--config <file>',
-    'file with a JSON object of settings, for example { "p2p_port": 8770 }',
+    'file of settings: a JSON object such as { "p2p_port": 8770 }, or lines such as P2P_PORT=8770',
   );
   for (const { flag, value, takesList, description } of SETTING_FLAGS) {
     const option = new Option(`${flag} ${value}`, description);
     command.addOption(takesList ? option.argParser(joinValues) : option);
   }
-  return command;
+  return command.addOption(
+    new Option('--port <value>', 'the same as --p2p-port').conflicts('p2pPort'),
+  );
 }
 
 /** Joins the values of a repeated flag, so that `--peers a --peers b` equals `--peers a,b`. */
@@ -96,5 +109,6 @@ function wordFor(text: string | true): string {
 
 /** Converts an option name to a setting name, such as `p2pPort` to `P2P_PORT`. */
 function settingOf(option: string): string {
+  if (option === 'port') return 'P2P_PORT';
   return option.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
 }

@@ -7,7 +7,11 @@ import {
   type ConfigResult,
   loadConfig,
   type SettingOrigin,
+  sourcesOf,
 } from '../../config/config.ts';
+import { isEnvFile, variablesIn } from '../../config/env-file.ts';
+import { impliedByHosts, impliedByPeers } from '../../config/implied.ts';
+import { findIgnoredVariables, type IgnoredVariables } from '../../config/legacy-variables.ts';
 import {
   flagOf,
   PREFIX,
@@ -16,8 +20,14 @@ import {
   type SettingName,
   SETTINGS,
 } from '../../config/settings.ts';
-import type { SettingError } from '../../config/sources.ts';
-import { findUndecodableLine, textOf } from '../../config/text-file.ts';
+import {
+  findRaw,
+  peek,
+  type SettingError,
+  type SettingSource,
+  sourceOf,
+} from '../../config/sources.ts';
+import { findUndecodableLine, type TextFile, textOf } from '../../config/text-file.ts';
 import { flag as SWITCH, isList, path as PATH } from '../../config/values.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
@@ -32,17 +42,55 @@ export interface ConfigOptions {
   readonly flags: Readonly<Partial<Record<SettingName, string>>>;
 }
 
+export type LoadedConfig = ConfigResult & {
+  /** The variables of the replaced systems that have no effect. */
+  readonly ignored: IgnoredVariables | undefined;
+};
+
 /**
- * Loads the configuration from the flags, the environment and the file.
- * @throws CommandError if the file cannot be read.
+ * Loads the configuration from the flags, the environment, and the files that they name.
+ * @throws CommandError if a file cannot be read.
  */
 export async function readConfig(
   { env }: Invocation,
   { config, flags }: ConfigOptions,
-): Promise<ConfigResult> {
-  if (config === undefined) return loadConfig({ env, flags });
-  const path = PATH.safeParse(config).data ?? config;
-  return loadConfig({ env, flags, file: { path, text: await textIn(path) } });
+): Promise<LoadedConfig> {
+  const file =
+    config === undefined ? undefined : await fileAt(PATH.safeParse(config).data ?? config);
+  const given = sourcesOf({ env, flags, file });
+  const implied = [await readHosts(given), ...(await readSecret(given))];
+  const loaded = loadConfig({ env, flags, file, implied });
+  const isInCluster = loaded.kind === 'ok' && loaded.config.cluster !== undefined;
+  return {
+    ...loaded,
+    ignored: findIgnoredVariables(env, { inFile: variablesOf(file), isInCluster }),
+  };
+}
+
+function variablesOf(file: TextFile | undefined): Readonly<Record<string, string>> {
+  return file !== undefined && isEnvFile(file) ? variablesIn(file) : {};
+}
+
+/** Loads the YAML library only if there is a hosts file. */
+async function readHosts(given: readonly SettingSource[]): Promise<SettingSource> {
+  const paths = peek('HOSTS', given);
+  if (paths === undefined) return impliedByPeers(given);
+  const { parseHostsFile } = await import('../../config/hosts-file.ts');
+  return impliedByHosts((await Promise.all(paths.map(fileAt))).map(parseHostsFile), given);
+}
+
+/** A node that runs alone needs no secret, so it starts even if the file is missing. */
+async function readSecret(given: readonly SettingSource[]): Promise<readonly SettingSource[]> {
+  const isSet = (name: SettingName): boolean => findRaw(name, given)?.text !== undefined;
+  const path = peek('CLUSTER_SECRET_FILE', given);
+  if (path === undefined || isSet('CLUSTER_SECRET') || !OF_CLUSTER.some(isSet)) return [];
+  return [sourceOf(path, { CLUSTER_SECRET: await textIn(path) })];
+}
+
+const OF_CLUSTER: readonly SettingName[] = ['PEERS', 'HOSTS', 'JOIN', 'RAFT_PORT'];
+
+async function fileAt(path: string): Promise<TextFile> {
+  return { path, text: await textIn(path) };
 }
 
 async function textIn(path: string): Promise<string> {
@@ -96,8 +144,17 @@ export async function showConfig(invocation: Invocation, options: ConfigOptions)
       lines: formatConfigErrors(faults, invocation),
     };
   }
+  for (const line of formatIgnored(loaded.ignored)) invocation.screen.printStderr(line);
   const rows = loaded.origins.map((origin) => rowOf(origin, loaded.config));
   return { exit: EXIT.fine, data: rows, rows, lines: tableOf(invocation, rows) };
+}
+
+function formatIgnored(ignored: IgnoredVariables | undefined): readonly string[] {
+  if (ignored === undefined) return [];
+  return [
+    ...Object.entries(ignored.instead).map(([name, advice]) => `${name} has no effect: ${advice}`),
+    ...ignored.unknown.map((name) => `${name} is not known`),
+  ];
 }
 
 interface Row {

@@ -12,7 +12,7 @@ import { type Logger, pino } from 'pino';
 import { prettyFactory } from 'pino-pretty';
 import { envValue } from '../../config/env-value.ts';
 import { SET_QUEUE_LIMITS } from '../../config/settings.ts';
-import { findIgnoredVariables } from '../../config/legacy-variables.ts';
+import type { IgnoredVariables } from '../../config/legacy-variables.ts';
 import { TlsFileError } from '../../config/tls-files.ts';
 import type { Config } from '../../config/config.ts';
 import { readNodeFile } from '../../log/store/node-file.ts';
@@ -43,7 +43,7 @@ export async function start(invocation: Invocation, options: ConfigOptions): Pro
   try {
     await assertNotInUse(config.dataDir);
     warnOfQueueLimits(config, logger);
-    warnOfUnreadFlags(invocation, logger);
+    warnOfUnreadFlags(loaded.ignored, logger);
     warnOfQuotedSecret(config, logger);
     const end = await runWithRestart({ config, logger, invocation, signal });
     if (end.kind === 'fault') throw fatalError(end.fault);
@@ -205,8 +205,7 @@ function warnOfQueueLimits({ cluster, workQueue }: Config, logger: Logger): void
 }
 
 /** Logs one warning that lists all environment flags that have no effect. */
-function warnOfUnreadFlags({ env }: Invocation, logger: Logger): void {
-  const flags = findIgnoredVariables(env);
+function warnOfUnreadFlags(flags: IgnoredVariables | undefined, logger: Logger): void {
   if (flags !== undefined) logger.warn({ ...flags, see: 'quorate config' }, 'flags_without_effect');
 }
 

@@ -39,6 +39,8 @@ export async function startNetwork(options: ClusterNetworkOptions): Promise<Clus
     ...options,
     secret: cluster.secret,
     formerSecret: cluster.formerSecret,
+    seeds: cluster.seeds,
+    preferPublic: cluster.preferPublic,
     ...tlsOf(options),
     websocket: dialWebsocket,
     clock: realClock,

@@ -9,6 +9,7 @@ import {
   type ClusterJoinerOptions,
 } from '../../protocols/membership/cluster-joiner.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
+import type { Seed } from '../../protocols/transport/seeds.ts';
 import { addressesOf, markMustJoin } from './known-peers.ts';
 import { realClock } from '../../base/real-clock.ts';
 
@@ -24,13 +25,16 @@ interface JoiningParts extends Pick<ClusterJoinerOptions, 'self' | 'engine' | 'e
   readonly log: Log;
   readonly logger: Logger;
   readonly links: () => readonly LinkStatus[];
+  readonly seeds?: () => readonly Seed[];
 }
 
 export function createJoining(parts: JoiningParts): ClusterJoiner {
   const { config, cluster, log, logger, self, engine, exchange, links } = parts;
   return new ClusterJoiner({
     self,
-    voters: [self, ...cluster.peers].filter(({ id }) => cluster.voters.includes(id)),
+    get voters() {
+      return votersOf(parts);
+    },
     join: cluster.join,
     listenFor: isFindable(cluster) ? LISTEN_MS : 0,
     connected: () => links().flatMap(({ node_id, state }) => (state === 'up' ? [node_id] : [])),
@@ -49,9 +53,26 @@ export function createJoining(parts: JoiningParts): ClusterJoiner {
 }
 
 /**
+ * Returns the voters of a new cluster, as far as the seeds are identified. A seed that has not answered is listed under
+ * its address. No node has that id, so the cluster is not founded without the seed.
+ */
+function votersOf({ self, cluster, seeds }: JoiningParts): ClusterJoinerOptions['voters'] {
+  const found = seeds?.() ?? cluster.seeds.map((address) => ({ address, nodeId: undefined }));
+  const seeded = found.map(({ address, nodeId = address }) => ({
+    id: nodeId,
+    addresses: [address],
+  }));
+  const known = [self, ...cluster.peers, ...seeded];
+  const ids = cluster.saysVoters ? cluster.voters : known.map(({ id }) => id);
+  return [...new Set(ids)].map(
+    (id) => known.find((each) => each.id === id) ?? { id, addresses: [] },
+  );
+}
+
+/**
  * Reports whether this node can get a link to an existing cluster. Members cannot dial a port that the OS has just
  * assigned.
  */
-function isFindable({ port, advertised, peers }: ClusterConfig): boolean {
-  return port !== 0 || advertised.length > 0 || peers.length > 0;
+function isFindable({ port, advertised, peers, seeds }: ClusterConfig): boolean {
+  return port !== 0 || [...advertised, ...peers, ...seeds].length > 0;
 }

@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import { BlockList, isIPv6 } from 'node:net';
+import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { WebSocket } from 'ws';
 import { RELAY_ROUTE, relayLink } from '../../api/server/relay.ts';
@@ -17,7 +17,12 @@ import { Gossip, type GossipOptions } from '../../protocols/swim/gossip.ts';
 import { NO_NETWORK, type RelayLink } from '../../protocols/swim/network.ts';
 import type { Relays } from '../../protocols/swim/relay.ts';
 import { GossipSockets } from '../../protocols/swim/sockets.ts';
-import { formatEndpoint, isLoopback, parseAddress } from '../../protocols/transport/address.ts';
+import {
+  formatEndpoint,
+  isLoopback,
+  parseAddress,
+  publicFirst,
+} from '../../protocols/transport/address.ts';
 import { readProxyChoice } from '../../base/env-proxy.ts';
 import { dialThrough } from '../../base/proxy-websocket.ts';
 import { realClock } from '../../base/real-clock.ts';
@@ -112,20 +117,6 @@ function openSockets(host: string, port: number | undefined): Promise<GossipSock
   return opening.catch(({ message }: Error) => {
     throw new Error(`${message}; free the port, or choose another one with --swim-port`);
   });
-}
-
-/** The private ranges of RFC 1918, RFC 4193 and RFC 6598. Overlay networks such as Tailscale use the last one. */
-const PRIVATE = new BlockList();
-PRIVATE.addSubnet('10.0.0.0', 8);
-PRIVATE.addSubnet('172.16.0.0', 12);
-PRIVATE.addSubnet('192.168.0.0', 16);
-PRIVATE.addSubnet('100.64.0.0', 10);
-PRIVATE.addSubnet('fc00::', 7, 'ipv6');
-
-export function publicFirst(places: readonly HostAndPort[]): readonly HostAndPort[] {
-  const rank = ({ host }: HostAndPort): number =>
-    Number(isLoopback(host) || PRIVATE.check(host, isIPv6(host) ? 'ipv6' : 'ipv4'));
-  return places.toSorted((one, other) => rank(one) - rank(other));
 }
 
 /** Expands a wildcard host to the IPv4 addresses of all external interfaces. */

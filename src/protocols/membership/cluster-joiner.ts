@@ -41,7 +41,7 @@ const ATTEMPT_MS: Milliseconds = 250;
 
 export interface ClusterJoinerOptions {
   readonly self: Member;
-  /** The voters of a new cluster, with their addresses. This node need not be one of them. */
+  /** The voters of a new cluster, with their addresses. This node need not be one of them. May change between attempts. */
   readonly voters: readonly Omit<Member, 'store'>[];
   /** Addresses of members of an existing cluster. If there are any, this node joins instead of founding. */
   readonly join: readonly string[];
@@ -169,15 +169,16 @@ export class ClusterJoiner {
    */
   async #foundOrFollow(): Promise<void> {
     const ask = (id: string): Promise<StoreState> => requestStoreState(this.#options.exchange, id);
+    const others = this.#otherVoters();
     const [ofVoters, ofCallers] = await Promise.all([
-      Promise.all(this.#otherVoters().map(({ id }) => ask(id))),
+      Promise.all(others.map(({ id }) => ask(id))),
       Promise.all(this.#callers().map(ask)),
     ]);
     const founded = ofVoters.find(isMember);
     if (founded !== undefined) return this.#adoptCluster(founded);
     const existing = ofCallers.find(isMember);
     if (existing !== undefined) return this.#rejoin(existing);
-    return this.#mustListen(ofCallers) ? this.#listen() : this.#foundWith(ofVoters);
+    return this.#mustListen(ofCallers) ? this.#listen() : this.#foundWith(others, ofVoters);
   }
 
   #mustListen(ofCallers: readonly StoreState[]): boolean {
@@ -199,8 +200,11 @@ export class ClusterJoiner {
     await this.#adoptCluster(existing);
   }
 
-  async #foundWith(states: readonly StoreState[]): Promise<void> {
-    const others = this.#otherVoters().map((other, at) => ({
+  async #foundWith(
+    asked: ClusterJoinerOptions['voters'],
+    states: readonly StoreState[],
+  ): Promise<void> {
+    const others = asked.map((other, at) => ({
       ...other,
       store: storeOf(states[at]),
     }));

@@ -6,6 +6,7 @@
  *   ws://host:port   wss://host:port/v1/peers           a websocket on the HTTP port; the default path is /v1/peers
  * ```
  */
+import { BlockList, isIPv6 } from 'node:net';
 
 const WEBSOCKET_PATH = '/v1/peers';
 const TCP = /^(?:\[([0-9a-fA-F:.%\w]+)\]|([^\s:/[\]]+)):(\d{1,5})$/;
@@ -49,4 +50,21 @@ export function isLoopback(host: string): boolean {
 export function formatEndpoint(host: string | undefined, port: number | undefined): string {
   if (host === undefined) return 'somewhere';
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** The private ranges of RFC 1918, RFC 4193 and RFC 6598. Overlay networks such as Tailscale use the last one. */
+const PRIVATE = new BlockList();
+PRIVATE.addSubnet('10.0.0.0', 8);
+PRIVATE.addSubnet('172.16.0.0', 12);
+PRIVATE.addSubnet('192.168.0.0', 16);
+PRIVATE.addSubnet('100.64.0.0', 10);
+PRIVATE.addSubnet('fc00::', 7, 'ipv6');
+
+/** Moves public addresses and host names to the front, and keeps the order otherwise. */
+export function publicFirst<Place extends { readonly host: string }>(
+  places: readonly Place[],
+): readonly Place[] {
+  const rank = ({ host }: Place): number =>
+    Number(isLoopback(host) || PRIVATE.check(host, isIPv6(host) ? 'ipv6' : 'ipv4'));
+  return places.toSorted((one, other) => rank(one) - rank(other));
 }

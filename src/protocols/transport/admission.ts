@@ -91,10 +91,13 @@ function checkVersion(own: Hello, peer: Hello): Refusal | undefined {
   };
 }
 
+/** Part of the refusal that a node gets when it dials its own address. */
+export const ITSELF = 'the node itself';
+
 function checkNotSelf(own: Hello, peer: Hello): Refusal | undefined {
   const { nodeId } = own.identity;
   if (peer.identity.nodeId !== nodeId) return undefined;
-  const whose = own.instance.equals(peer.instance) ? 'the node itself' : 'another with its name';
+  const whose = own.instance.equals(peer.instance) ? ITSELF : 'another with its name';
   return {
     code: 'wrong-node',
     detail: `${whose} is at the other end of a connection of ${nodeId}`,

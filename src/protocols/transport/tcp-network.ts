@@ -13,6 +13,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { Clock, Milliseconds } from '../../base/time.ts';
+import { parseAddress, publicFirst } from './address.ts';
+import { ITSELF } from './admission.ts';
 import { Certificates, type TlsSource } from './certificates.ts';
 import { BEAT_MS } from './channel.ts';
 import { ErrorThrottle } from './error-throttle.ts';
@@ -30,7 +32,7 @@ import {
 import { IncomingTransfer } from './incoming-transfer.ts';
 import { Link } from './link.ts';
 import { Listener } from './listener.ts';
-import type { PeerConnection } from './connection-handshake.ts';
+import { HANDSHAKE_MS_MAX, type PeerConnection } from './connection-handshake.ts';
 import { type Lookup, HostResolver, systemLookup } from './host-resolver.ts';
 import {
   DialFailed,
@@ -43,6 +45,7 @@ import {
   PeerRefused,
 } from './network.ts';
 import { OutgoingTransfer } from './outgoing-transfer.ts';
+import { type Seed, Seeds } from './seeds.ts';
 import { SocketRegistry } from './socket-registry.ts';
 import { TRANSFERS_MAX } from './transfer.ts';
 import type { Websocket } from './websocket-stream.ts';
@@ -66,6 +69,10 @@ export interface TcpNetworkOptions {
   readonly tls?: TlsSource;
   /** Dials `ws://` addresses. If it is omitted, such dials fail. */
   readonly websocket?: DialWebsocket;
+  /** Addresses of peers whose ids are not known. Each gets a link as soon as a node has answered there. */
+  readonly seeds?: readonly string[];
+  /** Whether to dial the public addresses of a peer before its private ones. */
+  readonly preferPublic?: boolean;
   /** Resolves host names. Defaults to the system resolver. */
   readonly lookup?: Lookup;
   readonly clock: Clock;
@@ -94,6 +101,9 @@ export class TcpNetwork implements Network {
   readonly #outgoing = new Set<OutgoingTransfer>();
   readonly #asked = new Set<RpcChannel>();
   readonly #askers = new Set<RpcChannel>();
+  readonly #seeds: Seeds;
+  /** The peers of the last call of `connect`. */
+  #peers: readonly Peer[] = [];
   #listener: Listener | undefined;
   #cancelBeat: () => void = () => undefined;
   #isStopping = false;
@@ -110,6 +120,7 @@ export class TcpNetwork implements Network {
     const names = new HostResolver(clock, lookup);
     const proofs = { secret, formerSecret, certificates };
     this.#dialler = new Dialler({ sockets, clock, names, ...proofs, websocket, hello });
+    this.#seeds = this.#createSeeds();
     this.#conversation = {
       clock,
       own: () => this.#identity(),
@@ -139,6 +150,7 @@ export class TcpNetwork implements Network {
       complain: (about, line) => network.#complaints.report(about, line),
     });
     network.#beatSoon();
+    network.#seeds.start();
     return network;
   }
 
@@ -154,10 +166,48 @@ export class TcpNetwork implements Network {
 
   connect(peers: readonly Peer[]): void {
     if (this.#isStopping) return;
-    const others = peers.filter(({ nodeId }) => nodeId !== this.#options.nodeId);
-    const wanted = new Map(others.map(({ nodeId, addresses }) => [nodeId, addresses]));
+    this.#peers = peers;
+    const others = this.#seeds.addTo(peers).filter(({ nodeId }) => nodeId !== this.#options.nodeId);
+    const wanted = new Map(
+      others.map(({ nodeId, addresses }) => [nodeId, this.#ordered(addresses)]),
+    );
     for (const nodeId of wanted.keys()) this.#linkTo(nodeId);
     for (const [nodeId, link] of this.#links) link.setAddresses(wanted.get(nodeId));
+  }
+
+  #ordered(addresses: readonly string[]): readonly string[] {
+    if (this.#options.preferPublic !== true) return addresses;
+    const places = addresses.map((address) => ({ address, host: '', ...parseAddress(address) }));
+    return publicFirst(places).map(({ address }) => address);
+  }
+
+  seeds(): readonly Seed[] {
+    return this.#seeds.list();
+  }
+
+  #createSeeds(): Seeds {
+    const { seeds: addresses = [], clock, clusterId } = this.#options;
+    return new Seeds({
+      addresses,
+      clock,
+      identify: (address) => this.#identify(address),
+      isMember: () => clusterId() !== undefined,
+      onFound: () => this.connect(this.#peers),
+      onError: (line) => this.#complaints.report(line, line),
+    });
+  }
+
+  /** Returns the id that the node at an address proves in the handshake. */
+  async #identify(address: string): Promise<string> {
+    try {
+      const call = { purpose: 'ask', expected: undefined } as const;
+      const met = await this.#dialler.reach([address], call, HANDSHAKE_MS_MAX);
+      this.#openChannel(met, this.#asked).close('the node is identified');
+      return met.peer.identity.nodeId;
+    } catch (error) {
+      if ((error as Error).message.includes(ITSELF)) return this.#options.nodeId;
+      throw error;
+    }
   }
 
   send(to: string, message: Uint8Array): void {
@@ -233,6 +283,7 @@ export class TcpNetwork implements Network {
     const reason = 'this node stops';
     this.#isStopping = true;
     this.#cancelBeat();
+    this.#seeds.stop();
     this.#dialler.stop(reason);
     for (const one of this.#open()) one.close(reason);
     await Promise.all([this.#listening().stop(), this.#sockets.stop()]);
