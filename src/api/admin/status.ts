@@ -7,7 +7,7 @@ import type { RecoveryReport } from '../../log/recovery/open.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { loopsOf } from '../state/background-loops.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { alivePeers, hasQuorum, quorumOf } from '../state/quorum.ts';
+import { countAlivePeers, hasQuorum, quorumOf } from '../state/quorum.ts';
 import { swimRaftOf } from './swim-raft.ts';
 import { withTimeout } from '../../base/deadline.ts';
 import { nodeRoleOf, removalOf } from '../state/node-role.ts';
@@ -25,7 +25,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   cluster: ({ log }) => clusterLine(log.identity),
   group: (node) => ({ ...node.main.status(), role: nodeRoleOf(node) }),
   leader_id: ({ main }) => main.leader ?? null,
-  alive_peers: (node) => alivePeers(node).length,
+  alive_peers: countAlivePeers,
   voters_alive: (node) => quorumOf(node).alive,
   voter_quorum_size: (node) => quorumOf(node).size,
   voter_quorum_ok: (node) => hasQuorum(quorumOf(node)),

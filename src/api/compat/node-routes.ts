@@ -2,7 +2,7 @@
 import { gpuPower, gpuPowers } from '../../projections/placement/gpu-power.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { listNodes } from '../../projections/nodes/node-queries.ts';
-import { NODES_MAX } from '../../projections/nodes/node-table.ts';
+import { NODES, NODES_MAX } from '../../projections/nodes/node-table.ts';
 import { isUnhealthy, type LoopSummary, loopsOf } from '../state/background-loops.ts';
 import { content, ok } from '../endpoint/endpoint.ts';
 import type { ServedNode } from '../state/served-node.ts';
@@ -92,19 +92,32 @@ function healthOf(node: ServedNode): object {
   const members = [...new Set([...voters, ...learners])];
   const alive = new Set([node.nodeId, ...alivePeers(node)]);
   const missing = members.filter((id) => !alive.has(id));
-  const healthy_nodes = members.length - missing.length;
+  const machines = [...node.main.machine.tables.of(NODES).rows()].filter(
+    ({ node_id, state }) => state !== 'left' && !members.includes(node_id),
+  );
+  const unhealthy = [
+    ...missing.map((node_id) => ({ node_id, issues: [UNREACHED] })),
+    ...machines
+      .filter(({ state }) => state !== 'alive')
+      .map(({ node_id, state }) => ({
+        node_id,
+        issues: [{ code: state, description: `it is ${state}` }],
+      })),
+  ];
+  const total_nodes = members.length + machines.length;
+  const healthy_nodes = total_nodes - unhealthy.length;
   return {
     success: true,
     timestamp: seconds(node.clock.now()),
     leader_id,
     cluster_health: {
-      total_nodes: members.length,
+      total_nodes,
       healthy_nodes,
-      unhealthy_nodes: missing.length,
-      health_percent: members.length === 0 ? 0 : (100 * healthy_nodes) / members.length,
+      unhealthy_nodes: unhealthy.length,
+      health_percent: total_nodes === 0 ? 0 : (100 * healthy_nodes) / total_nodes,
     },
     issues: {
-      unhealthy_nodes: missing.map((node_id) => ({ node_id, issues: [UNREACHED] })),
+      unhealthy_nodes: unhealthy,
       code_version_mismatches: [],
       disk_warnings: diskWarnings(node),
       memory_warnings: [],

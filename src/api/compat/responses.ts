@@ -279,8 +279,12 @@ export const LegacyClusterHealth = z.object({
   leader_id: z.string().nullable(),
   cluster_health: z
     .object({
-      total_nodes: COUNT.describe('Voters and learners.'),
-      healthy_nodes: COUNT.describe('Those that this node reaches, and itself.'),
+      total_nodes: COUNT.describe(
+        'Voters, learners, and the other machines that have not left the fleet.',
+      ),
+      healthy_nodes: COUNT.describe(
+        'This node, the members that it reaches, and the machines that are alive.',
+      ),
       unhealthy_nodes: COUNT.describe('The others.'),
       health_percent: z.number().describe('The share of healthy nodes, in percent.'),
     })

@@ -166,7 +166,9 @@ export const Status = z
       })
       .describe('The state of the group `main` on this node.'),
     leader_id: z.string().nullable(),
-    alive_peers: COUNT.describe('Other nodes of the cluster that answer this one.'),
+    alive_peers: COUNT.describe(
+      'Other machines that are alive: nodes that answer this one, and agents and workers as the log has them.',
+    ),
     voters_alive: COUNT.describe('Voters that answer this node, and itself if it votes.'),
     voter_quorum_size: COUNT.describe('Voters that are needed to decide: more than half.'),
     voter_quorum_ok: z.boolean().describe('Enough voters answer.'),

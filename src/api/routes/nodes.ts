@@ -7,7 +7,7 @@ import type { Page } from '../../projections/tables/page.ts';
 import { listNodes, type NodeView, nodeView } from '../../projections/nodes/node-queries.ts';
 import { NODE_LEVELS, NODE_STATES } from '../../projections/nodes/node-table.ts';
 import type { Fleet } from '../../protocols/fleet/fleet.ts';
-import { type Load, LOAD } from '../../protocols/fleet/report.ts';
+import { type Load, LOAD, loadScore } from '../../protocols/fleet/report.ts';
 import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { HEARTBEAT } from './heartbeat.ts';
@@ -66,6 +66,8 @@ const FleetNode = z
 /** A node with its load. Only lists include the load, because heartbeats do not change the ETag of a single node. */
 export interface ListedNode extends NodeView {
   readonly load: Load | null;
+  /** The load in percent that is compared with `LOAD_MAX_FOR_NEW_JOBS`. Null if `load` is null. */
+  readonly load_score: number | null;
   /** The number of items that it holds. */
   readonly held: number;
 }
@@ -74,8 +76,22 @@ const ListedNode = FleetNode.extend({
   load: LOAD.nullable().describe(
     'Its load in the last heartbeat. Only the leader knows it: null at other nodes, and for a node that is silent.',
   ),
+  load_score: z
+    .number()
+    .nullable()
+    .describe(
+      'The highest of `cpu_percent`, `memory_percent` and the load average in percent of its CPUs (of ten, if it names none). Null if `load` is null.',
+    ),
   held: COUNT.describe('The items that it holds.'),
 }).meta({ id: 'ListedFleetNode', description: 'A node of the fleet, with its load.' });
+
+function loadFields(
+  load: Load | undefined,
+  node: NodeView,
+): Pick<ListedNode, 'load' | 'load_score'> {
+  if (load === undefined) return { load: null, load_score: null };
+  return { load, load_score: Math.round(10 * loadScore(load, node)) / 10 };
+}
 
 function withLoads(
   fleet: Pick<Fleet, 'loadOf'>,
@@ -84,7 +100,7 @@ function withLoads(
 ): Page<ListedNode> {
   const rows = page.rows.map((row) => ({
     ...row,
-    load: fleet.loadOf(row.node_id) ?? null,
+    ...loadFields(fleet.loadOf(row.node_id), row),
     held: [...tables.of(WORK).select('by_holder', [row.node_id])].length,
   }));
   return { ...page, rows };

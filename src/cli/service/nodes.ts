@@ -72,9 +72,10 @@ function listNodes(service: Service, options: NodeListFlags): Promise<Report> {
       'BUSY',
       'MEMORY',
       'USED',
+      'LOAD',
       'VERSION',
     ],
-    alignments: [...Array<'left'>(6).fill('left'), ...Array<'right'>(6).fill('right')],
+    alignments: [...Array<'left'>(6).fill('left'), ...Array<'right'>(7).fill('right')],
     row: (node) => {
       const [gpus, cpus, memory] = resourcesOf(node);
       const [busy, used] = loadOf(node);
@@ -90,6 +91,7 @@ function listNodes(service: Service, options: NodeListFlags): Promise<Report> {
         busy,
         memory,
         used,
+        formatPercent(node.load_score),
         node.version ?? '-',
       ];
     },
