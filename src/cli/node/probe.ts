@@ -42,7 +42,8 @@ export async function probe(
   return EXIT.fine;
 }
 
-async function ownUrl({ host, port, http: { tls }, dataDir }: Config): Promise<string> {
+/** Returns the address at which this machine reaches the node that has these settings. */
+export async function ownUrl({ host, port, http: { tls }, dataDir }: Config): Promise<string> {
   const scheme = tls === undefined ? 'http' : 'https';
   return `${scheme}://${localHost(host)}:${port === 0 ? await chosenPort(dataDir) : port}`;
 }
@@ -58,13 +59,12 @@ async function chosenPort(dataDir: string): Promise<string> {
   throw new CommandError(EXIT.unreachable, `no node runs on ${dataDir}; start it`);
 }
 
-async function get(url: URL): Promise<{ status: number | undefined; body: string }> {
+export async function get(
+  url: URL,
+  signal = AbortSignal.timeout(TIMEOUT_MS),
+): Promise<{ status: number | undefined; body: string }> {
   // The certificate rarely names the loopback address, and the request carries no secret.
-  const options = {
-    agent: false,
-    rejectUnauthorized: false,
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-  };
+  const options = { agent: false, rejectUnauthorized: false, signal };
   const request = (url.protocol === 'https:' ? https : http).get(url, options);
   const [response] = (await once(request, 'response')) as [http.IncomingMessage];
   return { status: response.statusCode, body: await text(response) };
