@@ -17,6 +17,8 @@ type Family = readonly [commands: readonly string[], load: () => Promise<Declare
 /** The families, in the order of the help text. */
 const FAMILIES: readonly Family[] = [
   [['start'], async () => (await import('./node/commands.ts')).addStart],
+  [['supervise'], async () => (await import('./node/restart-commands.ts')).addSupervise],
+  [['rolling-restart'], async () => (await import('./node/restart-commands.ts')).addRollingRestart],
   [
     ['cluster', 'raft', 'voters'],
     async () => (await import('./cluster/commands.ts')).addClusterCommands,

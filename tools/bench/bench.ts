@@ -28,6 +28,7 @@ import { memory } from './resources/memory.ts';
 import { Busy } from './harness/quiet.ts';
 import { replay } from './log/replay.ts';
 import { restart } from './log/restart.ts';
+import { rollingRestart } from './consensus/rolling-restart.ts';
 import { snapshot } from './log/snapshot.ts';
 import { stats } from './work/stats.ts';
 import { http, stream } from './consensus/throughput.ts';
@@ -50,6 +51,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   claims,
   stats,
   ...FAILOVER,
+  rollingRestart,
   voters,
   ...GOSSIP,
   roughNight,

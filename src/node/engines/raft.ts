@@ -222,6 +222,7 @@ export class ClusterRuntime {
       engine: this.#engineOfMain,
       exchange: this.#exchange,
       links: () => this.links(),
+      seeds: () => this.#network.seeds(),
     });
     this.#joining.start();
     this.#clocks.start();
