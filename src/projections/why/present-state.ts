@@ -1,0 +1,59 @@
+/** Says in one sentence how the subject of a story stands now. */
+import { formatCount } from '../../base/format.ts';
+import type { SubjectKind } from '../../base/subject.ts';
+import { ASSIGNMENTS } from '../assignments/assignment-table.ts';
+import { JOBS } from '../jobs/job-table.ts';
+import { LOCKS, lockStateOf } from '../locks/lock-table.ts';
+import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
+import { barOf, NODES } from '../nodes/node-table.ts';
+import { QUEUES, waitingIn } from '../work-queue/queues.ts';
+import { WORK } from '../work-queue/work-table.ts';
+import { stateOf } from './dependency-reasons.ts';
+
+type Describe = (tables: ReadonlyTables, id: string, moment: QueryMoment) => string | undefined;
+
+/** Each returns the predicate of the sentence, or undefined if the subject has no row. */
+const STATES: Partial<Record<SubjectKind, Describe>> = {
+  work: (tables, id) => {
+    const row = tables.of(WORK).get(id);
+    return row && stateOf(row);
+  },
+  lock: (tables, id, moment) => {
+    const state = lockStateOf(tables.of(LOCKS).get(id), moment);
+    if (state.kind === 'free') return undefined;
+    return state.kind === 'held'
+      ? `is held by ${state.row.owner} with token ${state.row.token}`
+      : 'is in its lock delay';
+  },
+  assignment: (tables, id) => {
+    const row = tables.of(ASSIGNMENTS).get(id);
+    return row && `has the status ${row.status} on ${row.node_id}`;
+  },
+  job: (tables, id) => {
+    const row = tables.of(JOBS).get(id);
+    return row && `has the status ${row.status}`;
+  },
+  machine: (tables, id, moment) => {
+    const row = tables.of(NODES).get(id);
+    if (row === undefined) return undefined;
+    const states = new Set([row.state, barOf(row, moment) ?? row.state]);
+    return `is ${[...states].join(' and ')}`.replace('is left', 'has left');
+  },
+  queue: (tables, id) => {
+    const row = tables.of(QUEUES).get(id);
+    return (
+      row &&
+      `is ${row.paused ? 'paused' : 'open'}, with ${formatCount(waitingIn(tables, id), 'waiting item')}`
+    );
+  },
+};
+
+/** Returns null if the subject has no row, or if its kind has no state to tell. */
+export function describePresentState(
+  tables: ReadonlyTables,
+  moment: QueryMoment,
+  { kind, id }: { readonly kind: SubjectKind; readonly id: string },
+): string | null {
+  const state = STATES[kind]?.(tables, id, moment);
+  return state === undefined ? null : `${id} ${state}`;
+}
