@@ -11,10 +11,12 @@
  */
 import { LruMap } from '../base/lru-map.ts';
 import type { Milliseconds } from '../base/time.ts';
+import type { SubjectKind } from '../base/subject.ts';
+import type { Story } from '../projections/why/story.ts';
 import { Addresses } from './addresses.ts';
 import { AssignmentCalls, GroupCalls, LockCalls, LogCalls } from './area-calls.ts';
 import type { WorkFilter } from './capacity.ts';
-import { Calls, type WriteOptions } from './calls.ts';
+import { Calls, type ListOptions, type WriteOptions } from './calls.ts';
 import { createChannel } from './channel.ts';
 import { checkHeaders, checkOptions } from './checks.ts';
 import { ClusterCalls } from './cluster-calls.ts';
@@ -38,6 +40,7 @@ import { readMessages, type StreamAddress } from './stream.ts';
 import { type SubscribeOptions, followLog } from './subscription.ts';
 import { jsonOverHttp } from './transport.ts';
 import type { FollowedEntry, Written } from './types.ts';
+import { readStory, type StoryRange } from './why-calls.ts';
 import { QueueCalls, WorkCalls } from './work-calls.ts';
 import { WorkerChannel } from './worker-channel.ts';
 import { QueueWorker, type QueueWorkerParts, type WorkOptions } from './queue-worker.ts';
@@ -164,6 +167,16 @@ export class Client {
     return new Measuring(nodeId, (type, data) => this.propose(type, data, to), environment);
   }
 
+  /** Tells what happened to an item, a lock, a job, an assignment or a machine: one page of steps, newest first. */
+  why(
+    kind: SubjectKind,
+    id: string,
+    range: StoryRange = {},
+    options?: ListOptions,
+  ): Promise<Story> {
+    return readStory(this.#calls, { kind, id }, range, options);
+  }
+
   /** Proposes any command by name. `GET /v1/commands` lists the names. */
   propose(
     type: string,
@@ -228,6 +241,8 @@ export type { Webhook, WebhookSetup } from './webhook-calls.ts';
 export type { WaitReason, WorkExplanation } from '../projections/why/explanation.ts';
 export type { PastProgress } from './past.ts';
 export type { Diff, DiffRange, RowChange } from './past-calls.ts';
+export type { Story, StoryStep } from '../projections/why/story.ts';
+export type { StoryRange } from './why-calls.ts';
 export type { Measuring } from './measuring.ts';
 export type { SubscribeOptions } from './subscription.ts';
 export type { HeldJob, HeldLock } from './area-calls.ts';

@@ -52,6 +52,8 @@ const WORK: readonly Step[] = [
   ['POST', '/v1/work/c/cancel', { reason: 'enough' }],
   ['POST', '/v1/work/c/retry', {}],
   ['GET', '/v1/work/c/explain'],
+  ['GET', '/v1/why/work/b'],
+  ['GET', '/v1/why/machine/n'],
   ['GET', '/v1/work?limit=2'],
   ['PUT', '/v1/queues/default', { soft: 1, hard: 2, recovery: 0 }],
   ['GET', '/v1/queues'],

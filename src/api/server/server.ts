@@ -71,6 +71,7 @@ import {
   refuseOtherMethods,
 } from './fallbacks.ts';
 import { WEBHOOKS } from '../routes/webhooks.ts';
+import { WHY } from '../routes/why.ts';
 import { WORK } from '../routes/work.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
@@ -126,6 +127,7 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
   ...COMMANDS,
   ...LOG,
   DIFF,
+  WHY,
   ...SNAPSHOT,
   ...RAFT,
   ...NODES,
