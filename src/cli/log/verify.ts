@@ -6,22 +6,54 @@ import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns, formatCount } from '../terminal/layout.ts';
 import { MultiPassProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import { storeFindings, withLog, type LogOptions } from './open-log.ts';
+import { storeFindings, withLog } from './open-log.ts';
 import { REPAIR_ADVICE, formatFindings } from './findings.ts';
 import type { LogSource } from './source.ts';
+import { type CheckpointResult, prepareAudit, type VerifyOptions } from './verify-checkpoint.ts';
 
-export function logVerify(invocation: Invocation, options: LogOptions): Promise<Report> {
-  return withLog(invocation, options, async (source) => {
-    const verified = await verifySource(invocation, source);
-    const findings = [...storeFindings(source), ...verified.findings];
-    const data = dataOf(source, verified, findings);
-    return {
-      exit: findings.length === 0 ? EXIT.fine : EXIT.corrupt,
-      data,
-      rows: findings,
-      lines: linesOf(invocation, { source, verified, findings }),
-    };
+export async function logVerify(invocation: Invocation, options: VerifyOptions): Promise<Report> {
+  if ((options.checkpoint ?? options.keys) === undefined)
+    return withLog(invocation, options, (source) => reportOn(invocation, source));
+  const audit = await prepareAudit(invocation, options);
+  return withLog(invocation, audit.options, async (source) => {
+    const compared = await audit.run(source);
+    return withCheckpoint(await reportOn(invocation, source, 'silent'), compared);
   });
+}
+
+interface VerifyReport extends Report {
+  readonly data: object;
+  readonly rows: readonly object[];
+}
+
+/** @param success `silent` omits the line for a log without faults, because another verdict follows. */
+async function reportOn(
+  invocation: Invocation,
+  source: LogSource,
+  success?: 'silent',
+): Promise<VerifyReport> {
+  const verified = await verifySource(invocation, source);
+  const findings = [...storeFindings(source), ...verified.findings];
+  const lines = linesOf(invocation, { source, verified, findings });
+  const isFine = findings.length === 0;
+  return {
+    exit: isFine ? EXIT.fine : EXIT.corrupt,
+    data: dataOf(source, verified, findings),
+    rows: findings,
+    lines: isFine && success === 'silent' ? lines.slice(0, -1) : lines,
+  };
+}
+
+function withCheckpoint(report: VerifyReport, { exit, data, lines }: CheckpointResult): Report {
+  return {
+    exit: report.exit === EXIT.fine ? exit : report.exit,
+    data: { ...report.data, checkpoint: data },
+    rows:
+      exit === EXIT.fine
+        ? report.rows
+        : [...report.rows, { where: 'checkpoint', problem: data.detail }],
+    lines: [...report.lines, '', ...lines],
+  };
 }
 
 async function verifySource(
