@@ -50,6 +50,7 @@ import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { JOBS } from '../routes/jobs.ts';
 import { LOCKS } from '../routes/locks.ts';
 import { LOG } from '../routes/log.ts';
+import { TLOG } from '../routes/tlog.ts';
 import { DC_JOBS } from '../routes/dc-jobs.ts';
 import { DIFF } from '../routes/diff.ts';
 import { SNAPSHOT } from '../admin/snapshot.ts';
@@ -126,6 +127,7 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
   ...LOCKS,
   ...COMMANDS,
   ...LOG,
+  ...TLOG,
   DIFF,
   WHY,
   ...SNAPSHOT,

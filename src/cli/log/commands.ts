@@ -17,6 +17,7 @@ import { type ExportOptions, logExport } from './export.ts';
 import { logRepair, type RepairCommandOptions } from './repair.ts';
 import { logReplay, type ReplayCommandOptions } from './replay.ts';
 import { logStat } from './stat.ts';
+import { addProofCommands, KEYS_HELP } from './proof-commands.ts';
 import { logVerify } from './verify.ts';
 import type { LogOptions } from './open-log.ts';
 import type { Exit } from '../terminal/exit.ts';
@@ -70,6 +71,7 @@ export function addLogCommands(program: Command, invocation: Invocation, ends: E
   addReplay(log, invocation, ends);
   addExport(log, invocation, ends);
   addRepair(log, invocation, ends);
+  addProofCommands(log, invocation, ends);
 }
 
 function addStat(log: Command, invocation: Invocation, ends: ExitCallback): void {
@@ -131,11 +133,17 @@ function addDump(log: Command, invocation: Invocation, ends: ExitCallback): void
 function addVerify(log: Command, invocation: Invocation, ends: ExitCallback): void {
   addLogOptions(log.command('verify'), invocation)
     .description('check frames, digests, snapshots and agreed roots, and list every fault')
+    .option(
+      '--checkpoint <file>',
+      'also check that the entries are those of this signed checkpoint',
+    )
+    .option('--keys <file>', `${KEYS_HELP}; one of them must have signed the checkpoint`)
     .addHelpText(
       'after',
       formatExamples(
         'quorate log verify --data-dir ./data',
         'quorate log verify --url http://127.0.0.1:8770',
+        'quorate log verify --data-dir ./data --checkpoint main.checkpoint',
       ),
     )
     .action((options: LogOptions & OutputFlags) =>
