@@ -10,11 +10,11 @@ import { encodeCommand } from '../log/format/command.ts';
 export const ATTRIBUTED_SINCE = 3;
 
 /** Matches the end of the reason of a requested transfer. Names of actors contain no spaces. */
-const REQUESTED = /: (\S+) asked for it$/;
+const REQUESTED = /: it was asked to, by (\S+)$/;
 
-/** Returns the reason of a transfer that an operator requested. */
+/** Returns the reason of a transfer that an operator requested. The mode `bully` recognises it by its beginning. */
 export function requestedBy(actor: string): string {
-  return `${actor} asked for it`;
+  return `it was asked to, by ${actor}`;
 }
 
 /**

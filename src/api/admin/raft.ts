@@ -4,8 +4,16 @@
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import type { ChangeRefusal, Configuration, ConfigurationChange } from '../../protocols/engine.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
+import {
+  type ChangeRefusal,
+  type Configuration,
+  type ConfigurationChange,
+  VOTERS_MAX,
+} from '../../protocols/engine.ts';
 import type { Group } from '../../protocols/group/group.ts';
+import { ATTRIBUTED_SINCE, requestedBy } from '../../protocols/term-entry.ts';
+import { actorOf } from '../access/roles.ts';
 import { Snapshots } from '../responses/log.ts';
 import { INDEX } from '../responses/parts.ts';
 import { GroupRaftStatus, Membership, RaftStatus } from '../responses/raft.ts';
@@ -38,7 +46,6 @@ const TRANSFER = z.strictObject({
   ),
 });
 
-const VOTERS_MAX = 7;
 const LEARNERS_MAX = 16;
 const VOTERS = z.strictObject({
   voters: z.array(IDENTIFIER).min(1).max(VOTERS_MAX).describe('The new voters.'),
@@ -129,7 +136,10 @@ async function changeMembers(act: AdminRequest<z.output<typeof VOTERS>>): Promis
   const { group, body } = act;
   const obstacle = await checkMemberChange(act);
   if (obstacle !== undefined) return refusal(obstacle);
-  const answer = await awaitChange(act, group.change(targetConfiguration(group, body)));
+  const answer = await awaitChange(
+    act,
+    group.change({ ...targetConfiguration(group, body), actor: operatorOf(act) }),
+  );
   if (answer.kind === 'refused') return refusal(refusedChange(answer, group));
   return ok({ index: answer.index, ...leadershipOf(group) });
 }
@@ -139,9 +149,21 @@ async function transfer(act: AdminRequest<z.output<typeof TRANSFER>>): Promise<R
   const { group, body } = act;
   const before = group.status();
   if (body.to !== undefined && body.to === before.leader_id) return ok(leadershipOf(group));
-  const answer = await awaitChange(act, group.transfer(body.to));
+  const answer = await awaitChange(act, group.transfer(body.to, reasonOf(act)));
   if (answer.kind === 'refused') return refusal(refusedChange(answer, group));
   return transferReply(body.to, await leaderAfter(act, before.term), group);
+}
+
+/** Returns the actor to record, or undefined while the rules version in force records none. */
+function operatorOf({ serving, group }: AdminRequest<unknown>): string | undefined {
+  return rulesInForce(group.machine.tables) < ATTRIBUTED_SINCE
+    ? undefined
+    : actorOf(serving.caller);
+}
+
+function reasonOf(act: AdminRequest<unknown>): string | undefined {
+  const actor = operatorOf(act);
+  return actor === undefined ? undefined : requestedBy(actor);
 }
 
 function transferReply(to: string | undefined, leader: string | undefined, group: Group): Reply {

@@ -67,7 +67,11 @@ describe('a node on its own', () => {
 
   test.each([
     ['/v1/voters', { voters: [] }, '/voters'],
-    ['/v1/voters', { voters: ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'] }, '/voters'],
+    [
+      '/v1/voters',
+      { voters: ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k', 'l'] },
+      '/voters',
+    ],
     ['/v1/voters', { voters: ['a'], learners: ['not an id'] }, '/learners/0'],
     ['/v1/voters', {}, '/voters'],
     ['/v1/voters', { voters: ['a'], voter: 'b' }, '/voter'],
