@@ -8,7 +8,7 @@ import type { Due } from '../../src/projections/machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import { cutSnapshot } from '../../src/projections/machine/snapshot.ts';
 import { Chronicle, encoded, knowledgeOf, restoredFrom } from './chronicle.ts';
-import { anyStep, BENCHING, type Step } from '../support/projections/any-history.ts';
+import { ABANDONING, anyStep, BENCHING, type Step } from '../support/projections/any-history.ts';
 import { RECIPES } from '../support/projections/command-table.ts';
 import { expectDerivedFromRows } from './timeline.ts';
 import { runs } from '../property-runs.ts';
@@ -19,14 +19,16 @@ const OPTIONS: MachineOptions = { projections: MAIN_PROJECTIONS, rules: 10 };
 /** How many commands a restored machine must decide as the live one does. */
 const NEXT_COMMANDS = 1_000;
 
+const OPENING = [...BENCHING, ...ABANDONING];
+
 function steps(count: number): fc.Arbitrary<Step[]> {
-  const opening = fc.constantFrom([], [], [], BENCHING);
+  const opening = fc.constantFrom([], [], [], OPENING);
   const rest = fc.array(anyStep, { maxLength: count, size: 'max' });
   return fc.tuple(opening, rest).map((parts) => parts.flat());
 }
 
 function openingFor(seed: number): readonly Step[] {
-  return seed % 4 === 0 ? BENCHING : [];
+  return seed % 4 === 0 ? OPENING : [];
 }
 
 const FIRST: Readonly<Record<Step['before'], (chronicle: Chronicle) => void>> = {

@@ -1,7 +1,7 @@
 /** `quorate groups …` creates, seals, destroys and lists groups, which are separate logs for jobs and gates. */
 import { type Command, InvalidArgumentError } from 'commander';
 import type { GroupSummary } from '../../client/client.ts';
-import { parseNames } from '../terminal/arguments.ts';
+import { parseNames, parseSeconds } from '../terminal/arguments.ts';
 import { type ExitCallback, formatExamples } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { formatRelativeTime, formatNumber } from '../terminal/layout.ts';
@@ -32,11 +32,17 @@ function addWriteCommands(groups: Command, surroundings: CommandContext): void {
       .description(description)
       .argument('<group>', 'job/<id> or gate/<id>', groupName)
       .addHelpText('after', formatExamples(`quorate groups ${verb} job/load-test-7`));
-  const create = named('create', 'create a group').option(
-    '--voters <names>',
-    'nodes that hold its log, with commas between them; by default the voters of main',
-    parseNames,
-  );
+  const create = named('create', 'create a group')
+    .option(
+      '--voters <names>',
+      'nodes that hold its log, with commas between them; by default the voters of main',
+      parseNames,
+    )
+    .option(
+      '--seal-after <duration>',
+      'seal the group of a job this long after the job has ended, such as 1m',
+      parseSeconds,
+    );
   setServiceAction(create, surroundings, createGroup);
   setServiceAction(
     named('seal', 'end a group, and keep its log for audits'),
@@ -71,10 +77,16 @@ function addListCommands(groups: Command, surroundings: CommandContext): void {
 
 async function createGroup(
   service: Service,
-  creating: WriteFlags & { readonly voters?: readonly string[] },
+  creating: WriteFlags & { readonly voters?: readonly string[]; readonly sealAfter?: number },
   id: string,
 ): Promise<Report> {
-  const data = { id, kind: id.split('/')[0], voters: creating.voters ?? [] };
+  const { voters = [], sealAfter } = creating;
+  const data = {
+    id,
+    kind: id.split('/')[0],
+    voters,
+    ...(sealAfter !== undefined && { seal_after_seconds: sealAfter }),
+  };
   const answer = await service.client.propose('create_group', data, writeCall(service, creating));
   return writeReport(answer, `${id} is created`);
 }

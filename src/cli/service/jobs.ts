@@ -45,7 +45,7 @@ export function addJobCommands(program: Command, invocation: Invocation, ends: E
   const jobs = program
     .command('jobs')
     .description('submit and show jobs across datacenters, and claim them for gates and managers');
-  for (const declare of [addReadCommands, addSubmitCommands, addClaimCommands])
+  for (const declare of [addReadCommands, addSubmitCommands, addCancelCommand, addClaimCommands])
     declare(jobs, { invocation, ends });
   for (const command of jobs.commands)
     command.option('--group <name>', 'the group that has the job, such as job/7; by default main');
@@ -96,6 +96,15 @@ function addSubmitCommands(jobs: Command, surroundings: CommandContext): void {
     .argument('<job-id>')
     .addHelpText('after', formatExamples('quorate jobs delete load-test-7'));
   setServiceAction(remove, surroundings, deleteJob);
+}
+
+function addCancelCommand(jobs: Command, surroundings: CommandContext): void {
+  const cancel = addWriteOptions(addGateTokenOption(jobs.command('cancel')))
+    .description('cancel a job, with its parts in datacenters and their workflows')
+    .argument('<job-id>')
+    .option('--now', 'end it at once, without waiting for its datacenters to report')
+    .addHelpText('after', formatExamples('quorate jobs cancel load-test-7'));
+  setServiceAction(cancel, surroundings, cancelJob);
 }
 
 function addGateTokenOption(command: Command): Command {
@@ -178,18 +187,23 @@ function datacentersOf({ target_dcs, dc_managers }: Job): string {
   return [...all].map((dc_id) => `${dc_id}: ${managers.get(dc_id) ?? '-'}`).join(', ') || '-';
 }
 
-async function showJob(
-  { client, call, screen, now }: Service,
-  { group }: GroupFlags,
-  id: string,
-): Promise<Report> {
+async function readJob({ client, call }: Service, { group }: GroupFlags, id: string): Promise<Job> {
   const job = await client.jobs.in(group).get(id, call);
   if (job === undefined)
     throw new CommandError(
       EXIT.finding,
       `there is no job ${id}; \`quorate jobs list\` shows those that exist`,
     );
-  return { exit: EXIT.fine, data: job, lines: formatFields(screen, factsOf(job, now)) };
+  return job;
+}
+
+async function showJob(service: Service, flags: GroupFlags, id: string): Promise<Report> {
+  const job = await readJob(service, flags, id);
+  return {
+    exit: EXIT.fine,
+    data: job,
+    lines: formatFields(service.screen, factsOf(job, service.now)),
+  };
 }
 
 type Line = readonly [label: string, value: string | undefined];
@@ -254,6 +268,26 @@ async function submitJob(service: Service, submitting: SubmitFlags, id: string):
   return writeReport(
     await service.client.jobs.in(submitting.group).set(id, job, call),
     `${id} is submitted`,
+  );
+}
+
+type CancelFlags = WriteFlags & GroupFlags & GateTokenFlags & { readonly now?: boolean };
+
+async function cancelJob(service: Service, flags: CancelFlags, id: string): Promise<Report> {
+  // Read the job first, because `set_job` would add one that does not exist.
+  const { aggregate } = await readJob(service, flags, id);
+  const awaited = flags.now === true ? [] : aggregate.missing_dcs;
+  const [status, line] =
+    awaited.length === 0
+      ? (['cancelled', `${id} is cancelled`] as const)
+      : ([
+          'cancelling',
+          `${id} is being cancelled; it ends with the reports of ${awaited.join(', ')}`,
+        ] as const);
+  const jobs = service.client.jobs.in(flags.group);
+  return writeReport(
+    await jobs.set(id, { status, ...tokenIn(flags) }, writeCall(service, flags)),
+    line,
   );
 }
 

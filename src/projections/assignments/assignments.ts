@@ -43,6 +43,7 @@ import {
   findRuledOut,
 } from './placement.ts';
 import { chooseNextNode, findEligibleNodes } from './next-node.ts';
+import { dueMoves, isGoneNode } from './stranded.ts';
 
 /** Suggested retry delay when the table is full. Space frees up as jobs end. */
 const RETRY_SECONDS = 10;
@@ -143,8 +144,8 @@ function refuseNoCandidate(
 const MOVED_MAX = 1000;
 
 /**
- * Reassigns the jobs of a node that died or left to the next best nodes. A job that no node can take stays assigned
- * until its node returns.
+ * Reassigns the jobs of a node that died or left to the next best nodes. A job that no node can take, or that exceeds
+ * `MOVED_MAX`, stays assigned. Since rules version 3, a duty moves it later (`stranded.ts`).
  */
 export function moveJobsOf(ctx: RuleContext, from_node_id: string): void {
   const { tables, token } = ctx;
@@ -301,7 +302,20 @@ export const assignments = projection<Facts>({
       changed: assignmentChanged,
       decide: reassign,
     }),
+    move_assignments: command({
+      summary: 'Move the jobs that are still assigned to a node that died or left.',
+      origin: 'duty',
+      traffic: 'control',
+      whenFull: 'accept',
+      since: 3,
+      schema: z.object({ node_id: IDENTIFIER }),
+      decide: (ctx, { node_id }) => {
+        if (isGoneNode(ctx.tables, node_id)) moveJobsOf(ctx, node_id);
+        return undefined;
+      },
+    }),
   },
+  due: dueMoves,
   folds: {
     job_assigned: (tables, { type: _type, ...assigned }, moment) => {
       tables.of(ASSIGNMENTS).put({

@@ -39,6 +39,13 @@ export function findEligibleNodes(tables: ReadonlyTables, jobs: number): Eligibl
   };
 }
 
+/** Reports whether any node can take over a job. */
+export function hasEligibleNode(tables: ReadonlyTables): boolean {
+  for (const row of tables.of(NODES).select('by_state', ['alive']))
+    if (isEligible(row)) return true;
+  return false;
+}
+
 function isEligible(row: NodeRow): boolean {
   return !isLogOnly(row) && unavailableReasonOf(row) === undefined;
 }

@@ -6,7 +6,8 @@ import { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
 import { type ClaimKey, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
 import { checkToken } from '../jobs/claims.ts';
-import { checkLegal } from '../jobs/job-states.ts';
+import { checkLegal, isEnd, type JobStatus, type State } from '../jobs/job-states.ts';
+import { JOBS } from '../jobs/job-table.ts';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import type { Refusal } from '../machine/outcome.ts';
 import {
@@ -51,22 +52,43 @@ interface Spec<Schema extends z.ZodType<DcJobKey>> {
   readonly whenFull?: WhenFull;
   readonly fenced?: boolean;
   readonly schema: Schema;
+  /** Returns the status that the command gives the job, for commands that can end it. */
+  readonly endsAs?: (data: z.output<Schema>) => JobStatus;
   readonly decide: (ctx: RuleContext, data: z.output<Schema>) => Decision;
 }
 
 /** Defines a command that runs only if the job's state allows it and the token, if given, is the current leader's. */
 export function dcJobCommand<Schema extends z.ZodType<DcJobKey>>(
   name: DcJobCommand,
-  { decide, ...spec }: Spec<Schema>,
+  { decide, endsAs, ...spec }: Spec<Schema>,
 ): CommandRule {
   return command({
     ...spec,
     since: 2,
     whenFull: spec.whenFull ?? (spec.traffic === 'control' ? 'use-reserve' : 'refuse'),
     changed: dcJobChanged,
-    decide: (ctx, data) =>
-      checkState(ctx.tables, data, name) ?? checkLeaderToken(ctx, data) ?? decide(ctx, data),
+    decide: (ctx, data) => {
+      if (endsAs && hasEndedAs(ctx, data, endsAs(data))) return checkLeaderToken(ctx, data);
+      return checkCommand(ctx, data, name) ?? decide(ctx, data);
+    },
   });
+}
+
+function checkCommand(ctx: RuleContext, place: DcJobKey, name: DcJobCommand): Refusal | undefined {
+  return checkState(ctx.tables, place, name) ?? checkLeaderToken(ctx, place);
+}
+
+/**
+ * Reports whether a part has ended with this status, and its job is over. A manager may report its result first and end its part
+ * afterwards. The report can end the job and with it the part (`parts.ts`), which must not fail the second command.
+ */
+function hasEndedAs({ tables, rules }: RuleContext, place: DcJobKey, status: JobStatus): boolean {
+  const job = tables.of(JOBS).get(place.job_id);
+  return rules >= 3 && job !== undefined && isEnd(job.status) && statusOf(tables, place) === status;
+}
+
+function statusOf(tables: ReadonlyTables, place: DcJobKey): State<JobStatus> {
+  return tables.of(DC_JOBS).get(dcJobKey(place))?.status ?? 'absent';
 }
 
 /** Like `dcJobCommand`, but the state of the workflow must also allow the command. */
@@ -89,8 +111,7 @@ function checkState(
   place: DcJobKey,
   command: DcJobCommand,
 ): Refusal | undefined {
-  const status = tables.of(DC_JOBS).get(dcJobKey(place))?.status ?? 'absent';
-  return checkLegal(LEGAL_DC_JOB_COMMANDS, status, {
+  return checkLegal(LEGAL_DC_JOB_COMMANDS, statusOf(tables, place), {
     command,
     what: `job ${place.job_id} in ${place.dc_id}`,
   });

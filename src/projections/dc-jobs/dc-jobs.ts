@@ -23,8 +23,8 @@ import {
   type WritableTables,
 } from '../machine/projection.ts';
 import { cleanupOldJobs, type DcJobForgotten, due } from './cleanup.ts';
+import { checkConfirmed, meansRunning, UNCONFIRMED } from './confirmations.ts';
 import { DC_JOB, dcJobCommand, dcJobLeader, DC_JOB_KEY } from './dc-job-command.ts';
-import { isUnfinished } from './dc-job-states.ts';
 import {
   changeDcJob,
   DC_JOBS,
@@ -36,10 +36,11 @@ import {
   subWorkflowKey,
   SUB_WORKFLOWS,
   workflowKey,
-  type WorkflowRow,
   WORKFLOWS,
 } from './dc-job-table.ts';
-import { moveWorkflow, WORKFLOW_FOLDS, WORKFLOW_RULES, type WorkflowFacts } from './workflows.ts';
+import { type DcJobMoved, moveJob, startCancellation } from './job-moves.ts';
+import { checkJobRuns, JOB_STOPPED } from './parts.ts';
+import { WORKFLOW_FOLDS, WORKFLOW_RULES, type WorkflowFacts } from './workflows.ts';
 
 const CONFIRMATIONS_MAX = 64;
 
@@ -58,7 +59,7 @@ type Facts =
   /** The fold reads the submission from the command. */
   | ({ readonly type: 'dc_job_created' } & DcJobKey)
   | ({ readonly type: 'dc_job_tracked' } & DcJobKey)
-  | ({ readonly type: 'dc_job_moved'; readonly status: JobStatus } & DcJobKey)
+  | DcJobMoved
   | ({ readonly type: 'dc_job_confirmed'; readonly node_id: string } & DcJobKey)
   | ({ readonly type: 'dc_job_context_updated'; readonly layer_version: number } & DcJobKey)
   | DcJobForgotten
@@ -73,7 +74,7 @@ function add(
   place: DcJobKey,
   type: 'dc_job_created' | 'dc_job_tracked',
 ): Refusal | undefined {
-  const refusal = makeRoom(ctx);
+  const refusal = checkJobRuns(ctx, place) ?? makeRoom(ctx);
   if (refusal === undefined) ctx.emit<Facts>({ type, ...keyOf(place) });
   return refusal;
 }
@@ -109,19 +110,19 @@ function track(ctx: RuleContext, data: LeadershipRequest): Decision {
   return refusal ?? lead(ctx, data);
 }
 
-function moveJob(ctx: RuleContext, place: DcJobKey, status: JobStatus): undefined {
-  if (dcJobIn(ctx.tables, place).status === status) return;
-  ctx.emit<Facts>({ type: 'dc_job_moved', ...keyOf(place), status });
-}
-
 /**
  * Excludes the cancellation statuses. Only the cancellation commands set those, because they also cancel the workflows.
  */
 const STATUS = z.enum(JOB_STATUSES).exclude(['cancelling', 'cancelled']);
 
+function advance(ctx: RuleContext, place: DcJobKey, status: JobStatus): Decision {
+  const refusal = meansRunning(status) ? checkConfirmed(ctx, place) : undefined;
+  return refusal ?? moveJob(ctx, place, status);
+}
+
 function updateStatus(ctx: RuleContext, data: DcJobKey & { readonly status: JobStatus }): Decision {
   const { status: from, job_id } = dcJobIn(ctx.tables, data);
-  if (isForward(from, data.status)) return moveJob(ctx, data, data.status);
+  if (isForward(from, data.status)) return advance(ctx, data, data.status);
   return refuse(
     'illegal-transition',
     `job ${job_id} is ${from}: update_job_status cannot make it ${data.status}`,
@@ -163,25 +164,6 @@ function updateContext(
   const layer_version = before + 1;
   ctx.emit<Facts>({ type: 'dc_job_context_updated', ...keyOf(data), layer_version });
   return { results: [{ layer_version }] };
-}
-
-function workflowsOf({ tables }: RuleContext, { job_id, dc_id }: DcJobKey): readonly WorkflowRow[] {
-  return [...tables.of(WORKFLOWS).select('by_job', [job_id, dc_id])];
-}
-
-function cancel(ctx: RuleContext, place: DcJobKey): Decision {
-  moveJob(ctx, place, 'cancelling');
-  const workflows = workflowsOf(ctx, place);
-  for (const row of workflows) if (row.status === 'pending') moveWorkflow(ctx, row, 'cancelled');
-  const running = workflows.filter(({ status }) => status === 'assigned' || status === 'running');
-  return { results: [{ pending_workflows: running.map(({ workflow_id }) => workflow_id) }] };
-}
-
-function completeCancellation(ctx: RuleContext, place: DcJobKey): Decision {
-  const unfinished = workflowsOf(ctx, place).filter(({ status }) => isUnfinished(status));
-  for (const row of unfinished) moveWorkflow(ctx, row, 'cancelled');
-  moveJob(ctx, place, 'cancelled');
-  return undefined;
 }
 
 const LEADER = DC_JOB_KEY.extend({
@@ -272,13 +254,15 @@ export const dcJobs = projection<Facts>({
       whenFull: 'accept',
       fenced: true,
       schema: DC_JOB,
-      decide: (ctx, data) => moveJob(ctx, data, 'completed'),
+      endsAs: () => 'completed',
+      decide: (ctx, data) => advance(ctx, data, 'completed'),
     }),
     update_job_status: dcJobCommand('update_job_status', {
       summary: 'Update the status of a job. It never moves back.',
       traffic: 'control',
       whenFull: 'accept',
       schema: DC_JOB.extend({ status: STATUS }),
+      endsAs: ({ status }) => status,
       decide: updateStatus,
     }),
     update_context: dcJobCommand('update_context', {
@@ -312,14 +296,15 @@ export const dcJobs = projection<Facts>({
       traffic: 'control',
       whenFull: 'accept',
       schema: DC_JOB,
-      decide: cancel,
+      decide: (ctx, data) => ({ results: [{ pending_workflows: startCancellation(ctx, data) }] }),
     }),
     complete_cancellation: dcJobCommand('complete_cancellation', {
       summary: 'Finish the cancellation of a job and of the workflows that still run.',
       traffic: 'control',
       whenFull: 'accept',
       schema: DC_JOB,
-      decide: completeCancellation,
+      endsAs: () => 'cancelled',
+      decide: (ctx, data) => moveJob(ctx, data, 'cancelled'),
     }),
     provision_confirmed: dcJobCommand('provision_confirmed', {
       summary:
@@ -331,4 +316,5 @@ export const dcJobs = projection<Facts>({
   },
   folds,
   due,
+  refusals: { UNCONFIRMED, JOB_STOPPED },
 });

@@ -11,6 +11,7 @@ import { IDENTIFIER } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import type { Decision, Moment, RuleContext, WritableTables } from '../machine/projection.ts';
 import { TEXT } from '../work-queue/work-item.ts';
+import { checkConfirmed } from './confirmations.ts';
 import { dcJobCommand, WORKFLOW, workflowCommand } from './dc-job-command.ts';
 import {
   END_COUNTERS,
@@ -90,10 +91,12 @@ function checkLimits(what: string, bounds: readonly Bound[]): Refusal | undefine
 function allocate(ctx: RuleContext, data: SubWorkflowKey): Decision {
   const parts = ctx.tables.of(SUB_WORKFLOWS);
   if (parts.has(subWorkflowKey(data))) return undefined;
-  const refusal = checkLimits('workers', [
-    [parts.count('workflow', workflowKey(data)), WORKERS_MAX],
-    [parts.size, ALL_SUB_WORKFLOWS_MAX],
-  ]);
+  const refusal =
+    checkConfirmed(ctx, data) ??
+    checkLimits('workers', [
+      [parts.count('workflow', workflowKey(data)), WORKERS_MAX],
+      [parts.size, ALL_SUB_WORKFLOWS_MAX],
+    ]);
   if (refusal !== undefined) return refusal;
   ctx.emit<WorkflowFacts>({ type: 'sub_workflow_registered', ...partOf(data) });
   advance(ctx, data, { from: 'pending', to: 'assigned' });
@@ -157,12 +160,21 @@ function update(ctx: RuleContext, data: z.output<typeof UPDATE>): Decision {
   const { status: from } = workflowIn(ctx.tables, data);
   if (from === data.status) return undefined;
   return canBecome(ctx, from, data)
-    ? moveWorkflow(ctx, data, data.status, data.error)
+    ? moveIfConfirmed(ctx, data)
     : refuse(
         'illegal-transition',
         `workflow ${data.workflow_id} is ${from}: update_workflow_status cannot make it ${data.status}`,
         { state: from, command: 'update_workflow_status' },
       );
+}
+
+function starts(status: WorkflowStatus): boolean {
+  return status === 'assigned' || status === 'running';
+}
+
+function moveIfConfirmed(ctx: RuleContext, data: z.output<typeof UPDATE>): Decision {
+  const refusal = starts(data.status) ? checkConfirmed(ctx, data) : undefined;
+  return refusal ?? moveWorkflow(ctx, data, data.status, data.error);
 }
 
 /** Reports whether the transition is legal. A workflow cannot start while its job is being cancelled. */
@@ -171,8 +183,7 @@ function canBecome(
   from: WorkflowStatus,
   data: z.output<typeof UPDATE>,
 ): boolean {
-  const begins = data.status === 'assigned' || data.status === 'running';
-  if (begins && dcJobIn(tables, data).status === 'cancelling') return false;
+  if (starts(data.status) && dcJobIn(tables, data).status === 'cancelling') return false;
   return WORKFLOW_TRANSITIONS[from].includes(data.status);
 }
 

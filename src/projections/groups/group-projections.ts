@@ -1,14 +1,17 @@
 /** The projections of every group other than `main`. */
 import { dcJobs } from '../dc-jobs/dc-jobs.ts';
 import { releaseNodeClaims } from './release-claims.ts';
-import { jobs } from '../jobs/jobs.ts';
+import { jobsWithParts } from '../dc-jobs/jobs-with-parts.ts';
 import { locks } from '../locks/locks.ts';
 import { histories } from '../machine/histories.ts';
 import type { Projection } from '../machine/projection.ts';
 import { rules } from '../machine/rules.ts';
 import { sessions } from '../machine/sessions.ts';
 import { stats } from '../stats/stats.ts';
+import { following } from './following.ts';
 import { seal } from './seal.ts';
+
+const jobs = jobsWithParts();
 
 /**
  * Job groups and gate groups both accept gate and manager commands, because the claims and the fence of a job involve
@@ -23,4 +26,5 @@ export const COMMON_GROUP_PROJECTIONS: readonly Projection[] = [
   { ...jobs, commands: { ...jobs.commands, release_node_claims: releaseNodeClaims } },
   dcJobs,
   stats,
+  following,
 ];

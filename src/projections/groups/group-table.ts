@@ -6,6 +6,7 @@
  */
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
+import type { JobStatus } from '../jobs/job-states.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
@@ -32,6 +33,15 @@ export function parseGroupName(name: string): {
 } {
   const [, id, incarnation] = /^(.+)@(\d+)$/.exec(name) ?? [];
   return id === undefined ? { id: name } : { id, incarnation: Number(incarnation) };
+}
+
+export function jobGroup(job_id: string): string {
+  return `job/${job_id}`;
+}
+
+/** Returns the id of the job that a group is named after, or undefined for the group of a gate. */
+export function jobOfGroup({ id, kind }: GroupRow): string | undefined {
+  return kind === 'job' ? id.slice(jobGroup('').length) : undefined;
 }
 
 /** A group member as plain data, in the same shape that the log and the protocols use. */
@@ -62,6 +72,13 @@ export interface GroupRow {
   readonly sealed_root: string | null;
   readonly ended_at: number | null;
   readonly changed_index: number;
+  /** The time from the end of the group's last job to its seal, or null if only an operator seals the group. */
+  readonly seal_after_seconds: number | null;
+  /**
+   * For `job/<id>`: the status of the job `<id>` in `main`, once it was cancelled or ended during the life of this
+   * group. Null otherwise.
+   */
+  readonly job_status: JobStatus | null;
 }
 
 export const GROUPS: TableDefinition<GroupRow> = {
@@ -79,7 +96,10 @@ export const GROUPS: TableDefinition<GroupRow> = {
     'sealed_root',
     'ended_at',
     'changed_index',
+    'seal_after_seconds',
+    'job_status',
   ],
+  later: { seal_after_seconds: { since: 3, before: null }, job_status: { since: 3, before: null } },
   indexes: {
     by_id: [],
     by_state: ['state', 'incarnation'],

@@ -16,6 +16,9 @@
  * is retained (`sealed-logs.ts`).
  */
 import { z } from 'zod';
+import { isStopped } from '../dc-jobs/parts.ts';
+import { NEEDS_VERSION_3 } from '../jobs/job-command.ts';
+import type { JobStatus } from '../jobs/job-states.ts';
 import { IDENTIFIER } from '../machine/identifier.ts';
 import { refuse, type Refusal } from '../machine/outcome.ts';
 import {
@@ -34,6 +37,7 @@ import {
   type GroupRow,
   GROUPS,
   INCARNATION,
+  jobGroup,
   liveCount,
   liveGroup,
   MAX_GROUPS,
@@ -55,11 +59,13 @@ import {
   SUMMARY_FOLDS,
 } from './summaries.ts';
 
-const VOTERS_MAX = 7;
+/** A group may have as many voters as `main`. */
+const VOTERS_MAX = 11;
+const VOTERS_MAX_BEFORE_3 = 7;
 /** Suggested retry delay at the group limit. Space frees up as jobs end. */
 const RETRY_SECONDS = 10;
-
-const VOTERS = z.array(IDENTIFIER).max(VOTERS_MAX);
+/** Ended jobs are deleted after a day, and the seal must come before that. */
+const SEAL_AFTER_SECONDS_MAX = 12 * 60 * 60;
 
 interface GroupRef {
   readonly id: string;
@@ -73,7 +79,14 @@ type Facts =
       readonly type: 'group_created';
       readonly kind: GroupKind;
       readonly voters: readonly string[];
+      readonly seal_after_seconds?: number;
     } & GroupRef)
+  | {
+      readonly type: 'group_job_moved';
+      readonly id: string;
+      readonly job_id: string;
+      readonly status: JobStatus | null;
+    }
   | ({ readonly type: 'group_founded'; readonly members: readonly GroupMember[] } & GroupRef)
   | ({
       readonly type: 'group_sealed';
@@ -86,9 +99,10 @@ interface GroupSpec {
   readonly id: string;
   readonly kind: GroupKind;
   readonly voters: readonly string[];
+  readonly seal_after_seconds?: number | undefined;
 }
 
-function create(ctx: RuleContext, { id, kind, voters }: GroupSpec): Decision {
+function create(ctx: RuleContext, { id, kind, voters, seal_after_seconds }: GroupSpec): Decision {
   const obstacle = checkCreatable(id, ctx.tables);
   if (obstacle !== undefined) return obstacle;
   // Use the token, not the index: a lost history may have created a group of this name at the same index.
@@ -99,6 +113,7 @@ function create(ctx: RuleContext, { id, kind, voters }: GroupSpec): Decision {
     incarnation,
     kind,
     voters: [...new Set(voters)].sort(),
+    ...(ctx.rules >= 3 && seal_after_seconds !== undefined && { seal_after_seconds }),
   });
   return { results: [{ group: id, incarnation }] };
 }
@@ -199,8 +214,42 @@ function jobChanged(tables: ReadonlyTables, { job_id }: { readonly job_id: strin
   return groupChanged(tables, { id: jobGroup(job_id) });
 }
 
-function jobGroup(job_id: string): string {
-  return `job/${job_id}`;
+/**
+ * Notes in the row of `job/<id>` that `main` has cancelled or ended the job, or has added it again. The leader of the
+ * group then stops the parts that its log has (`following.ts`).
+ */
+export function noteJobInGroup(ctx: RuleContext, job_id: string, moved: JobStatus): void {
+  const row = liveGroup(ctx.tables, jobGroup(job_id));
+  const status = isStopped(moved) ? moved : null;
+  if (row !== undefined && row.job_status !== status)
+    ctx.emit<Facts>({ type: 'group_job_moved', id: row.id, job_id, status });
+}
+
+const SEAL_AFTER = z
+  .int()
+  .min(0)
+  .max(SEAL_AFTER_SECONDS_MAX)
+  .optional()
+  .describe(
+    'Seal the group this many seconds after its jobs have ended; by default, only `seal` does. Needs rules version 3.',
+  );
+
+function groupSchema(votersMax: number, seal_after_seconds: z.ZodType<number | undefined>) {
+  return z
+    .object({
+      id: GROUP_ID.describe('The name of the group, such as `job/42`.'),
+      kind: z.enum(GROUP_KINDS),
+      voters: z.array(IDENTIFIER).max(votersMax).default([]),
+      seal_after_seconds,
+    })
+    .refine(({ id, kind }) => id.startsWith(`${kind}/`), {
+      path: ['id'],
+      message: 'it does not match kind; begin it with the kind and a slash, like job/7',
+    })
+    .refine((group) => group.kind === 'job' || group.seal_after_seconds === undefined, {
+      path: ['seal_after_seconds'],
+      message: 'the group of a gate outlives its jobs; leave it out, and seal the group yourself',
+    });
 }
 
 const OPERATORS = { role: 'operator', traffic: 'dispatch' } as const;
@@ -216,16 +265,8 @@ export const groups = projection<Facts>({
       ...OPERATORS,
       whenFull: 'refuse',
       summary: 'Create a group. By default, its voters are those of `main`.',
-      schema: z
-        .object({
-          id: GROUP_ID.describe('The name of the group, such as `job/42`.'),
-          kind: z.enum(GROUP_KINDS),
-          voters: VOTERS.default([]),
-        })
-        .refine(({ id, kind }) => id.startsWith(`${kind}/`), {
-          path: ['id'],
-          message: 'it does not match kind; begin it with the kind and a slash, like job/7',
-        }),
+      schema: groupSchema(VOTERS_MAX, SEAL_AFTER),
+      former: [{ until: 3, schema: groupSchema(VOTERS_MAX_BEFORE_3, NEEDS_VERSION_3) }],
       changed: groupChanged,
       decide: create,
     }),
@@ -241,9 +282,13 @@ export const groups = projection<Facts>({
       ...OPERATORS,
       whenFull: 'refuse',
       summary: 'Create the group `job/<job_id>`, under the name that the source system uses.',
-      schema: z.object({ job_id: IDENTIFIER }),
+      schema: z.object({ job_id: IDENTIFIER, seal_after_seconds: SEAL_AFTER }),
+      former: [
+        { until: 3, schema: z.object({ job_id: IDENTIFIER, seal_after_seconds: NEEDS_VERSION_3 }) },
+      ],
       changed: jobChanged,
-      decide: (ctx, { job_id }) => create(ctx, { id: jobGroup(job_id), kind: 'job', voters: [] }),
+      decide: (ctx, { job_id, ...rest }) =>
+        create(ctx, { ...rest, id: jobGroup(job_id), kind: 'job', voters: [] }),
     }),
     destroy_job_raft: command({
       ...OPERATORS,
@@ -257,6 +302,12 @@ export const groups = projection<Facts>({
       ...ENGINES,
       summary: 'Record the data directories with which a new group begins.',
       schema: FOUND,
+      former: [
+        {
+          until: 3,
+          schema: FOUND.extend({ members: z.array(MEMBER).min(1).max(VOTERS_MAX_BEFORE_3) }),
+        },
+      ],
       decide: foundGroup,
     }),
     job_sealed: command({
@@ -280,10 +331,13 @@ export const groups = projection<Facts>({
         sealed_root: null,
         ended_at: null,
         changed_index: moment.token,
+        seal_after_seconds: null,
+        job_status: null,
         ...created,
       });
       trimGroups(tables, moment);
     },
+    group_job_moved: (tables, { id, status }) => updateGroup(tables, id, { job_status: status }),
     group_founded: (tables, { id, members }, { token }) =>
       updateGroup(tables, id, {
         members,

@@ -25,7 +25,7 @@ export const SEAL: TableDefinition<SealRow> = {
   columns: ['name', 'sealed_index', 'sealed_at', 'actor'],
 };
 
-interface LogSealed {
+export interface LogSealed {
   readonly type: 'log_sealed';
   readonly actor: string;
 }

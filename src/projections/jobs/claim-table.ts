@@ -32,7 +32,7 @@ export interface ClaimRow extends ClaimKey {
   readonly deadline_at: number | null;
   /**
    * The session of the gate that holds the lease. The lease stays valid while that session is live. Null if the claim
-   * is not tied to a session.
+   * is not tied to a session, or, since rules version 3, if that session has ended.
    */
   readonly session: number | null;
   readonly changed_index: number;
@@ -72,6 +72,11 @@ export const JOB_CLAIMS: TableDefinition<ClaimRow> = {
     by_job: ['job_id', 'kind', (row) => row.dc_id ?? ''],
     by_holder: ['holder', 'claimed_at'],
     by_kind: ['kind', 'job_id', (row) => row.dc_id ?? ''],
+    // A lease that a session keeps alive needs no check until that session ends.
+    by_deadline: {
+      tuple: ({ deadline_at, session }) =>
+        deadline_at === null || session !== null ? undefined : [deadline_at],
+    },
   },
   counters: { of_job: claimsLabel },
   heavy: countedColumns('job_id', 'dc_id', 'holder', 'address'),
@@ -98,7 +103,8 @@ export function fenceOf(tables: ReadonlyTables, job_id: string): number {
   return tables.of(JOBS).get(job_id)?.fence_token ?? 0;
 }
 
-function isOver(tables: ReadonlyTables, row: ClaimRow, moment: Moment): boolean {
+/** Reports whether a claim is a lease that has run out. */
+export function isOver(tables: ReadonlyTables, row: ClaimRow, moment: Moment): boolean {
   const { deadline_at, lease_ms } = row;
   if (deadline_at === null || lease_ms === null) return false;
   return isGrantExpired({ deadline_at, lease_ms }, moment) && !isKeptAlive(tables, row, moment);

@@ -9,7 +9,7 @@
  *    └──────── release ─────┘
  * ```
  */
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { refuse, refuseFor, type Refusal, type RefusalReason } from '../machine/outcome.ts';
 import type { Moment, RuleContext, WritableTables } from '../machine/projection.ts';
 import {
   claimKey,
@@ -18,6 +18,7 @@ import {
   claimsLabel,
   CLAIMS_MAX,
   heldClaim,
+  isOver,
   JOB_CLAIMS,
 } from './claim-table.ts';
 import { GATES, isLive } from './gate-table.ts';
@@ -38,6 +39,20 @@ export interface ClaimReleased extends ClaimKey {
   readonly token: number;
 }
 
+export interface LeaseExpired {
+  readonly type: 'dc_lease_expired';
+  readonly job_id: string;
+  readonly dc_id: string | null;
+  readonly holder: string;
+  readonly token: number;
+}
+
+export const GONE_GATE = {
+  code: 'conflict',
+  detail: 'the session of the gate has ended',
+  remedy: 'send gate_membership_event with join or alive, and repeat it within lease_seconds',
+} as const satisfies RefusalReason;
+
 export interface JobClaimRequest extends ClaimKey {
   readonly holder: string;
   readonly address: string | null;
@@ -51,11 +66,32 @@ export interface JobClaimRequest extends ClaimKey {
 export function claim(ctx: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
   const { seen_token, ...grant } = wanted;
   const obstacle = seen_token === null ? checkFree(ctx, wanted) : checkSeenToken(ctx, wanted);
-  const refusal = obstacle ?? checkCapacity(ctx, wanted);
+  const refusal = obstacle ?? checkGrantable(ctx, wanted);
   if (refusal !== undefined) return refusal;
+  expireLease(ctx, wanted);
   const session = sessionOf(ctx, wanted);
   ctx.emit<ClaimGranted>({ type: 'job_claimed', ...grant, token: ctx.token, session });
   return undefined;
+}
+
+/** Records the end of a lease that has run out. Does nothing for any other claim, or under rules version 2. */
+export function expireLease(ctx: RuleContext, place: ClaimKey): void {
+  const row = ctx.tables.of(JOB_CLAIMS).get(claimKey(place));
+  if (ctx.rules < 3 || row === undefined || !isOver(ctx.tables, row, ctx)) return;
+  const { job_id, dc_id, holder, token } = row;
+  ctx.emit<LeaseExpired>({ type: 'dc_lease_expired', job_id, dc_id, holder, token });
+}
+
+function checkGrantable(ctx: RuleContext, wanted: JobClaimRequest): Refusal | undefined {
+  return ctx.rules >= 3 && isGoneGate(ctx, wanted)
+    ? refuseFor(GONE_GATE)
+    : checkCapacity(ctx, wanted);
+}
+
+/** Reports whether a gate without a session asks to lead. Nothing would end that leadership. */
+function isGoneGate(ctx: RuleContext, { kind, holder }: JobClaimRequest): boolean {
+  const gate = kind === 'gate_leader' ? ctx.tables.of(GATES).get(holder) : undefined;
+  return gate !== undefined && !isLive(gate, ctx);
 }
 
 /** Returns the holder's session if the request is for a lease and the holder is a live gate, otherwise null. */
@@ -143,6 +179,15 @@ export const CLAIM_FOLDS = {
     touch(tables, grant, moment);
   },
   job_claim_released: (tables: WritableTables, place: ClaimReleased, moment: Moment): void => {
+    tables.of(JOB_CLAIMS).remove(claimKey(place));
+    touch(tables, place, moment);
+  },
+  dc_lease_expired: (
+    tables: WritableTables,
+    { job_id, dc_id }: LeaseExpired,
+    moment: Moment,
+  ): void => {
+    const place = { kind: 'dc_lease', job_id, dc_id } as const;
     tables.of(JOB_CLAIMS).remove(claimKey(place));
     touch(tables, place, moment);
   },

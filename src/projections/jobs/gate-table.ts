@@ -24,7 +24,11 @@ export const GATES: TableDefinition<GateRow> = {
   key: (row) => row.gate_id,
   columns: ['gate_id', 'address', 'state', 'session', 'lease_ms', 'deadline_at', 'changed_index'],
   since: 2,
-  indexes: { by_id: [], by_state: ['state', 'changed_index'] },
+  indexes: {
+    by_id: [],
+    by_state: ['state', 'changed_index'],
+    by_deadline: { tuple: (row) => (row.state === 'gone' ? undefined : [row.deadline_at]) },
+  },
   heavy: countedColumns('gate_id', 'address'),
 };
 

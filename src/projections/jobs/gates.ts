@@ -7,7 +7,7 @@
  * ```
  *
  * An `alive` event within the lease continues the gate's session. A later one starts a new session, which does not
- * renew the old datacenter leases.
+ * renew the old datacenter leases. `gate-sessions.ts` describes what the end of a session releases.
  */
 import { z } from 'zod';
 import { IDENTIFIER } from '../machine/identifier.ts';
@@ -19,6 +19,13 @@ import {
   type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
+import {
+  endSession,
+  expireSession,
+  foldSessionEnd,
+  type GateSessionEnded,
+  type SessionEnd,
+} from './gate-sessions.ts';
 import { GATES, GATES_MAX, type GateRow, type GateState, isLive } from './gate-table.ts';
 import { ADDRESS } from './job-command.ts';
 
@@ -62,11 +69,26 @@ interface GateForgotten {
   readonly gate_id: string;
 }
 
-export type GateFacts = GateRenewed | GateStateChanged | GateForgotten;
+export type GateFacts = GateRenewed | GateStateChanged | GateSessionEnded | GateForgotten;
+
+/** The events that end a session. */
+const SESSION_ENDS: Readonly<Partial<Record<GateEvent['event'], SessionEnd>>> = {
+  join: 'restarted',
+  dead: 'dead',
+  leave: 'left',
+};
 
 function observe(ctx: RuleContext, event: GateEvent): Refusal | undefined {
+  if (ctx.rules >= 3) settleSession(ctx, event);
   const state = STATE_AFTER[event.event];
   return state === 'alive' ? renew(ctx, event) : setGateState(ctx, event.node_id, state);
+}
+
+/** Ends the session if it has run out before the duty recorded that, or if the event ends it. */
+function settleSession(ctx: RuleContext, { node_id, event }: GateEvent): void {
+  expireSession(ctx, node_id);
+  const reason = SESSION_ENDS[event];
+  if (reason !== undefined) endSession(ctx, node_id, reason);
 }
 
 function renew(ctx: RuleContext, event: GateEvent): Refusal | undefined {
@@ -94,8 +116,13 @@ function isContinued(
 
 function setGateState(ctx: RuleContext, gate_id: string, state: GateState): undefined {
   const row = ctx.tables.of(GATES).get(gate_id);
-  if (row === undefined || row.state === state) return;
+  if (row === undefined || row.state === state || staysGone(ctx, row)) return;
   ctx.emit<GateFacts>({ type: 'gate_state_changed', gate_id, state });
+}
+
+/** Reports whether only a new session can bring the gate back. Under rules version 2, a suspicion did, too. */
+function staysGone({ rules }: Moment, { state }: GateRow): boolean {
+  return rules >= 3 && state === 'gone';
 }
 
 function makeRoom(ctx: RuleContext): Refusal | undefined {
@@ -147,6 +174,7 @@ export const GATE_FOLDS = {
     const row = tables.of(GATES).get(gate_id);
     if (row !== undefined) tables.of(GATES).put({ ...row, state, changed_index: token });
   },
+  gate_session_ended: foldSessionEnd,
   gate_forgotten: (tables: WritableTables, { gate_id }: GateForgotten): void =>
     tables.of(GATES).remove(gate_id),
 };

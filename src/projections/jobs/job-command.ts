@@ -76,8 +76,8 @@ const GATE_TOKEN = TOKEN.nullable()
     'The token of the gate that leads the job. The command is refused if that gate was replaced. Needs rules version 3.',
   );
 
-/** Rejects a token under rules version 2, because older nodes would apply the command without checking it. */
-const NO_TOKEN_YET = z
+/** Rejects a field under earlier rules versions, because older nodes would apply the command without it. */
+export const NEEDS_VERSION_3 = z
   .never({
     error: 'needs rules version 3; finish the upgrade of all nodes: `quorate upgrade finish`',
   })
@@ -88,7 +88,7 @@ export function withToken<Shape extends z.ZodRawShape>(
   schema: z.ZodObject<Shape>,
   token: typeof GATE_TOKEN,
 ) {
-  const former = [{ until: 3, schema: schema.extend({ token: NO_TOKEN_YET }) }];
+  const former = [{ until: 3, schema: schema.extend({ token: NEEDS_VERSION_3 }) }];
   return { schema: schema.extend({ token }), former };
 }
 

@@ -1,6 +1,7 @@
 /** Queries for jobs and the DC-manager map. Claims that are fenced off are omitted. */
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
+import { rulesInForce } from '../machine/rules.ts';
 import { claimKey, type ClaimRow, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
 import { type GateRow, GATES } from './gate-table.ts';
 import type { JobStatus } from './job-states.ts';
@@ -8,6 +9,7 @@ import { type JobRow, JOBS } from './job-table.ts';
 import {
   type Aggregate,
   aggregate,
+  countedResults,
   DC_RESULTS,
   type DcResultRow,
   WORKFLOW_DC_RESULTS,
@@ -113,7 +115,10 @@ function viewOf(tables: ReadonlyTables, row: JobRow): JobView {
     dc_managers: of('dc_manager').map(managerIn),
     leases: of('dc_lease').map(leaseIn),
     results,
-    aggregate: aggregate(row.target_dcs, results),
+    aggregate: aggregate(
+      row.target_dcs,
+      countedResults(row.target_dcs, results, rulesInForce(tables)),
+    ),
   };
 }
 

@@ -17,11 +17,26 @@ import {
 import type { WritableTable } from '../tables/table.ts';
 import { CLAIM_COMMANDS } from './claim-commands.ts';
 import { claimKey, fenceOf, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
+import { dueExpiries, EXPIRY_COMMANDS } from './expiry.ts';
+import { settleEndedSessions } from './gate-sessions.ts';
 import { GATE_COMMANDS, GATE_FOLDS, type GateFacts } from './gates.ts';
 import { GATES } from './gate-table.ts';
 import { DC_RESULTS, WORKFLOW_DC_RESULTS } from './result-table.ts';
-import { endJobIfReported, RESULT_COMMANDS, RESULT_FOLDS, type ResultFacts } from './results.ts';
-import { CLAIM_FOLDS, type ClaimGranted, type ClaimReleased, checkTokenIssued } from './claims.ts';
+import {
+  endJobIfReported,
+  NO_TARGET,
+  RESULT_COMMANDS,
+  RESULT_FOLDS,
+  type ResultFacts,
+} from './results.ts';
+import {
+  CLAIM_FOLDS,
+  type ClaimGranted,
+  type ClaimReleased,
+  checkTokenIssued,
+  GONE_GATE,
+  type LeaseExpired,
+} from './claims.ts';
 import { BOUNDED_JSON, JOB, gateCommand } from './job-command.ts';
 import { applySetJob, DATACENTERS, checkSetJob, SET_JOB, type SetJob } from './set-job.ts';
 import { changeJob, DATACENTERS_MAX, type JobRow, JOBS, JOBS_MAX } from './job-table.ts';
@@ -50,6 +65,7 @@ type Facts =
   | { readonly type: 'job_submission_set'; readonly job_id: string }
   | ClaimGranted
   | ClaimReleased
+  | LeaseExpired
   | GateFacts
   | ResultFacts;
 
@@ -168,6 +184,7 @@ export const jobs = projection<Facts>({
     ...CLAIM_COMMANDS,
     ...RESULT_COMMANDS,
     ...GATE_COMMANDS,
+    ...EXPIRY_COMMANDS,
     set_job: gateCommand('set_job', {
       summary: 'Add a job, or update its progress.',
       traffic: 'dispatch',
@@ -228,4 +245,7 @@ export const jobs = projection<Facts>({
     }),
   },
   folds,
+  due: dueExpiries,
+  migrations: { 3: settleEndedSessions },
+  refusals: { NO_TARGET, GONE_GATE },
 });

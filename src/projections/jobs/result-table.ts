@@ -87,6 +87,20 @@ export interface Aggregate {
   readonly rate_milli: number;
 }
 
+/** Reports whether a datacenter may report on a job. Any datacenter may while the job has no targets. */
+export function isTarget(targets: readonly string[], dc_id: string): boolean {
+  return targets.length === 0 || targets.includes(dc_id);
+}
+
+/** Returns the results that count towards the aggregate. Rules version 2 counts those of every datacenter. */
+export function countedResults(
+  targets: readonly string[],
+  results: readonly DcResultRow[],
+  rules: number,
+): readonly DcResultRow[] {
+  return rules < 3 ? results : results.filter(({ dc_id }) => isTarget(targets, dc_id));
+}
+
 export function aggregate(targets: readonly string[], results: readonly DcResultRow[]): Aggregate {
   const reported = new Set(results.map(({ dc_id }) => dc_id));
   const missing_dcs = targets.filter((dc_id) => !reported.has(dc_id));

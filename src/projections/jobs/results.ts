@@ -1,7 +1,7 @@
 /** Commands and folds for job results. Each datacenter reports once, and the last report ends the job. */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { refuse, refuseFor, type Refusal, type RefusalReason } from '../machine/outcome.ts';
 import type { Decision, Moment, RuleContext, WritableTables } from '../machine/projection.ts';
 import { gateLeader } from './claim-table.ts';
 import { checkToken } from './claims.ts';
@@ -10,9 +10,11 @@ import { isEnd, type JobStatus } from './job-states.ts';
 import { changeJob, DATACENTERS_MAX, type JobRow, JOBS } from './job-table.ts';
 import {
   aggregate,
+  countedResults,
   DC_RESULTS,
   DC_STATUSES,
   type DcStatus,
+  isTarget,
   resultKey,
   WORKFLOW_DC_RESULTS,
   WORKFLOW_RESULTS_MAX,
@@ -73,11 +75,29 @@ export type ResultFacts = ResultSet | WorkflowResultSet | JobEnded;
 
 function report(ctx: RuleContext, result: Result): Decision {
   const { job_id, dc_id, status } = result;
-  const refusal = checkFirstReport(ctx, result) ?? checkReporterToken(ctx, result);
+  const refusal =
+    checkTarget(ctx, result) ?? checkFirstReport(ctx, result) ?? checkReporterToken(ctx, result);
   if (refusal !== undefined) return refusal;
   ctx.emit<ResultFacts>({ type: 'dc_result_set', job_id, dc_id, status });
   endJobIfReported(ctx, job_id);
   return undefined;
+}
+
+export const NO_TARGET = {
+  code: 'conflict',
+  detail: 'the datacenter is no target of the job',
+  remedy: 'check dc_id against the target_dcs of the job, or add it with add_target_dc',
+} as const satisfies RefusalReason;
+
+/** Rejects a report from a datacenter that is no target. Rules version 2 accepts it. */
+function checkTarget(
+  { tables, rules }: RuleContext,
+  { job_id, dc_id }: Reporter,
+): Refusal | undefined {
+  const { target_dcs } = tables.of(JOBS).get(job_id) as JobRow;
+  return rules < 3 || isTarget(target_dcs, dc_id)
+    ? undefined
+    : refuseFor(NO_TARGET, { target_dcs });
 }
 
 /** Rejects a second report from a datacenter, and a report that would exceed `DATACENTERS_MAX`. */
@@ -114,9 +134,12 @@ export function endJobIfReported(ctx: RuleContext, job_id: string): void {
 }
 
 /** Returns the job's final status, or undefined if the job has no targets or a target has not reported. */
-function endOf({ tables }: RuleContext, job: JobRow): DcStatus | undefined {
+function endOf({ tables, rules }: RuleContext, job: JobRow): DcStatus | undefined {
   const results = [...tables.of(DC_RESULTS).select('by_job', [job.job_id])];
-  const { status, missing_dcs } = aggregate(job.target_dcs, results);
+  const { status, missing_dcs } = aggregate(
+    job.target_dcs,
+    countedResults(job.target_dcs, results, rules),
+  );
   const isWhole = job.target_dcs.length > 0 && missing_dcs.length === 0;
   return isWhole && status !== null ? finalStatusOf(job, status) : undefined;
 }
@@ -131,7 +154,8 @@ function finalStatusOf(job: JobRow, status: DcStatus): DcStatus {
 
 function reportWorkflow(ctx: RuleContext, result: WorkflowResult): Decision {
   const { job_id, dc_id, workflow_id } = result;
-  const refusal = checkReporterToken(ctx, result) ?? checkCapacity(ctx, result);
+  const refusal =
+    checkTarget(ctx, result) ?? checkReporterToken(ctx, result) ?? checkCapacity(ctx, result);
   if (refusal === undefined)
     ctx.emit<ResultFacts>({ type: 'workflow_dc_result_set', job_id, dc_id, workflow_id });
   return refusal;
@@ -171,8 +195,8 @@ export const RESULT_FOLDS = {
   dc_result_set: (tables: WritableTables, { job_id }: ResultSet, moment: Moment): void => {
     // The report is the command data of this entry.
     const { token: _token, ...result } = moment.data as Result;
-    const { at: reported_at, index: changed_index } = moment;
-    tables.of(DC_RESULTS).put({ ...result, reported_at, changed_index });
+    const changed_index = moment.rules < 3 ? moment.index : moment.token;
+    tables.of(DC_RESULTS).put({ ...result, reported_at: moment.at, changed_index });
     changeJob(tables, job_id, { columns: {}, moment });
   },
   workflow_dc_result_set: (

@@ -25,6 +25,7 @@ import {
   type WritableTables,
 } from '../machine/projection.ts';
 import { CLAIM_FILTER } from '../placement/claim-filter.ts';
+import { FLEET_CHANGES, noteFleetChange } from './fleet-changes.ts';
 import {
   NODE_LEVELS,
   type NodeLevel,
@@ -84,6 +85,11 @@ const EVENT = NODE.extend({
     .max(LIST_MAX)
     .default([])
     .describe('The nodes that observed the change.'),
+  skipped: z
+    .int()
+    .min(1)
+    .optional()
+    .describe('For `suspect`: the earlier suspicions of the node that the rate limit left out.'),
 });
 export type MembershipEvent = z.output<typeof EVENT>;
 
@@ -279,23 +285,29 @@ const commands = {
 const folds: FoldsOf<Facts> = {
   node_registered: (tables, { node_id }, moment) => {
     const known = tables.of(NODES).get(node_id);
+    noteFleetChange(tables, node_id, 'alive', moment);
     // The entry's command is the registration.
     tables.of(NODES).put(registeredRow(known, moment.data as Registration, moment));
   },
-  node_state_changed: (tables, { node_id, state, incarnation }, moment) =>
+  node_state_changed: (tables, { node_id, state, incarnation }, moment) => {
+    noteFleetChange(tables, node_id, state, moment);
     updateNode(tables, node_id, moment, {
       state,
       incarnation,
       state_since: moment.at,
       ...(state === 'dead' && { died_at: moment.at }),
-    }),
+    });
+  },
   node_drained: (tables, { node_id }, moment) =>
     updateNode(tables, node_id, moment, { is_drained: true }),
   node_undrained: (tables, { node_id }, moment) =>
     updateNode(tables, node_id, moment, { is_drained: false }),
   node_level_set: (tables, { node_id, level }, moment) =>
     updateNode(tables, node_id, moment, { level }),
-  node_forgotten: (tables, { node_id }) => tables.of(NODES).remove(node_id),
+  node_forgotten: (tables, { node_id }) => {
+    tables.of(NODES).remove(node_id);
+    tables.of(FLEET_CHANGES).remove(node_id);
+  },
 };
 
 /**
@@ -317,7 +329,7 @@ export function createNodesProjection(onGone: OnGone): Projection {
   return projection<Facts>({
     name: 'nodes',
     summary: 'The nodes of the fleet, with their resources and states.',
-    tables: [NODES],
+    tables: [NODES, FLEET_CHANGES],
     commands: { ...commands, node_membership_event },
     folds,
   });

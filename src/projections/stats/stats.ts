@@ -31,14 +31,19 @@ const VALUE = z.object({
   count: z.int().min(1).describe('The number of measurements with this value.'),
 });
 
-const WINDOW = z.object({
-  job_id: IDENTIFIER,
-  count: z.int().min(1).describe('The number of measurements.'),
-  sum: z.number().describe('The sum of the measured values.'),
-  min: z.number().describe('The smallest measured value.'),
-  max: z.number().describe('The largest measured value.'),
-  values: z.array(VALUE).max(VALUES_MAX).describe('The distribution, for percentiles.'),
-});
+const WINDOW = z
+  .object({
+    job_id: IDENTIFIER,
+    count: z.int().min(1).describe('The number of measurements.'),
+    sum: z.number().describe('The sum of the measured values.'),
+    min: z.number().describe('The smallest measured value.'),
+    max: z.number().describe('The largest measured value.'),
+    values: z.array(VALUE).max(VALUES_MAX).describe('The distribution, for percentiles.'),
+  })
+  .refine(({ min, max }) => min <= max, {
+    path: ['min'],
+    message: 'it exceeds max; send the smallest value as min and the largest as max',
+  });
 
 const FLUSH = z.object({
   node_id: IDENTIFIER,

@@ -133,7 +133,8 @@ export class GroupRegistration {
     const term = await termAt(log, group.id, sealed.index);
     // An installed snapshot replaced the seal entry here. Transfer leadership, because the snapshot's sender has the
     // entry.
-    if (term === undefined) void group.transfer(undefined).catch(() => undefined);
+    if (term === undefined)
+      void group.transfer(undefined, 'it lacks the entry of the seal').catch(() => undefined);
     else await this.#propose('job_sealed', { ...sealed, kept: { term, retention_ms } });
   }
 

@@ -320,7 +320,7 @@ export class Groups {
   #visit(hosted: Hosted, rest: Milliseconds): void {
     const { group } = hosted.group;
     try {
-      hosted.following.followNodes();
+      hosted.following.follow();
       if (group && this.#registration.isReported(group)) hosted.group.unloadIfIdle(rest);
     } catch (error) {
       this.#options.onError(hosted.group.id.id, error);

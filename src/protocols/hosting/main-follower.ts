@@ -6,13 +6,26 @@
  *  main has a newer rules version ──── the group gets a request ─▶ raise_rules_version
  *  a claim holder is dead or has left ─── the group is loaded ───▶ release_node_claims, by its leader
  * ```
+ *
+ * `job-follower.ts` adds the commands of rules version 3.
  */
+import { decodeEntry } from '../../log/format/command.ts';
+import { type GroupRow, liveGroup } from '../../projections/groups/group-table.ts';
 import { openClaimHolders } from '../../projections/groups/release-claims.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
-import { RULES, rulesInForce } from '../../projections/machine/rules.ts';
+import type { Duty } from '../../projections/machine/projection.ts';
+import { RULES, rulesInForce, type RulesRow } from '../../projections/machine/rules.ts';
 import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
 import type { Group } from '../group/group.ts';
 import type { HostedGroup } from './hosted-group.ts';
+import {
+  digestJobs,
+  dueFleetChanges,
+  dueFollowJob,
+  dueSeal,
+  type Followed,
+  type JobsDigest,
+} from './job-follower.ts';
 
 const NO_HOLDERS: ReadonlyMap<string, number> = new Map();
 
@@ -23,6 +36,10 @@ export class MainFollower {
   readonly #onError: (error: unknown) => void;
   /** Maps each claim holder to the time since which it has held claims, as of the entry `#index`. */
   #holders = NO_HOLDERS;
+  /** Undefined until the group was loaded, and once it is sealed. */
+  #jobs: JobsDigest | undefined;
+  /** The gone nodes whose claims the group has released. They are all in the `nodes` table, which bounds the set. */
+  #absent: Set<string> | undefined;
   #index = 0;
   #isProposing = false;
 
@@ -40,16 +57,39 @@ export class MainFollower {
   }
 
   /**
-   * Releases the claims of nodes that are dead or have left. Call this once per round, before the group may be
-   * unloaded.
+   * Proposes what the group lacks, and loads it for that if necessary. Call this once per round, before the group may
+   * be unloaded.
    */
-  followNodes(): void {
+  follow(): void {
     const { group } = this.#hosted;
-    if (group !== undefined) this.#noteHolders(group);
-    const gone = this.#goneHolders();
-    if (gone.length === 0) return;
-    void this.#hosted.wake('patient');
-    if (group !== undefined) this.#propose(() => release(group, gone));
+    const row = this.#row();
+    if (row === undefined) return;
+    if (group !== undefined) this.#note(group, row);
+    const jobs = this.#jobs;
+    if (jobs !== undefined) this.#act({ main: this.#main.machine.tables, row, jobs }, group);
+  }
+
+  #row(): GroupRow | undefined {
+    const { id, incarnation } = this.#hosted.id;
+    const row = liveGroup(this.#main.machine.tables, id);
+    return row?.incarnation === incarnation ? row : undefined;
+  }
+
+  #act(followed: Followed, group: Group | undefined): void {
+    const releases = this.#dueReleases();
+    const stops = [...dueFollowJob(followed), ...dueSeal(followed, this.#main.now())];
+    const urgent = releases.length + stops.length + this.#takeReturned();
+    if (urgent > 0) void this.#hosted.wake('patient');
+    if (group?.isLeader === true)
+      this.#lead(group, releases, [...dueFleetChanges(followed), ...stops]);
+  }
+
+  /** @param newer duties that need rules version 3. `main` has that version if there are any. */
+  #lead(group: Group, releases: readonly Duty[], newer: readonly Duty[]): void {
+    const duties = [...releases, ...newer];
+    if (duties.length === 0) return;
+    if (newer.length === 0 || this.followRules(group))
+      this.#propose(() => proposeAll(group, duties));
   }
 
   #hasOlderRules({ machine }: Group): boolean {
@@ -61,22 +101,35 @@ export class MainFollower {
     const { kind } = await group.read();
     if (kind !== 'at' || !this.#hasOlderRules(group)) return;
     const data = { version: rulesInForce(group.machine.tables) + 1, ...buildOf(this.#main) };
-    await group.propose({ type: 'raise_rules_version', data, actor: 'upgrade' }, 'control');
+    const actor = await upgraderOf(this.#main);
+    await group.propose({ type: 'raise_rules_version', data, actor }, 'control');
   }
 
-  #noteHolders({ machine: { tables, position } }: Group): void {
+  #note({ machine: { tables, position } }: Group, row: GroupRow): void {
     if (position.index === this.#index) return;
     this.#index = position.index;
-    const holders = sealOf(tables) === undefined ? openClaimHolders(tables) : NO_HOLDERS;
+    this.#jobs = sealOf(tables) === undefined ? digestJobs(tables, row) : undefined;
+    const holders = openClaimHolders(tables);
     this.#holders = holders.size === 0 ? NO_HOLDERS : holders;
   }
 
-  #goneHolders(): readonly NodeRow[] {
+  #dueReleases(): readonly Duty[] {
     const nodes = this.#main.machine.tables.of(NODES);
-    return [...this.#holders].flatMap(([holder, since]) => {
-      const node = nodes.get(holder);
-      return node !== undefined && isGoneAfter(node, since) ? [node] : [];
+    return [...this.#holders].flatMap(([node_id, since]) => {
+      const node = nodes.get(node_id);
+      if (node === undefined || !isGoneAfter(node, since)) return [];
+      (this.#absent ??= new Set()).add(node_id);
+      return [{ type: 'release_node_claims', data: { node_id, gone_at: node.state_since } }];
     });
+  }
+
+  /** Removes the absent nodes that have returned or that `main` has forgotten, and returns their number. */
+  #takeReturned(): number {
+    if (this.#absent === undefined) return 0;
+    const nodes = this.#main.machine.tables.of(NODES);
+    const back = [...this.#absent].filter((node_id) => !isGone(nodes.get(node_id)));
+    for (const node_id of back) this.#absent.delete(node_id);
+    return back.length;
   }
 
   /** Runs one proposal at a time, in the background. A lost proposal is repeated at the next check. */
@@ -89,19 +142,23 @@ export class MainFollower {
   }
 }
 
-function isGoneAfter({ state, state_since }: NodeRow, at: number): boolean {
-  return (state === 'dead' || state === 'left') && at <= state_since;
+function isGone(node: NodeRow | undefined): boolean {
+  return node?.state === 'dead' || node?.state === 'left';
 }
 
-async function release(group: Group, gone: readonly NodeRow[]): Promise<void> {
-  if (!group.isLeader) return;
-  const releases = gone.map(({ node_id, state_since: gone_at }) =>
-    group.propose(
-      { type: 'release_node_claims', data: { node_id, gone_at }, actor: 'duty' },
-      'control',
-    ),
-  );
-  await Promise.all(releases);
+function isGoneAfter(node: NodeRow, at: number): boolean {
+  return isGone(node) && at <= node.state_since;
+}
+
+async function proposeAll(group: Group, duties: readonly Duty[]): Promise<void> {
+  await Promise.all(duties.map((duty) => group.propose({ ...duty, actor: 'duty' }, 'control')));
+}
+
+/** Returns the actor who put the rules version of `main` in force, or `upgrade` if this node lacks that entry. */
+async function upgraderOf({ machine, history }: Group): Promise<string> {
+  const { raised_index } = machine.tables.of(RULES).get('rules') as RulesRow;
+  const recorded = await history.entry(raised_index).catch(() => undefined);
+  return (recorded && decodeEntry(recorded.frame).actor) ?? 'upgrade';
 }
 
 function buildOf({ machine }: Group): { readonly build?: string } {

@@ -156,3 +156,14 @@ test('what a node would refuse does not hold up other measurements', async () =>
   await collector.stop();
   expect([world.steps()[0]?.count, collector.lost]).toEqual([3000, 3]);
 });
+
+test.each([
+  [1, true],
+  [1.5, false],
+])('a window with the minimum %d and the maximum 1 is valid: %s', (min, isValid) => {
+  const windows = [{ job_id: 'j', count: 1, sum: 1, min, max: 1, values: [] }];
+  const flush = { node_id: 'n', boot: 'b', sequence: 1, at: 0, duration_ms: 1, windows };
+  expect(new World().machine.command('flush_stats_window')?.schema.safeParse(flush).success).toBe(
+    isValid,
+  );
+});

@@ -58,3 +58,30 @@ export const BENCHING: readonly Step[] = [
   ...['b1', 'b2', 'b3', 'b4', 'b5'].flatMap(failsOnN1Only),
   { type: 'update_bench', data: {} },
 ].map((intent) => ({ pause: 0, intent, extras: {}, before: 'nothing' }));
+
+const STRANDED = { job_id: 'stranded', node_id: 'lost' };
+const LED = { job_id: 'led', dc_id: 'east' };
+
+/** Steps that leave something to each duty of gates, leases and assignments. They need rules version 3. */
+export const ABANDONING: readonly Step[] = [
+  ...['spare', 'lost'].map((node_id) => ({ type: 'register_node', data: { node_id } })),
+  {
+    type: 'node_membership_event',
+    data: { events: [{ node_id: 'lost', event: 'dead', source: 'http' }] },
+  },
+  { type: 'assign_job', data: STRANDED },
+  { type: 'move_assignments', data: { node_id: 'lost' } },
+  { type: 'set_job', data: { job_id: LED.job_id } },
+  {
+    type: 'gate_membership_event',
+    data: { events: [{ node_id: 'lost', event: 'join', lease_seconds: 1 }] },
+  },
+  { type: 'create_lease', data: { ...LED, lease_holder: 'lost', lease_seconds: 1 } },
+  { type: 'expire_gates', data: { gates: [{ gate_id: 'lost' }] } },
+  { type: 'expire_leases', data: { leases: [{ which: 0, ...LED }] } },
+].map((intent) => ({
+  pause: intent.type === 'expire_gates' ? 2_000 : 0,
+  intent,
+  extras: {},
+  before: 'nothing',
+}));

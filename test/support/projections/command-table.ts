@@ -380,6 +380,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   start_job: recipe({ which, job_id: job, token }, at(JOBS)),
   complete_job_assignment: recipe({ which, job_id: job, token, result: json }, at(JOBS)),
   fail_job_assignment: recipe({ which, job_id: job, token, error: text }, at(JOBS)),
+  move_assignments: recipe({ node_id: node }),
   reassign_job: recipe({ which, job_id: job, token, node_id: node }, at(JOBS)),
 
   set_gpu_power: recipe({
@@ -560,6 +561,11 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
       }),
     ),
   }),
+  expire_gates: recipe({ gates: several(fc.record({ gate_id: node })) }),
+  expire_leases: recipe(
+    { leases: several(fc.record({ which, job_id: job, dc_id: datacenter })) },
+    each('leases', at(claimsOf('dc_lease', ['job_id', 'dc_id']))),
+  ),
   set_fence_token: recipe({ job_id: job, fence_token: tokenOrNone }),
   assume_gate_leadership: recipe({ job_id: job, leader_id: node }),
   takeover_gate_leadership: recipe(

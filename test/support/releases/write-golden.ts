@@ -33,7 +33,7 @@ import {
 import { Group } from '../../../src/protocols/group/group.ts';
 import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
-import { anyStep, type Step } from '../projections/any-history.ts';
+import { ABANDONING, anyStep, type Step } from '../projections/any-history.ts';
 import { proposed, RECIPES } from '../projections/command-table.ts';
 import { retryInSessions, retryWithKeys, type Script } from './retries.ts';
 
@@ -186,6 +186,7 @@ async function complete(writing: Writing): Promise<void> {
   const steps = hurried(fc.sample(anyStep, { seed: SEED, numRuns: MORE_STEPS_MAX }), 5_000);
   await failDependency(writing);
   await benchMachine(writing);
+  for (const step of ABANDONING) await writeTogether(writing, [step]);
   for (let from = 0; missing(writing.effective).length > 0; from += TOGETHER) {
     if (from >= steps.length)
       throw new Error(`never applied: ${missing(writing.effective).join(', ')}`);

@@ -4,7 +4,7 @@
  * ```
  *  submission ─▶ led ─▶ datacenters chosen ─▶ a lease for each ─▶ running ─▶ … over ─▶ callback
  *                 ▲
- *                 └─ another gate takes it over when the lease of this one has run out
+ *                 └─ another gate leads it when the session of this one has ended
  * ```
  */
 import type { Client, Job, Page } from '../../../src/client/client.ts';
@@ -68,10 +68,20 @@ export class Gate {
 
   async #further(job: Job, gone: ReadonlySet<string>): Promise<void> {
     const { leader } = job;
-    // Its submission has not come to an end: the submitter will repeat it.
-    if (leader === null) return;
+    if (leader === null) return this.#adopt(job);
     if (leader.leader_id === this.#party.name) await this.#lead(job, leader.token);
     else if (gone.has(leader.leader_id)) await this.#replace(job, leader.token);
+  }
+
+  /** The log releases the jobs of a gate whose session has ended. */
+  async #adopt(job: Job): Promise<void> {
+    // Its submission has not come to an end: the submitter will repeat it.
+    if (job.callback_addr === null) return;
+    if (OVER.has(job.status)) return this.#callBack(job);
+    await this.#quorate.jobs.lead(job.job_id, {
+      leader_id: this.#party.name,
+      leader_addr: this.#address,
+    });
   }
 
   #lead(job: Job, token: number): Promise<void> {
