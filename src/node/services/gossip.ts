@@ -60,7 +60,13 @@ export class GossipService implements ServedSwim {
   /** The gossip view of the members, or undefined in `http` mode. */
   get view(): GossipView | undefined {
     const { mode } = this.config;
-    return mode === 'http' ? undefined : { mode, members: () => this.gossip?.members() };
+    return mode === 'http'
+      ? undefined
+      : {
+          mode,
+          members: () => this.gossip?.members(),
+          takeSuspicions: () => this.gossip?.takeSuspicions() ?? [],
+        };
   }
 
   get invitation(): Invitation | undefined {

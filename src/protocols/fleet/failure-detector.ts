@@ -17,6 +17,8 @@ export interface Assessment {
   readonly incarnation: number;
   /** The ids of the nodes that observed the state. */
   readonly observers: readonly string[];
+  /** For a suspicion: the number of earlier ones that the rate limit left out, if any. */
+  readonly skipped?: number;
 }
 
 export interface FailureDetector {
@@ -29,6 +31,11 @@ export interface FailureDetector {
    * @param now log time
    */
   assess(node: NodeRow, now: number): Assessment | undefined;
+  /**
+   * Returns the events of a suspicion of a node that the table calls alive: none, `suspect`, or `suspect` and `alive` if
+   * it was refuted since the last round. The caller must log them, because they count against a rate limit.
+   */
+  takeSuspicion?(node: NodeRow): readonly Assessment[];
   /**
    * Reports whether one process of a node has died while the node is still alive.
    * @param now log time

@@ -4,20 +4,21 @@
  * | state of the node in gossip | `swim` | `hybrid` |
  * |---|---|---|
  * | one of its processes is alive | alive | alive |
- * | suspect | no change | no change |
+ * | suspect | suspect, since rules version 3 | the same |
  * | dead | dead after the restart grace period | the same, once a heartbeat is also overdue |
  * | unknown, left, or dead but has reported since | dead after `PEER_TIMEOUT` | heartbeats decide |
  * | dead with only one observer, or gossip has not started | heartbeats decide | heartbeats decide |
  *
- * Suspicions are not written to the log, because most are refuted within a second. In every mode, heartbeat reports are
- * the source for load, for the death of individual processes and for graceful shutdowns.
+ * Suspicions are logged at a bounded rate (`suspicion-limit.ts`), and never decide a death. In every mode, heartbeat
+ * reports are the source for load, for the death of individual processes and for graceful shutdowns.
  */
 import type { Milliseconds } from '../../base/time.ts';
 import type { NodeLevel, NodeRow } from '../../projections/nodes/node-table.ts';
 import { NO_GOSSIP_ROLE } from '../../projections/work-queue/machine-tokens.ts';
 import type { FailureDetector, Assessment } from './failure-detector.ts';
 import { type Heartbeats, type HeartbeatsOptions, isFlapping } from './heartbeats.ts';
-import { isLiving } from '../swim/core/messages.ts';
+import { SuspicionLimit } from './suspicion-limit.ts';
+import { isLiving, type MemberClaim } from '../swim/core/messages.ts';
 import type { MemberView } from '../swim/core/swim.ts';
 
 /** The time allowed for a supervisor to restart a crashed process before its node is declared dead. */
@@ -29,6 +30,8 @@ export interface GossipView {
   readonly mode: 'swim' | 'hybrid';
   /** Returns the known gossip members, or undefined if gossip has not started. */
   members(): readonly MemberView[] | undefined;
+  /** Returns the suspicions that began since the last call. Most are refuted before `members` shows them. */
+  takeSuspicions?(): readonly MemberClaim[];
 }
 
 export interface GossipDetectorOptions extends HeartbeatsOptions {
@@ -51,6 +54,9 @@ export class GossipDetector implements FailureDetector {
   readonly #options: GossipDetectorOptions;
   #nodes: ReadonlyMap<string, MemberView> = new Map();
   #living = 0;
+  /** The suspicions since the last round, by node. Leaves out nodes that had another process alive. */
+  #suspicions: ReadonlyMap<string, MemberClaim> = new Map();
+  readonly #limit = new SuspicionLimit();
   /** The time since which this node has been both leader and a gossip member. */
   #watchesSince: Milliseconds = 0;
 
@@ -60,13 +66,17 @@ export class GossipDetector implements FailureDetector {
 
   onBecameLeader(): void {
     this.#options.heartbeats.onBecameLeader();
+    // Earlier suspicions were for the previous leader to log.
+    this.#options.gossip.takeSuspicions?.();
     this.#watchesSince = this.#options.clock.monotonic();
   }
 
   refresh(): void {
     const { gossip, clock } = this.#options;
     if (this.#nodes.size === 0) this.#watchesSince = clock.monotonic();
-    this.#nodes = pickMemberPerNode(gossip.members() ?? []);
+    const members = gossip.members() ?? [];
+    this.#nodes = pickMemberPerNode(members);
+    this.#suspicions = suspicionsOfNodes(gossip, members);
     this.#living = [...this.#nodes.values()].filter(isLiving).length;
   }
 
@@ -75,6 +85,29 @@ export class GossipDetector implements FailureDetector {
     return this.#nodes.size === 0 || reported?.event === 'left'
       ? reported
       : this.#assessByGossip(row, now);
+  }
+
+  takeSuspicion(row: NodeRow): readonly Assessment[] {
+    const member = this.#nodes.get(row.node_id);
+    const claim = member && this.#suspicionOf(member);
+    if (member === undefined || claim === undefined) return [];
+    const suspected = this.#admit(row, claim);
+    const refuted = createAssessment('alive', row, {
+      ...member,
+      observers: [this.#options.nodeId],
+    });
+    return suspected.flatMap((event) => (member.state === 'alive' ? [event, refuted] : [event]));
+  }
+
+  #suspicionOf(member: MemberView): MemberClaim | undefined {
+    return member.state === 'suspect' ? member : this.#suspicions.get(member.node_id);
+  }
+
+  #admit(row: NodeRow, claim: MemberClaim): readonly Assessment[] {
+    const suspicion = `${claim.id}/${claim.incarnation}`;
+    const skipped = this.#limit.admit(row.node_id, suspicion, this.#options.clock.monotonic());
+    if (skipped === undefined) return [];
+    return [{ ...createAssessment('suspect', row, claim), ...(skipped > 0 && { skipped }) }];
   }
 
   isProcessGone(row: NodeRow, process: number, now: number): boolean {
@@ -99,12 +132,15 @@ export class GossipDetector implements FailureDetector {
   }
 
   #assessLiving(row: NodeRow, member: MemberView, now: number): Assessment | undefined {
-    // A new leader's gossip view may not yet include a death or a leave that the previous leader logged.
-    const isCurrent =
-      this.#watched >= this.#options.peerTimeout || member.age_ms < now - row.state_since;
-    return member.state === 'alive' && isCurrent
+    return member.state === 'alive' && this.#isCurrent(row, member, now)
       ? createAssessment('alive', row, { ...member, observers: [this.#options.nodeId] })
       : undefined;
+  }
+
+  /** A new leader's gossip view may not yet include a death or a leave that the previous leader logged. */
+  #isCurrent(row: NodeRow, member: MemberView, now: number): boolean {
+    if (row.state === 'suspect') return true;
+    return this.#watched >= this.#options.peerTimeout || member.age_ms < now - row.state_since;
   }
 
   #assessDead(row: NodeRow, member: MemberView, now: number): Assessment | undefined {
@@ -153,6 +189,19 @@ export class GossipDetector implements FailureDetector {
   get #watched(): Milliseconds {
     return this.#options.clock.monotonic() - this.#watchesSince;
   }
+}
+
+/** Returns the new suspicions by node, without those of a process whose node has another process alive. */
+function suspicionsOfNodes(
+  gossip: GossipView,
+  members: readonly MemberView[],
+): ReadonlyMap<string, MemberClaim> {
+  const claims = gossip.takeSuspicions?.() ?? [];
+  const suspicions = new Map(claims.map((claim) => [claim.node_id, claim]));
+  const suspects = new Set(claims.map(({ id }) => id));
+  const unsuspected = members.filter(({ id, state }) => state === 'alive' && !suspects.has(id));
+  for (const { node_id } of unsuspected) suspicions.delete(node_id);
+  return suspicions;
 }
 
 function createAssessment(

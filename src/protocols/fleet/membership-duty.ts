@@ -9,6 +9,7 @@
  */
 import { type NodeLevel, type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
 import { DUTIES_MAX, type ReadonlyTables } from '../../projections/machine/projection.ts';
+import { rulesInForce } from '../../projections/machine/rules.ts';
 import {
   CLAIM_PROCESSES,
   type ClaimProcessRow,
@@ -66,8 +67,24 @@ export class MembershipDuty {
 
   async #proposeEvents(rows: readonly NodeRow[]): Promise<void> {
     this.#options.detector.refresh?.();
-    const events = rows.flatMap((row) => this.#eventOf(row) ?? []).slice(0, EVENTS_MAX);
-    if (events.length > 0) await this.#options.propose('node_membership_event', { events });
+    const changes = rows.flatMap((row) => this.#eventOf(row) ?? []).slice(0, EVENTS_MAX);
+    // Suspicions come first, so that a death that gossip found within one round follows its suspicion.
+    const events = [...this.#suspicions(rows), ...changes];
+    for (let from = 0; from < events.length; from += EVENTS_MAX)
+      await this.#options.propose('node_membership_event', {
+        events: events.slice(from, from + EVENTS_MAX),
+      });
+  }
+
+  /** Returns the new suspicions and their refutations. The detector bounds their number. */
+  #suspicions(rows: readonly NodeRow[]): readonly Event[] {
+    const { group, detector } = this.#options;
+    if (rulesInForce(group.machine.tables) < 3) return [];
+    return rows
+      .filter(({ state }) => state === 'alive')
+      .flatMap((row) =>
+        (detector.takeSuspicion?.(row) ?? []).map((event) => ({ node_id: row.node_id, ...event })),
+      );
   }
 
   #eventOf(row: NodeRow): Event | undefined {

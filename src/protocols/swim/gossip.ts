@@ -10,6 +10,7 @@
  */
 import type { Clock } from '../../base/time.ts';
 import { DATAGRAM_BYTES_MAX, decode, encode } from './core/codec.ts';
+import { MEMBERS_MAX } from './core/members.ts';
 import {
   type MemberClaim,
   type Message,
@@ -51,6 +52,7 @@ export interface GossipOptions extends SwimOptions {
 }
 
 export class Gossip {
+  readonly #suspicions = new Map<number, MemberClaim>();
   readonly dropped = Object.fromEntries(DROP_REASONS.map((reason) => [reason, 0])) as Record<
     DropReason,
     number
@@ -197,11 +199,24 @@ export class Gossip {
     this.dropped[reason] += 1;
   }
 
+  #report(event: MemberClaim): void {
+    if (event.state === 'suspect' && this.#suspicions.size < MEMBERS_MAX)
+      this.#suspicions.set(event.id, event);
+    this.#options.listener.onEvent(event);
+  }
+
+  /** Returns the newest suspicion of each member that was suspected since the last call. */
+  takeSuspicions(): readonly MemberClaim[] {
+    const suspicions = [...this.#suspicions.values()];
+    this.#suspicions.clear();
+    return suspicions;
+  }
+
   #applyEffects({ send, events, rejected, wake_at }: Effects): void {
     if (this.#isStopped) return;
     for (const sending of send) this.#send(sending);
     this.#wakeAt(wake_at);
-    for (const event of events) this.#options.listener.onEvent(event);
+    for (const event of events) this.#report(event);
     this.#reportRejected(rejected);
   }
 
