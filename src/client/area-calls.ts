@@ -195,6 +195,8 @@ export class GroupCalls {
       readonly id: string;
       readonly kind: 'job' | 'gate';
       readonly voters?: readonly string[];
+      /** Seals the group of a job this many seconds after the job has ended. Needs rules version 3. */
+      readonly seal_after_seconds?: number;
     },
     options?: WriteOptions,
   ): Promise<CreatedGroup> {

@@ -1,12 +1,12 @@
 /** The projections of each kind of group. To add a projection, write its file and add one line here. */
 import { assignments, moveJobsOf } from './assignments/assignments.ts';
 import { dcJobs } from './dc-jobs/dc-jobs.ts';
+import { jobsWithParts } from './dc-jobs/jobs-with-parts.ts';
 import { gpuPowers } from './placement/gpu-power.ts';
 import { COMMON_GROUP_PROJECTIONS } from './groups/group-projections.ts';
 import { GROUP_KINDS, type GroupKind } from './groups/group-table.ts';
-import { groups } from './groups/groups.ts';
+import { groups, noteJobInGroup } from './groups/groups.ts';
 import { releaseJobClaimsOf } from './groups/release-claims.ts';
-import { jobs } from './jobs/jobs.ts';
 import { locks } from './locks/locks.ts';
 import { histories } from './machine/histories.ts';
 import type { Projection, RuleContext } from './machine/projection.ts';
@@ -42,7 +42,7 @@ export const MAIN_PROJECTIONS: readonly Projection[] = [
   groups,
   withReactions(createNodesProjection(reassignWorkOf), WEBHOOK_REACTIONS, FAILING_REACTIONS),
   withReactions(bench, WEBHOOK_REACTIONS),
-  jobs,
+  jobsWithParts(noteJobInGroup),
   dcJobs,
   histories,
   stats,
