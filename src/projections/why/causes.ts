@@ -78,10 +78,7 @@ const RULES: ReadonlyMap<string, CauseRule> = new Map(
       command === 'move_assignments'
         ? { ...lossOf(from_node_id), subject: `machine:${String(from_node_id)}` }
         : lossOf(from_node_id),
-    job_claim_released: ({ holder }, command) =>
-      command === 'release_node_claims'
-        ? { ...lossOf(holder), subject: `machine:${String(holder)}` }
-        : lossOf(holder),
+    job_claim_released: ({ holder }) => lossOf(holder),
     dc_job_moved: endOfJob,
     workflow_moved: endOfJob,
   }),

@@ -79,7 +79,6 @@ function unfinishedReasons(rows: readonly WorkRow[]): readonly WaitReason[] {
 const STATES: Partial<Record<WorkRow['status'], string>> = {
   failed: 'has failed',
   timeout: 'has timed out',
-  cancelled: 'was cancelled',
 };
 
 /** Returns the predicate of a sentence about an item, such as `is running on gpu-4`. */

@@ -85,14 +85,13 @@ export const BAR_OBSTACLES: readonly Obstacle[] = [
     state: ['is drained', 'are drained'],
     remedy: (first) => `run \`quorate nodes undrain ${first}\``,
   },
-  {
-    code: 'machines-gone',
-    verdicts: ['dead', 'left'],
-    state: ['is dead or has left', 'are dead or have left'],
-    remedy: (first) =>
-      `start \`quorate worker\` there again; \`quorate why machine ${first}\` shows what happened`,
-  },
+  { code: 'machines-gone', verdicts: ['dead'], state: ['is dead', 'are dead'], remedy: restartRemedy },
+  { code: 'machines-gone', verdicts: ['left'], state: ['has left', 'have left'], remedy: restartRemedy },
 ];
+
+function restartRemedy(first: string): string {
+  return `start \`quorate worker\` there again; \`quorate why machine ${first}\` shows what happened`;
+}
 
 /** Returns the structured fields of a reason that is about these machines. */
 export function aboutMachines(names: readonly string[]): Pick<WaitReason, 'count' | 'machines'> {

@@ -7,7 +7,7 @@ import { LOCKS, lockStateOf } from '../locks/lock-table.ts';
 import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
 import { barOf, NODES } from '../nodes/node-table.ts';
 import { QUEUES, waitingIn } from '../work-queue/queues.ts';
-import { WORK } from '../work-queue/work-table.ts';
+import { WAITING, WORK } from '../work-queue/work-table.ts';
 import { stateOf } from './dependency-reasons.ts';
 
 type Describe = (tables: ReadonlyTables, id: string, moment: QueryMoment) => string | undefined;
@@ -16,7 +16,9 @@ type Describe = (tables: ReadonlyTables, id: string, moment: QueryMoment) => str
 const STATES: Partial<Record<SubjectKind, Describe>> = {
   work: (tables, id) => {
     const row = tables.of(WORK).get(id);
-    return row && stateOf(row);
+    if (row === undefined) return undefined;
+    const isWaiting = WAITING.some((status) => status === row.status);
+    return stateOf(row) + (isWaiting ? `; \`quorate work explain ${id}\` tells why` : '');
   },
   lock: (tables, id, moment) => {
     const state = lockStateOf(tables.of(LOCKS).get(id), moment);
