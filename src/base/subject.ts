@@ -1,4 +1,8 @@
 /** A subject is something that log entries are about. It is written `kind:id`, such as `work:w1`. */
+import { parseList } from './quantities.ts';
+
+/** The maximum number of subjects in one search. */
+const SUBJECTS_MAX = 100;
 
 export const SUBJECT_KINDS = [
   'work',
@@ -27,7 +31,7 @@ const KINDS: ReadonlyMap<string, SubjectKind> = new Map([
 ]);
 
 /** Describes the syntax, for help texts and errors. */
-export const SUBJECT_SYNTAX = `kind:id, such as work:w1; the kinds are ${SUBJECT_KINDS.join(', ')}`;
+export const SUBJECT_SYNTAX = `kind:id, such as work:w1, or up to ${SUBJECTS_MAX} of them between commas; the kinds are ${SUBJECT_KINDS.join(', ')}`;
 
 /** Returns the kind that a word stands for, also for synonyms such as `node`. */
 export function parseSubjectKind(word: string): SubjectKind | undefined {
@@ -39,6 +43,13 @@ export function parseSubject(text: string): Subject | undefined {
   const [, word = '', id] = /^([^:]+):(.+)$/.exec(text.trim()) ?? [];
   const kind = parseSubjectKind(word);
   return kind === undefined ? undefined : `${kind}:${id}`;
+}
+
+/** Parses subjects with commas between them. Returns undefined if there are none, too many, or an invalid one. */
+export function parseSubjects(text: string): readonly Subject[] | undefined {
+  const subjects = parseList(text).map(parseSubject);
+  const isValid = subjects.length > 0 && subjects.length <= SUBJECTS_MAX;
+  return isValid && subjects.every((subject) => subject !== undefined) ? subjects : undefined;
 }
 
 export function splitSubject(subject: Subject): { kind: SubjectKind; id: string } {

@@ -238,16 +238,40 @@ export class GroupCalls {
 }
 
 interface Range {
-  readonly after?: number;
+  readonly after?: number | undefined;
   readonly limit?: number;
   /** The command types to return. `*` is a wildcard. */
-  readonly types?: readonly string[];
+  readonly types?: readonly string[] | undefined;
   /** How long to wait for new entries if there are none. */
   readonly waitSeconds?: number;
-  readonly group?: string;
+  readonly group?: string | undefined;
+  /** Only entries whose command or outcome names one of these, each as `kind:id`, such as `work:w1`. */
+  readonly subject?: string | readonly string[] | undefined;
+  /** Only entries of this caller. */
+  readonly actor?: string | undefined;
+  /** Only entries at or after this time. */
+  readonly since?: PastTime | undefined;
+  /** Only entries at or before this time. */
+  readonly until?: PastTime | undefined;
 }
 
-const RANGE = ['after', 'limit', 'types', 'waitSeconds', 'group'] satisfies (keyof Range)[];
+/** A date, milliseconds since 1970, an ISO time with a zone, or a duration before now such as `2h`. */
+type PastTime = Date | number | string;
+
+/** A search of a log. `limit` is the number of entries that one request fetches. */
+export type LogSearch = Omit<Range, 'waitSeconds'>;
+
+const RANGE = [
+  'after',
+  'limit',
+  'types',
+  'waitSeconds',
+  'group',
+  'subject',
+  'actor',
+  'since',
+  'until',
+] satisfies (keyof Range)[];
 
 interface SnapshotPart {
   /** The index of the snapshot. Default: the newest snapshot. */
@@ -266,9 +290,33 @@ export class LogCalls {
   async read(range: Range = {}, options?: ReadOptions) {
     checkOptions(range, RANGE);
     const { after, limit, types, waitSeconds, group } = range;
-    const query = { after, limit, type: types?.join(','), wait: waitSeconds };
+    const query = {
+      after,
+      limit,
+      type: types?.join(','),
+      wait: waitSeconds,
+      ...searchQuery(range),
+    };
     const waitMs = (waitSeconds ?? 0) * 1000;
     return this.#calls.read<LogRange>(logOf(group), { ...options, waitMs }, query);
+  }
+
+  /** Iterates over the matching entries, oldest first, until it reaches the end of the log. */
+  async *search(search: LogSearch, options?: ReadOptions): AsyncGenerator<LogEntry> {
+    for await (const { items } of this.searchPages(search, options)) yield* items;
+  }
+
+  /** Like `search`, but yields each response. Its `covered` and `head` show the progress. */
+  async *searchPages(search: LogSearch, options?: ReadOptions): AsyncGenerator<LogRange> {
+    // With `since`, a request is a search even without other criteria.
+    const range = { limit: 1000, ...search, since: search.since ?? 0 };
+    let page = await this.read(range, options);
+    const { head } = page;
+    yield page;
+    while (page.covered < head) {
+      page = await this.read({ ...range, after: page.covered }, options);
+      yield page;
+    }
   }
 
   /** Returns the entry, or undefined if it does not exist yet. */
@@ -290,6 +338,15 @@ export class LogCalls {
   stats({ group }: Pick<Range, 'group'> = {}, options?: ReadOptions) {
     return this.#calls.read<LogStats>(`${logOf(group)}/stats`, options);
   }
+}
+
+function searchQuery({ subject, actor, since, until }: Range) {
+  const subjects = typeof subject === 'object' ? subject.join(',') : subject;
+  return { subject: subjects, actor, since: timeParameter(since), until: timeParameter(until) };
+}
+
+function timeParameter(time: PastTime | undefined): number | string | undefined {
+  return time instanceof Date ? time.getTime() : time;
 }
 
 function logOf(group: string | undefined): string {

@@ -98,6 +98,42 @@ export function subjectsOfFact(fact: { readonly type: string }): Subject[] {
   return subjectsOf({ type: fact.type, data: fact }, undefined);
 }
 
+/** The commands that select their targets by a filter, and the fact that names each target. */
+const SELECTING: ReadonlyMap<string, string> = new Map([
+  ['claim_work', 'work_claimed'],
+  ['purge_work', 'work_purged'],
+]);
+
+/**
+ * Returns the subjects that an entry acts on: the items that a filter selected, or else the one that the command names
+ * first, or else the first of each element of a batch, or else the first of each fact.
+ */
+export function targetsOf(entry: TypedData, outcome: Outcome): Subject[] {
+  const facts = outcome.kind === 'applied' ? outcome.facts : [];
+  const selecting = SELECTING.get(entry.type);
+  const selected = [
+    ...facts.filter(({ type }) => type === selecting).flatMap(subjectsOfFact),
+    ...(selecting === undefined ? [] : subjectsOf(entry, undefined)),
+  ];
+  const choices = [
+    selected.filter((subject) => subject.startsWith('work:')),
+    namedTargets(entry),
+    facts.flatMap((fact) => subjectsOfFact(fact).slice(0, 1)),
+  ];
+  return [...new Set(choices.find(({ length }) => length > 0))];
+}
+
+function namedTargets({ type, data }: TypedData): Subject[] {
+  const firstIn = (part: TypedData['data']): Subject[] =>
+    subjectsOf({ type, data: part }, undefined).slice(0, 1);
+  const fields = Object.entries(data);
+  const own = firstIn(Object.fromEntries(fields.filter(([, value]) => typeof value === 'string')));
+  if (own.length > 0) return own;
+  return fields.flatMap(([name, value]) =>
+    Array.isArray(value) ? value.flatMap((item: unknown) => firstIn({ [name]: item })) : [],
+  );
+}
+
 /** Like `subjectsOf`, but builds no strings, and may visit a subject several times. */
 export function visitSubjects(
   { type, data }: TypedData,

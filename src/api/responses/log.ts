@@ -44,6 +44,7 @@ export const LogRange = z
     items: z.array(LogEntry),
     covered: INDEX.describe('Continue with `after` set to it: it also counts filtered entries.'),
     head: INDEX.describe('The newest entry here.'),
+    oldest: INDEX.optional().describe('In a search, the oldest entry that is kept here.'),
   })
   .meta({ id: 'LogRange', description: 'Entries in order.' });
 export type LogRange = z.output<typeof LogRange>;

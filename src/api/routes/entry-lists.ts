@@ -6,11 +6,13 @@
  *  page    has all 256 entries; once the size budget is spent, long entries are shortened
  * ```
  */
-import { setImmediate as turn } from 'node:timers/promises';
+import { yieldTurn } from '../../base/real-clock.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import { PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
+import type { EntryCriteria } from '../../projections/history/entry-matcher.ts';
 import type { Group } from '../../protocols/group/group.ts';
-import type { RecordedEntry } from '../../protocols/group/history.ts';
+import { searchHistory, type SearchStep } from '../../protocols/group/history-search.ts';
+import type { IndexRange, RecordedEntry } from '../../protocols/group/history.ts';
 import type { NameMatcher } from '../validation/glob.ts';
 import { entryText, decodeRecordedEntry, fullEntryText } from '../endpoint/entry-text.ts';
 
@@ -19,13 +21,11 @@ export const RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
 /** Half of a page's size is for complete entries. The other half is reserved for shortened entries. */
 const WHOLE_BYTES_MAX = RESPONSE_BYTES_MAX / 2;
 const SHORT_BYTES_MAX = WHOLE_BYTES_MAX / PAGE_ENTRIES;
-/** The maximum number of entries that one request scans for matches. */
-const SCANNED_MAX = 10_000;
-/** Bytes to process per event-loop turn. Cached entries are read without I/O, and would otherwise delay heartbeats. */
-const SLICE_BYTES = 64 * 1024;
+/** A search returns after reading about this many entries. Entries that filters exclude do not count. */
+const SEARCHED_MAX = 50_000;
 
 /** Encodes an entry for the response. */
-type EntryEncoder = (entry: RecordedEntry) => string | Buffer;
+export type EntryEncoder = (entry: RecordedEntry) => string | Buffer;
 
 export function textOf(recorded: RecordedEntry): string {
   return fullEntryText(decodeRecordedEntry(recorded));
@@ -41,10 +41,11 @@ function lengthPrefixed(bytes: Uint8Array): readonly Uint8Array[] {
   return [length, bytes];
 }
 
-interface Scan {
-  readonly after: number;
+interface Scan extends EntryCriteria, IndexRange {
   readonly limit: number;
   readonly type?: NameMatcher | undefined;
+  /** Ends the scan early, when nobody waits for the result any more. */
+  readonly gone?: AbortSignal | undefined;
 }
 
 /** The entries that a scan matched, and the last index that it covered. */
@@ -53,21 +54,15 @@ export interface ScanResult {
   readonly covered: number;
 }
 
-export async function scan(
-  group: Group,
-  { after, limit, type }: Scan,
-  form: EntryEncoder,
-): Promise<ScanResult> {
-  const basket = new EntryCollector({ limit, type, form });
-  const range = { to: after + SCANNED_MAX, bytes: SLICE_BYTES };
-  for await (const chunk of group.history.read(after + 1, range)) {
-    if (!chunk.every((entry) => basket.take(entry))) break;
-    await turn();
-  }
-  return { entries: basket.entries, covered: Math.max(after, basket.covered) };
+export async function scan(group: Group, asked: Scan, form: EntryEncoder): Promise<ScanResult> {
+  const { first: from, last: to, subjects, actor } = asked;
+  const basket = new EntryCollector({ ...asked, form });
+  for await (const step of searchHistory(group.history, { from, to, subjects, actor, yieldTurn }))
+    if (!basket.takeAll(step)) break;
+  return { entries: basket.entries, covered: Math.max(from - 1, basket.covered) };
 }
 
-interface EntryCollectorOptions extends Pick<Scan, 'limit' | 'type'> {
+interface EntryCollectorOptions extends Pick<Scan, 'limit' | 'type' | 'gone'> {
   readonly form: EntryEncoder;
 }
 
@@ -78,13 +73,22 @@ class EntryCollector {
   covered = 0;
   readonly #options: EntryCollectorOptions;
   #bytes = 0;
+  #scanned = 0;
 
   constructor(options: EntryCollectorOptions) {
     this.#options = options;
   }
 
+  /** Adds the matches of a step. Returns whether the scan may go on. */
+  takeAll({ entries, covered, scanned }: SearchStep): boolean {
+    if (!entries.every((entry) => this.#take(entry))) return false;
+    this.covered = covered;
+    this.#scanned += scanned;
+    return this.#scanned < SEARCHED_MAX && this.#options.gone?.aborted !== true;
+  }
+
   /** Adds the entry if it matches. Returns whether there is room for more entries. */
-  take(entry: RecordedEntry): boolean {
+  #take(entry: RecordedEntry): boolean {
     if (this.#wants(entry) && !this.#keep(this.#options.form(entry))) return false;
     this.covered = entry.index;
     return this.entries.length < this.#options.limit;

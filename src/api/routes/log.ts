@@ -21,7 +21,15 @@ import { findDivergence } from '../wire/history.ts';
 import { catchUpToCursor } from '../stream/cursor-wait.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { content, type Endpoint, JSON_TYPE, ok, type Reply } from '../endpoint/endpoint.ts';
-import { bytesOf, type ScanResult, pageTexts, scan, textOf } from './entry-lists.ts';
+import { isSearch, SEARCH, searchRange } from './log-search.ts';
+import {
+  bytesOf,
+  type EntryEncoder,
+  type ScanResult,
+  pageTexts,
+  scan,
+  textOf,
+} from './entry-lists.ts';
 import { COUNT, INDEX, LIMIT, MAIN, WAIT } from '../endpoint/fields.ts';
 import { OTHER_GROUPS } from './groups.ts';
 import { type ReadRequest, longQuery, notFound, query } from '../endpoint/query.ts';
@@ -46,6 +54,12 @@ const TYPES = TYPE_FILTER.transform(({ matches }) => matches)
 
 const GROUP_ID = z.string().min(1).max(255);
 
+const GROUP_QUERY = {
+  group: GROUP_ID.optional().describe(
+    'The group whose log to read, such as `job/7`; by default, `main`.',
+  ),
+};
+
 const RANGE = {
   after: INDEX.default(0),
   history: HISTORY_ID.optional().describe(
@@ -53,14 +67,40 @@ const RANGE = {
   ),
   limit: LIMIT.default(100),
   type: TYPES,
+  ...SEARCH,
   wait: WAIT,
 };
 type Range = ReadRequest<{ readonly group?: z.ZodString }, typeof RANGE>;
 
-async function entries({ group, query: range, incoming }: Range): Promise<Reply> {
-  return incoming.headers['accept'] === OCTETS
-    ? octets(await scan(group, range, bytesOf))
-    : json(group, await scan(group, range, textOf));
+/** The maximum number of entries that one request reads, unless it is a search. */
+const SCANNED_MAX = 10_000;
+
+async function entries(asked: Range): Promise<Reply> {
+  const find = isSearch(asked.query) ? search : list;
+  return asked.incoming.headers['accept'] === OCTETS
+    ? octets(await find(asked, bytesOf))
+    : json(asked, await find(asked, textOf));
+}
+
+function list({ group, query: range }: Range, form: EntryEncoder): Promise<ScanResult> {
+  const { after, limit, type } = range;
+  const last = Math.min(after + SCANNED_MAX, group.history.stored.last);
+  return scan(group, { first: after + 1, last, limit, type }, form);
+}
+
+async function search(
+  { group, query: range, incoming }: Range,
+  form: EntryEncoder,
+): Promise<ScanResult> {
+  const { subject: subjects, actor, limit, type } = range;
+  const { first, last, end } = await searchRange(group, range);
+  const found = await scan(
+    group,
+    { first, last, subjects, actor, limit, type, gone: incoming.gone() },
+    form,
+  );
+  // Timestamps never decrease, so a search that has passed `until` has covered the whole log.
+  return found.covered < last ? found : { ...found, covered: Math.max(found.covered, end) };
 }
 
 /** Checks the client's cursor, then long-polls until an entry follows `after` or the wait expires. */
@@ -95,9 +135,10 @@ async function waitForEntries({
   return waited === 'cut-off' ? CUT_OFF : undefined;
 }
 
-function json(group: Group, { entries: found, covered }: ScanResult): Reply {
+function json({ group, query: range }: Range, { entries: found, covered }: ScanResult): Reply {
   const head = group.machine.position.index;
-  return listReply(found, `"covered":${covered},"head":${head}`);
+  const oldest = isSearch(range) ? `,"oldest":${group.history.stored.first}` : '';
+  return listReply(found, `"covered":${covered},"head":${head}${oldest}`);
 }
 
 /** Builds the response from the already serialized entries, to avoid parsing and serializing them again. */
@@ -156,31 +197,38 @@ function stats({ group, serving }: ReadRequest<z.ZodRawShape, z.ZodRawShape>): R
   });
 }
 
+/** The parameter that names the group, in the path or in the query. */
+interface Whose {
+  readonly params: { readonly group?: z.ZodString };
+  readonly query: Partial<typeof GROUP_QUERY>;
+}
+
 /** Defines the four log endpoints for `main` or for a named group. `suffix` makes their operation ids unique. */
-function logOf(
-  base: string,
-  whose: { readonly group?: z.ZodString },
-  suffix: string,
-): readonly Endpoint[] {
+function logOf(base: string, whose: Whose, suffix: string): readonly Endpoint[] {
   return [
-    longQuery({
-      path: base,
-      operation: `readLog${suffix}`,
-      summary: 'Read entries with their outcomes, after an index. Can wait for new ones.',
-      response: LogRange,
-      params: whose,
-      query: RANGE,
-      consistency: 'local',
-      problems: ['compacted', 'diverged'],
-      arrived: waitForCursor,
-      reply: entries,
-    }),
+    {
+      ...longQuery({
+        path: base,
+        operation: `readLog${suffix}`,
+        summary:
+          'Read entries with their outcomes, after an index. Can search, and wait for new ones.',
+        response: LogRange,
+        params: whose.params,
+        query: { ...RANGE, ...whose.query },
+        consistency: 'local',
+        problems: ['compacted', 'diverged'],
+        arrived: waitForCursor,
+        reply: entries,
+      }),
+      produces: [OCTETS],
+    },
     query({
       path: `${base}/stats`,
       operation: `getLogStats${suffix}`,
       summary: 'Get the extent of the log and the digest of its outcomes.',
       response: LogStats,
-      params: whose,
+      params: whose.params,
+      query: whose.query,
       consistency: 'local',
       reply: stats,
     }),
@@ -188,18 +236,15 @@ function logOf(
   ];
 }
 
-function entriesOf(
-  base: string,
-  whose: { readonly group?: z.ZodString },
-  suffix: string,
-): readonly Endpoint[] {
+function entriesOf(base: string, whose: Whose, suffix: string): readonly Endpoint[] {
   return [
     longQuery({
       path: `${base}/pages/{page}`,
       operation: `getLogPage${suffix}`,
       summary: 'Get a page of 256 entries.',
       response: LogPage,
-      params: { ...whose, ...PAGE },
+      params: { ...whose.params, ...PAGE },
+      query: whose.query,
       consistency: 'local',
       problems: ['compacted', 'not-found'],
       reply: page,
@@ -209,7 +254,8 @@ function entriesOf(
       operation: `getLogEntry${suffix}`,
       summary: 'Get an entry with its outcome.',
       response: LogEntry,
-      params: { ...whose, ...ONE },
+      params: { ...whose.params, ...ONE },
+      query: whose.query,
       consistency: 'local',
       problems: ['compacted', 'not-found'],
       reply: entry,
@@ -227,8 +273,8 @@ export const LOG: readonly Endpoint[] = [
     reply: ({ serving }) => ok({ items: groupLines(serving.node) }),
   }),
   ...OTHER_GROUPS,
-  ...logOf('/v1/log', {}, ''),
-  ...logOf('/v1/groups/{group}/log', { group: GROUP_ID }, 'OfGroup'),
+  ...logOf('/v1/log', { params: {}, query: GROUP_QUERY }, ''),
+  ...logOf('/v1/groups/{group}/log', { params: { group: GROUP_ID }, query: {} }, 'OfGroup'),
 ];
 
 /** Lists the groups of this node. Loaded groups report their live status, and unloaded groups their row in `main`. */

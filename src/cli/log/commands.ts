@@ -22,6 +22,7 @@ import { logVerify } from './verify.ts';
 import type { LogOptions } from './open-log.ts';
 import type { Exit } from '../terminal/exit.ts';
 import { parseNames } from '../terminal/arguments.ts';
+import { addSearchOptions } from './search-options.ts';
 import type { FollowOptions } from './follow.ts';
 
 const EVERY = Number.MAX_SAFE_INTEGER;
@@ -84,7 +85,7 @@ function addStat(log: Command, invocation: Invocation, ends: ExitCallback): void
 }
 
 function addFollow(log: Command, invocation: Invocation, ends: ExitCallback): void {
-  addConnectionOptions(log.command('follow'), invocation)
+  addSearchOptions(addConnectionOptions(log.command('follow'), invocation))
     .description('print entries as they are committed, until you stop it')
     .option('--type <list>', 'only these types, between commas; * matches anything', parseNames)
     .option('--group <name>', 'the group whose log to follow (default: main)')
@@ -102,6 +103,7 @@ function addFollow(log: Command, invocation: Invocation, ends: ExitCallback): vo
       'after',
       formatExamples(
         "quorate log follow --type '*_work'",
+        'quorate log follow --subject machine:gpu-4 --since 10m',
         'quorate log follow --after 0 --bookmark seen.txt -o ndjson >> entries.ndjson',
       ),
     )
@@ -115,7 +117,7 @@ async function loadAndFollow(invocation: Invocation, options: FollowOptions): Pr
 }
 
 function addDump(log: Command, invocation: Invocation, ends: ExitCallback): void {
-  addRangeOptions(addLogOptions(log.command('dump'), invocation))
+  addSearchOptions(addRangeOptions(addLogOptions(log.command('dump'), invocation)))
     .description('print entries with their outcomes')
     .option('--type <list>', 'only these types, between commas; * matches anything', '*')
     .addOption(upTo('--limit <count>', 'at most this many entries', 'all'))
@@ -124,6 +126,8 @@ function addDump(log: Command, invocation: Invocation, ends: ExitCallback): void
       'after',
       formatExamples(
         'quorate log dump --from 100 --limit 20',
+        'quorate log dump --subject work:w1',
+        'quorate log dump --actor ann --since 2h',
         "quorate log dump --type '*_lock,claim_work' -o ndjson | jq .outcome",
       ),
     )

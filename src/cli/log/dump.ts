@@ -1,91 +1,166 @@
 /** `quorate log dump` prints decoded entries with their outcomes, in log order. */
-import { decodeEntry, packr } from '../../log/format/command.ts';
+import { parseList } from '../../base/quantities.ts';
 import type { AuditEntry } from '../../log/format/audit-record.ts';
-import type { Outcome } from '../../projections/machine/outcome.ts';
+import type { Service } from '../terminal/connection.ts';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
-import { truncateToWidth, escapeControls } from '../terminal/text.ts';
 import type { Format } from '../terminal/report.ts';
 import { withLog, type LogOptions } from './open-log.ts';
-import { formatEntryLine } from './entry-line.ts';
+import { type PrintedEntry, toPrintedEntry } from './entry-line.ts';
+import { formatRow } from './entry-table.ts';
 import { formatDamage } from './findings.ts';
-import { type Selection, selectEntries } from './selection.ts';
+import { assertTimeOrder, isSearch, type SearchFlags, searchFlagsOf } from './search-options.ts';
+import { SearchProgress } from './search-progress.ts';
+import { narrowByTime, type Selection, selectEntries, timeFrom } from './selection.ts';
+import type { LogSource } from './source.ts';
 
-export interface DumpOptions extends LogOptions, Selection {
+export interface DumpOptions extends LogOptions, Selection, SearchFlags {
   /** If true, prints the stored frames in hexadecimal instead of decoding them. */
   readonly raw: boolean;
   readonly output: Format;
 }
 
-export function logDump(invocation: Invocation, options: DumpOptions): Promise<Exit> {
-  const { screen } = invocation;
-  const row = (options.raw ? RAW : DECODED)[options.output];
-  return withLog(invocation, options, async ({ evidence }) => {
-    const parts = new RowJoiner(options.output);
-    let damaged = 0;
-    for await (const seen of selectEntries(evidence, options)) {
-      if (seen.kind === 'entry') await screen.write(parts.next(row(seen, screen)));
-      else screen.printStderr(formatDamage(seen));
-      damaged += Number(seen.kind === 'damage');
+export async function logDump(invocation: Invocation, options: DumpOptions): Promise<Exit> {
+  assertTimeOrder(options);
+  return withLog(invocation, options, (source) =>
+    new Dump(invocation.screen, options, source).run(),
+  );
+}
+
+/** The maximum number of entries that a node returns at once. */
+const PAGE_ENTRIES = 1000;
+
+class Dump {
+  readonly #screen: Screen;
+  readonly #options: DumpOptions;
+  readonly #source: LogSource;
+  readonly #rows: RowJoiner;
+  readonly #progress: SearchProgress;
+  #damaged = 0;
+
+  constructor(screen: Screen, options: DumpOptions, source: LogSource) {
+    this.#screen = screen;
+    this.#options = options;
+    this.#source = source;
+    this.#rows = new RowJoiner(options.output);
+    this.#progress = new SearchProgress(screen, Math.min(options.to, source.evidence.last));
+  }
+
+  async run(): Promise<Exit> {
+    try {
+      await this.#print();
+    } finally {
+      this.#progress.clear();
     }
-    await screen.write(parts.end());
-    return damaged === 0 ? EXIT.fine : EXIT.corrupt;
-  });
+    await this.#screen.write(this.#rows.end());
+    if (isSearch(this.#options)) await this.#explain();
+    return this.#damaged === 0 ? EXIT.fine : EXIT.corrupt;
+  }
+
+  #print(): Promise<void> {
+    const { service } = this.#source;
+    const asksNode = isSearch(this.#options) && !this.#options.raw;
+    return asksNode && service !== undefined ? this.#searchNode(service) : this.#scan();
+  }
+
+  async #scan(): Promise<void> {
+    const { evidence } = this.#source;
+    const selection = { ...this.#options, ...(await narrowByTime(evidence, this.#options)) };
+    for await (const seen of selectEntries(evidence, selection, (index) =>
+      this.#progress.at(index),
+    )) {
+      this.#progress.clear();
+      if (seen.kind === 'entry') await this.#write(this.#formatStored(seen));
+      else this.#screen.printStderr(formatDamage(seen));
+      this.#damaged += Number(seen.kind === 'damage');
+    }
+  }
+
+  async #searchNode({ client, call }: Service): Promise<void> {
+    const { to, type, limit, group } = this.#options;
+    const search = {
+      ...searchFlagsOf(this.#options),
+      group,
+      types: parseList(type),
+      after: this.#cursor,
+      limit: Math.max(1, Math.min(limit, PAGE_ENTRIES)),
+    };
+    for await (const { items, covered } of client.log.searchPages(search, call)) {
+      await this.#writeAll(items.filter(({ index }) => index <= to));
+      if (covered >= to || this.#rows.count >= limit) return;
+      this.#progress.at(covered);
+    }
+  }
+
+  /** The cursor for `--from`. With 0, a node starts at its oldest entry. */
+  get #cursor(): number {
+    const { from } = this.#options;
+    return from > this.#source.evidence.first ? from - 1 : 0;
+  }
+
+  async #writeAll(entries: readonly PrintedEntry[]): Promise<void> {
+    for (const entry of entries.slice(0, this.#options.limit - this.#rows.count)) {
+      this.#progress.clear();
+      await this.#write(this.#format(entry));
+    }
+  }
+
+  #write(row: string): Promise<void> {
+    return this.#screen.write(this.#rows.next(row));
+  }
+
+  #formatStored(seen: AuditEntry): string {
+    if (!this.#options.raw) return this.#format(toPrintedEntry(seen));
+    const [index, frame] = [seen.index, seen.frame.toString('hex')];
+    return this.#options.output === 'table'
+      ? `${index}  ${frame}`
+      : JSON.stringify({ index, frame });
+  }
+
+  #format(entry: PrintedEntry): string {
+    const { output, subject } = this.#options;
+    return output === 'table'
+      ? formatRow(entry, { screen: this.#screen, subject, hasTerm: true })
+      : JSON.stringify(entry);
+  }
+
+  /** Tells a person that a search found nothing, and what it could not read. */
+  async #explain(): Promise<void> {
+    if (this.#options.output !== 'table') return;
+    if (this.#rows.count === 0) this.#screen.printStderr('No entry matches.');
+    const { first } = this.#source.evidence;
+    if (await this.#reachesTrimmed())
+      this.#screen.printStderr(
+        `Entries before ${first} were not searched, because this log no longer has them.`,
+      );
+  }
+
+  async #reachesTrimmed(): Promise<boolean> {
+    const { evidence } = this.#source;
+    const { from, since = 0 } = this.#options;
+    return (
+      evidence.first > Math.max(1, from) && since <= (await timeFrom(evidence, evidence.first))
+    );
+  }
 }
 
 /** Joins rows into one JSON array for the format `json`, and into lines for other formats. */
 class RowJoiner {
   readonly #isArray: boolean;
-  #count = 0;
+  count = 0;
 
   constructor(format: Format) {
     this.#isArray = format === 'json';
   }
 
   next(row: string): string {
-    this.#count += 1;
+    this.count += 1;
     if (!this.#isArray) return `${row}\n`;
-    return `${this.#count === 1 ? '[' : ','}\n${row}`;
+    return `${this.count === 1 ? '[' : ','}\n${row}`;
   }
 
   end(): string {
     if (!this.#isArray) return '';
-    return this.#count === 0 ? '[]\n' : '\n]\n';
+    return this.count === 0 ? '[]\n' : '\n]\n';
   }
 }
-
-type Row = (seen: AuditEntry, screen: Screen) => string;
-
-function hexRow({ index, frame }: AuditEntry): string {
-  return `${index}  ${frame.toString('hex')}`;
-}
-
-function hexJson({ index, frame }: AuditEntry): string {
-  return JSON.stringify({ index, frame: frame.toString('hex') });
-}
-
-/** Formats a table row. Columns have fixed widths, because rows are printed as they are read. */
-function tableRow({ frame, outcome }: AuditEntry, screen: Screen): string {
-  const { index, term, at, type, data } = decodeEntry(frame);
-  const place = `${String(index).padStart(9)}  ${String(term).padStart(4)}`;
-  const time = screen.paint('dim', new Date(at).toISOString());
-  const line = `${place}  ${time}  ${type.padEnd(22)}  ${outcomeWord(screen, outcome)}  `;
-  const used = 9 + 2 + 4 + 2 + 24 + 2 + 24 + 10 + 2;
-  return `${line}${truncateToWidth(escapeControls(JSON.stringify(data)), Math.max(20, screen.width - used))}`;
-}
-
-const COLOURS = { applied: 'green', refused: 'yellow', replayed: 'cyan', skipped: 'dim' } as const;
-
-function outcomeWord(screen: Screen, bytes: Uint8Array | undefined): string {
-  if (bytes === undefined) return screen.paint('dim', 'not known '.padEnd(10));
-  const outcome = packr.unpack(bytes) as Outcome;
-  const word = outcome.kind === 'refused' ? outcome.code : outcome.kind;
-  return screen.paint(COLOURS[outcome.kind], truncateToWidth(word, 20).padEnd(10));
-}
-
-const DECODED: Readonly<Record<Format, Row>> = {
-  table: tableRow,
-  json: formatEntryLine,
-  ndjson: formatEntryLine,
-};
-const RAW: Readonly<Record<Format, Row>> = { table: hexRow, json: hexJson, ndjson: hexJson };

@@ -3,14 +3,18 @@
  * connection, to another node if necessary. With a bookmark file, the next run resumes after the last printed entry.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import type { LogEntry, QuorateError, SubscribeOptions } from '../../client/client.ts';
+import type { LogEntry, QuorateError } from '../../client/client.ts';
+import type { LogRange } from '../../client/types.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { ConnectionFlags, OutputFlags } from '../terminal/declare.ts';
-import type { Invocation, Screen } from '../terminal/screen.ts';
-import { truncateToWidth, escapeControls } from '../terminal/text.ts';
+import type { Invocation } from '../terminal/screen.ts';
+import { escapeControls } from '../terminal/text.ts';
 import { withService, type Service } from '../terminal/connection.ts';
+import { formatRow, hasSubject } from './entry-table.ts';
+import { assertTimeOrder, isSearch, type SearchFlags, searchFlagsOf } from './search-options.ts';
+import { SearchProgress } from './search-progress.ts';
 
-export interface FollowOptions extends ConnectionFlags, OutputFlags {
+export interface FollowOptions extends ConnectionFlags, OutputFlags, SearchFlags {
   readonly type?: readonly string[];
   readonly group?: string;
   /** The index to start after. If undefined, only new entries are printed. */
@@ -25,6 +29,7 @@ export interface FollowOptions extends ConnectionFlags, OutputFlags {
 const BOOKMARK_MS = 250;
 
 export async function followLog(invocation: Invocation, options: FollowOptions): Promise<Exit> {
+  assertTimeOrder(options);
   const stop = new AbortController();
   // The process exits after this command, so the listeners need not be removed.
   for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => stop.abort());
@@ -41,42 +46,171 @@ async function follow(
   options: FollowOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { client, call, screen } = service;
-  const { group, type: types } = options;
+  const { client, call } = service;
+  const { group } = options;
   // Fail fast if no node is reachable or the group does not exist.
-  await client.log.stats(group === undefined ? {} : { group }, call);
+  const { applied } = await client.log.stats(group === undefined ? {} : { group }, call);
   const bookmark = await Bookmark.open(options);
-  const lineOf = options.output === 'table' ? tableLine : jsonLine;
-  // Addresses whose `no-leader` error has been printed since the last entry.
-  const reported = new Set<string>();
-  const onRetry = ({ code, detail }: QuorateError, url: string): void => {
-    if (code !== 'no-leader' || reported.has(url)) return;
-    reported.add(url);
-    screen.printStderr(`${url}: ${escapeControls(detail)}. Trying again.`);
-  };
-  const entries = client.subscribe({ ...bookmark.cursor, types, group, signal, onRetry });
+  const follower = new Follower({ service, options, bookmark, signal, head: applied });
   try {
-    for await (const entry of entries) {
-      reported.clear();
-      await screen.write(`${lineOf(entry, screen)}\n`);
-      await bookmark.move(entry);
-    }
+    await follower.run();
   } finally {
     await bookmark.save();
   }
 }
 
-function jsonLine(entry: LogEntry): string {
-  return JSON.stringify(entry);
+interface FollowerParts {
+  readonly service: Service;
+  readonly options: FollowOptions;
+  readonly bookmark: Bookmark;
+  readonly signal: AbortSignal;
+  /** The newest entry at the start. */
+  readonly head: number;
 }
 
-function tableLine(entry: LogEntry, screen: Screen): string {
-  const { index, at, type, outcome, data, refusal } = entry;
-  const time = new Date(at).toISOString();
-  const result = refusal === undefined ? outcome : `${outcome}: ${refusal.code}`;
-  const start = `${String(index).padStart(9)}  ${time}  ${type.padEnd(20)}  ${result.padEnd(9)}  `;
-  const room = Math.max(20, screen.width - start.length);
-  return `${start}${truncateToWidth(escapeControls(JSON.stringify(data)), room)}`;
+/** How long after `--until` the stream stays open, for entries that are stamped but not yet committed. */
+const SETTLE_MS = 1000;
+const CHECK_MS = 100;
+
+class Follower {
+  readonly #parts: FollowerParts;
+  readonly #progress: SearchProgress;
+  /** Addresses whose `no-leader` error has been printed since the last entry. */
+  readonly #reported = new Set<string>();
+
+  constructor(parts: FollowerParts) {
+    this.#parts = parts;
+    this.#progress = new SearchProgress(parts.service.screen, parts.head);
+  }
+
+  async run(): Promise<void> {
+    const { options, signal } = this.#parts;
+    try {
+      await this.#findStart();
+      await (options.until === undefined ? this.#stream(signal) : this.#streamUntil(options.until));
+    } finally {
+      this.#progress.clear();
+    }
+  }
+
+  /** Lets the node skip to the first match. A cursor with a history stays, because the stream has to check it. */
+  async #findStart(): Promise<void> {
+    const { options, bookmark } = this.#parts;
+    const { after, history } = bookmark.cursor;
+    if (after === undefined && options.since === undefined) return this.#startAtHead();
+    if (history === undefined) await this.#skipToMatch();
+  }
+
+  async #startAtHead(): Promise<void> {
+    const { options, bookmark, head } = this.#parts;
+    if (options.until === undefined) return;
+    if (options.until < Date.now())
+      throw new CommandError(
+        EXIT.usage,
+        '--until is in the past; add --since or --after, or write a later date',
+      );
+    await bookmark.move({ index: head });
+  }
+
+  async #skipToMatch(): Promise<void> {
+    if (!isSearch(this.#parts.options)) return;
+    for await (const {
+      items: [match],
+      covered,
+    } of this.#search(1)) {
+      if (match !== undefined) return this.#parts.bookmark.move({ index: match.index - 1 });
+      await this.#parts.bookmark.move({ index: covered });
+      this.#progress.at(covered);
+    }
+  }
+
+  /** Streams until the time has passed, and then fetches what the stream has not delivered yet. */
+  async #streamUntil(until: number): Promise<void> {
+    const { bookmark } = this.#parts;
+    if (Date.now() < until) await this.#streamWhile(() => Date.now() < until + SETTLE_MS);
+    for await (const { items } of this.#search(1000))
+      for (const entry of items) await this.#take({ ...entry, history: bookmark.cursor.history });
+  }
+
+  async #streamWhile(isOpen: () => boolean): Promise<void> {
+    const over = new AbortController();
+    const timer = setInterval(() => {
+      if (this.#parts.signal.aborted || !isOpen()) over.abort();
+    }, CHECK_MS);
+    try {
+      await this.#stream(over.signal);
+    } catch (error) {
+      if (!over.signal.aborted) throw error;
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  #search(limit: number): AsyncGenerator<LogRange> {
+    const { service, options, bookmark, signal } = this.#parts;
+    const search = {
+      ...searchFlagsOf(options),
+      group: options.group,
+      types: options.type,
+      after: bookmark.cursor.after,
+      limit,
+    };
+    return service.client.log.searchPages(search, { ...service.call, signal });
+  }
+
+  async #stream(signal: AbortSignal): Promise<void> {
+    const { service, options, bookmark } = this.#parts;
+    const { group, type: types, until = Infinity } = options;
+    const onRetry = (error: QuorateError, url: string): void => this.#report(error, url);
+    for await (const entry of service.client.subscribe({
+      ...bookmark.cursor,
+      types,
+      group,
+      signal,
+      onRetry,
+    })) {
+      this.#reported.clear();
+      if (entry.at > until) return;
+      await this.#take(entry);
+    }
+  }
+
+  async #take(entry: LogEntry & BookmarkPosition): Promise<void> {
+    const { service, options, bookmark } = this.#parts;
+    const whole = await this.#withSubjects(entry);
+    if (matches(whole, options)) {
+      this.#progress.clear();
+      const { screen } = service;
+      const line =
+        options.output === 'table'
+          ? formatRow(whole, { screen, subject: options.subject, hasTerm: false })
+          : JSON.stringify(entry);
+      await screen.write(`${line}\n`);
+    } else this.#progress.at(entry.index);
+    await bookmark.move(entry);
+  }
+
+  /** A stream shortens long entries. Fetches the complete entry if its subjects decide whether it is printed. */
+  async #withSubjects(entry: LogEntry): Promise<LogEntry> {
+    const { service, options } = this.#parts;
+    if (entry.left_out === undefined || options.subject === undefined) return entry;
+    const reading = { ...service.call, minIndex: entry.index };
+    return (await service.client.log.get(entry.index, { group: options.group }, reading)) ?? entry;
+  }
+
+  #report({ code, detail }: QuorateError, url: string): void {
+    if (code !== 'no-leader' || this.#reported.has(url)) return;
+    this.#reported.add(url);
+    this.#parts.service.screen.printStderr(`${url}: ${escapeControls(detail)}. Trying again.`);
+  }
+}
+
+function matches(entry: LogEntry, { subject, actor, since }: SearchFlags): boolean {
+  return [
+    since === undefined || entry.at >= since,
+    [undefined, entry.actor].includes(actor),
+    subject === undefined || hasSubject(entry, subject),
+  ].every(Boolean);
 }
 
 /** The position of a printed entry. */
@@ -109,7 +243,7 @@ class Bookmark {
   }
 
   /** The position to subscribe from. Without an index, the subscription delivers only new entries. */
-  get cursor(): Pick<SubscribeOptions, 'after' | 'history'> {
+  get cursor(): { readonly after: number | undefined; readonly history: string | undefined } {
     return { after: this.#place?.index, history: this.#place?.history };
   }
 

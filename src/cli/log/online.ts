@@ -35,6 +35,7 @@ export async function openNode(
   return {
     name: client.url,
     evidence,
+    service,
     storeFaults: [],
     live: { index: last, digest },
     snapshotIndices: snapshots.last_index === 0 ? [] : [snapshots.last_index],

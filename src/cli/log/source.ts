@@ -3,6 +3,7 @@
  * `AuditSource` interface, so every audit runs on either.
  */
 import type { AuditSource } from '../../projections/history/audit-source.ts';
+import type { Service } from '../terminal/connection.ts';
 import type { StoreDefect } from '../../log/offline/archive.ts';
 
 /** A log, open for reading. */
@@ -16,6 +17,8 @@ export interface LogSource {
   readonly live: LivePosition | undefined;
   /** The indices of the snapshots to compare with, in ascending order. */
   readonly snapshotIndices: readonly number[];
+  /** The connection to a running node, which searches faster than a reader of its whole log. */
+  readonly service?: Service;
   close(): Promise<void>;
 }
 

@@ -11,6 +11,11 @@ test('a scan of entries in memory lets the event loop turn after each chunk', as
       yield [{ index }];
     }
   }
-  await scan({ history: { read } } as unknown as Group, { after: 0, limit: 9 }, () => '{}');
+  const stored = { first: 1, last: 2 };
+  await scan(
+    { history: { read, stored } } as unknown as Group,
+    { ...stored, limit: 9 },
+    () => '{}',
+  );
   expect(order).toEqual(['chunk 1', 'heartbeat', 'chunk 2', 'heartbeat']);
 });
