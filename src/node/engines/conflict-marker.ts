@@ -1,7 +1,7 @@
 /**
- * The file `second-cluster.json` in a data directory records that its store founded a second cluster
- * (`protocols/membership/second-cluster.ts`). The node does not start on that store again, even if no member of the
- * first cluster is running.
+ * The file `second-cluster.json` in a data directory records that its store founded a second cluster, or belongs to a
+ * cluster that was replaced (`protocols/membership/second-cluster.ts`). The node does not start on that store again,
+ * even if no member of the other cluster is running.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,6 +18,8 @@ const CONFLICT = z.object({
   cluster_id: z.string(),
   reported_by: z.string(),
   addresses: z.array(z.string()),
+  /** Set if `cluster_id` was recovered from the cluster of this store. */
+  is_superseded: z.boolean().optional(),
 });
 export type Conflict = z.output<typeof CONFLICT>;
 
@@ -37,8 +39,16 @@ export async function assertNoConflict(directory: string, storeId: string): Prom
   if (conflict.store_id === storeId) throw conflictError(conflict);
 }
 
-export function conflictError({ cluster_id, reported_by, addresses }: Conflict): LogError {
+export function conflictError(conflict: Conflict): LogError {
+  const { cluster_id, reported_by, addresses, is_superseded } = conflict;
   const [address = 'ADDRESS'] = addresses;
+  if (is_superseded === true)
+    return new LogError(
+      'foreign-store',
+      `the cluster of this node was given up: \`quorate recover\` replaced it with ${cluster_id}, which runs at ${reported_by}; ` +
+        `to join it, move the data directory away and start with --join ${address}; ` +
+        `to keep the old cluster instead, stop every node of the recovered one and delete ${FILE_NAME}`,
+    );
   return new LogError(
     'foreign-store',
     `this node began a second cluster: ${reported_by} lists it as a member of the older cluster ${cluster_id}; ` +

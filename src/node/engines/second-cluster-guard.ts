@@ -10,9 +10,10 @@ import {
   CLAIM_TOPIC,
   SecondClusterCheck,
   type SecondClusterOptions,
+  successorIn,
 } from '../../protocols/membership/second-cluster.ts';
 import { startNetwork } from './cluster-network.ts';
-import { conflictError, markConflict } from './conflict-marker.ts';
+import { type Conflict, conflictError, markConflict } from './conflict-marker.ts';
 import { realClock } from '../../base/real-clock.ts';
 
 export interface SecondClusterGuardOptions extends Pick<
@@ -38,9 +39,10 @@ export class SecondClusterGuard implements Check {
       ...options,
       identity: () => options.log.identity,
       configuredClusterId: options.config.clusterId,
+      peers: options.cluster.peers,
       clock: realClock,
       sendClaim: (addresses, values) => this.#sendClaim(addresses, values),
-      onConflict: (claim) => (this.#stopping ??= this.#stopServing(claim)),
+      onConflict: (claim) => this.#stop(conflictOf(claim)),
     });
   }
 
@@ -76,23 +78,43 @@ export class SecondClusterGuard implements Check {
       logger,
     });
     // A lost claim is resent in the next round.
-    await Promise.allSettled(
-      addresses.map((address) => exchange.askNode({ address }, CLAIM_TOPIC, values)),
+    const successors = await Promise.all(
+      addresses.map((address) =>
+        exchange
+          .askNode({ address }, CLAIM_TOPIC, values)
+          .then(successorIn)
+          .catch(() => undefined),
+      ),
     );
     await network.stop();
+    const cluster_id = successors.find((id) => id !== undefined);
+    if (cluster_id === undefined) return;
+    const found = addresses.filter((_, at) => successors[at] === cluster_id);
+    await this.#stop({
+      cluster_id,
+      reported_by: found.join(', '),
+      addresses: found,
+      is_superseded: true,
+    });
   }
 
-  async #stopServing({ from, clusterId, members }: ClusterClaim): Promise<void> {
+  #stop(report: ConflictReport): Promise<void> {
+    return (this.#stopping ??= this.#stopServing(report));
+  }
+
+  async #stopServing(report: ConflictReport): Promise<void> {
     const { config, log, logger, onFault } = this.#options;
-    const conflict = {
-      store_id: log.identity.storeId,
-      cluster_id: clusterId,
-      reported_by: from.nodeId,
-      addresses: [...(membersById(members).get(from.nodeId)?.addresses ?? [])],
-    };
+    const conflict = { store_id: log.identity.storeId, ...report };
     await markConflict(config.dataDir, conflict).catch((err: unknown) =>
       logger.error({ err }, 'conflict_marker_not_written'),
     );
     onFault(conflictError(conflict));
   }
+}
+
+type ConflictReport = Omit<Conflict, 'store_id'>;
+
+function conflictOf({ from, clusterId, members }: ClusterClaim): ConflictReport {
+  const addresses = [...(membersById(members).get(from.nodeId)?.addresses ?? [])];
+  return { cluster_id: clusterId, reported_by: from.nodeId, addresses };
 }

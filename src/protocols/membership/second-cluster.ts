@@ -5,10 +5,11 @@
  * A member that finds a foreign store at the address of another member sends a claim to that address:
  *
  *   request   ["claim", cluster id, members, creation time of the sender's store, whether its cluster has a quorum]
- *   response  []
+ *   response  [] | ["superseded", cluster id]
  *
- * A claim is sent after the handshake, so the sender is authenticated by the cluster secret or a certificate. Only the
- * receiver ever stops, and only if all of these conditions hold:
+ * A claim is sent after the handshake, so the sender is authenticated by the cluster secret or a certificate. If the
+ * receiver's cluster was recovered from the sender's (`recovered-cluster.ts`), the operator has given the sender up,
+ * and the sender stops. Otherwise only the receiver ever stops, and only if all of these conditions hold:
  *
  * - The receiver founded its own cluster. A node that joined a cluster ignores claims.
  * - The sender is not a member of the receiver's cluster, and lists the receiver's node id with a different store.
@@ -29,8 +30,10 @@ import type { Fields } from '../transport/fields.ts';
 import type { LinkStatus, PeerIdentity } from '../transport/network.ts';
 import type { NodeRpc } from '../transport/router.ts';
 import type { Check } from './checks.ts';
+import { supersedes } from './recovered-cluster.ts';
 
 export const CLAIM_TOPIC = 'claim';
+const SUPERSEDED = 'superseded';
 
 /** A member whose link is up but that has not responded to the leader for this long may have a different store. */
 const SILENT_MS: Milliseconds = 1_000;
@@ -46,6 +49,8 @@ export interface ClusterClaim {
   readonly hasQuorum: boolean;
 }
 
+type Suspect = Pick<Member, 'id' | 'addresses'>;
+
 export interface SecondClusterOptions {
   readonly identity: () => Identity;
   /** The CLUSTER_ID setting. If it is set, claims from other clusters are ignored. */
@@ -53,6 +58,8 @@ export interface SecondClusterOptions {
   readonly engine: () => Pick<MemberEngine, 'members' | 'read' | 'silenceOf'>;
   readonly exchange: NodeRpc;
   readonly clock: Clock;
+  /** The nodes in the settings, whose addresses may be newer than those in the log. */
+  readonly peers?: readonly Suspect[];
   readonly links: () => readonly LinkStatus[];
   /**
    * Sends a claim to each address. The connections omit the cluster id, because a node of another cluster would reject
@@ -72,6 +79,8 @@ export class SecondClusterCheck implements Check {
     this.#options = options;
     options.exchange.handle(CLAIM_TOPIC, async (from, request) => {
       const claim = decodeClaim(from, request);
+      const { clusterId } = options.identity();
+      if (supersedes(clusterId, claim.clusterId)) return [SUPERSEDED, clusterId];
       if (this.#mustYield(claim)) await options.onConflict(claim);
       return [];
     });
@@ -84,21 +93,21 @@ export class SecondClusterCheck implements Check {
     else if (this.#options.clock.monotonic() >= this.#nextAt) await this.#claim(suspects);
   }
 
-  async #claim(suspects: readonly Member[]): Promise<void> {
+  async #claim(suspects: readonly Suspect[]): Promise<void> {
     const { identity, engine, clock, sendClaim } = this.#options;
     this.#nextAt = clock.monotonic() + this.#pause;
     this.#pause = Math.min(2 * this.#pause, PAUSE_MS_MAX);
     const hasQuorum = (await engine().read()).kind === 'at';
     const { clusterId, createdAt } = identity();
-    const addresses = suspects.flatMap((member) => member.addresses);
+    const addresses = [...new Set(suspects.flatMap((member) => member.addresses))];
     await sendClaim(addresses, [clusterId, engine().members(), Math.round(createdAt), hasQuorum]);
   }
 
-  #suspects(): readonly Member[] {
-    const { engine, links } = this.#options;
-    const members = membersById(engine().members());
+  #suspects(): readonly Suspect[] {
+    const { engine, links, peers = [] } = this.#options;
+    const known = [...membersById(engine().members()).values(), ...peers];
     const suspected = links().filter((link) => this.#isSuspect(link));
-    return suspected.flatMap(({ node_id }) => members.get(node_id) ?? []);
+    return suspected.flatMap(({ node_id }) => known.filter(({ id }) => id === node_id));
   }
 
   /**
@@ -123,6 +132,14 @@ export class SecondClusterCheck implements Check {
     ];
     return conditions.every(Boolean);
   }
+}
+
+/**
+ * Returns the id of the cluster that has replaced the sender's, according to the response to a claim.
+ * @throws BadMessage if the response is empty
+ */
+export function successorIn(response: Fields): string | undefined {
+  return response.text() === SUPERSEDED ? response.text() : undefined;
 }
 
 function decodeClaim(from: PeerIdentity, request: Fields): ClusterClaim {
