@@ -50,11 +50,6 @@ export class Cursor {
     return this.#bytes.subarray(from, this.#offset);
   }
 
-  /** Skips a length-prefixed byte string and returns its length. */
-  skip(): number {
-    return this.take(this.number()).length;
-  }
-
   finish(): void {
     this.#offset = this.#bytes.length;
   }

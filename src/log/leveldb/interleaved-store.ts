@@ -86,6 +86,10 @@ export class InterleavedStore implements Store {
     return this.#physical.reclaim(toPhysicalRange(range));
   }
 
+  async erase(range?: Range): Promise<void> {
+    await this.#physical.erase?.(range && toPhysicalRange(range));
+  }
+
   /** Returns the approximate size in bytes. For a range of blocks, it includes the pages between them. */
   approximateSize(range: Range): Promise<number> {
     return this.#physical.approximateSize(toPhysicalRange(range));

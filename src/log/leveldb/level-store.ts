@@ -7,6 +7,7 @@ import { makeDirectory } from '../store/directory.ts';
 import { toLogError } from '../format/log-error.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { DirectorySync } from './directory-sync.ts';
+import { eraseDeleted, EVERY_KEY, OpenReaders } from './erasure.ts';
 import {
   type Pair,
   type Range,
@@ -81,11 +82,13 @@ export interface ViewableStore extends Store {
 
 class LevelReader implements StoreReader {
   readonly #database: Database;
+  readonly #readers: OpenReaders;
   readonly #snapshot: Snapshot | undefined;
 
-  constructor(database: Database, snapshot?: Snapshot) {
+  constructor(database: Database, readers: OpenReaders, snapshot?: Snapshot) {
     this.#database = database;
-    this.#snapshot = snapshot;
+    this.#readers = readers;
+    this.#snapshot = snapshot && readers.add(snapshot);
   }
 
   async *scan(range: Range): AsyncGenerator<readonly Pair[]> {
@@ -98,7 +101,7 @@ class LevelReader implements StoreReader {
         page = await wrapErrors(iterator.nextv(SCAN_PAGE_PAIRS));
       }
     } finally {
-      await iterator.close();
+      await this.#readers.close(iterator);
     }
   }
 
@@ -111,7 +114,7 @@ class LevelReader implements StoreReader {
   }
 
   async close(): Promise<void> {
-    await this.#snapshot?.close();
+    if (this.#snapshot !== undefined) await this.#readers.close(this.#snapshot);
   }
 
   /**
@@ -120,7 +123,8 @@ class LevelReader implements StoreReader {
    */
   #iterator(bounds: IteratorOptions<Buffer, Buffer>): Iterator<Database, Buffer, Buffer> {
     try {
-      return this.#database.iterator<Buffer, Buffer>({ ...bounds, snapshot: this.#snapshot });
+      const options = { ...bounds, snapshot: this.#snapshot };
+      return this.#readers.add(this.#database.iterator<Buffer, Buffer>(options));
     } catch (error) {
       throw toLogError(error);
     }
@@ -132,13 +136,14 @@ class LevelReader implements StoreReader {
     try {
       return await wrapErrors(iterator.next());
     } finally {
-      await iterator.close();
+      await this.#readers.close(iterator);
     }
   }
 }
 
 export class LevelStore implements ViewableStore {
   readonly #database: Database;
+  readonly #readers = new OpenReaders();
   readonly #now: LevelReader;
   readonly #names: DirectorySync;
   #closed: Promise<void> | undefined;
@@ -146,7 +151,7 @@ export class LevelStore implements ViewableStore {
   private constructor(database: Database, names: DirectorySync) {
     this.#database = database;
     this.#names = names;
-    this.#now = new LevelReader(database);
+    this.#now = new LevelReader(database, this.#readers);
   }
 
   /**
@@ -201,7 +206,7 @@ export class LevelStore implements ViewableStore {
   /** @throws LogError `closed` if the store is closed. */
   view(): StoreView {
     try {
-      return new LevelReader(this.#database, this.#database.snapshot());
+      return new LevelReader(this.#database, this.#readers, this.#database.snapshot());
     } catch (error) {
       throw toLogError(error);
     }
@@ -218,7 +223,7 @@ export class LevelStore implements ViewableStore {
    */
   async #clear({ from, to }: Range): Promise<void> {
     const bounds = { gte: from, lte: to, highWaterMarkBytes: SCAN_BYTES_MAX };
-    const iterator = this.#database.keys(bounds);
+    const iterator = this.#readers.add(this.#database.keys(bounds));
     try {
       let keys = await iterator.nextv(CLEARED_KEYS_MAX);
       while (keys.length > 0) {
@@ -228,13 +233,18 @@ export class LevelStore implements ViewableStore {
         keys = await iterator.nextv(CLEARED_KEYS_MAX);
       }
     } finally {
-      await iterator.close();
+      await this.#readers.close(iterator);
     }
   }
 
   /** Compacts the range. LevelDB only marks deleted keys, and frees their space when it compacts their tables. */
   reclaim(range: Range): Promise<void> {
     return wrapErrors(this.#native.compactRange(range.from, range.to));
+  }
+
+  erase(range = EVERY_KEY): Promise<void> {
+    const { location: directory } = this.#database;
+    return wrapErrors(eraseDeleted({ directory, store: this, readers: this.#readers }, range));
   }
 
   approximateSize(range: Range): Promise<number> {
@@ -247,6 +257,7 @@ export class LevelStore implements ViewableStore {
 
   async close(): Promise<void> {
     this.#closed ??= wrapErrors(this.#database.close()).finally(() => this.#names.close());
+    this.#readers.releaseAll();
     await this.#closed;
   }
 }

@@ -14,6 +14,7 @@
  *                                    7 table added          n n n b b    level, number, bytes, first and last key
  * ```
  */
+import type { Range } from '../store/store.ts';
 import { Cursor } from './cursor.ts';
 import { payloadsIn } from './records.ts';
 
@@ -45,11 +46,13 @@ export interface ManifestContents {
   /** The number of the oldest live `.log` file, or 0 if the store was never opened completely. */
   log: number;
   readonly tables: Map<number, LiveTable>;
+  /** The first and last key of each table, by its number. */
+  readonly spans: Map<number, Range>;
 }
 
 /** Parses an intact manifest. An unknown field causes the rest of its edit to be skipped. */
 export function parseManifest(manifest: Buffer): ManifestContents {
-  const contents: ManifestContents = { log: 0, tables: new Map() };
+  const contents: ManifestContents = { log: 0, tables: new Map(), spans: new Map() };
   for (const edit of payloadsIn(manifest)) applyEdit(edit, contents);
   return contents;
 }
@@ -70,29 +73,47 @@ function applyEdit(edit: Buffer, contents: ManifestContents): void {
   while (fields.hasMore) {
     const tag = fields.number();
     const values = valuesOf(fields, SHAPES[tag]);
-    EFFECTS[tag]?.(contents, values);
+    const numbers = values.filter((value) => typeof value === 'number');
+    const strings = values.filter((value) => typeof value !== 'number');
+    EFFECTS[tag]?.(contents, numbers, strings);
   }
 }
 
-type Effect = (contents: ManifestContents, values: readonly number[]) => void;
+type Effect = (
+  contents: ManifestContents,
+  numbers: readonly number[],
+  strings: readonly Buffer[],
+) => void;
+
+/** Strips the sequence number and type that LevelDB appends to a key. */
+function userKey(key: Buffer = Buffer.alloc(0)): Buffer {
+  return key.subarray(0, -8);
+}
 
 const EFFECTS: Readonly<Record<number, Effect>> = {
   [LOG_NUMBER]: (contents, [log = 0]) => {
     contents.log = log;
   },
-  [TABLE_REMOVED]: ({ tables }, [, number = 0]) => {
+  [TABLE_REMOVED]: ({ tables, spans }, [, number = 0]) => {
+    spans.delete(number);
     tables.delete(number);
   },
-  [TABLE_ADDED]: ({ tables }, [, number = 0, bytes = 0]) => {
+  [TABLE_ADDED]: ({ tables, spans }, [, number = 0, bytes = 0], [first, last]) => {
+    spans.set(number, { from: userKey(first), to: userKey(last) });
     tables.set(number, { number, bytes });
   },
 };
 
 /**
- * Reads one field and returns its numbers and the lengths of its byte strings. For an unknown field, skips the rest of
+ * Reads one field and returns its numbers and byte strings. For an unknown field, skips the rest of
  * the edit.
  */
-function valuesOf(fields: Cursor, shape: readonly Part[] | undefined): readonly number[] {
+function valuesOf(
+  fields: Cursor,
+  shape: readonly Part[] | undefined,
+): readonly (number | Buffer)[] {
   if (shape === undefined) fields.finish();
-  return (shape ?? []).map((part) => (part === 'n' ? fields.number() : fields.skip()));
+  return (shape ?? []).map((part) =>
+    part === 'n' ? fields.number() : fields.take(fields.number()),
+  );
 }

@@ -37,6 +37,11 @@ export interface Store {
   clear(range: Range): Promise<void>;
   /** Frees the disk space of the deleted keys in a range. Without this call, the space may be freed late or never. */
   reclaim(range: Range): Promise<void>;
+  /**
+   * Removes every deleted value of a range, or of the whole store, from the files. Waits for the scans that are open. A
+   * store that keeps no deleted values omits this method.
+   */
+  erase?(range?: Range): Promise<void>;
   /** Returns the approximate size on disk in bytes. Data that is not yet in a table file is not counted. */
   approximateSize(range: Range): Promise<number>;
   close(): Promise<void>;

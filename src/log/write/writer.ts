@@ -162,6 +162,20 @@ export class Writer {
     return this.#newest;
   }
 
+  /**
+   * Erases the deleted values of a range, or of the whole store. Erasing writes to the store, so a failure poisons the
+   * writer. It may wait long for readers, and therefore delays neither other writes nor `close`.
+   */
+  async erase(range: Range | undefined): Promise<void> {
+    await this.flush();
+    await this.#cleared;
+    this.#assertNotPoisoned();
+    await this.#options.store.erase?.(range).catch((error: unknown) => {
+      if (this.#refusal === undefined) this.#poison(toLogError(error));
+      throw error;
+    });
+  }
+
   /** Writes the queued work, and rejects all later work with `refusal`. */
   async close(refusal: LogError): Promise<void> {
     this.#wake();
