@@ -8,7 +8,7 @@ const NOTHING = Buffer.alloc(0);
 
 /** The content of a group, as sequences of non-empty parts. */
 export interface GroupContent {
-  readonly snapshot: AsyncIterable<Buffer>;
+  readonly snapshot: AsyncIterable<Uint8Array>;
   readonly entries: AsyncIterable<readonly AuditEntry[]>;
 }
 
@@ -46,7 +46,7 @@ export class BackupWriter {
     await this.#file.sync();
   }
 
-  async #run(parts: AsyncIterable<Buffer>): Promise<void> {
+  async #run(parts: AsyncIterable<Uint8Array>): Promise<void> {
     for await (const part of parts) await this.#part(part);
     await this.#part(NOTHING);
   }
@@ -55,7 +55,7 @@ export class BackupWriter {
     return this.#part(Buffer.from(JSON.stringify(value)));
   }
 
-  #part(bytes: Buffer): Promise<void> {
+  #part(bytes: Uint8Array): Promise<void> {
     const length = Buffer.allocUnsafe(LENGTH_BYTES);
     length.writeUInt32BE(bytes.length);
     return this.#write(Buffer.concat([length, bytes]));

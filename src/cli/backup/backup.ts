@@ -1,5 +1,5 @@
 /**
- * `quorate backup` copies the logs of a running cluster to one file.
+ * `quorate backup` copies the logs of a running cluster, or of a stopped node, to one file.
  *
  * ```
  *  copy main, with all acknowledged entries ─▶ copy the other groups ─▶ verify by replay ─▶ rename to the final name
@@ -17,11 +17,10 @@ import type { GroupId } from '../../log/format/group.ts';
 import { readUint64 } from '../../log/format/integer.ts';
 import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
 import type { AuditSource } from '../../projections/history/audit-source.ts';
-import { type GroupRow, GROUPS } from '../../projections/groups/group-table.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { ConnectionFlags } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/screen.ts';
+import { escapeControls } from '../terminal/text.ts';
+import type { Invocation, Screen } from '../terminal/screen.ts';
 import { formatNumber } from '../terminal/layout.ts';
 import { openNode } from '../log/online.ts';
 import { parseResponse } from '../terminal/node-address.ts';
@@ -31,23 +30,67 @@ import { withNode, type Service } from '../terminal/connection.ts';
 import { MAIN } from './backup-file.ts';
 import { BackupWriter } from './backup-writer.ts';
 import { wrapDiskError } from './disk-error.ts';
-import { type VerifiedBackup, withVerifiedBackup } from './verified-backup.ts';
+import { describeGaps, type StoppedNode, withStoppedNode } from './stopped-node.ts';
+import { liveGroups, type VerifiedBackup, withVerifiedBackup } from './verified-backup.ts';
 
 const STATUS = z.object({ cluster: z.object({ cluster_id: z.string() }) });
 /** Maximum attempts per group. If the log is trimmed while it is read, the copy restarts from a newer snapshot. */
 const TRIES_MAX = 5;
 
-export async function backUp(
+export function backUp(
   invocation: Invocation,
   asking: ConnectionFlags,
   path: string,
 ): Promise<Report> {
-  const { screen } = invocation;
+  return writeBackup(invocation.screen, path, {
+    copy: (writer) => copyAll(invocation, asking, writer),
+    check: assertComplete,
+  });
+}
+
+/** Backs up a stopped node. The groups that it lacks are reported, because there may be no other node to ask. */
+export function backUpDirectory(
+  { screen }: Invocation,
+  directory: string,
+  path: string,
+): Promise<Report> {
+  return withStoppedNode({ directory, screen }, async (node) => {
+    const copy = (writer: BackupWriter): Promise<void> => copyStopped(screen, node, writer);
+    const { exit, data, lines } = await writeBackup(screen, path, { copy });
+    const gaps = [`what the cluster acknowledged without ${node.nodeId}`, ...describeGaps(node)];
+    const { missing, defects } = node;
+    return {
+      exit,
+      data: { ...data, missing, defects },
+      lines: [...lines, ...gaps.map((gap) => `it lacks ${escapeControls(gap)}`)],
+    };
+  });
+}
+
+async function copyStopped(screen: Screen, node: StoppedNode, writer: BackupWriter): Promise<void> {
+  await writer.begin(node.header);
+  for (const { header, evidence } of node.sections) {
+    const [snapshot = NO_PARTS] = evidence.snapshots.map((start) => start.content());
+    await writer.group(header, {
+      snapshot,
+      entries: entriesOf({ screen }, evidence, header.after),
+    });
+  }
+  await writer.end();
+}
+
+interface BackupSource {
+  readonly copy: (writer: BackupWriter) => Promise<void>;
+  /** Throws if the verified file must not be kept. */
+  readonly check?: (backup: VerifiedBackup) => void;
+}
+
+async function writeBackup(screen: Screen, path: string, { copy, check }: BackupSource) {
   const partial = `${path}.partial`;
   try {
-    await withNewFile(partial, (file) => copyAll(invocation, asking, new BackupWriter(file)));
+    await withNewFile(partial, (file) => copy(new BackupWriter(file)));
     const data = await withVerifiedBackup({ path: partial, screen }, (backup) => {
-      assertComplete(backup);
+      check?.(backup);
       return Promise.resolve(summaryOf(backup));
     });
     await rename(partial, path);
@@ -228,7 +271,7 @@ const NO_PARTS: AsyncIterable<Buffer> = {
 };
 
 async function* entriesOf(
-  { screen }: Service,
+  { screen }: Pick<Service, 'screen'>,
   evidence: AuditSource,
   after: number,
 ): AsyncGenerator<readonly AuditEntry[]> {
@@ -293,11 +336,6 @@ export function requireIntact(sighting: AuditRecord): AuditEntry {
     EXIT.corrupt,
     `entry ${index} is damaged at this node: ${reason}; name another node with --url`,
   );
-}
-
-/** Returns the groups that were live when `main` was copied. */
-export function liveGroups(main: ReadonlyTables): readonly GroupRow[] {
-  return [...main.of(GROUPS).select('by_state', ['founded'])];
 }
 
 /**

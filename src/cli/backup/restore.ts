@@ -35,9 +35,10 @@ import { formatNumber } from '../terminal/layout.ts';
 import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
 import { ownCommand, shellQuote } from '../terminal/this-command.ts';
-import { requireIntact, liveGroups } from './backup.ts';
+import { requireIntact } from './backup.ts';
 import { wrapDiskError } from './disk-error.ts';
 import {
+  liveGroups,
   type VerifiedBackup,
   type VerifiedSection,
   withVerifiedBackup,
@@ -46,6 +47,11 @@ import {
 export interface RestoreOptions {
   readonly dataDir: string;
   readonly nodeId: string;
+}
+
+interface NewStore extends RestoreOptions {
+  /** Default: a random id. */
+  readonly clusterId?: string;
 }
 
 export async function restore(
@@ -59,14 +65,24 @@ export async function restore(
   const data = await withVerifiedBackup({ path, screen }, (backup) =>
     restoreOrCleanUp(backup, options, screen),
   );
-  const start = `${ownCommand(env)} start --data-dir ${shellQuote(dataDir)} --node-id ${shellQuote(nodeId)}`;
   const lines = [
     `${dataDir} holds main up to entry ${formatNumber(data.last)}, as the cluster ${data.cluster_id}`,
     ...unhostedLines(data.unhosted, nodeId),
+    ...startLines(env, options),
+  ];
+  return { exit: EXIT.fine, data, lines };
+}
+
+/** Returns the commands that start a restored directory. */
+export function startLines(
+  env: Invocation['env'],
+  { dataDir, nodeId }: RestoreOptions,
+): readonly string[] {
+  const start = `${ownCommand(env)} start --data-dir ${shellQuote(dataDir)} --node-id ${shellQuote(nodeId)}`;
+  return [
     `start it alone:                     ${start}`,
     `or as the first node of a cluster:  ${start} --peers ${shellQuote(nodeId)}@HOST,NODE-2@HOST,NODE-3@HOST`,
   ];
-  return { exit: EXIT.fine, data, lines };
 }
 
 function unhostedLines(unhosted: readonly string[], nodeId: string): readonly string[] {
@@ -77,20 +93,17 @@ function unhostedLines(unhosted: readonly string[], nodeId: string): readonly st
   ];
 }
 
-async function assertEmpty(directory: string): Promise<void> {
+export async function assertEmpty(directory: string): Promise<void> {
   const names = await contentsOf(directory).catch(() => []);
   if (names.length === 0) return;
   throw new CommandError(EXIT.usage, `${directory} is not empty; name a new directory`);
 }
 
 /** Writes the backup to the data directory. On error, removes everything that it has written. */
-async function restoreOrCleanUp(
-  backup: VerifiedBackup,
-  { dataDir, nodeId }: RestoreOptions,
-  screen: Screen,
-) {
+export async function restoreOrCleanUp(backup: VerifiedBackup, target: NewStore, screen: Screen) {
+  const { dataDir } = target;
   try {
-    return await writeStore(backup, { dataDir, nodeId }, screen);
+    return await writeStore(backup, target, screen);
   } catch (error) {
     for (const name of await contentsOf(dataDir).catch(() => []))
       await rm(join(dataDir, name), { recursive: true, force: true });
@@ -100,22 +113,23 @@ async function restoreOrCleanUp(
 
 async function writeStore(
   backup: VerifiedBackup,
-  { dataDir: directory, nodeId }: RestoreOptions,
+  { dataDir: directory, nodeId, clusterId }: NewStore,
   screen: Screen,
 ) {
   const faults: Error[] = [];
   const log = await Log.open({
     directory,
     nodeId,
-    clusterId: undefined,
+    clusterId,
     isNewCluster: true,
     drawId: randomUUID,
     clock: realClock,
     onPoison: (fault) => faults.push(fault),
   });
   const history = randomUUID();
+  let last_at: number;
   try {
-    await writeAll(backup, history, { log, nodeId, screen });
+    last_at = await writeAll(backup, history, { log, nodeId, screen });
     // The restore has begun a new history. Record the store's location, so that the first start does not begin another.
     await recordLocation({ directory, storeId: log.identity.storeId });
   } finally {
@@ -125,16 +139,21 @@ async function writeStore(
   const [main] = backup.sections;
   const { clusterId: cluster_id } = log.identity;
   const unhosted = unhostedBy(nodeId, backup);
-  return { directory, last: main.header.last, cluster_id, history, unhosted };
+  return { directory, last: main.header.last, last_at, cluster_id, history, unhosted };
 }
 
+/** Writes all groups. Returns the log time of the last entry that `main` had. */
 async function writeAll(
   backup: VerifiedBackup,
   history: string,
   to: Omit<GroupRestorerOptions, 'section'>,
-): Promise<void> {
-  for (const section of backup.sections)
-    await new GroupRestorer({ ...to, section }).run(planHistory(backup, section, history));
+): Promise<number> {
+  const restoreGroup = (section: VerifiedSection): Promise<number> =>
+    new GroupRestorer({ ...to, section }).run(planHistory(backup, section, history));
+  const [main, ...others] = backup.sections;
+  const at = await restoreGroup(main);
+  for (const section of others) await restoreGroup(section);
+  return at;
 }
 
 function unhostedBy(nodeId: string, { main }: VerifiedBackup): readonly string[] {
@@ -178,7 +197,8 @@ class GroupRestorer {
     this.#group = options.section.evidence.group;
   }
 
-  async run(wanted: HistoryPlan): Promise<void> {
+  /** Returns the log time of the last entry in the backup. */
+  async run(wanted: HistoryPlan): Promise<number> {
     const { log, section } = this.#options;
     const [snapshot] = section.evidence.snapshots;
     if (snapshot !== undefined) await this.#beginAfter(snapshot);
@@ -187,6 +207,7 @@ class GroupRestorer {
     const { lastTerm: term } = log.bounds(this.#group);
     const vote = wanted === undefined ? CLOSED : '';
     await log.saveHardState(this.#group, { ...this.#onlyMember(term), vote });
+    return this.#at;
   }
 
   /**

@@ -1,5 +1,7 @@
 /** Verifies a backup file by replaying it. Each group must produce the digest that its node reported. */
-import { replay, type ReplayStop } from '../../projections/history/replay.ts';
+import { type GroupRow, GROUPS } from '../../projections/groups/group-table.ts';
+import type { AuditSource } from '../../projections/history/audit-source.ts';
+import { replay, type ReplayResult, type ReplayStop } from '../../projections/history/replay.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { rulesInForce } from '../../projections/machine/rules.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
@@ -69,12 +71,8 @@ async function replaySection(
   { path, screen }: VerifyOptions,
   { header, evidence }: Section,
 ): Promise<ReadonlyTables> {
-  const { group, after, last: until } = header;
-  const course = createProgress(screen, { what: `verifying ${group}`, from: after, to: until });
-  const [start] = evidence.snapshots;
-  const progress = (index: number): void => course.at(index);
-  const options = { start, until, redecide: false, checkpoints: new Set<number>(), progress };
-  const replayed = await replay(evidence, options).finally(() => course.end());
+  const { group, last: until } = header;
+  const replayed = await replayWithProgress(screen, evidence);
   const { index, state, stop } = replayed;
   if (index === until && state.digest === header.digest) return replayed.tables;
   const place = group === MAIN.id ? '' : ` of ${group}`;
@@ -82,6 +80,25 @@ async function replaySection(
     EXIT.corrupt,
     `${path} is damaged after entry ${index}${place}${formatStop(stop)}; use another backup`,
   );
+}
+
+/** Returns the groups that were live when `main` was copied. */
+export function liveGroups(main: ReadonlyTables): readonly GroupRow[] {
+  return [...main.of(GROUPS).select('by_state', ['founded'])];
+}
+
+/** Replays a log to its end, from its snapshot if it has one. */
+export function replayWithProgress(screen: Screen, evidence: AuditSource): Promise<ReplayResult> {
+  const { group, first, last: until } = evidence;
+  const course = createProgress(screen, {
+    what: `verifying ${group.id}`,
+    from: first - 1,
+    to: until,
+  });
+  const [start] = evidence.snapshots;
+  const progress = (index: number): void => course.at(index);
+  const options = { start, until, redecide: false, checkpoints: new Set<number>(), progress };
+  return replay(evidence, options).finally(() => course.end());
 }
 
 function formatStop(stop: ReplayStop | undefined): string {

@@ -76,7 +76,7 @@ async function openClone(
  * Opens the cloned store as an archive.
  * @throws CommandError, with one line per store error, if nothing can be read.
  */
-async function readableArchive(clone: string): Promise<Archive> {
+export async function readableArchive(clone: string): Promise<Archive> {
   const opened = await Archive.open(clone);
   if (opened.kind === 'archive') return opened.archive;
   const faults = opened.faults.map(
@@ -112,7 +112,7 @@ function newestFirst(one: GroupId, other: GroupId): number {
  * Yields a snapshot's content after a first full read has verified it, so that damage is reported as such and not as a
  * parse error.
  */
-async function* readVerifiedContent(
+export async function* readVerifiedContent(
   snapshots: SnapshotStore,
   index: number,
 ): AsyncGenerator<Uint8Array> {
