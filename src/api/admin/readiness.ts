@@ -7,6 +7,7 @@ import { rulesInForce } from '../../projections/machine/rules.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { removalOf, describeRemoval } from '../state/node-role.ts';
+import { IF_MAJORITY_LOST } from '../wire/lost-majority.ts';
 
 export interface ReadinessOptions {
   /** Whether to report the node as ready even if it rejects new work because its disk or memory is full. */
@@ -53,7 +54,7 @@ const NODE_CHECKS: readonly Reason[] = [
     return removal === null ? undefined : describeRemoval(removal);
   },
   ({ log }) => (log.usage().disk_is_silent ? 'its disk does not answer' : undefined),
-  ({ main }) => (main.leader === undefined ? 'no leader is known' : undefined),
+  ({ main }) => (main.leader === undefined ? `no leader is known; ${IF_MAJORITY_LOST}` : undefined),
   ({ main }) => (Number.isFinite(main.status().age_ms) ? undefined : 'its log is not replayed yet'),
 ];
 

@@ -31,6 +31,7 @@ import { type AllowList, refusalOfUrl } from '../../protocols/webhooks/allow-lis
 import type { Keyring } from '../../protocols/webhooks/keyring.ts';
 import { isSigningSecret } from '../../protocols/webhooks/message.ts';
 import { createHash } from 'node:crypto';
+import { NO_LEADER } from '../wire/lost-majority.ts';
 
 export type PrepareResult =
   | {
@@ -217,8 +218,7 @@ const REASONS: { readonly [Code in EngineCode]: string } = {
   'too-large':
     'a command has at most 1 MiB; split it, or store large data elsewhere and send its address',
   'not-leader': 'this node does not lead the group; send the request again, or to the leader',
-  'no-leader':
-    'the group has no leader at the moment; try again, and check that a majority of the voters is running',
+  'no-leader': NO_LEADER,
   recovering: 'this node is still reading its log; try again later, or ask another node',
   'shutting-down': 'this node is stopping; send the request to another node',
   sealed: 'the group is sealed; its log can only be read',

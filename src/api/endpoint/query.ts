@@ -27,6 +27,7 @@ import {
 } from './endpoint.ts';
 import { READ } from './fields.ts';
 import { readPart, combineParts } from './request.ts';
+import { IF_MAJORITY_LOST } from '../wire/lost-majority.ts';
 
 type Shape = z.ZodRawShape;
 type Values<Fields extends Shape> = z.output<z.ZodObject<Fields>>;
@@ -257,7 +258,10 @@ const WAITS: Readonly<Record<Exclude<WaitResult, 'reached'>, readonly [ProblemCo
   late: ['behind', 'check the index, allow a longer timeout'],
   crowded: ['backpressure', 'too many reads wait already, so try again later'],
   stopped: ['shutting-down', 'this node is stopping, so try again later'],
-  'cut-off': ['no-leader', 'this node has lost contact with the majority, so try again later'],
+  'cut-off': [
+    'no-leader',
+    `this node has lost contact with the majority, so try again later; ${IF_MAJORITY_LOST}`,
+  ],
 };
 
 export function notApplied(waited: keyof typeof WAITS, entry: string, members = {}): Problem {

@@ -53,6 +53,7 @@ import {
 } from './target-group.ts';
 import { objectIn, readPart, combineParts } from './request.ts';
 import { type Fields, UNWRAPPED, type Wrapping } from './wrapping.ts';
+import { NO_LEADER } from '../wire/lost-majority.ts';
 
 type WriteHeaders = z.output<typeof WRITE_HEADERS>;
 export interface WriteOptions {
@@ -304,10 +305,7 @@ function redirectToLeader(group: Group): WriteResult {
   const { leader: leader_id } = group;
   const found =
     leader_id === undefined
-      ? problem(
-          'no-leader',
-          'the group has no leader at the moment; try again, and check that a majority of the voters is running',
-        )
+      ? problem('no-leader', NO_LEADER)
       : problem(
           'not-leader',
           `${leader_id} leads the group; send the request there, or leave out forward=false`,

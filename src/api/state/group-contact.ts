@@ -13,6 +13,7 @@
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { problem } from '../wire/problem.ts';
+import { IF_MAJORITY_LOST } from '../wire/lost-majority.ts';
 
 export const CHECK_MS: Milliseconds = 500;
 /** The number of checks without a leader before the node is cut off. It spans more than one election. */
@@ -24,7 +25,7 @@ const PROBE_MS: Milliseconds = 5_000;
 
 export const CUT_OFF = problem(
   'no-leader',
-  'this node has lost contact with the majority and may miss entries; ask another node, or check the network and that a majority of the voters is running',
+  `this node has lost contact with the majority and may miss entries; ask another node, or check the network and that a majority of the voters is running; ${IF_MAJORITY_LOST}`,
 );
 
 /** Reports to waiting requests whether this node is in contact with the quorum of one group. */

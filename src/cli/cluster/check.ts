@@ -9,6 +9,7 @@ import { parseResponse } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
 import { withNode } from '../terminal/connection.ts';
 import { escapeControls } from '../terminal/text.ts';
+import { IF_MAJORITY_LOST } from '../../api/wire/lost-majority.ts';
 
 export interface CheckOptions extends ConnectionFlags {
   /** Minimum number of alive nodes. */
@@ -49,7 +50,7 @@ const CHECKS: readonly Check[] = [
   ({ status }) => ({
     check: 'majority of voters',
     ok: status.voter_quorum_ok,
-    detail: `${status.voters_alive} alive, ${status.voter_quorum_size} needed`,
+    detail: `${status.voters_alive} alive, ${status.voter_quorum_size} needed${status.voter_quorum_ok ? '' : `; ${IF_MAJORITY_LOST}`}`,
   }),
   ({ alive }, { minPeers }) => ({
     check: 'alive nodes',
