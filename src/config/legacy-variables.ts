@@ -13,15 +13,12 @@ import {
   SETTINGS,
 } from './settings.ts';
 
-const ELECTIONS = 'RAFT_ELECTION sets the timing of elections';
-
 /**
  * Known legacy variables without prefix, and what takes their place. A name is not reported if a setting lists it in
  * `source`.
  */
 const COUNTERPARTS: readonly (readonly [names: readonly string[], advice: string])[] = [
-  [['RAFT_ENABLED', 'CONSENSUS_MODE'], 'the log is always replicated by Raft'],
-  [['P2P_LEADER_LEASE', 'P2P_LEADER_LEASE_DURATION', 'P2P_ELECTION_TIMEOUT'], ELECTIONS],
+  [['P2P_ELECTION_TIMEOUT'], 'RAFT_ELECTION sets the timing of elections'],
   [['SWIM_FAILURE_TIMEOUT'], 'SWIM_GOSSIP_INTERVAL and SWIM_SUSPICION_TIMEOUT set that time'],
   [['SWIM_INDIRECT_PINGS', 'SWIM_INDIRECT_PING_COUNT'], 'the number of indirect probes is fixed'],
   [['SWIM_TRANSPORT'], 'gossip uses UDP, and TCP where that fails'],

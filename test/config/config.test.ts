@@ -38,6 +38,7 @@ describe('without anything said', () => {
       logLevel: 'info',
       snapshotIntervalMs: 60_000,
       snapshotsEveryInterval: false,
+      consensus: { mode: 'raft', isChosen: false, leaseMs: 30_000, fallbackAfterMs: 10_000 },
       groupRestMs: 30_000,
       sealedGroupRetentionMs: 30 * 24 * 3_600_000,
       retention: { kind: 'all' },

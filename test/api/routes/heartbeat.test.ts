@@ -31,6 +31,16 @@ test('a report is heard, and writes nothing', async () => {
   );
 });
 
+test('a machine shows its GPU memory and its load score, which ignores GPU and disk', async () => {
+  const load = { cpu_percent: 45, memory_percent: 60, gpu_memory_percent: 80, disk_percent: 75 };
+  const listed = async (sent: object): Promise<unknown> => {
+    await ask.send('POST', '/v1/nodes/gpu-1/heartbeat', { load: sent });
+    return (await ask.send('GET', '/v1/nodes')).body['items'];
+  };
+  expect(await listed(load)).toMatchObject([{ load, load_score: 60 }]);
+  expect(await listed({ ...load, load_average_1m: 7.2 })).toMatchObject([{ load_score: 72 }]);
+});
+
 test('a report with nonsense figures is refused, field by field', async () => {
   const load = { cpu_percent: 250, memory_percent: -1, load_average_1m: 'much', colour: 7 };
   const { status, body } = await ask.send('POST', '/v1/nodes/gpu-1/heartbeat', { load });
