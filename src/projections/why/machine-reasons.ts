@@ -85,8 +85,18 @@ export const BAR_OBSTACLES: readonly Obstacle[] = [
     state: ['is drained', 'are drained'],
     remedy: (first) => `run \`quorate nodes undrain ${first}\``,
   },
-  { code: 'machines-gone', verdicts: ['dead'], state: ['is dead', 'are dead'], remedy: restartRemedy },
-  { code: 'machines-gone', verdicts: ['left'], state: ['has left', 'have left'], remedy: restartRemedy },
+  {
+    code: 'machines-gone',
+    verdicts: ['dead'],
+    state: ['is dead', 'are dead'],
+    remedy: restartRemedy,
+  },
+  {
+    code: 'machines-gone',
+    verdicts: ['left'],
+    state: ['has left', 'have left'],
+    remedy: restartRemedy,
+  },
 ];
 
 function restartRemedy(first: string): string {

@@ -80,8 +80,7 @@ const WORK: Readonly<Record<string, Wording>> = {
     { failed: '{work_id} failed, because it depends on {dependency}' },
     '{work_id} no longer waits for {dependency}, and is {status}',
   ),
-  work_dependents_settled:
-    'the items that depend on {work_id} were told that it was not completed',
+  work_dependents_settled: 'the items that depend on {work_id} were told that it was not completed',
   work_purged: 'a purge of the queue {queue} deleted {work_ids}',
   work_reserved: '{node_id} keeps freed resources for {work_id}',
   work_unreserved: '{node_id} no longer keeps resources for {work_id}, but for a more urgent item',
@@ -192,7 +191,11 @@ const JOBS: Readonly<Record<string, Wording>> = {
   ),
   job_submission_set: 'the submission of job {job_id} was replaced',
   job_claimed: all('{holder} took ', ROLE, '[ from the holder of token {seen_token}]'),
-  job_claim_released: all('{holder} no longer has ', ROLE, '[, because `main` found it dead or gone at {gone_at}]'),
+  job_claim_released: all(
+    '{holder} no longer has ',
+    ROLE,
+    '[, because `main` found it dead or gone at {gone_at}]',
+  ),
   job_ended: 'job {job_id} ended as {status}, because all its datacenters have reported',
   dc_result_set:
     '{dc_id} reported job {job_id} as {status}[: {total_completed} completed, {total_failed} failed]',
@@ -211,7 +214,10 @@ const JOBS: Readonly<Record<string, Wording>> = {
   gate_forgotten: 'the gate {gate_id} was forgotten',
   dc_job_created: 'job {job_id} was created in {dc_id}',
   dc_job_tracked: 'job {job_id} is tracked in {dc_id}',
-  dc_job_moved: all('job {job_id} became {status} in {dc_id}', by('command', { follow_job: ', following the job in `main`' }, '')),
+  dc_job_moved: all(
+    'job {job_id} became {status} in {dc_id}',
+    by('command', { follow_job: ', following the job in `main`' }, ''),
+  ),
   dc_job_confirmed: '{node_id} confirmed job {job_id} in {dc_id}',
   dc_job_context_updated: 'the context of job {job_id} in {dc_id} was updated',
   dc_job_forgotten: 'job {job_id} was dropped in {dc_id}',
