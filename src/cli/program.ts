@@ -42,7 +42,10 @@ const FAMILIES: readonly Family[] = [
   [['status'], async () => (await import('./cluster/status-command.ts')).addStatus],
   [['log'], async () => (await import('./log/commands.ts')).addLogCommands],
   [['diff'], async () => (await import('./service/diff.ts')).addDiffCommand],
-  [['backup', 'restore'], async () => (await import('./backup/commands.ts')).addBackupCommands],
+  [
+    ['backup', 'restore', 'recover', 'forget'],
+    async () => (await import('./backup/commands.ts')).addBackupCommands,
+  ],
   [['probe'], async () => (await import('./node/commands.ts')).addProbe],
   [['config'], async () => (await import('./node/commands.ts')).addConfig],
 ];

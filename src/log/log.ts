@@ -30,6 +30,7 @@ import {
   planTrim,
   planTruncate,
 } from './write/edit.ts';
+import { eraseTrimmed, type Erasure } from './recovery/eraser.ts';
 import { Compacted, isDamage, LogError } from './format/log-error.ts';
 import type { Files } from './store/files.ts';
 import type { Position } from './store/floor.ts';
@@ -355,6 +356,14 @@ export class Log {
   async #floorAfterTrim(log: GroupLog, upTo: number): Promise<number> {
     const kept = log.holds(upTo + 1) ? await blockAt(this.#store, log, upTo + 1) : undefined;
     return kept === undefined ? upTo : kept.first - 1;
+  }
+
+  /** Erases trimmed history from the files of the directory. Returns descriptions of the files that still hold some. */
+  erase(erasure: Erasure): Promise<readonly string[]> {
+    return eraseTrimmed(
+      { directory: this.#directory, files: this.#files, writer: this.#writer },
+      erasure,
+    );
   }
 
   /** Deletes all data of a group, including its snapshots. The incarnation must never be used again. */

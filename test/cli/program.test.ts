@@ -32,6 +32,8 @@ const COMMANDS = [
   ['completion'],
   ['backup'],
   ['restore'],
+  ['recover'],
+  ['forget'],
   ...['stat', 'follow', 'dump', 'verify', 'replay', 'export', 'repair'].map((name) => [
     'log',
     name,

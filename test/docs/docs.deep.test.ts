@@ -19,6 +19,7 @@ const PAGES = [
   'how-to/rotate-secrets',
   'how-to/encrypt',
   'how-to/back-up',
+  'how-to/recover',
   'upgrading',
   'audit',
   'waiting',

@@ -14,8 +14,6 @@ import {
 import type { Group } from '../../protocols/group/group.ts';
 import { ATTRIBUTED_SINCE, requestedBy } from '../../protocols/term-entry.ts';
 import { actorOf } from '../access/roles.ts';
-import { Snapshots } from '../responses/log.ts';
-import { INDEX } from '../responses/parts.ts';
 import { GroupRaftStatus, Membership, RaftStatus } from '../responses/raft.ts';
 import { validationProblem, problem, type Problem, type ProblemCode } from '../wire/problem.ts';
 import { withTimeout } from '../../base/deadline.ts';
@@ -31,6 +29,7 @@ import { WRITE } from '../endpoint/fields.ts';
 import { waitUntilFresh, unknownGroup } from '../endpoint/query.ts';
 import { groupView, raftView } from './raft-view.ts';
 import { readBody, readPart, combineParts } from '../endpoint/request.ts';
+import { SNAPSHOT_TAKEN, TAKE_SNAPSHOT, takeSnapshot } from './take-snapshot.ts';
 
 const GROUP_LENGTH_MAX = 255;
 const GROUP = z.string().min(1).max(GROUP_LENGTH_MAX).optional();
@@ -55,8 +54,6 @@ const VOTERS = z.strictObject({
     .optional()
     .describe('The new learners; by default, the current ones that do not become voters.'),
 });
-
-const NOTHING = z.strictObject({});
 
 /** Maps the engine's rejection codes to problem codes. */
 const CODES: Readonly<Record<Exclude<ChangeRefusal, 'invalid'>, ProblemCode>> = {
@@ -262,8 +259,6 @@ async function statusOf({ node }: RequestContext, incoming: EndpointRequest): Pr
   return group === undefined ? refusal(unknownGroup(name)) : ok(groupView(node, group));
 }
 
-const SNAPSHOT_TAKEN = z.object({ index: INDEX, snapshots: Snapshots });
-
 const STATUS: Omit<Endpoint, 'path'> = {
   method: 'GET',
   summary: 'Get the state of consensus: leader, term, members, progress of each follower, links.',
@@ -291,21 +286,11 @@ export const RAFT: readonly Endpoint[] = [
     method: 'POST',
     path: '/v1/raft/snapshot',
     operation: 'takeSnapshot',
-    summary: 'Take a snapshot on the node that is asked.',
+    summary: 'Take a snapshot on the node that is asked, and erase trimmed entries from its files.',
     response: SNAPSHOT_TAKEN,
-    body: NOTHING,
-    problems: ['commit-unknown'],
-    act: async ({ serving, group, within }) => {
-      const limit = { clock: serving.node.clock, within, otherwise: undefined };
-      const index = await withTimeout(group.snapshots.take(), limit);
-      if (index !== undefined) return ok({ index, snapshots: group.snapshotStatus });
-      return refusal(
-        problem(
-          'commit-unknown',
-          'the snapshot is still being written; GET /v1/raft shows when it is done',
-        ),
-      );
-    },
+    body: TAKE_SNAPSHOT,
+    problems: ['conflict', 'no-leader', 'commit-unknown'],
+    act: takeSnapshot,
   }),
   operation({
     method: 'PUT',

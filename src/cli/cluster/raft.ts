@@ -7,6 +7,7 @@ import { formatColumns, formatNumber, formatTime } from '../terminal/layout.ts';
 import { parseResponse } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
 import { withNode, type Service } from '../terminal/connection.ts';
+import { describeTrimmed, SNAPSHOT_TAKEN } from '../terminal/erased-history.ts';
 
 const MEMBER = z.object({ id: z.string(), store: z.string(), addresses: z.array(z.string()) });
 
@@ -269,11 +270,11 @@ export function raftTransfer(
 export function raftSnapshot(invocation: Invocation, asking: ConnectionFlags): Promise<Report> {
   return withNode(invocation, asking, async ({ client, call }) => {
     const data = await client.cluster.snapshot(call);
-    const { index } = parseResponse(z.object({ index: z.number() }), data);
+    const { index, erased } = parseResponse(SNAPSHOT_TAKEN, data);
     return {
       exit: EXIT.fine,
       data,
-      lines: [`a snapshot of entry ${formatNumber(index)} was taken`],
+      lines: [`a snapshot of entry ${formatNumber(index)} was taken`, ...describeTrimmed(erased)],
     };
   });
 }

@@ -42,6 +42,7 @@ import { requestRejoin } from '../../protocols/membership/rejoin.ts';
 import { readHardState } from '../../protocols/raft/restore.ts';
 import { RemovalCheck } from '../../protocols/membership/removal-check.ts';
 import { ClockSkewHandover } from '../../protocols/membership/clock-skew-handover.ts';
+import { AddressDiscovery } from '../../protocols/membership/address-discovery.ts';
 import { AddressUpdate } from '../../protocols/membership/address-update.ts';
 import { formatEndpoint } from '../../protocols/transport/address.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
@@ -87,6 +88,7 @@ export class ClusterRuntime {
   readonly #leaderReason: LeaderReason;
   readonly #leaderIntake: LeaderIntake;
   readonly preference: LeaderPreference;
+  readonly #discovery: AddressDiscovery;
   /** Tracks the rules versions that the nodes support, and activates the next version. */
   readonly upgrade: Upgrade;
   /** The loop that runs the periodic checks, most of which exchange state with peers. */
@@ -107,6 +109,7 @@ export class ClusterRuntime {
         options.logger.warn(report, report.is_off ? 'clock_off' : 'clock_right'),
     });
     this.#removalCheck = this.#removalCheckWith(exchange);
+    this.#discovery = this.#discoveryWith(exchange);
     this.#leaderReason = new LeaderReason({
       nodeId: options.config.nodeId,
       exchange,
@@ -322,6 +325,7 @@ export class ClusterRuntime {
         onHandOver: (to) => logger.warn({ to }, 'handing_over_for_wrong_clock'),
       }),
       this.preference,
+      this.#discovery,
       new AddressUpdate({ exchange, engine, self: () => this.#self() }),
       new KnownPeers({
         directory: config.dataDir,
@@ -342,6 +346,18 @@ export class ClusterRuntime {
       engine: () => this.#engineOfMain,
       tables: () => this.#main?.machine.tables,
       onHandOver: (to, why) => logger.info({ to, why }, 'handing_over_by_preference'),
+    });
+  }
+
+  #discoveryWith(exchange: Exchange): AddressDiscovery {
+    return new AddressDiscovery({
+      exchange,
+      clock: realClock,
+      engine: () => this.#engine ?? { members: () => NO_MEMBERS, leader: undefined },
+      self: () => this.#self(),
+      links: () => this.links(),
+      seeds: this.#options.cluster.join,
+      onFound: () => this.#connect(this.#engineOfMain.members()),
     });
   }
 
@@ -390,8 +406,9 @@ export class ClusterRuntime {
   #connect({ voters, outgoing, learners }: Members): void {
     const { config, cluster } = this.#options;
     const known = new Map<string, Set<string>>();
-    // Configured addresses take precedence over the addresses recorded when the member joined.
-    for (const { id, addresses } of [...cluster.peers, ...voters, ...learners, ...outgoing])
+    // Configured and reported addresses take precedence over the addresses recorded when the member joined.
+    const preferred = [...cluster.peers, ...this.#discovery.found];
+    for (const { id, addresses } of [...preferred, ...voters, ...learners, ...outgoing])
       known.set(id, new Set([...(known.get(id) ?? []), ...addresses]));
     const peers = [...known].map(([nodeId, addresses]) => ({ nodeId, addresses: [...addresses] }));
     this.#network.connect(

@@ -36,6 +36,7 @@ import type { DigestCheck } from './digest-check.ts';
 import { Duties } from './duties.ts';
 import { historyFrames, type NewHistory } from '../../projections/machine/histories.ts';
 import { History } from './history.ts';
+import { HistoryEraser } from './history-eraser.ts';
 import { Lineage } from './lineage.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { ReplayedPages } from './replayed-pages.ts';
@@ -117,6 +118,10 @@ export class Group implements EngineSink {
     const group = new Group(options);
     group.#serve(await group.#start());
     return group;
+  }
+
+  get eraser(): HistoryEraser {
+    return new HistoryEraser(this.#options, this);
   }
 
   get digestCheck(): DigestCheck {
