@@ -16,6 +16,6 @@ test('an operator sees what can be finished, finishes it, and sees that it is do
   expect(finished).toMatchObject({ exit: 0, rules_version: 3, supported: 3, finishes_at: null });
   const after = await quorate(['upgrade', 'status', '--url', url]);
   expect(after.out).toContain('rules version 3 is in force; there is nothing to finish');
-  const { entries } = (await node.server.inject('/v1/log?types=raise_rules_version')).json();
-  expect(entries).toMatchObject([{ actor: 'loopback' }, { actor: 'loopback' }]);
+  const { items } = (await node.server.inject('/v1/log?type=raise_rules_version')).json();
+  expect(items).toMatchObject([{ actor: 'loopback' }, { actor: 'loopback' }]);
 });

@@ -13,8 +13,8 @@ function untilEntry(
   group = 'main',
 ): Promise<LogEntry> {
   return until(`${group} has ${type} with ${words}`, async () => {
-    const { entries } = await connect(node.url).log.read({ types: [type], group });
-    return entries.findLast(({ data }) => JSON.stringify(data).includes(words));
+    const { items } = await connect(node.url).log.read({ types: [type], group });
+    return items.findLast(({ data }) => JSON.stringify(data).includes(words));
   });
 }
 
@@ -48,8 +48,8 @@ test('a follower forwards the operator with a transfer and with new voters, and 
   expect((await untilEntry(third, 'no_op', 'asked to', 'job/7')).actor).toBe('loopback');
 
   await untilDone(third, '/v1/voters', { voters: ['n1', 'n2'], learners: ['n3'] }, 'PUT');
-  const { entries } = await connect(second.node.url).log.read({ types: ['configuration'] });
-  expect(entries.filter(({ actor }) => actor === 'loopback')).toHaveLength(1);
+  const { items } = await connect(second.node.url).log.read({ types: ['configuration'] });
+  expect(items.filter(({ actor }) => actor === 'loopback')).toHaveLength(1);
 
   await untilDone(third, '/v1/voters', { voters: ['n1', 'n2', 'n3'] }, 'PUT');
   await until(

@@ -48,13 +48,22 @@ describe.each(MEMBERSHIP_MODES)('in the mode %s', (mode) => {
     expect(fleet.changes.filter((change) => change !== 'gpu-1 alive')).toEqual(['gpu-1 dead']);
   });
 
-  test('a process that is started again within three seconds causes no entry', async () => {
+  test('a process that is started again within three seconds is not logged dead', async () => {
     const { fleet, agent } = await settled(mode);
     agent.life.end();
     await pass(fleet, 3000);
     fleet.startAgent('gpu-1');
     await pass(fleet, 20_000);
     expect(fleet.changes).toEqual([]);
+  });
+
+  test('a machine that freezes for two seconds is logged as suspect and alive by gossip', async () => {
+    const { fleet, agent } = await settled(mode);
+    agent.life.pause();
+    await pass(fleet, 2000);
+    agent.life.continue();
+    await pass(fleet, 5000);
+    expect(fleet.events).toEqual(mode === 'http' ? [] : ['gpu-1 suspect', 'gpu-1 alive']);
   });
 
   test('a machine lives while one of its processes does', async () => {
