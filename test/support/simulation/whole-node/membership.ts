@@ -77,9 +77,20 @@ export class WatchedWorld {
     });
   }
 
-  /** The changes of state in the log, such as `gpu-1 dead`. */
-  get changes(): readonly string[] {
+  /** The changes of state in the log, such as `gpu-1 suspect`. */
+  get events(): readonly string[] {
     return [...this.#changes.values()].flat();
+  }
+
+  /** The same without suspicions and their refutations. */
+  get changes(): readonly string[] {
+    const suspects = new Set<string>();
+    return this.events.filter((event) => {
+      const [node_id = '', state] = event.split(' ');
+      const isRefuted = suspects.delete(node_id) && state === 'alive';
+      if (state === 'suspect') suspects.add(node_id);
+      return state !== 'suspect' && !isRefuted;
+    });
   }
 
   /** In the leader's table. */
@@ -134,7 +145,14 @@ export class WatchedWorld {
       peerTimeout: PEER_TIMEOUT_MS,
       loadMax: 80,
       onError,
-      gossip: mode === 'http' ? undefined : { mode, members: () => gossip!.members() },
+      gossip:
+        mode === 'http'
+          ? undefined
+          : {
+              mode,
+              members: () => gossip!.members(),
+              takeSuspicions: () => gossip!.takeSuspicions(),
+            },
     });
     registerSeedHandler(exchange, () => gossip?.self);
     main.onApplied((applied) => {
