@@ -26,6 +26,7 @@ import { roughNight } from './fleet/rough-night.ts';
 import { idle } from './resources/idle.ts';
 import { memory } from './resources/memory.ts';
 import { Busy } from './harness/quiet.ts';
+import { past } from './log/past.ts';
 import { replay } from './log/replay.ts';
 import { restart } from './log/restart.ts';
 import { rollingRestart } from './consensus/rolling-restart.ts';
@@ -45,6 +46,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   memory,
   restart,
   snapshot,
+  past,
   ...AGAINST_ETCD,
   ...AGAINST_BULLMQ,
   endurance,
@@ -75,6 +77,7 @@ interface Options {
   readonly against?: string;
   readonly program: string;
   readonly directory: string;
+  readonly reuse?: string;
   readonly profile?: string;
   readonly json?: string;
   readonly markdown?: string;
@@ -121,6 +124,7 @@ const program = new Command('bench')
   .option('--against <peer>', 'only peers with this in their name; none: ours alone')
   .option('--program <file>', 'the built command to measure, of this checkout or another', PROGRAM)
   .option('--directory <path>', 'where data directories are made', DEFAULT_DIRECTORY)
+  .option('--reuse <path>', 'keep the log of `past` in this directory, and use it again')
   .option('--profile <path>', 'leave CPU profiles of the nodes in this directory')
   .option('--json <file>', 'also write the figures as JSON')
   .option('--markdown <file>', 'also write them as tables for a page')
@@ -153,6 +157,7 @@ function settingsOf(options: Options, { minutes = 30 }: Benchmark): Settings {
     against: options.against,
     program: options.program,
     directory: options.directory,
+    reuse: options.reuse,
     profile: options.profile,
     force: options.force === true,
     say: (line) => console.error(line),
