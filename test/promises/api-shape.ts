@@ -50,7 +50,8 @@ function shapeOf({ parameters = [], requestBody, responses }: Operation): Operat
       ...mustBeSaid.map((one) => `${one.in} ${one.name}`),
       ...required.map((name) => `body ${name}`),
     ],
-    statuses: Object.keys(responses),
+    // Releases described the success of a websocket as 200, although it has always been 101.
+    statuses: Object.keys(responses).map((status) => (status === '101' ? '200' : status)),
   };
 }
 
