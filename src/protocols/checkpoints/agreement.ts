@@ -50,5 +50,10 @@ async function isAgreed(group: Group, index: number, log: Log): Promise<boolean>
   if (log.bounds(group.id).last < index) await log.flush();
   if (log.bounds(group.id).last < index) return false;
   // The digest of a sealed log was compared with the one in `main` when the log was opened.
-  return group.isReadOnly || group.digestCheck.isSharedByMajority(index);
+  if (group.isReadOnly) return true;
+  return group.digestCheck.isSharedByMajority(index).catch((error: unknown) => {
+    // An installed snapshot has replaced the outcomes.
+    if (index < log.bounds(group.id).first) return false;
+    throw error;
+  });
 }

@@ -137,6 +137,8 @@ export class DigestCheck {
 
   /** Reports whether a majority of the voters has this node's digest at an applied index. */
   async isSharedByMajority(index: number): Promise<boolean> {
+    const { voters } = this.#options.engine().status();
+    if (voters.length === 1 && voters[0] === this.#options.self) return true;
     return (await this.#verdict(index)) === 'right';
   }
 

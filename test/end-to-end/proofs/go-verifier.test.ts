@@ -18,6 +18,7 @@ async function judge(cases: readonly object[]): Promise<readonly string[]> {
     GOPATH,
     GO111MODULE: 'off',
     GOPROXY: 'off',
+    CGO_ENABLED: '0',
     GOCACHE: join(tmpdir(), 'quorate-go-cache'),
   };
   const source = join(import.meta.dirname, 'verifier.go');

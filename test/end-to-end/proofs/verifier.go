@@ -9,9 +9,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
+	"os/exec"
 	"strconv"
 	"strings"
 
@@ -76,14 +75,10 @@ func (c Case) ReadTiles(tiles []tlog.Tile) (all [][]byte, err error) {
 	for _, tile := range tiles {
 		// tlog-tiles leaves the height out of the path, and says "entries" for "data".
 		path := strings.Replace(strings.TrimPrefix(tile.Path(), "tile/8/"), "data", "entries", 1)
-		response, err := http.Get(c.Prefix + "/tile/" + path)
+		// net/http would need a C compiler, or many seconds to compile without one.
+		data, err := exec.Command("curl", "--silent", "--fail", c.Prefix+"/tile/"+path).Output()
 		if err != nil {
-			return nil, err
-		}
-		data, _ := io.ReadAll(response.Body)
-		response.Body.Close()
-		if response.StatusCode != 200 {
-			return nil, fmt.Errorf("%s: status %d", path, response.StatusCode)
+			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 		if path == c.Altered {
 			data[5] ^= 1
