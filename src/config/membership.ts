@@ -105,7 +105,7 @@ export const MEMBERSHIP_SETTINGS = {
     schema: places.optional(),
   }),
   PREFER_PUBLIC: setting({
-    comment: 'Whether gossip tries the public addresses of this node before its private ones',
+    comment: 'Whether public addresses are tried before private ones, between nodes and in gossip',
     example: 'on',
     fallback: 'off',
     schema: flag,

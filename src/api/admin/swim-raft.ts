@@ -4,7 +4,7 @@ import { workStats } from '../../projections/work-queue/queries.ts';
 import { pickMemberPerNode } from '../../protocols/fleet/gossip-detector.ts';
 import { leaderAddress } from './raft-view.ts';
 import { consensusModeOf, isRaftEnabled } from '../state/consensus-mode.ts';
-import { alivePeers } from '../state/quorum.ts';
+import { countAlivePeers } from '../state/quorum.ts';
 import type { ServedNode } from '../state/served-node.ts';
 
 export function swimRaftOf(node: ServedNode): object {
@@ -16,7 +16,7 @@ export function swimRaftOf(node: ServedNode): object {
     consensus_mode: consensusModeOf(node),
     swim: { enabled, available: true, started, ...memberCounts(observedNodes(node)) },
     raft: raftOf(node),
-    http: { alive_peers: alivePeers(node).length, leader_id: main.leader ?? null },
+    http: { alive_peers: countAlivePeers(node), leader_id: main.leader ?? null },
     bully: { passed_over: peering === undefined ? {} : peering.preference.passedOver() },
     hybrid_status: {
       swim_fallback_active: enabled && !started,
