@@ -76,8 +76,14 @@ function brokenMembers(
   return Object.entries(recorded).flatMap(([name, value]) => {
     const at = `${path}.${name}`;
     if (!(name in now)) return [`${at} is gone`];
+    if (isRaisedLimit(name, value, now[name])) return [];
     return broken(promisedOf(name, value), now[name], at);
   });
+}
+
+/** A command that takes longer lists still takes every list that it took. */
+function isRaisedLimit(name: string, was: unknown, is: unknown): boolean {
+  return name === 'maxItems' && Number(is) > Number(was);
 }
 
 function promisedOf(name: string, value: unknown): unknown {
