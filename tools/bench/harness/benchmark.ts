@@ -31,6 +31,8 @@ export interface Settings {
   readonly program: string;
   /** Where data directories are made: on the disk that is to be measured. */
   readonly directory: string;
+  /** Where `past` keeps its log between runs. */
+  readonly reuse?: string | undefined;
   /** Leaves CPU profiles of the nodes here. */
   readonly profile: string | undefined;
   readonly force: boolean;
