@@ -5,6 +5,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { constants, setPriority } from 'node:os';
 import { extname, join } from 'node:path';
+import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import { PastReader } from '../../api/past/past-reader.ts';
 import {
@@ -16,7 +17,6 @@ import {
 import { problem, type Problem } from '../../api/wire/problem.ts';
 import { formatMib } from '../../base/byte-budget.ts';
 import { realClock } from '../../base/real-clock.ts';
-import { realHeap } from '../heap-gauge.ts';
 import { Cgroups } from './cgroup.ts';
 import { MemoryMeter } from './host-memory.ts';
 import { REAL_SYSTEM } from './host-system.ts';
@@ -53,8 +53,9 @@ export function createPastReader(
   logger: PastLogger,
 ): PastReader | undefined {
   if (bytes === 0) return undefined;
+  const { heap_size_limit: own } = getHeapStatistics();
   const startView = async (): Promise<ViewPort> =>
-    new ViewProcess(heapFor(bytes, { free: await freeMemory(), own: realHeap().limit }), logger);
+    new ViewProcess(heapFor(bytes, { free: await freeMemory(), own }), logger);
   return new PastReader({ clock: realClock, startView });
 }
 
