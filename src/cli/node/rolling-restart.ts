@@ -120,7 +120,9 @@ async function survey({ client, call }: Service, flags: RollingFlags): Promise<S
     .map(({ node_id: id, addresses }) => targetOf({ id, addresses }, 'machine'));
   const nodes = members
     .filter(({ id }) => urls.has(id))
-    .map((member) => targetOf(member, voters.includes(member) ? 'voter' : 'learner'));
+    .map((member) =>
+      targetOf(member, voters.includes(member) ? 'voter' : 'learner', urls.get(member.id)),
+    );
   return {
     voters: voters.map(({ id }) => id),
     urls,
@@ -129,13 +131,14 @@ async function survey({ client, call }: Service, flags: RollingFlags): Promise<S
   };
 }
 
-/** A machine registers any text as its address, so only a valid host is passed on. */
-function targetOf({ id, addresses }: Member, role: Target['role']): Target {
-  return {
-    id,
-    role,
-    host: addresses.flatMap((address) => parseHost(hostIn(address)) ?? [])[0] ?? '',
-  };
+/**
+ * Prefers the host at which the target answered, because its first address may be unreachable from here. A machine
+ * registers any text as its address, so only a valid host is passed on.
+ */
+function targetOf({ id, addresses }: Member, role: Target['role'], url = ''): Target {
+  const hosts = addresses.flatMap((address) => parseHost(hostIn(address)) ?? []);
+  const [host = ''] = [...hosts.filter((each) => each === parseHost(hostIn(url))), ...hosts];
+  return { id, role, host };
 }
 
 function hostIn(address: string): string {

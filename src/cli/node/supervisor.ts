@@ -17,6 +17,8 @@ const BETWEEN_TRIES_MS: Milliseconds = 2_000;
 /** The pause before a restart. It doubles while the process keeps exiting within `STABLE_MS`. */
 const RESTART_MS = { least: 250, most: 30_000 } as const;
 const STABLE_MS: Milliseconds = 60_000;
+/** The most by which the grace period of a start grows. */
+const START_FACTOR_MAX = 64;
 /** The exit codes for wrong usage and wrong configuration, which a restart cannot correct. */
 const FINAL_CODES: ReadonlySet<number | null> = new Set([2, 78]);
 
@@ -47,10 +49,11 @@ export interface SupervisorOptions {
 /** Resolves with the last end of the process, after a stop or after an exit that a restart cannot correct. */
 export async function keepRunning(options: SupervisorOptions): Promise<ProcessEnd> {
   const { clock, stop, tell } = options;
+  const watch = new HealthWatch(options);
   let pause: Milliseconds = 0;
   for (;;) {
     const began = clock.monotonic();
-    const end = await runOnce(options);
+    const end = await runOnce(options, watch);
     if (isFinal(end, stop)) return end;
     pause = nextPause(pause, clock.monotonic() - began);
     tell(`the node ${describeEnd(end)}; starting it again in ${pause / 1000} s`);
@@ -72,7 +75,7 @@ export function describeEnd({ code, signal }: ProcessEnd): string {
   return code === null ? `was ended by ${String(signal)}` : `exited with code ${code}`;
 }
 
-async function runOnce(options: SupervisorOptions): Promise<ProcessEnd> {
+async function runOnce(options: SupervisorOptions, watch: HealthWatch): Promise<ProcessEnd> {
   const { launch, clock, stopTimeout, stop, tell } = options;
   const child = await launch();
   tell(`started the node as process ${child.pid}`);
@@ -80,8 +83,7 @@ async function runOnce(options: SupervisorOptions): Promise<ProcessEnd> {
   const finish = (): void => over.abort();
   stop.addEventListener('abort', finish);
   void child.ended.then(finish);
-  if (!stop.aborted)
-    await Promise.race([new HealthWatch(options, over.signal).untilHung(), abortOf(over.signal)]);
+  if (!stop.aborted) await Promise.race([watch.untilHung(over.signal), abortOf(over.signal)]);
   stop.removeEventListener('abort', finish);
   finish();
   child.signal('SIGTERM');
@@ -94,47 +96,61 @@ async function runOnce(options: SupervisorOptions): Promise<ProcessEnd> {
 
 class HealthWatch {
   readonly #options: SupervisorOptions;
-  readonly #over: AbortSignal;
   #failingSince: Milliseconds | undefined;
+  /**
+   * Multiplies the grace period. It doubles each time a process is stopped before it has ever answered, so that a start
+   * that takes longer than the grace period is not cut off for ever.
+   */
+  #factor = 1;
+  #hasAnswered = false;
 
-  constructor(options: SupervisorOptions, over: AbortSignal) {
+  constructor(options: SupervisorOptions) {
     this.#options = options;
-    this.#over = over;
   }
 
-  /** Resolves when the checks have failed for the grace period, or when the watch is over. */
-  async untilHung(): Promise<void> {
+  /** Watches a new process. Resolves when its checks have failed for the grace period, or when `over` is aborted. */
+  async untilHung(over: AbortSignal): Promise<void> {
     const { clock, interval } = this.#options;
+    this.#failingSince = undefined;
+    this.#hasAnswered = false;
     let isHung = false;
     while (!isHung) {
-      await sleep(clock, interval, this.#over);
-      const reason = await this.#check(TRIES_MS);
-      if (this.#over.aborted) return;
+      await sleep(clock, interval, over);
+      const reason = await this.#check(TRIES_MS, over);
+      if (over.aborted) return;
       isHung = reason === undefined ? this.#passed() : this.#failed(reason);
     }
   }
 
-  async #check([timeout, ...later]: readonly Milliseconds[]): Promise<string | undefined> {
-    if (this.#over.aborted) return undefined;
+  async #check(
+    [timeout, ...later]: readonly Milliseconds[],
+    over: AbortSignal,
+  ): Promise<string | undefined> {
+    if (over.aborted) return undefined;
     const reason = await this.#options.probe(Number(timeout));
     if (reason === undefined || later.length === 0) return reason;
-    await sleep(this.#options.clock, BETWEEN_TRIES_MS, this.#over);
-    return this.#check(later);
+    await sleep(this.#options.clock, BETWEEN_TRIES_MS, over);
+    return this.#check(later, over);
   }
 
   #passed(): false {
     if (this.#failingSince !== undefined) this.#options.tell('/health answers again');
     this.#failingSince = undefined;
+    this.#hasAnswered = true;
+    this.#factor = 1;
     return false;
   }
 
   #failed(reason: string): boolean {
-    const { clock, grace, tell } = this.#options;
-    if (this.#failingSince === undefined)
+    const { clock, tell } = this.#options;
+    const grace = this.#options.grace * this.#factor;
+    if (this.#failingSince === undefined) {
       tell(`/health fails (${reason}); the node is restarted if this lasts ${grace / 1000} s`);
-    this.#failingSince ??= clock.monotonic();
+      this.#failingSince = clock.monotonic();
+    }
     if (clock.monotonic() - this.#failingSince < grace) return false;
     tell(`/health has failed for ${grace / 1000} s (${reason}); stopping the node`);
+    if (!this.#hasAnswered) this.#factor = Math.min(START_FACTOR_MAX, 2 * this.#factor);
     return true;
   }
 }

@@ -50,6 +50,17 @@ test('a hung node is left alone for the grace period, then stopped, killed and s
   expect(node.launches).toHaveLength(2);
 });
 
+test('a start that outlasts the grace period gets more time the next time', async () => {
+  const { clock, node } = await supervised();
+  node.isHung = true;
+  while (node.launches.length < 2) await clock.advance(5_000);
+  node.isHung = true;
+  await clock.advance(550_000);
+  node.isHung = false;
+  await clock.advance(600_000);
+  expect(node.launches).toHaveLength(2);
+});
+
 test('one answer begins the grace period anew', async () => {
   const { clock, node } = await supervised();
   for (const isHung of [true, false, true, false, true]) {

@@ -117,7 +117,11 @@ test('with a retention of few entries old ones answer compacted, and the node st
   const standing = await digestOf(node.url);
   await node.kill();
 
-  const again = await NodeProcess.start({ directory, settings });
+  // Without the interval, so that the first entry of the new term causes no snapshot, which would trim further.
+  const again = await NodeProcess.start({
+    directory,
+    settings: { LOG_RETENTION: settings.LOG_RETENTION },
+  });
   expect(await connect(again.url).log.get(standing.index)).toMatchObject({ index: standing.index });
   expect(await trimmedTo(again.url)).toBe(oldest);
   await expectOnlyItsOwnAbove(again.url, standing.index);
