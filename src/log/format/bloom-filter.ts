@@ -1,8 +1,8 @@
 /**
- * A Bloom filter over 32-bit hashes, with 16 bits and 11 probes for each key. That gives 0.05 % false positives. A
+ * A Bloom filter over 32-bit hashes, with 24 bits and 11 probes for each key. That gives 0.002 % false positives. A
  * filter of zero bytes matches every key.
  */
-const BYTES_PER_KEY = 2;
+const BYTES_PER_KEY = 3;
 const BYTES_MIN = 32;
 const PROBES = 11;
 const FNV_OFFSET = 0x811c9dc5;

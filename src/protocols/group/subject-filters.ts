@@ -20,7 +20,7 @@ import { StretchBuilder } from './stretch-builder.ts';
 /** A new file is started once the current one has this many stretches, or this many bytes. */
 const FILE_STRETCHES = 128;
 const FILE_BYTES = 1024 * 1024;
-/** The filters in memory, enough for 60 million keys. Beyond it, the oldest stretches are read in every search. */
+/** The filters in memory, enough for 40 million keys. Beyond it, the oldest stretches are read in every search. */
 const MEMORY_BYTES_MAX = 128 * 1024 * 1024;
 
 /** The consecutive stretches of one file. There is at least one. */
