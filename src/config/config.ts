@@ -122,7 +122,8 @@ export function loadConfig(given: ConfigSources): ConfigResult {
   const values = Object.fromEntries(read.map(({ name, value }) => [name, value])) as SettingValues;
   const contradictions = CHECKS.flatMap((find) => find(values));
   if (contradictions.length > 0) return { kind: 'faults', faults: contradictions };
-  return { kind: 'ok', config: buildConfig(values), origins: read.map(({ origin }) => origin) };
+  const origins = read.map(({ origin }) => origin);
+  return { kind: 'ok', config: buildConfig(values, origins), origins };
 }
 
 /** Returns the sources in order of precedence. */
@@ -207,16 +208,17 @@ function workQueueOf(values: SettingValues): WorkQueueLimits | undefined {
   return given.length === 0 ? undefined : { ...WORK_QUEUE, ...Object.fromEntries(given) };
 }
 
-const SNAPSHOT_CHECK_MS: Milliseconds = 60_000;
-
-function snapshotTimingOf({ RAFT_SNAPSHOT_INTERVAL: interval }: SettingValues) {
+/** The default interval is not enforced for a few entries, because each snapshot writes the whole state. */
+function snapshotTimingOf(values: SettingValues, origins: readonly SettingOrigin[]) {
   return {
-    snapshotIntervalMs: interval ?? SNAPSHOT_CHECK_MS,
-    snapshotsEveryInterval: interval !== undefined,
+    snapshotIntervalMs: values.RAFT_SNAPSHOT_INTERVAL,
+    snapshotsEveryInterval: origins.some(
+      ({ name, kind }) => name === 'RAFT_SNAPSHOT_INTERVAL' && kind !== 'default',
+    ),
   };
 }
 
-function buildConfig(values: SettingValues): Config {
+function buildConfig(values: SettingValues, origins: readonly SettingOrigin[]): Config {
   const workQueue = workQueueOf(values);
   return Object.freeze({
     nodeId: values.NODE_ID,
@@ -226,7 +228,7 @@ function buildConfig(values: SettingValues): Config {
     port: values.P2P_PORT,
     http: httpOf(values),
     logLevel: values.LOG_LEVEL,
-    ...snapshotTimingOf(values),
+    ...snapshotTimingOf(values, origins),
     groupRestMs: values.GROUP_REST,
     sealedGroupRetentionMs: values.SEALED_GROUP_RETENTION,
     retention: Object.freeze(values.LOG_RETENTION),

@@ -194,10 +194,10 @@ export const SETTINGS = {
   }),
   RAFT_SNAPSHOT_INTERVAL: setting({
     comment:
-      'Longest time between snapshots while there are new entries; default: none, snapshots follow the growth of the log',
+      'Longest time between snapshots while there are new entries; if it is not set, a snapshot also waits until they fill 400 KiB or more',
     example: '60s',
-    fallback: undefined,
-    schema: duration(1_000).optional(),
+    fallback: '60s',
+    schema: duration(1_000),
     source: ['RAFT_SNAPSHOT_INTERVAL'],
   }),
   GROUP_REST: setting({

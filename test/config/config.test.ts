@@ -99,7 +99,10 @@ describe('precedence', () => {
     });
     expect(origins['NODE_ID']).toMatchObject({ kind: 'file', as: 'node_id in quorate.json' });
     expect(origins['HOST']).toMatchObject({ kind: 'default', text: '127.0.0.1' });
-    expect(loaded.config.snapshotIntervalMs).toBe(30_000);
+    expect(loaded.config).toMatchObject({
+      snapshotIntervalMs: 30_000,
+      snapshotsEveryInterval: true,
+    });
   });
 });
 
