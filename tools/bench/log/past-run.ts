@@ -4,8 +4,10 @@
  *     past-run <directory> <entries>
  *
  * Each item is added, claimed, extended and completed. The tables hold a row for every 50 entries: half of the items
- * wait, and half are finished and not purged yet. Snapshots are taken as on a node with default settings under full
- * load, which is when they lie furthest apart.
+ * wait, and half are finished and not purged yet.
+ *
+ * Snapshots lie as far apart as on a node with default settings that writes 1 000 entries a second. A long log gets
+ * no more of them than the default `HISTORY_BUDGET` would keep.
  */
 import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
 import { workStats } from '../../../src/projections/work-queue/queries.ts';
@@ -15,12 +17,17 @@ import type { FleetLog, Sample } from './past.ts';
 
 const ENTRIES_PER_ROW = 50;
 const ITEMS_AT_ONCE = 250;
+/** The entries of one snapshot interval of 60 s. */
+const INTERVAL_ENTRIES = 60_000;
+/** The snapshots that fit into 1 GiB if the log has ten million entries. */
+const SNAPSHOTS_MAX = 17;
 const SAMPLES = 200;
 const MACHINES = 50;
 
 const [directory = '', wanted = ''] = process.argv.slice(2);
 const entries = Number(wanted);
 const half = entries / ENTRIES_PER_ROW / 2;
+const snapshotEvery = Math.max(INTERVAL_ENTRIES, entries / SNAPSHOTS_MAX);
 const queue = OPENING.data['queue'];
 const inner = await openInnerNode(directory);
 const { group } = inner;
@@ -59,6 +66,7 @@ while (machine.position.index < entries) {
   if (workStats(machine.tables).by_status.completed >= half)
     await propose('purge_work', { queue, statuses: ['completed'] });
   const { index } = machine.position;
+  if (index - group.snapshotStatus.last_index >= snapshotEvery) await group.snapshots.takeIfDue();
   if (index > (samples.length * entries) / SAMPLES)
     samples.push({ index, stats: workStats(machine.tables), work_id: `item-${finished - 1}` });
 }
