@@ -36,6 +36,7 @@ const OF_PROGRAMS = [
   'source-endpoints',
   'membership',
   'training',
+  'past',
   'worker',
 ].map((name) => `docs/${name}.md`);
 
