@@ -37,6 +37,7 @@ const OF_PROGRAMS = [
   'membership',
   'training',
   'past',
+  'proofs',
   'worker',
 ].map((name) => `docs/${name}.md`);
 
