@@ -153,7 +153,10 @@ export class History {
     if (page === pageOf(index + 1)) return Buffer.from(previous);
     if (page === 0) return GENESIS_DIGEST;
     await this.#log.flushOutcomes();
-    return decodeIntactPage(page - 1, await this.#log.outcomePage(this.#group, page - 1)).digest;
+    const before = await this.#log.outcomePage(this.#group, page - 1);
+    if (before !== undefined) return decodeIntactPage(page - 1, before).digest;
+    // The previous page was trimmed.
+    return decodeIntactPage(page, await this.#log.outcomePage(this.#group, page)).previousDigest;
   }
 
   /**

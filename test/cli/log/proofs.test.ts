@@ -159,6 +159,16 @@ test('the tree survives trimming and restarts, and the oldest kept entry has a p
   expect(await log('verify', '--url', upgraded.url, '--checkpoint', newer)).toMatchObject(matches);
 });
 
+test('a log that is trimmed up to the end of a page still has a digest and a checkpoint', async () => {
+  const { node, url } = await signed(0, { LOG_RETENTION: '50 entries' });
+  await write(node, 400);
+  await node.main.snapshots.take();
+  await write(node, 512 - node.main.machine.position.index);
+  expect(node.log.bounds(MAIN).first).toBeGreaterThan(256);
+  expect(await node.main.history.digestAt(512)).toBe(node.main.machine.digest());
+  expect(await asked(['log', 'checkpoint', '--url', url])).toMatchObject({ first: 1, last: 512 });
+});
+
 test('a log restored from a copy signs under another origin, and continues only checkpoints that the copy has', async () => {
   const { node, data, kept, folder } = await signed(20);
   await node.stop();
