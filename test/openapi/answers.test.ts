@@ -97,6 +97,8 @@ const NODE: readonly Step[] = [
   ...['/v1/log', '/v1/groups/main/log'].flatMap((log) =>
     ['', '/stats', '/pages/0', '/2'].map((rest) => ['GET', `${log}${rest}`] as const),
   ),
+  ['GET', '/v1/tlog/consistency?from=1&to=3'],
+  ['GET', '/v1/groups/main/tlog/consistency?from=1&to=3'],
   ['GET', '/v1/raft'],
   ['GET', '/raft/status'],
   ['GET', '/raft/status?group=main'],
