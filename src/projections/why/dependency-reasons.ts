@@ -1,7 +1,7 @@
 /** Explains the dependencies that an item waits for, and finds failed items further up the chain. */
 import { formatNames } from '../../base/format.ts';
 import type { ReadonlyTables } from '../machine/projection.ts';
-import { isEnded, isGranted, WORK, type WorkRow } from '../work-queue/work-table.ts';
+import { type HeldRow, isEnded, isGranted, WORK, type WorkRow } from '../work-queue/work-table.ts';
 import type { WaitReason } from './explanation.ts';
 
 /** The maximum number of direct and indirect dependencies that are examined. */
@@ -83,7 +83,10 @@ const STATES: Partial<Record<WorkRow['status'], string>> = {
 
 /** Returns the predicate of a sentence about an item, such as `is running on gpu-4`. */
 export function stateOf(row: WorkRow): string {
-  if (isGranted(row))
-    return `is ${row.status === 'running' ? 'running on' : 'claimed by'} ${row.claimed_by}`;
-  return STATES[row.status] ?? `is ${row.status}`;
+  return isGranted(row) ? heldStateOf(row) : (STATES[row.status] ?? `is ${row.status}`);
+}
+
+function heldStateOf({ status, claimed_by, directive }: HeldRow): string {
+  const held = `is ${status === 'running' ? 'running on' : 'claimed by'} ${claimed_by}`;
+  return directive === 'cancel' ? `${held} and is being cancelled` : held;
 }

@@ -234,7 +234,11 @@ const OTHERS: Readonly<Record<string, Wording>> = {
   group_sealed: 'the group {id} was sealed at its entry {sealed_index}',
   group_destroyed: 'the group {id} was destroyed',
   group_summarized: 'the group {group} reported the status of its jobs',
-  group_job_moved: 'the group {id} was told that job {job_id} is {status}',
+  group_job_moved: by(
+    'status',
+    { null: 'the group {id} was told that job {job_id} was added again' },
+    'the group {id} was told that job {job_id} is {status}',
+  ),
   sealed_log_kept: 'the log of {id} is kept until {kept_until}',
   sealed_log_deleted: 'the log of {id} was deleted',
   training_config_added: 'the training of {config} was set up',
