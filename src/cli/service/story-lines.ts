@@ -79,7 +79,7 @@ const GONE: Partial<Record<Story['kind'], string>> = {
 };
 
 function stateNotes({ kind, id, state, items }: Story): readonly string[] {
-  if (state !== null) return [`Now ${kind === 'job' ? 'job ' : ''}${state}.`];
+  if (state !== null) return [`Now ${state}.`];
   const gone = GONE[kind];
   return gone === undefined || items.length === 0 ? [] : [`Now ${id} ${gone}.`];
 }

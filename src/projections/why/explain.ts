@@ -95,7 +95,7 @@ function explainWaiting(
     status: row.status,
     summary,
     reasons,
-    items_ahead: totalOf(ahead),
+    ...totalOf(ahead),
   };
 }
 
@@ -252,8 +252,12 @@ function smallestTakerOf(node_id: string, row: WorkRow): Claimer {
   };
 }
 
-function totalOf(ahead: ItemsAhead | undefined): number | null {
-  return ahead === undefined ? null : ahead.higher_priority + ahead.earlier + ahead.other_groups;
+function totalOf(
+  ahead: ItemsAhead | undefined,
+): Pick<WorkExplanation, 'items_ahead' | 'is_count_partial'> {
+  if (ahead === undefined) return { items_ahead: null };
+  const items_ahead = ahead.higher_priority + ahead.earlier + ahead.other_groups;
+  return ahead.is_partial ? { items_ahead, is_count_partial: true } : { items_ahead };
 }
 
 function aheadReasons(ahead: ItemsAhead | undefined): readonly WaitReason[] {
@@ -261,11 +265,12 @@ function aheadReasons(ahead: ItemsAhead | undefined): readonly WaitReason[] {
   const { higher_priority, earlier, other_groups } = ahead;
   const items = (count: number): string =>
     `${ahead.is_partial ? 'at least ' : ''}${formatCount(count, 'item is', 'items are')} ahead of it`;
+  const parts = `: ${formatNumber(higher_priority)} with a higher priority, ${formatNumber(earlier)} added earlier`;
   const reasons = [
     {
       code: 'items-ahead',
       count: higher_priority + earlier,
-      detail: `${items(higher_priority + earlier)}: ${formatNumber(higher_priority)} with a higher priority, ${formatNumber(earlier)} added earlier`,
+      detail: `${items(higher_priority + earlier)}${ahead.is_partial ? '' : parts}`,
       remedy: 'wait, add machines, or cancel the item and add it with a higher --priority',
     },
     {

@@ -77,8 +77,12 @@ export const WorkExplanation = z
       .min(0)
       .nullable()
       .describe(
-        'The items that a machine which fits would be granted first. Null unless the item is pending and such a machine is known.',
+        'The items that a machine which fits would be granted first. Null unless the item is pending and such a machine is known. In a long queue it is a lower bound: see `is_count_partial`.',
       ),
+    is_count_partial: z
+      .literal(true)
+      .optional()
+      .describe('Present if more items may be ahead than were counted.'),
   })
   .meta({ id: 'WorkExplanation', description: 'Why an item of work waits.' });
 export type WorkExplanation = z.output<typeof WorkExplanation>;

@@ -20,8 +20,8 @@ import type { Claimer } from '../work-queue/shape.ts';
 import { turnOrderOf } from '../work-queue/turns.ts';
 import { WORK, type WorkRow } from '../work-queue/work-table.ts';
 
-/** The maximum number of items that one count examines. */
-export const EXAMINED_MAX = 100_000;
+/** The maximum number of items that one count examines. It runs in one turn of the event loop. */
+export const EXAMINED_MAX = 10_000;
 
 export interface ItemsAhead {
   readonly higher_priority: number;

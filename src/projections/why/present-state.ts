@@ -57,5 +57,6 @@ export function describePresentState(
   { kind, id }: { readonly kind: SubjectKind; readonly id: string },
 ): string | null {
   const state = STATES[kind]?.(tables, id, moment);
-  return state === undefined ? null : `${id} ${state}`;
+  if (state === undefined) return null;
+  return `${kind === 'job' ? 'job ' : ''}${id} ${state}`;
 }

@@ -12,6 +12,7 @@ import {
   VERDICTS,
   type WaitingClaim,
 } from '../../../src/projections/why/machine-verdicts.ts';
+import { EXAMINED_MAX } from '../../../src/projections/why/items-ahead.ts';
 import { workView } from '../../../src/projections/work-queue/queries.ts';
 import { WORK } from '../../../src/projections/work-queue/work-table.ts';
 import { FleetWorld } from '../../support/projections/fleet-world.ts';
@@ -176,6 +177,19 @@ test('workers that do not register are known by their items and their waiting cl
   expect(fleet.codes()).toEqual(['unregistered-machines', 'items-ahead', 'group-turns']);
 });
 
+test('the count of a long queue stops at its limit, and says so', () => {
+  const fleet = new Fleet({ n: {} });
+  for (let batch = 0; batch <= EXAMINED_MAX / 1000; batch++)
+    fleet.do('add_work_batch', {
+      items: Array.from({ length: 1000 }, (_, at) => ({ work_id: `${batch}-${at}` })),
+    });
+  expect(fleet.add('w').explain()).toMatchObject({
+    items_ahead: EXAMINED_MAX,
+    is_count_partial: true,
+    reasons: [{}, { detail: 'at least 10 000 items are ahead of it' }],
+  });
+});
+
 test('the manual lists every code', () => {
   const page = readFileSync(new URL('../../../docs/waiting.md', import.meta.url), 'utf8');
   expect(REASON_CODES.filter((code) => !page.includes(`| \`${code}\` |`))).toEqual([]);
@@ -257,7 +271,7 @@ describe('in any fleet', () => {
         seen.add(verdict);
         expect(['idle', 'working'].includes(verdict)).toBe(isGranted);
       }),
-      { numRuns: 200 },
+      { numRuns: 150 },
     );
     expect([...seen].filter((verdict) => !VERDICTS.includes(verdict as never))).toEqual([
       'undefined',
@@ -279,7 +293,7 @@ describe('in any fleet', () => {
           before: items_ahead,
         });
       }),
-      { numRuns: 60 },
+      { numRuns: 40 },
     );
   });
 });

@@ -100,7 +100,7 @@ async function fillQueue(client: Client): Promise<void> {
 
 function explainProbe(client: Client): Probe {
   const read = async (): Promise<boolean> =>
-    (await client.work.explain(`e${ITEMS - 1}`))?.items_ahead === ITEMS - MACHINES - 1;
+    (await client.work.explain(`e${ITEMS - 1}`))?.reasons[0]?.count === MACHINES;
   return ['explain of the last of 100 000 items', undefined, read];
 }
 
