@@ -27,6 +27,7 @@ import { idle } from './resources/idle.ts';
 import { memory } from './resources/memory.ts';
 import { Busy } from './harness/quiet.ts';
 import { past } from './log/past.ts';
+import { why } from './log/why.ts';
 import { replay } from './log/replay.ts';
 import { restart } from './log/restart.ts';
 import { rollingRestart } from './consensus/rolling-restart.ts';
@@ -47,6 +48,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   restart,
   snapshot,
   past,
+  why,
   ...AGAINST_ETCD,
   ...AGAINST_BULLMQ,
   endurance,
