@@ -285,7 +285,7 @@ export async function waitUntilFresh(
   if (point.kind === 'refused')
     return problem(
       point.code,
-      'the newest committed entry cannot be determined now; try again when a leader is known, or read with consistency=local',
+      `the newest committed entry cannot be determined now; try again when a leader is known, or read with consistency=local; ${IF_MAJORITY_LOST}`,
       leaderIn(point),
     );
   const wanted = point.index;
