@@ -63,7 +63,8 @@ export class SecondClusterGuard implements Check {
 
   #foundsAlone(): boolean {
     const { cluster, config } = this.#options;
-    return cluster.join.length === 0 && cluster.voters.every((id) => id === config.nodeId);
+    const contacts = [...cluster.join, ...cluster.seeds];
+    return contacts.length === 0 && cluster.voters.every((id) => id === config.nodeId);
   }
 
   async #sendClaim(addresses: readonly string[], values: readonly unknown[]): Promise<void> {
