@@ -100,7 +100,9 @@ function seedsIn(values: SettingValues): readonly string[] {
   const seeds = PEERS.filter(({ id }) => id === undefined).flatMap(({ addresses, text }) =>
     hasScheme(text) ? addresses : [`${schemeOf(values)}://${text}`],
   );
-  return [...new Set(seeds)].filter((seed) => seed !== httpAddressOf(values));
+  const isOwn = (seed: string): boolean =>
+    [seed, seed.replace('//localhost:', '//127.0.0.1:')].includes(httpAddressOf(values));
+  return [...new Set(seeds)].filter((seed) => !isOwn(seed));
 }
 
 function schemeOf({ HTTP_TLS_CERT, HTTP_TLS }: SettingValues): string {

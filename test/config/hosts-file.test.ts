@@ -167,7 +167,7 @@ test.each([
 
 describe('peers without ids', () => {
   test('are HTTP addresses, and the node leaves itself out', async () => {
-    const PEERS = 'localhost:8771,http://127.0.0.1:8772/,127.0.0.1:8770';
+    const PEERS = 'localhost:8771,http://127.0.0.1:8772/,127.0.0.1:8770,localhost:8770';
     expect((await configOf({ flags: { PEERS } })).cluster).toMatchObject({
       port: 0,
       seeds: ['ws://localhost:8771', 'ws://127.0.0.1:8772'],
