@@ -337,7 +337,7 @@ export class ClusterRuntime {
   }
 
   #createPreference(): LeaderPreference {
-    const { config, logger } = this.#options;
+    const { config, log, logger } = this.#options;
     return new LeaderPreference({
       ...config.consensus,
       nodeId: config.nodeId,
@@ -345,6 +345,7 @@ export class ClusterRuntime {
       exchange: this.#exchange,
       engine: () => this.#engineOfMain,
       tables: () => this.#main?.machine.tables,
+      isDiskFull: () => log.usage().disk_level === 'reject',
       onHandOver: (to, why) => logger.info({ to, why }, 'handing_over_by_preference'),
     });
   }

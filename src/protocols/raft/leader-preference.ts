@@ -45,6 +45,8 @@ export interface LeaderPreferenceOptions {
   readonly engine: () => Pick<RaftEngine, 'coreStatus' | 'report' | 'transfer'>;
   /** Returns the tables of `main`, or undefined while it is opening. */
   readonly tables: () => ReadonlyTables | undefined;
+  /** A leader with a full disk refuses commands for the whole cluster. */
+  readonly isDiskFull: () => boolean;
   readonly onHandOver: (to: string, why: string) => void;
 }
 
@@ -110,6 +112,11 @@ export class LeaderPreference implements Check {
   #impediment(): string {
     if (this.#isDrained) return IS_DRAINED;
     if (this.#options.clock.isOff) return 'its clock is wrong';
+    return this.#diskImpediment();
+  }
+
+  #diskImpediment(): string {
+    if (this.#options.isDiskFull()) return 'its disk is full';
     return this.#status.disk === 'working' ? '' : 'its disk does not answer';
   }
 

@@ -1,5 +1,5 @@
 /** Who leads in each consensus mode, and with how many voters. Whole nodes, virtual time, default timing. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { ConsensusMode } from '../../../src/config/consensus.ts';
 import { PREFERS_HIGHEST } from '../../../src/protocols/raft/leader-preference.ts';
 import { timingOf } from '../../../src/protocols/raft/timing.ts';
@@ -141,6 +141,14 @@ describe('in the mode bully', () => {
     expect(cluster.passedOver).toEqual({ n5: 'its clock is wrong' });
     cluster.node('n5').parts.oscillator.skew = 0;
     expect(await cluster.pass(PREFERRED_MS + 2_000)).toBe('n5');
+  });
+
+  test('a higher voter whose disk is almost full is passed over', async () => {
+    const cluster = await Cluster.settled('bully');
+    vi.spyOn(cluster.node('n5').parts.disk, 'share', 'get').mockReturnValue(0.99);
+    await cluster.restart('n5');
+    expect(await cluster.pass(PREFERRED_MS)).toBe('n4');
+    expect(cluster.passedOver).toEqual({ n5: 'its disk is full' });
   });
 
   test('a drained leader hands over to the next voter, and takes over again afterwards', async () => {

@@ -233,6 +233,7 @@ export class SimulatedNode {
       exchange,
       engine: () => engine!,
       tables: () => main.machine.tables,
+      isDiskFull: () => log.usage().disk_level === 'reject',
       onHandOver: () => undefined,
     });
     const main: Group = await this.#group(log, life, MAIN, SIMULATED_PROJECTIONS, async (start) => {
