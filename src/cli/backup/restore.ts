@@ -160,6 +160,9 @@ function unhostedBy(nodeId: string, { main }: VerifiedBackup): readonly string[]
   return liveGroups(main).flatMap(({ id, voters }) => (voters.includes(nodeId) ? [] : [id]));
 }
 
+/** The actor of the entries that a restore appends. */
+const ACTOR = 'restore';
+
 type HistoryPlan = Parameters<typeof historyFrames>[0];
 
 /**
@@ -250,7 +253,7 @@ class GroupRestorer {
     const { log } = this.#options;
     const { last, lastTerm } = log.bounds(this.#group);
     const at = Math.max(this.#at, realClock.now());
-    const frames = [...historyFrames(wanted, last), ...this.#rulesFrames()];
+    const frames = [...historyFrames(wanted, last, ACTOR), ...this.#rulesFrames()];
     for (const [place, frame] of frames.entries())
       stampFrame(frame, { term: Math.max(1, lastTerm), index: last + 1 + place, at });
     await log.appendAll(this.#group, frames, 'control');
@@ -268,6 +271,7 @@ class GroupRestorer {
       encodeCommand({
         type: 'raise_rules_version',
         data: { version: inForce + 1 + at, build: VERSION },
+        actor: ACTOR,
       }),
     );
   }

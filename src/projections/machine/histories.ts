@@ -214,11 +214,15 @@ const RULES_NEEDED = 2;
  * Returns the frames of the commands that begin a new history, if one is requested.
  * @param after index of the last entry that is shared with the former history
  */
-export function historyFrames(wanted: NewHistory | undefined, after: number): readonly Buffer[] {
+export function historyFrames(
+  wanted: NewHistory | undefined,
+  after: number,
+  actor = 'engine',
+): readonly Buffer[] {
   if (wanted === undefined) return [];
   const { history, base, raisesRules } = wanted;
-  const begin = encodeCommand({ type: BEGIN_HISTORY, data: { history, base, after } });
+  const begin = encodeCommand({ type: BEGIN_HISTORY, data: { history, base, after }, actor });
   if (!raisesRules) return [begin];
   const data = { version: RULES_NEEDED };
-  return [encodeCommand({ type: 'raise_rules_version', data }), begin];
+  return [encodeCommand({ type: 'raise_rules_version', data, actor }), begin];
 }
