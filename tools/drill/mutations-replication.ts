@@ -93,8 +93,8 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/raft/core/leader.ts',
-        find: '  appendOwn(raft, leader, frames.noOp());',
-        replace: '  leader.recount = frames !== undefined;',
+        find: '  appendOwn(raft, leader, frames.noOp(reasonOf(raft)));',
+        replace: '  leader.recount = frames !== undefined && reasonOf !== undefined;',
       },
     ],
   },
