@@ -7,6 +7,7 @@ import { encodeProposal, type Shortcut } from './shortcut.ts';
 import type { Call, CallOptions, RequestsOptions } from './requests.ts';
 import { Backoff, isTransient } from './retry-policy.ts';
 import type { Attempt } from './transport.ts';
+import { DeadlineError } from './deadlines.ts';
 
 /**
  * The timeout of one attempt. It exceeds the node's own timeout of five seconds, because the node's error is more
@@ -17,6 +18,8 @@ const ATTEMPT_MS: Milliseconds = 7_000;
 export const TIMEOUT_MS_MAX: Milliseconds = 9 * 60_000;
 
 const KEY = 'idempotency-key';
+/** A timer may fire this much before its time on the monotonic clock. */
+const TIMER_SLACK_MS: Milliseconds = 10;
 const NEVER = (): boolean => false;
 
 export class RetryingCall {
@@ -34,6 +37,8 @@ export class RetryingCall {
   #proposal: string | undefined;
   #isKeyRefusal: (error: QuorateError) => boolean = NEVER;
   #keyRefusal: QuorateError | undefined;
+  /** The response to the previous attempt, if that was `no-leader`. */
+  #noLeader: QuorateError | undefined;
   #newKeys = 0;
   #isSent = false;
   /** True if an attempt may have been applied without being acknowledged. */
@@ -107,7 +112,18 @@ export class RetryingCall {
     this.#isUnknown ||= mayBeApplied(error);
     this.#keyRefusal = this.#isKeyRefusal(error) ? error : undefined;
     if (this.#mayChangeKey(error)) throw error;
-    return this.#pauseIf(() => this.#isRepeatable(error), error);
+    return this.#pauseIf(() => this.#isRepeatable(error), this.#explain(error));
+  }
+
+  /** A node without a leader holds requests. If the call's time ends during that wait, the node is not unreachable. */
+  #explain(error: QuorateError): QuorateError {
+    const previous = this.#noLeader;
+    this.#noLeader = error.code === 'no-leader' ? error : undefined;
+    return this.#isCutShort(error) ? (previous ?? error) : error;
+  }
+
+  #isCutShort({ cause }: QuorateError): boolean {
+    return cause instanceof DeadlineError && this.leftMs < TIMER_SLACK_MS;
   }
 
   /** Reports whether the command may have been applied although the call ended with this error. */
