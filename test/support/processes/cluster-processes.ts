@@ -28,6 +28,11 @@ export interface Members {
   readonly stores: Readonly<Record<string, string>>;
 }
 
+async function raftPortsOf(ids: readonly string[]): Promise<ReadonlyMap<string, number>> {
+  const ports = await freePorts(ids.length);
+  return new Map(ids.map((id, place) => [id, ports[place]!]));
+}
+
 export class ClusterProcesses {
   readonly #folder: string;
   readonly #raftPorts: ReadonlyMap<string, number>;
@@ -71,12 +76,15 @@ export class ClusterProcesses {
     ids: readonly string[],
     settings: Readonly<Record<string, string>>,
   ): Promise<ClusterProcesses> {
-    const ports = await freePorts(ids.length);
-    const raftPorts = new Map(ids.map((id, place) => [id, ports[place]!]));
-    const cluster = new ClusterProcesses(folder, raftPorts, settings);
+    const cluster = new ClusterProcesses(folder, await raftPortsOf(ids), settings);
     await Promise.all(ids.map((id) => cluster.start(id)));
     await Promise.all(ids.map((id) => cluster.isReady(id)));
     return cluster;
+  }
+
+  /** Founders that have their ports, and that the test starts. */
+  static async planned(...ids: readonly string[]): Promise<ClusterProcesses> {
+    return new ClusterProcesses(await temporaryFolder(), await raftPortsOf(ids));
   }
 
   /** No nodes yet: the test starts each with settings of its own. */
