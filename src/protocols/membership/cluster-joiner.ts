@@ -6,7 +6,7 @@
  *                 ┌ every voter is empty ───────▶ found, with the same members and cluster id on each ─▶ voter
  *  empty ─ hello ─┼ a peer lists us as a voter ─▶ found, with that peer's members ─────────────────────▶ voter
  *                 └ founded without us ─────────▶ join request: learner ─ catch up ─ join request ─────▶ voter
- *                                                                  └ seven voters already, or removed: stop retrying
+ *                                                                  └ no seat is free, or removed: stop retrying
  * ```
  *
  * A node that is not a configured voter of a new cluster waits until the voters have founded it, and stays a learner.

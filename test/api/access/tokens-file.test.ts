@@ -57,7 +57,8 @@ test('tokens change while the node runs; a wrong file changes nothing', async ()
   expect(await status(running, FIRST)).toBe(200);
   await writeFile(tokens, JSON.stringify([entry(SECOND)]));
   await until('the new token counts', async () => (await status(running, SECOND)) === 200);
-  expect(await status(running, FIRST)).toBe(401);
+  // The attempts with the new token were failures, so the address may have to wait first.
+  await until('the old token is refused', async () => (await status(running, FIRST)) === 401);
   expect((await listening.ends()).code).toBe(4401);
   expect(lines).not.toMatch(/the-(first|second)-token/);
 });

@@ -170,7 +170,7 @@ function wantedIn(line: string): Wanted {
 function wayByDefinition({ now, learners, voters, nextLearners }: Wanted): string {
   const all = [...voters, ...nextLearners];
   if (new Set(all).size < all.length || voters.length < 1) return 'refused invalid_members';
-  if (voters.length > 7 || nextLearners.length > 16) return 'refused invalid_members';
+  if (voters.length > 11 || nextLearners.length > 16) return 'refused invalid_members';
   if (voters.some((id) => !now.includes(id) && !learners.includes(id)))
     return 'refused not_caught_up';
   const sorted = (ids: readonly string[]): string => [...ids].sort().join(' ');
