@@ -10,7 +10,6 @@ import type { Checkpoints } from '../../protocols/checkpoints/checkpoints.ts';
 import type { HostingStatus } from '../../protocols/hosting/groups.ts';
 import type { Fleet } from '../../protocols/fleet/fleet.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
-import type { LeaderPreference } from '../../protocols/raft/leader-preference.ts';
 import type { Gossip } from '../../protocols/swim/gossip.ts';
 import type { Invitation } from '../../protocols/swim/invitation.ts';
 import type { LoopStatus } from '../../base/loop.ts';
@@ -32,6 +31,14 @@ export interface LoopSource {
 /** Reports and finishes the cluster's upgrade to the next rules version. */
 export type UpgradeControl = Pick<Upgrade, 'status' | 'finish'>;
 
+/** The effect of the consensus mode on who leads. */
+interface LeaderPreferenceStatus {
+  /** True while the mode `hybrid` has fallen back to the highest node id. */
+  readonly isFallingBack: boolean;
+  /** Returns why each voter with a higher id does not lead. */
+  passedOver(): Readonly<Record<string, string>>;
+}
+
 /** The node's connections to its peers, and the state derived from them. */
 export interface Peering {
   /** The port on which the node listens for peers. */
@@ -45,7 +52,7 @@ export interface Peering {
   /** The configured voters compared with the committed voters. Undefined if either list is empty. */
   readonly voterConfig: VoterConfig | undefined;
   readonly upgrade: UpgradeControl;
-  readonly preference: Pick<LeaderPreference, 'isFallingBack' | 'passedOver'>;
+  readonly preference: LeaderPreferenceStatus;
   /** Queries whether the leader of `main` accepts commands. Resolves to undefined if no leader responds. */
   leaderIntake(): Promise<Intake | undefined>;
   /** Accepts a peer connection over a websocket. Undefined if such connections are disabled. */

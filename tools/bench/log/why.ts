@@ -114,8 +114,11 @@ async function measure(directory: string, settings: Settings): Promise<Report> {
     await waitForFilters(client);
     await quiet(settings.force);
     for (const probe of storyProbes(client, log)) figures.push(await figureOf(probe, failures));
-    await fillQueue(client);
-    figures.push(await figureOf(explainProbe(client), failures));
+    // A log that is kept for other runs must not get the items of `explain`.
+    if (settings.reuse === undefined) {
+      await fillQueue(client);
+      figures.push(await figureOf(explainProbe(client), failures));
+    }
   } finally {
     await node.terminate();
   }
@@ -130,5 +133,8 @@ export const why: Benchmark = {
   number: 'P32',
   name: 'why',
   title: 'what happened to an item, and why one waits',
-  run: (settings) => withDirectory(settings, (directory) => measure(directory, settings)),
+  run: (settings) =>
+    settings.reuse === undefined
+      ? withDirectory(settings, (directory) => measure(directory, settings))
+      : measure(settings.reuse, settings),
 };
