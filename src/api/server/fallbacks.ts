@@ -3,6 +3,7 @@
  * rejects, exceptions from endpoints, and input that is not valid HTTP.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import createRouter from 'find-my-way';
 import { Compacted, toLogError } from '../../log/format/log-error.ts';
 import {
   type ErrorLog,
@@ -18,7 +19,9 @@ import {
   BODY_BYTES_MAX,
   type Endpoint,
   type Method,
+  PARAM_LENGTH_MAX,
   refusal,
+  type Reply,
   routePattern,
 } from '../endpoint/endpoint.ts';
 import { send } from '../endpoint/fastify-adapter.ts';
@@ -27,29 +30,72 @@ import type { Duplex } from 'node:stream';
 
 const METHODS: readonly Method[] = ['GET', 'PUT', 'POST', 'DELETE'];
 
-/** Adds routes that respond to unsupported methods with 405 and an Allow header. */
-export function refuseOtherMethods(
+/** A method that a path does not support. `allow` lists those that it does. */
+interface Unsupported {
+  readonly method: Method;
+  readonly path: string;
+  readonly allow: string;
+}
+
+/**
+ * Responds to unsupported methods with 405 and an Allow header, and to unknown paths with 404. Call it after all
+ * endpoints have been added.
+ *
+ * A route for each unsupported method would double the time that a node spends on building routes. So a route is added
+ * only where another endpoint would take the path for an id, and the others are looked up when nothing matches.
+ */
+export function refuseUnknownRoutes(
   server: FastifyInstance,
   node: ServedNode,
   endpoints: readonly Endpoint[],
 ): void {
-  const readsAnId = (method: Method, path: string): boolean =>
-    method === 'GET' && endpoints.some((endpoint) => takesLastSegmentAsId(endpoint, path));
-  for (const [path, known] of methodsByPath(endpoints)) {
-    const allow = known.join(', ');
+  const unsupported = unsupportedOf(endpoints);
+  const isMatched = ({ method, path }: Unsupported): boolean =>
+    server.findRoute({ method, url: path.replaceAll(/\{\w+\}/g, '~') }) !== null;
+  for (const { method, path, allow } of unsupported.filter(isMatched))
     server.route({
-      method: METHODS.filter((method) => !known.includes(method) && !readsAnId(method, path)),
+      method,
       url: routePattern(path),
       config: { role: null },
-      handler: (_request, reply) => {
-        return send(
-          node,
-          refusal(problem('method-not-allowed', `this path allows only ${allow}`), { allow }),
-          reply,
-        );
-      },
+      handler: (_request, reply) => send(node, notAllowed(allow), reply),
     });
-  }
+  let router: Router | undefined;
+  server.setNotFoundHandler((request, reply) => {
+    const allow = allowOf((router ??= routerOf(unsupported)), request);
+    return send(
+      node,
+      allow === undefined ? refusal(unknownPath(request)) : notAllowed(allow),
+      reply,
+    );
+  });
+}
+
+function unsupportedOf(endpoints: readonly Endpoint[]): readonly Unsupported[] {
+  const readsAnId = (method: Method, path: string): boolean =>
+    method === 'GET' && endpoints.some((endpoint) => takesLastSegmentAsId(endpoint, path));
+  return [...methodsByPath(endpoints)].flatMap(([path, known]) =>
+    METHODS.filter((method) => !known.includes(method) && !readsAnId(method, path)).map(
+      (method) => ({ method, path, allow: known.join(', ') }),
+    ),
+  );
+}
+
+type Router = ReturnType<typeof createRouter>;
+
+function routerOf(unsupported: readonly Unsupported[]): Router {
+  const router = createRouter({ maxParamLength: PARAM_LENGTH_MAX });
+  for (const { method, path, allow } of unsupported)
+    router.on(method, routePattern(path), () => undefined, allow);
+  return router;
+}
+
+function allowOf(router: Router, { method, url }: FastifyRequest): string | undefined {
+  const found = router.find(method === 'HEAD' ? 'GET' : (method as Method), url);
+  return found === null ? undefined : (found.store as string);
+}
+
+function notAllowed(allow: string): Reply {
+  return refusal(problem('method-not-allowed', `this path allows only ${allow}`), { allow });
 }
 
 /**
@@ -85,16 +131,6 @@ const REFUSED_BY_FASTIFY: Readonly<Record<string, readonly [ProblemCode, string]
     'a part of the path is too long; keep it within 512 characters',
   ],
 };
-
-/** Installs the handlers that convert exceptions and unknown paths to problems. */
-export function installErrorHandlers(
-  server: FastifyInstance,
-  node: ServedNode,
-  log: ErrorLog,
-): void {
-  server.setErrorHandler(createErrorHandler(node, log));
-  server.setNotFoundHandler((request, reply) => send(node, refusal(unknownPath(request)), reply));
-}
 
 function unknownPath({ url }: FastifyRequest): Problem {
   const path = quoteInput(url.replace(/\?.*/, ''));

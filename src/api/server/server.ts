@@ -65,12 +65,7 @@ import { NODES } from '../routes/nodes.ts';
 import { UPGRADE } from '../admin/upgrade.ts';
 import { STATS } from '../routes/stats.ts';
 import { TRAINING } from '../routes/training.ts';
-import {
-  installErrorHandlers,
-  createErrorHandler,
-  handleClientError,
-  refuseOtherMethods,
-} from './fallbacks.ts';
+import { createErrorHandler, handleClientError, refuseUnknownRoutes } from './fallbacks.ts';
 import { WEBHOOKS } from '../routes/webhooks.ts';
 import { WHY } from '../routes/why.ts';
 import { WORK } from '../routes/work.ts';
@@ -176,8 +171,8 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
   serveRelay(server, node, (reply) => refuse(NOT_AN_UPGRADE, reply));
   const endpoints = [...served, ...createDocsEndpoints([...served, STREAM], node.version)];
   for (const endpoint of endpoints) addEndpoint(server, serving, endpoint);
-  refuseOtherMethods(server, node, endpoints);
-  installErrorHandlers(server, node, log);
+  server.setErrorHandler(createErrorHandler(node, log));
+  refuseUnknownRoutes(server, node, endpoints);
   return server;
 }
 
