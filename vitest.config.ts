@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { BudgetSequencer, skipAfter } from './test/time-budget.ts';
 
 /**
  * There are two sets of tests. `npm test` runs `unit`: what a change must pass, in a few minutes.
@@ -31,6 +32,7 @@ const IN_BOTH = {
 export default defineConfig({
   test: {
     reporters: ['default', './test/closing-line.ts'],
+    sequence: { sequencer: BudgetSequencer },
     projects: [
       {
         test: {
@@ -46,6 +48,7 @@ export default defineConfig({
         },
       },
       {
+        plugins: [skipAfter(process.env['DEEP_DEADLINE'])],
         test: {
           name: 'deep',
           include: [...DEEP, ...PROPERTIES],

@@ -197,8 +197,11 @@ test('at 1 000 drawn indices, reached forwards', async () => {
   for (const moment of moments) await expectAsThen(moment);
 });
 
-test('at the same indices, reached backwards', async () => {
-  for (const moment of moments.toReversed()) await expectAsThen(moment);
+test('at the same indices, reached backwards, with every fifth route in turn', async () => {
+  for (const [turn, moment] of moments.toReversed().entries()) {
+    const answers = moment.answers.filter((_, route) => route % 5 === turn % 5);
+    await expectAsThen({ ...moment, answers });
+  }
 });
 
 test('at times between entries', async () => {

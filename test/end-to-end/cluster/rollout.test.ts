@@ -167,4 +167,4 @@ test('the five phases, forwards and back, and the rollback lose nothing, and no 
   expect(entries.map(({ data }) => data['reason'])).toContainEqual(
     expect.stringContaining('the mode bully prefers the highest node id'),
   );
-}, 600_000);
+});
