@@ -5,6 +5,7 @@ import { onTestFinished } from 'vitest';
 import type { Client } from '../../../src/client/client.ts';
 import type { MembershipEvent } from '../../../src/projections/nodes/nodes.ts';
 import { PROGRAM } from '../../support/processes/restartable-node.ts';
+import { withoutSuspicions } from '../../support/suspicions.ts';
 
 export function startAgent(words: readonly string[], under: readonly string[] = []) {
   const [program, ...rest] = [...under, process.execPath, PROGRAM, 'agent', ...words];
@@ -15,6 +16,7 @@ export function startAgent(words: readonly string[], under: readonly string[] = 
   return agent;
 }
 
+/** Returns the logged changes of machines after an index, without suspicions. */
 export async function loggedEvents(
   quorate: Client,
   after = 0,
@@ -24,7 +26,8 @@ export async function loggedEvents(
     types: ['node_membership_event'],
     limit: 1000,
   });
-  return items.flatMap(({ data }) => (data as { events: MembershipEvent[] }).events);
+  const events = items.flatMap(({ data }) => (data as { events: MembershipEvent[] }).events);
+  return withoutSuspicions(events, (event) => event);
 }
 
 export interface SeenMember {

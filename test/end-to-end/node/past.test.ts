@@ -36,7 +36,7 @@ test('a view that is killed is started again, and ends with its node', async () 
   await client.work.cancel('w', '');
   const read = client.work.get('w', { at });
   const first = await until('the view runs', () => viewOf(node.pid));
-  expect(getPriority(first)).toBeGreaterThanOrEqual(10);
+  await until('the node has lowered its priority', () => getPriority(first) >= 10);
   const survived = killView(node.pid).then(() => read);
   expect(await whileWriting(client, survived)).toMatchObject({ status: 'pending' });
   expect(await client.work.get('w', { at: at - 1 })).toBeUndefined();

@@ -2,6 +2,7 @@
  * Membership in a simulated world: whole nodes that report, gossip and log what they find, and agents without a log. It is put
  * together as `src/node/services/fleet.ts` and `src/cli/worker/heartbeat-loop.ts` do it.
  */
+import { withoutSuspicions } from '../../suspicions.ts';
 import assert from 'node:assert/strict';
 import type { MembershipMode } from '../../../../src/config/membership.ts';
 import { RULES_VERSION, rulesInForce } from '../../../../src/projections/machine/rules.ts';
@@ -84,12 +85,9 @@ export class WatchedWorld {
 
   /** The same without suspicions and their refutations. */
   get changes(): readonly string[] {
-    const suspects = new Set<string>();
-    return this.events.filter((event) => {
-      const [node_id = '', state] = event.split(' ');
-      const isRefuted = suspects.delete(node_id) && state === 'alive';
-      if (state === 'suspect') suspects.add(node_id);
-      return state !== 'suspect' && !isRefuted;
+    return withoutSuspicions(this.events, (line) => {
+      const [node_id = '', event = ''] = line.split(' ');
+      return { node_id, event };
     });
   }
 
