@@ -12,6 +12,7 @@ import { killLeaders } from './failover.ts';
 
 const SIZES = [3, 5, 10];
 const IN_FLIGHT = 64;
+const WARM_UP_MS = 5000;
 
 async function measureWrites(
   size: number,
@@ -28,7 +29,11 @@ async function measureWrites(
   };
   const rounds: ClusterRound[] = [];
   while (rounds.length < settings.rounds) {
-    const round = await clusterRound(side, { inFlight, rate: null }, settings);
+    const round = await clusterRound(
+      side,
+      { inFlight, rate: null, warmUpMs: WARM_UP_MS },
+      settings,
+    );
     rounds.push(round);
     settings.say(`${size} voters, ${inFlight} in flight: ${figure(Math.round(round.perSecond))}/s`);
   }
