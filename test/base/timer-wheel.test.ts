@@ -1,8 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Milliseconds } from '../../src/base/time.ts';
+import type { Clock, Milliseconds } from '../../src/base/time.ts';
 import { TimerWheel } from '../../src/base/timer-wheel.ts';
-import { realClock } from '../../src/base/real-clock.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
 
 const TICK_MS = 10;
@@ -114,7 +113,10 @@ test('a timer that comes before its time wakes nobody too early', async () => {
   expect(woken.map(Math.round)).toEqual([20, 300, 70_000]);
 });
 
-test('a real process has one timer, however many wait', () => {
+test('a real process has one timer, however many wait', async () => {
+  // Test files share their modules, and an earlier one may have left a timer on the shared clock.
+  const ownCopy = '../../src/base/real-clock.ts?own';
+  const { realClock } = (await import(ownCopy)) as { realClock: Clock };
   const timers = (): number =>
     process.getActiveResourcesInfo().filter((resource) => resource === 'Timeout').length;
   const before = timers();
