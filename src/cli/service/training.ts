@@ -18,8 +18,8 @@ import {
   type ListFlags,
   addListOptions,
 } from '../terminal/listing.ts';
-import { addResourceOptions } from './work-commands.ts';
-import { formatRequirements, requirementsOf, type ResourceFlags } from './work.ts';
+import { addResourceOptions, requirementsOf, type ResourceFlags } from './resource-options.ts';
+import { formatRequirements } from './work.ts';
 import {
   writeCall,
   addWriteOptions,

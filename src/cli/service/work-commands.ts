@@ -1,21 +1,18 @@
 /** Declares `quorate work …`. */
 import { type Command, Option } from 'commander';
 import {
-  parseCpus,
-  parseGpus,
   parseJsonObject,
-  parseMemory,
   parseNames,
   parseSeconds,
   parseWholeNumber,
 } from '../terminal/arguments.ts';
 import { type ExitCallback, formatExamples } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { parseTime } from '../terminal/time-argument.ts';
 import { setServiceAction, type CommandContext } from '../terminal/connection.ts';
 import { addListOptions } from '../terminal/listing.ts';
+import { addResourceOptions } from './resource-options.ts';
+import { declareAdd } from './work-add.ts';
 import {
-  addWork,
   cancelWork,
   claimWork,
   completeWork,
@@ -47,55 +44,7 @@ export function addWorkCommands(
 ): void {
   const work = program.command('work').description('add, claim, finish and look up items of work');
   const surroundings = { invocation, ends };
-  for (const declare of [add, claim, finish, list, operate]) declare(work, surroundings);
-}
-
-/** Adds the resource options, which describe either an item's requirements or a claimer's free resources. */
-export function addResourceOptions(command: Command): Command {
-  return command
-    .option('--gpu <model>', 'GPUs, like H100 or 8xH100', parseGpus)
-    .option('--cpus <number>', 'CPUs, like 4 or 0.5', parseCpus)
-    .option('--memory <size>', 'memory, like 64GiB', parseMemory)
-    .option('--capabilities <names>', 'capabilities, with commas between them', parseNames);
-}
-
-function add(work: Command, surroundings: CommandContext): void {
-  const command = addResourceOptions(addWriteOptions(work.command('add')))
-    .description('add an item; the options for resources say what it needs')
-    .argument('[work-id]', 'id of the item (default: a new one)')
-    .option('--type <name>', 'type of work')
-    .option('--queue <name>', 'queue (default: default)')
-    .option('--priority <number>', '0 to 100, higher first (default: 50)', parseWholeNumber)
-    .option('--config <json>', 'configuration for the worker, a JSON object', parseJsonObject)
-    .option('--after <work-ids>', 'items that must be completed first', parseNames)
-    .addOption(
-      new Option(
-        '--on-dependency-failure <act>',
-        'if such an item ends without being completed: wait for its retry, run anyway, or fail',
-      ).choices(['wait', 'run', 'fail']),
-    )
-    .option('--not-before <time>', 'earliest start, like 2030-01-31T08:00Z', parseTime)
-    .option('--attempts <count>', 'attempts before the item is dead (default: 3)', parseWholeNumber)
-    .option(
-      '--timeout <duration>',
-      'time limit of an attempt, even if its lease is extended',
-      parseSeconds,
-    )
-    .option('--on-node <name>', 'the only node that may claim it')
-    .option('--not-on <names>', 'nodes that may not claim it', parseNames)
-    .option('--unique-key <key>', 'refuse the item if an unfinished one has this key')
-    .option(
-      '--group-key <key>',
-      'group of the item; groups take turns, so that none blocks the others',
-    )
-    .addHelpText(
-      'after',
-      formatExamples(
-        'quorate work add w1 --type training --config \'{"steps": 100}\'',
-        'quorate work add --gpu 8xH100 --memory 64GiB --priority 80 --after w1',
-      ),
-    );
-  setServiceAction(command, surroundings, addWork);
+  for (const declare of [declareAdd, claim, finish, list, operate]) declare(work, surroundings);
 }
 
 function claim(work: Command, surroundings: CommandContext): void {

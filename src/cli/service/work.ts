@@ -1,10 +1,5 @@
 /** Implements the `quorate work …` commands. */
-import {
-  type ClaimedWork,
-  type NewWork,
-  QuorateError,
-  type WorkItem,
-} from '../../client/client.ts';
+import { type ClaimedWork, QuorateError, type WorkItem } from '../../client/client.ts';
 import type { WorkExplanation } from '../../projections/why/explanation.ts';
 import type { JsonObject } from '../terminal/arguments.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
@@ -14,71 +9,7 @@ import { escapeControls } from '../terminal/text.ts';
 import type { Service } from '../terminal/connection.ts';
 import { formatFields, listCall, listReport, type ListFlags } from '../terminal/listing.ts';
 import { factText, writeCall, type WriteFlags, writeReport } from '../terminal/write-options.ts';
-
-export interface ResourceFlags {
-  readonly gpu?: { readonly model: string; readonly count: number };
-  readonly cpus?: number;
-  readonly memory?: number;
-  readonly capabilities?: readonly string[];
-}
-
-export interface AddFlags extends ResourceFlags, WriteFlags {
-  readonly type?: string;
-  readonly queue?: string;
-  readonly priority?: number;
-  readonly config?: JsonObject;
-  readonly after?: readonly string[];
-  readonly onDependencyFailure?: NewWork['on_dependency_failure'];
-  readonly notBefore?: number;
-  readonly attempts?: number;
-  readonly timeout?: number;
-  readonly onNode?: string;
-  readonly notOn?: readonly string[];
-  readonly uniqueKey?: string;
-  readonly groupKey?: string;
-}
-
-export async function addWork(service: Service, adding: AddFlags, id?: string): Promise<Report> {
-  const data = await service.client.work.add(itemOf(adding, id), writeCall(service, adding));
-  return writeReport(data, `${data.work_id} is ${factText(data, 'status') ?? 'added'}`);
-}
-
-/** Builds the item to add. Omitted options get the service's defaults. */
-function itemOf(adding: AddFlags, work_id: string | undefined): NewWork {
-  const { type, queue, priority, config, after, notBefore, attempts, timeout } = adding;
-  return {
-    ...(work_id !== undefined && { work_id }),
-    work_type: type,
-    queue,
-    priority,
-    ...(config !== undefined && { config }),
-    depends_on: after,
-    on_dependency_failure: adding.onDependencyFailure,
-    not_before: notBefore,
-    max_attempts: attempts,
-    timeout_seconds: timeout,
-    requires: requirementsOf(adding),
-    excluded_nodes: adding.notOn,
-    target_node: adding.onNode,
-    unique_key: adding.uniqueKey,
-    group_key: adding.groupKey,
-  };
-}
-
-export function requirementsOf({
-  gpu,
-  cpus,
-  memory,
-  capabilities,
-}: ResourceFlags): NewWork['requires'] {
-  return {
-    capabilities: capabilities && [...capabilities],
-    gpu_models: gpu && [gpu.model],
-    min_gpus: gpu?.count,
-    cpu_milli: cpus,
-    memory_mib: memory,
-  };
-}
+import type { ResourceFlags } from './resource-options.ts';
 
 export interface ClaimFlags extends ResourceFlags, WriteFlags {
   readonly as: string;
