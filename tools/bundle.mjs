@@ -4,7 +4,8 @@
  * package is installed.
  *
  * The command is bundled because Node.js spends about a millisecond on each module, and a node has 700 of them.
- * Libraries stay outside the bundle. The exported client and child processes use the compiler's output.
+ * Libraries stay outside the bundle. The view of the past shares the bundle's chunks. The exported client and other child
+ * processes use the compiler's output.
  */
 import {
   mkdirSync,
@@ -52,7 +53,7 @@ function bundlePage() {
 
 /**
  * Gives a bundled module the `import.meta` of its compiled file, so that it finds its neighbours. Every file of the
- * bundle lies one folder below `dist`.
+ * bundle that needs it lies one folder below `dist`.
  */
 function loadWithOwnLocation({ path }) {
   const text = readFileSync(path, 'utf8');
@@ -73,7 +74,10 @@ async function bundleCommand() {
   const setup = (plugin) => plugin.onLoad({ filter: /\.ts$/ }, loadWithOwnLocation);
   const { outputFiles } = await build({
     absWorkingDir: ROOT,
-    entryPoints: { 'cli/main': join(SOURCE, 'cli', 'main.ts') },
+    entryPoints: {
+      'cli/main': join(SOURCE, 'cli', 'main.ts'),
+      'node/services/past-main': join(SOURCE, 'node', 'services', 'past-main.ts'),
+    },
     outdir: DIST,
     chunkNames: 'bundle/[name]-[hash]',
     bundle: true,

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Endpoint } from '../../src/api/endpoint/endpoint.ts';
-import { ENDPOINTS } from '../../src/api/server/server.ts';
+import { ENDPOINTS } from '../../src/api/server/endpoints.ts';
 import { LEGACY_ENDPOINTS } from '../../src/api/compat/legacy-endpoints.ts';
 import { setSecretEncryption } from '../../src/api/endpoint/proposal.ts';
 import { Keyring } from '../../src/protocols/webhooks/keyring.ts';

@@ -6,7 +6,7 @@ import createRouter from 'find-my-way';
 import { expect } from 'vitest';
 import { type Endpoint, PARAM_LENGTH_MAX, routePattern } from '../../src/api/endpoint/endpoint.ts';
 import { responseOf } from '../../src/api/openapi/openapi.ts';
-import { ENDPOINTS } from '../../src/api/server/server.ts';
+import { ENDPOINTS } from '../../src/api/server/endpoints.ts';
 import { Problem } from '../../src/api/responses/parts.ts';
 import { Asking, type Method, type Said } from '../api/ask.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import openapiTS, { astToString, type OpenAPI3 } from 'openapi-typescript';
 import ts from 'typescript';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ENDPOINTS } from '../../src/api/server/server.ts';
+import { ENDPOINTS } from '../../src/api/server/endpoints.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import { Asking } from '../api/ask.ts';
 import { type RunningNode, startNode } from '../support/api/running-node.ts';

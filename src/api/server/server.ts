@@ -11,17 +11,15 @@ import { Server as HttpsServer } from 'node:https';
 import { fastify, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Group } from '../../protocols/group/group.ts';
 import { type Access, LOCAL_ACCESS } from '../access/access.ts';
+import { ENDPOINTS } from './endpoints.ts';
 import { Guard } from './guard.ts';
 import { createAuthorizedReads } from '../endpoint/authorized-reads.ts';
-import { SESSION_ENDPOINTS } from '../admin/session.ts';
 import { AppliedIndexWaiter } from '../state/applied-index.ts';
 import { ContactMonitor } from '../state/contact-monitor.ts';
 import type { ErrorLog, Problem } from '../wire/problem.ts';
 import { Metrics } from '../metrics/metrics.ts';
-import { PAGE } from '../page/page.ts';
 import { ParkedClaims } from '../state/parked-claims.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { LEGACY_ENDPOINTS } from '../compat/legacy-endpoints.ts';
 import {
   NOT_AN_UPGRADE,
   STREAM_PATH,
@@ -30,10 +28,8 @@ import {
   Streams,
 } from '../stream/stream.ts';
 import { acceptInBursts } from './accept-burst.ts';
-import { ASSIGNMENTS } from '../routes/assignments.ts';
 import { bodyOf, decodeBody, type UnreadableBodyError } from '../endpoint/body.ts';
 import { createCallRouter, STOPPING } from '../endpoint/call-router.ts';
-import { COMMANDS } from '../routes/commands.ts';
 import {
   BODY_BYTES_MAX,
   content,
@@ -44,31 +40,12 @@ import {
   type RequestContext,
   type ServerContext,
 } from '../endpoint/endpoint.ts';
-import { withMachineRights } from '../endpoint/machine-routes.ts';
 import { withPast } from '../endpoint/past.ts';
-import { withStrictChecks } from '../endpoint/strict-request.ts';
-import { JOBS } from '../routes/jobs.ts';
-import { LOCKS } from '../routes/locks.ts';
-import { LOG } from '../routes/log.ts';
-import { TLOG } from '../routes/tlog.ts';
-import { DC_JOBS } from '../routes/dc-jobs.ts';
-import { DIFF } from '../routes/diff.ts';
-import { SNAPSHOT } from '../admin/snapshot.ts';
 import { createDocsEndpoints } from '../openapi/openapi.ts';
 import { PEERS_PATH, servePeers } from './peers.ts';
-import { QUEUES } from '../routes/queues.ts';
-import { RAFT } from '../admin/raft.ts';
 import { serveRelay } from './relay.ts';
 import { type Exchange, FastifyEndpointRequest, send } from '../endpoint/fastify-adapter.ts';
-import { SERVICE } from '../admin/service.ts';
-import { NODES } from '../routes/nodes.ts';
-import { UPGRADE } from '../admin/upgrade.ts';
-import { STATS } from '../routes/stats.ts';
-import { TRAINING } from '../routes/training.ts';
 import { createErrorHandler, handleClientError, refuseUnknownRoutes } from './fallbacks.ts';
-import { WEBHOOKS } from '../routes/webhooks.ts';
-import { WHY } from '../routes/why.ts';
-import { WORK } from '../routes/work.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
 /** Timeouts for receiving the headers and the whole request, so that a slow client cannot hold a connection. */
@@ -109,36 +86,6 @@ const STREAM: Endpoint = {
   problems: ['unknown-group', 'backpressure', 'behind', 'no-leader'],
   reply: () => refusal(NOT_AN_UPGRADE),
 };
-
-const OWN_ENDPOINTS: readonly Endpoint[] = [
-  ...WORK,
-  ...QUEUES,
-  ...ASSIGNMENTS,
-  ...JOBS,
-  ...DC_JOBS,
-  ...STATS,
-  ...TRAINING,
-  ...WEBHOOKS,
-  ...LOCKS,
-  ...COMMANDS,
-  ...LOG,
-  ...TLOG,
-  DIFF,
-  WHY,
-  ...SNAPSHOT,
-  ...RAFT,
-  ...NODES,
-  ...UPGRADE,
-  ...SERVICE,
-  ...SESSION_ENDPOINTS,
-];
-
-/** All endpoints, in documentation order. The legacy endpoints ignore unknown fields. */
-export const ENDPOINTS: readonly Endpoint[] = [
-  ...OWN_ENDPOINTS.map(withStrictChecks).map(withMachineRights).map(withPast),
-  ...LEGACY_ENDPOINTS,
-  ...PAGE,
-];
 
 /** Builds the HTTP server of a node. The caller must call `listen` or `inject`. */
 export function buildServer(node: ServedNode, options: ServerOptions = {}): FastifyInstance {

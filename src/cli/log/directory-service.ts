@@ -15,7 +15,7 @@ import { type PastEndpoint, readsPast } from '../../api/endpoint/past.ts';
 import { type PastSource, refusePastError } from '../../api/endpoint/past-source.ts';
 import { type PastLog, type StoredEntry, timeOf } from '../../api/past/past-log.ts';
 import { PastReader } from '../../api/past/past-reader.ts';
-import { ENDPOINTS } from '../../api/server/server.ts';
+import { ENDPOINTS } from '../../api/server/endpoints.ts';
 import { localView, ViewHost } from '../../api/server/view-host.ts';
 import { problem } from '../../api/wire/problem.ts';
 import { findFirst } from '../../base/binary-search.ts';

@@ -1,7 +1,7 @@
 /** The child process that holds a node's view of the past. It ends when the node closes the channel, or dies. */
 import { writeFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
-import { ENDPOINTS } from '../../api/server/server.ts';
+import { ENDPOINTS } from '../../api/server/endpoints.ts';
 import { REWIND_LIMITS, ViewHost } from '../../api/server/view-host.ts';
 import type { ViewCallMessage, ViewResultMessage } from './past.ts';
 

@@ -1,6 +1,6 @@
 /** Sends every endpoint and every command with the token of a machine, over each transport. */
 import { expect, test } from 'vitest';
-import { ENDPOINTS } from '../../../src/api/server/server.ts';
+import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { ONE, responsesTo, startMachineNode } from './machine-node.ts';
 

@@ -3,7 +3,7 @@ import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
-import { ENDPOINTS } from '../../../src/api/server/server.ts';
+import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
 import { PROBLEMS } from '../../../src/api/wire/problem.ts';
 import { FORMAT_VERSION } from '../../../src/log/store/identity.ts';
 import { Asking } from '../ask.ts';

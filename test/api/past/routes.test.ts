@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { readsPast } from '../../../src/api/endpoint/past.ts';
 import { PAGE } from '../../../src/api/page/page.ts';
-import { ENDPOINTS } from '../../../src/api/server/server.ts';
+import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
 import { COMPARED_TABLES } from '../../../src/projections/history/difference.ts';
 import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { startNode } from '../../support/api/running-node.ts';

@@ -5,7 +5,7 @@ import { LOCAL_CALLER } from '../../../src/api/access/roles.ts';
 import type { Endpoint, RequestContext } from '../../../src/api/endpoint/endpoint.ts';
 import { readsPast } from '../../../src/api/endpoint/past.ts';
 import { PastReader } from '../../../src/api/past/past-reader.ts';
-import { ENDPOINTS } from '../../../src/api/server/server.ts';
+import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
 import { localView, REWIND_LIMITS, ViewHost } from '../../../src/api/server/view-host.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import { NOTHING_DUE } from '../../../src/projections/machine/projection.ts';

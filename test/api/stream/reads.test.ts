@@ -5,7 +5,7 @@ import { AppliedIndexWaiter } from '../../../src/api/state/applied-index.ts';
 import type { RequestContext } from '../../../src/api/endpoint/endpoint.ts';
 import { LOCAL_CALLER } from '../../../src/api/access/roles.ts';
 import { createQueryRouter } from '../../../src/api/endpoint/query-router.ts';
-import { ENDPOINTS } from '../../../src/api/server/server.ts';
+import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
 import { Asking } from '../ask.ts';
 import { type Heard, Listening } from '../../support/api/listening.ts';
 import { startCluster } from '../running-cluster.ts';

@@ -1,7 +1,7 @@
 /** Requests that would be misread are refused with the cause. */
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { ENDPOINTS } from '../../../src/api/server/server.ts';
+import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
 import { Asking } from '../ask.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
