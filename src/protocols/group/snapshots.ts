@@ -12,7 +12,7 @@
  * Writing a snapshot uses at most a third of a core, because responses to callers have priority. A stopping node
  * abandons the snapshot, because the log after the previous one is enough for the next start.
  *
- * The threshold is four times the size of the last snapshot, up to 16 MiB, and never less than that snapshot's size.
+ * The threshold is four times the size of the last snapshot, up to 6 MiB, and never less than that snapshot's size.
  * With a fixed threshold of 4 MiB, snapshots took a seventh of the work of a node that grants 5,000 locks per second.
  */
 import type { GroupId } from '../../log/format/group.ts';
@@ -36,10 +36,10 @@ const LOG_BYTES_MIN = 4 * MIB;
 /** The threshold as a multiple of the snapshot size. Writing a row costs more than replaying an entry. */
 const SIZES = 4;
 /**
- * The cap on that threshold, which keeps replays short. For a snapshot above the cap, the threshold is the snapshot's
- * size.
+ * The cap on that threshold, which keeps restarts and reads of the past short: 6 MiB are about 55,000 entries of work.
+ * For a snapshot above the cap, the threshold is the snapshot's size.
  */
-const LOG_BYTES_SOON = 16 * MIB;
+const LOG_BYTES_SOON = 6 * MIB;
 /** The fraction of the byte threshold at which the periodic check takes a snapshot. */
 const INTERVAL_SHARE = 0.1;
 /** The ratio of sleep time to work time. It limits a snapshot to a third of a core. */

@@ -6,8 +6,7 @@
  * Each item is added, claimed, extended and completed. The tables hold a row for every 50 entries: half of the items
  * wait, and half are finished and not purged yet.
  *
- * Snapshots lie as far apart as on a node with default settings that writes 1 000 entries a second. A long log gets
- * no more of them than the default `HISTORY_BUDGET` would keep.
+ * The group takes its snapshots by the default rules, so they lie as far apart as on a node that writes at full speed.
  */
 import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
 import { workStats } from '../../../src/projections/work-queue/queries.ts';
@@ -17,17 +16,14 @@ import type { FleetLog, Sample } from './past.ts';
 
 const ENTRIES_PER_ROW = 50;
 const ITEMS_AT_ONCE = 250;
-/** The entries of one snapshot interval of 60 s. */
-const INTERVAL_ENTRIES = 60_000;
-/** The snapshots that fit into 1 GiB if the log has ten million entries. */
-const SNAPSHOTS_MAX = 17;
+/** Long enough that a paused or starved run loses no claim. */
+const lease_seconds = 3600;
 const SAMPLES = 200;
 const MACHINES = 50;
 
 const [directory = '', wanted = ''] = process.argv.slice(2);
 const entries = Number(wanted);
 const half = entries / ENTRIES_PER_ROW / 2;
-const snapshotEvery = Math.max(INTERVAL_ENTRIES, entries / SNAPSHOTS_MAX);
 const queue = OPENING.data['queue'];
 const inner = await openInnerNode(directory);
 const { group } = inner;
@@ -50,7 +46,7 @@ async function work(number: number): Promise<void> {
   const work_id = `item-${number}`;
   const node_id = `gpu-${number % MACHINES}`;
   // The first history has epoch 0, so the token is the index of the claim.
-  const token = await propose('claim_work', { work_id, node_id, queues: [queue] });
+  const token = await propose('claim_work', { work_id, node_id, queues: [queue], lease_seconds });
   await propose('extend_work', { items: [{ work_id, token }] });
   await propose('complete_work', { work_id, token, result: { games: 100, elo: number % 2000 } });
 }
@@ -66,7 +62,6 @@ while (machine.position.index < entries) {
   if (workStats(machine.tables).by_status.completed >= half)
     await propose('purge_work', { queue, statuses: ['completed'] });
   const { index } = machine.position;
-  if (index - group.snapshotStatus.last_index >= snapshotEvery) await group.snapshots.takeIfDue();
   if (index > (samples.length * entries) / SAMPLES)
     samples.push({ index, stats: workStats(machine.tables), work_id: `item-${finished - 1}` });
 }

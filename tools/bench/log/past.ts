@@ -180,7 +180,7 @@ async function measure(directory: string, settings: Settings): Promise<Report> {
   const { number, name, title } = past;
   const notes = [
     `${log.index} entries, ${log.rows} items, ${snapshots} snapshots, at most ${gap} entries apart`,
-    'snapshots are spaced as by a node that writes 1 000 entries a second',
+    'snapshots are spaced as by a node that writes at full speed',
     'a read lists 100 items; a first read includes starting the process of the view',
   ];
   const figures = figuresOf(rounds, replay, settings);
