@@ -271,6 +271,7 @@ export class Node {
       checkpoints: this.#checkpoints,
       past: this.#past,
       peering: cluster,
+      rpc: cluster?.groupDirectory,
       sections: { set_aside: () => listQuarantined(this.#parts.config.dataDir) },
       get isStopping(): boolean {
         return isStopping();

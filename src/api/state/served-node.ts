@@ -15,6 +15,7 @@ import type { Invitation } from '../../protocols/swim/invitation.ts';
 import type { LoopStatus } from '../../base/loop.ts';
 import type { ClockReport, ElectionReport, Removal } from '../../protocols/engine.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
+import type { NodeRpc } from '../../protocols/transport/router.ts';
 import type { Upgrade } from '../../protocols/upgrade/upgrade.ts';
 import type { VoterConfig } from '../../protocols/membership/voter-list.ts';
 import type { PastReader } from '../past/past-reader.ts';
@@ -102,6 +103,8 @@ export interface ServedNode {
   readonly past?: PastReader | undefined;
   /** Undefined on a standalone node. */
   readonly peering: Peering | undefined;
+  /** Exchanges requests with other nodes. Undefined on a standalone node. */
+  readonly rpc?: NodeRpc | undefined;
   /**
    * Additional sections of `/status`, by name. Each runs with a timeout, and a section that fails is replaced by its
    * error.

@@ -36,6 +36,7 @@ export const PROBLEMS = {
   sealed: { status: 409, title: 'The group has ended and takes no more entries' },
   diverged: { status: 409, title: 'This log does not have the entries that you followed' },
   'rule-fault': { status: 409, title: 'The rule failed; nothing was changed' },
+  'output-unavailable': { status: 409, title: 'The output cannot be read' },
   compacted: { status: 410, title: 'These entries are no longer kept' },
   'idempotency-expired': { status: 410, title: 'The idempotency key has expired' },
   'precondition-failed': { status: 412, title: 'It has changed since you read it' },
