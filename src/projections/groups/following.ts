@@ -67,7 +67,8 @@ const DUTY = { origin: 'duty', traffic: 'control', whenFull: 'accept', since: 3 
 
 export const following = projection<FleetChangeRecorded>({
   name: 'following',
-  summary: 'What a group besides `main` takes over from `main`.',
+  summary:
+    'Changes that a group copies from `main`: of the fleet, and of the job whose parts it has.',
   tables: [FLEET_CURSOR],
   commands: {
     record_fleet_changes: command({
@@ -84,13 +85,13 @@ export const following = projection<FleetChangeRecorded>({
     follow_job: command({
       ...DUTY,
       summary:
-        'In the group of a job: cancel or end its parts, because `main` has cancelled or ended the job.',
+        'In the group of a job: cancel or end its parts, because the job was cancelled or has ended.',
       schema: z.object({
         job_id: IDENTIFIER,
         status: z
           .enum(JOB_STATUSES)
           .extract(['cancelling', 'completed', 'failed', 'timeout', 'cancelled'])
-          .describe('The status of the job in `main`.'),
+          .describe('The status of the job in `main` or in the group of a gate.'),
       }),
       decide: (ctx, { job_id, status }) => stopParts(ctx, job_id, status),
     }),

@@ -75,10 +75,17 @@ export interface GroupRow {
   /** The time from the end of the group's last job to its seal, or null if only an operator seals the group. */
   readonly seal_after_seconds: number | null;
   /**
-   * For `job/<id>`: the status of the job `<id>` in `main`, once it was cancelled or ended during the life of this
-   * group. Null otherwise.
+   * For `job/<id>`: the status of the job `<id>` in `main` or in the group of a gate, once it was cancelled or ended
+   * during the life of this group. Null otherwise.
    */
   readonly job_status: JobStatus | null;
+  /** For `job/<id>`: the job `<id>` as the group of a gate last reported it (`gate-jobs.ts`), or null. */
+  readonly gate_job: {
+    readonly group: string;
+    readonly created_at: number;
+    readonly ended_at: number | null;
+    readonly changed_index: number;
+  } | null;
 }
 
 export const GROUPS: TableDefinition<GroupRow> = {
@@ -98,8 +105,13 @@ export const GROUPS: TableDefinition<GroupRow> = {
     'changed_index',
     'seal_after_seconds',
     'job_status',
+    'gate_job',
   ],
-  later: { seal_after_seconds: { since: 3, before: null }, job_status: { since: 3, before: null } },
+  later: {
+    seal_after_seconds: { since: 3, before: null },
+    job_status: { since: 3, before: null },
+    gate_job: { since: 3, before: null },
+  },
   indexes: {
     by_id: [],
     by_state: ['state', 'incarnation'],

@@ -28,6 +28,7 @@ import {
   type ReadonlyTables,
   type RuleContext,
 } from '../machine/projection.ts';
+import { GATE_JOB_FOLDS, type GateJobNoted, noteGateJobs } from './gate-jobs.ts';
 import {
   updateGroup,
   GROUP_ID,
@@ -75,6 +76,7 @@ interface GroupRef {
 type Facts =
   | SealedLogFacts
   | GroupSummarized
+  | GateJobNoted
   | ({
       readonly type: 'group_created';
       readonly kind: GroupKind;
@@ -318,10 +320,12 @@ export const groups = projection<Facts>({
     }),
     delete_sealed_log: deleteSealedLog,
     summarize_groups: summarizeGroups,
+    note_gate_jobs: noteGateJobs,
   },
   folds: {
     ...SEALED_LOG_FOLDS,
     ...SUMMARY_FOLDS,
+    ...GATE_JOB_FOLDS,
     group_created: (tables, { type: _type, ...created }, moment) => {
       tables.of(GROUPS).put({
         members: [],
@@ -333,11 +337,13 @@ export const groups = projection<Facts>({
         changed_index: moment.token,
         seal_after_seconds: null,
         job_status: null,
+        gate_job: null,
         ...created,
       });
       trimGroups(tables, moment);
     },
-    group_job_moved: (tables, { id, status }) => updateGroup(tables, id, { job_status: status }),
+    group_job_moved: (tables, { id, status }) =>
+      updateGroup(tables, id, { job_status: status, gate_job: null }),
     group_founded: (tables, { id, members }, { token }) =>
       updateGroup(tables, id, {
         members,

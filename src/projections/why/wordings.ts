@@ -216,7 +216,7 @@ const JOBS: Readonly<Record<string, Wording>> = {
   dc_job_tracked: 'job {job_id} is tracked in {dc_id}',
   dc_job_moved: all(
     'job {job_id} became {status} in {dc_id}',
-    by('command', { follow_job: ', following the job in `main`' }, ''),
+    by('command', { follow_job: ', following the job across datacenters' }, ''),
   ),
   dc_job_confirmed: '{node_id} confirmed job {job_id} in {dc_id}',
   dc_job_context_updated: 'the context of job {job_id} in {dc_id} was updated',
@@ -234,6 +234,7 @@ const OTHERS: Readonly<Record<string, Wording>> = {
   group_sealed: 'the group {id} was sealed at its entry {sealed_index}',
   group_destroyed: 'the group {id} was destroyed',
   group_summarized: 'the group {group} reported the status of its jobs',
+  gate_job_noted: 'the group {group} reported that job {job_id} is {status}',
   group_job_moved: by(
     'status',
     { null: 'the group {id} was told that job {job_id} was added again' },

@@ -5,6 +5,7 @@
  * ```
  *  created, and all its voters are members of main ─▶ found_group
  *  the status of a job has changed ─────────────────▶ summarize_groups
+ *  a job in a gate's group has parts in job/<id> ───▶ note_gate_jobs
  *  sealed, and main has not recorded it yet ────────▶ job_sealed
  * ```
  *
@@ -13,6 +14,7 @@
 import type { Log } from '../../log/log.ts';
 import { type Member, membersById, pickMembers } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
+import { GATE_JOBS_MAX, type GateJob, unnotedJobs } from '../../projections/groups/gate-jobs.ts';
 import { type GroupMember, GROUPS, liveGroup } from '../../projections/groups/group-table.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
@@ -60,16 +62,18 @@ export class GroupRegistration {
   }
 
   /**
-   * Proposes summaries and seals. Resolves when every proposal has finished or timed out.
+   * Proposes summaries, the jobs of gates, and seals. Resolves when every proposal has finished or timed out.
    * @param awake the loaded groups.
    */
   async report(awake: readonly Group[]): Promise<void> {
     const leading = awake.filter((group) => group.isLeader);
     const summaries = leading
-      .filter((group) => this.#hasNews(group))
+      .filter((group) => this.#hasNewSummary(group))
       .slice(0, SUMMARIES_MAX)
       .map(summaryOf);
     if (summaries.length > 0) await this.#propose('summarize_groups', { summaries });
+    const jobs = leading.flatMap((group) => this.#unnotedJobs(group)).slice(0, GATE_JOBS_MAX);
+    if (jobs.length > 0) await this.#propose('note_gate_jobs', { jobs });
     // Record a seal only after the last summary, because the group has no leader to send that summary afterwards.
     const summarized = leading.filter((group) => !this.#hasNews(group));
     await Promise.all(summarized.map((group) => this.#proposeSeal(group)));
@@ -81,6 +85,17 @@ export class GroupRegistration {
   }
 
   #hasNews(group: Group): boolean {
+    return this.#hasNewSummary(group) || this.#unnotedJobs(group).length > 0;
+  }
+
+  #unnotedJobs({ id: { id }, machine }: Group): readonly GateJob[] {
+    const isGate = liveGroup(this.#tables, id)?.kind === 'gate';
+    return isGate && rulesInForce(this.#tables) >= 3
+      ? unnotedJobs(this.#tables, id, machine.tables)
+      : [];
+  }
+
+  #hasNewSummary(group: Group): boolean {
     return rulesInForce(this.#tables) >= 2 && isNewSummary(this.#tables, summaryOf(group));
   }
 

@@ -3,7 +3,7 @@
  * enough about the group to decide whether an unloaded group must be loaded.
  *
  * ```
- *  main cancels or ends the job of job/<id> ──── the group is loaded ─▶ follow_job
+ *  the job of job/<id> is cancelled or ends ──── the group is loaded ─▶ follow_job
  *  the jobs have been over for seal_after_seconds ─ it is loaded ─────▶ seal_if_done
  *  a node joins, dies or leaves ─── the group has open jobs ──────────▶ record_fleet_changes
  * ```
@@ -13,7 +13,7 @@
  */
 import { DC_JOBS } from '../../projections/dc-jobs/dc-job-table.ts';
 import { fleetCursorOf, hasOpenJobs, lastEndOf } from '../../projections/groups/following.ts';
-import { type GroupRow, jobOfGroup } from '../../projections/groups/group-table.ts';
+import { type GroupRow, jobOfGroup, liveGroup } from '../../projections/groups/group-table.ts';
 import { isEnd, type JobStatus } from '../../projections/jobs/job-states.ts';
 import { JOBS } from '../../projections/jobs/job-table.ts';
 import type { Duty, ReadonlyTables } from '../../projections/machine/projection.ts';
@@ -71,13 +71,24 @@ const NEVER = Number.POSITIVE_INFINITY;
 /** Returns the time at which the work of a group without open jobs ended, or infinity if more may come. */
 function doneAt(followed: Followed): number {
   const { hasOwnJob, lastEnd } = followed.jobs;
-  const ends = [lastEnd, hasOwnJob ? undefined : endInMain(followed)].filter(
+  const ends = [lastEnd, hasOwnJob ? undefined : endOfJob(followed)].filter(
     (at) => at !== undefined,
   );
   return ends.length === 0 ? NEVER : Math.max(...ends);
 }
 
-/** Returns when the group's job in `main` ended: infinity while it is open, and undefined if there is no such job. */
+/** Returns when the group's job ended elsewhere: infinity while it is open, and undefined if there is no such job. */
+function endOfJob(followed: Followed): number | undefined {
+  const inMain = endInMain(followed);
+  return inMain === NEVER ? NEVER : (endInGate(followed) ?? inMain);
+}
+
+function endInGate({ main, row: { gate_job } }: Followed): number | undefined {
+  if (gate_job === null) return undefined;
+  // A job whose group is gone will never end.
+  return gate_job.ended_at ?? (liveGroup(main, gate_job.group) && NEVER);
+}
+
 function endInMain({ main, row }: Followed): number | undefined {
   const job = main.of(JOBS).get(String(jobOfGroup(row)));
   // A job that was deleted has no time of its end any more.

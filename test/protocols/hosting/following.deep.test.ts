@@ -1,4 +1,4 @@
-/** What the group of a job takes over from `main`, on three nodes in this process. */
+/** How the group of a job follows the fleet and its job, on three nodes in this process. */
 import { expect, test } from 'vitest';
 import { type Command, decodeEntry, type Entry } from '../../../src/log/format/command.ts';
 import { DC_JOBS } from '../../../src/projections/dc-jobs/dc-job-table.ts';
@@ -36,8 +36,8 @@ class Scene {
     });
   }
 
-  async inGroup(type: string, data: object): Promise<void> {
-    const answer = await this.groups.propose(this.groups.at('n1'), GROUP, {
+  async inGroup(type: string, data: object, group = GROUP): Promise<void> {
+    const answer = await this.groups.propose(this.groups.at('n1'), group, {
       type,
       data: parsed(type, data),
     });
@@ -83,6 +83,29 @@ test('a resting group stops the parts of a job that main cancels, and seals itse
   await scene.inMain('set_job', { ...JOB, status: 'cancelling' });
   await scene.untilEntry('follow_job');
   await scene.inMain('set_job', { ...JOB, status: 'cancelled' });
+  await until('the group is sealed', () => scene.state === 'sealed');
+  const sealed = await until('it can be read', () => scene.groups.at('n1').groups.group(GROUP));
+  expect([...sealed.machine.tables.of(DC_JOBS).select('by_id', [])]).toMatchObject([
+    { status: 'cancelled' },
+    { status: 'completed' },
+  ]);
+  expect(scene.groups.nodes.flatMap(({ errors }) => errors)).toEqual([]);
+});
+
+test('the parts follow a job in the group of a gate, and their group waits for its end', async () => {
+  const scene = await Scene.start();
+  await scene.inMain('create_group', { id: 'gate/a', kind: 'gate' });
+  await scene.inMain('create_job_raft', { ...JOB, seal_after_seconds: 0 });
+  await scene.inGroup('set_job', JOB, 'gate/a');
+  await scene.groups.untilAsleep();
+  await scene.inGroup('create_job', { ...JOB, dc_id: 'west' });
+  await scene.inGroup('complete_job', { ...JOB, dc_id: 'west' });
+  await scene.groups.untilAsleep();
+  await scene.inGroup('create_job', { ...JOB, dc_id: 'east' });
+  await scene.groups.untilAsleep();
+  await scene.inGroup('set_job', { ...JOB, status: 'cancelling' }, 'gate/a');
+  await scene.untilEntry('follow_job');
+  await scene.inGroup('set_job', { ...JOB, status: 'cancelled' }, 'gate/a');
   await until('the group is sealed', () => scene.state === 'sealed');
   const sealed = await until('it can be read', () => scene.groups.at('n1').groups.group(GROUP));
   expect([...sealed.machine.tables.of(DC_JOBS).select('by_id', [])]).toMatchObject([

@@ -328,6 +328,11 @@ function ofGroup(machine: Machine, data: Data): Data {
   return { ...rest, group: id };
 }
 
+function ofJobGroup(machine: Machine, data: Data): Data {
+  const { id } = at(LIVE_GROUPS)(machine, { id: 'job/none', which: data['which'] });
+  return { ...data, job_id: String(id).split('/')[1] };
+}
+
 /** Every command type of the group `main`. */
 export const RECIPES: Readonly<Record<string, Recipe>> = {
   no_op: recipe({ leader_id: node }),
@@ -424,6 +429,22 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
     const [row] = machine.tables.of(SEALED_LOGS).select('by_end', []);
     return row === undefined ? data : { id: row.id, incarnation: row.incarnation };
   }),
+  note_gate_jobs: recipe(
+    {
+      jobs: several(
+        fc.record({
+          which,
+          group: fc.constantFrom('gate/a', 'gate/b'),
+          job_id: fc.constant('none'),
+          status: fc.constantFrom('running', 'cancelling'),
+          created_at: fc.integer({ min: 1, max: 3 }),
+          ended_at: fc.constant(null),
+          changed_index: fc.integer({ min: 1, max: 9 }),
+        }),
+      ),
+    },
+    each('jobs', ofJobGroup),
+  ),
   summarize_groups: recipe(
     {
       summaries: several(
