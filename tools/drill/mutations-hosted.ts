@@ -96,8 +96,8 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: 'protocols/group/snapshots.ts',
-        find: '      await this.#throttle(this.#options.clock.monotonic() - began);\n',
-        replace: '      if (began < 0) await this.#throttle(began);\n',
+        find: '      await this.#options.yieldTurn();\n      await pacer.rest();\n',
+        replace: '',
       },
     ],
     tests: ['test/protocols/group/snapshots.test.ts'],

@@ -29,6 +29,7 @@ import {
   type SnapshotRoots,
 } from '../../projections/machine/snapshot.ts';
 import { StateRestorer } from './restore.ts';
+import { SnapshotPacer } from './snapshot-pacer.ts';
 
 const MIB = 1024 * 1024;
 /** The minimum threshold, however small the snapshot is. */
@@ -42,10 +43,6 @@ const SIZES = 4;
 const LOG_BYTES_SOON = 6 * MIB;
 /** The fraction of the byte threshold at which the periodic check takes a snapshot. */
 const INTERVAL_SHARE = 0.1;
-/** The ratio of sleep time to work time. It limits a snapshot to a third of a core. */
-const REST_SHARE = 2;
-/** The minimum sleep. Timers are not much more precise than this. */
-const REST_MS: Milliseconds = 10;
 /** The number of most recent snapshots to keep. */
 const NEWEST_KEPT = 3;
 /** The number of log entries trimmed per step. */
@@ -105,8 +102,6 @@ export class Snapshots {
   #working: Promise<unknown> = Promise.resolve();
   /** The generation of the tables. Snapshots cut from an earlier generation are abandoned. */
   #generation = 0;
-  /** Accumulated sleep time that has not been slept yet. */
-  #owed: Milliseconds = 0;
   #stopped = false;
   #unconsumed: () => readonly number[] = () => [];
 
@@ -346,12 +341,13 @@ export class Snapshots {
     slices: Generator<Buffer, SnapshotRoots>,
   ): Promise<SnapshotRoots | undefined> {
     const by = this.#generation;
+    const pacer = new SnapshotPacer(this.#options.clock);
     while (!this.#stopped && by === this.#generation) {
-      const began = this.#options.clock.monotonic();
-      const step = slices.next();
-      if (step.done === true) return step.value;
-      await writer.write(step.value);
-      await this.#throttle(this.#options.clock.monotonic() - began);
+      const { bytes, result } = pacer.burst(slices);
+      await writer.write(bytes);
+      if (result !== undefined) return result;
+      await this.#options.yieldTurn();
+      await pacer.rest();
     }
     return undefined;
   }
@@ -360,16 +356,6 @@ export class Snapshots {
     // The log must be durable before the snapshot is, and outcome pages are written without a sync.
     await this.#options.log.flush();
     this.#lastBytes = (await writer.finish()).bytes;
-  }
-
-  /** Throttles the snapshot, to leave most of the CPU time for requests. */
-  async #throttle(spent: Milliseconds): Promise<void> {
-    await this.#options.yieldTurn();
-    this.#owed += spent * REST_SHARE;
-    if (this.#owed < REST_MS) return;
-    const owed = this.#owed;
-    this.#owed = 0;
-    await new Promise<void>((resolve) => void this.#options.clock.after(owed, resolve));
   }
 
   /**

@@ -91,13 +91,13 @@ describe('when a snapshot is taken', () => {
     await until('a snapshot was taken', () => life.group.snapshotStatus.taken === 1);
   });
 
-  test('a larger snapshot raises the bar: no other before the log that has gathered is four times its size', async () => {
+  test('a larger snapshot raises the bar: the next one waits for four times its size, up to 6 MiB', async () => {
     const life = await hosted(await memoryDisk());
     for (let row = 0; row < 25; row++) await asked(life.group, add(`${row} ${BALLAST}`));
     await life.group.snapshots.take();
     const { taken, last_bytes } = life.group.snapshotStatus;
     expect(last_bytes).toBeGreaterThan(2_000_000);
-    const bar = (4 * last_bytes) / 1_000_000;
+    const bar = 6 * 1.048576;
     await grow(life, bar * 0.8);
     expect(life.group.snapshots.isUrgent).toBe(false);
     expect(life.group.snapshotStatus.taken).toBe(taken);
