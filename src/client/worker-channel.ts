@@ -13,13 +13,20 @@ import type { WorkEvent } from './reporting.ts';
 import { isTransientError } from './retry-policy.ts';
 import { type Message, readMessages, type StreamAddress } from './stream.ts';
 import { connectionEndedError } from './subscription.ts';
-import { jsonOverHttp, type Transport, type TransportOptions } from './transport.ts';
+import { type Attempt, jsonOverHttp, type Transport, type TransportOptions } from './transport.ts';
 
 interface WorkerChannelOptions extends TransportOptions {
   readonly addresses: Addresses;
   /** Called when the worker connects, and when it cannot connect to any node. */
   readonly onEvent: (event: WorkEvent) => void;
 }
+
+/** Sends one request to the node in use, and resolves with the JSON of the response. */
+export type Post = (
+  path: string,
+  body: object,
+  limits: Pick<Attempt, 'within' | 'signal'>,
+) => Promise<unknown>;
 
 export class WorkerChannel {
   readonly #options: WorkerChannelOptions;
@@ -47,6 +54,14 @@ export class WorkerChannel {
   readonly transport: Transport<unknown> = (attempt) => {
     const isUsable = !this.#hasNoWebsocket && !this.#isOlder(attempt.url);
     return sendOver(isUsable ? this.#lineTo(attempt.url) : undefined, attempt, this.#fallback);
+  };
+
+  /** For output and progress. Their errors do not move the worker to another node, and they are not retried. */
+  readonly post: Post = async (path, body, limits) => {
+    limits.signal?.throwIfAborted();
+    const request = { path, headers: {}, body: JSON.stringify(body), proposal: undefined };
+    const url = this.#line?.url ?? this.#options.addresses.current;
+    return this.transport({ url, method: 'POST', ...request, ...limits });
   };
 
   /** The history id of the last subscription. Nodes of the first release do not send it. */

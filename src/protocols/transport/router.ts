@@ -52,7 +52,7 @@ export type NodeRpc = Pick<Router, 'handle' | 'askNode'>;
 /** The part of the router used to register and look up the participants of groups. */
 export type GroupDirectory = Pick<Router, 'join' | 'participant'>;
 
-/** The timeout of a node-level request. */
+/** The default timeout of a node-level request. */
 const NODE_MS: Milliseconds = 2_000;
 
 /** The maximum number of topics. The set of topics is static, so exceeding this limit indicates a bug. */
@@ -114,12 +114,17 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
    * Sends a node-level request to a node id or an address.
    * @throws LinkLost, RequestTimeout or BadMessage
    */
-  async askNode(to: NodeOrAddress, topic: string, values: readonly unknown[]): Promise<Fields> {
+  async askNode(
+    to: NodeOrAddress,
+    topic: string,
+    values: readonly unknown[],
+    within = NODE_MS,
+  ): Promise<Fields> {
     const bytes = packr.pack([topic, ...values]);
     const answer =
       'address' in to
-        ? this.network.askAddress(to.address, bytes, NODE_MS)
-        : this.network.ask(to.nodeId, bytes, NODE_MS);
+        ? this.network.askAddress(to.address, bytes, within)
+        : this.network.ask(to.nodeId, bytes, within);
     return Fields.of(asBuffer(await answer));
   }
 
