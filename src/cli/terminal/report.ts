@@ -1,6 +1,7 @@
 /** Prints a command's result in the requested format: a table, JSON, or lines of JSON. */
 import type { Exit } from './exit.ts';
 import type { Screen } from './screen.ts';
+import { formatJson } from './text.ts';
 
 export const FORMATS = ['table', 'json', 'ndjson'] as const;
 export type Format = (typeof FORMATS)[number];
@@ -19,8 +20,8 @@ type Form = (report: Report) => readonly string[];
 
 const FORMS: Readonly<Record<Format, Form>> = {
   table: ({ lines }) => lines,
-  json: ({ data }) => [JSON.stringify(data, null, 2)],
-  ndjson: ({ data, rows = [data] }) => rows.map((row) => JSON.stringify(row)),
+  json: ({ data }) => [formatJson(data, 2)],
+  ndjson: ({ data, rows = [data] }) => rows.map((row) => formatJson(row)),
 };
 
 /** Prints a report, and returns its exit code. */

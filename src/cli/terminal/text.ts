@@ -14,6 +14,13 @@ export function escapeControls(text: string): string {
   return text.replaceAll(HARMFUL, (letter) => SHORT[letter] ?? codeOf(letter));
 }
 
+/** Like `JSON.stringify`, but also escapes DEL, C1 codes and bidirectional controls. The value stays the same. */
+export function formatJson(value: unknown, indent?: number): string {
+  return JSON.stringify(value ?? null, null, indent).replaceAll(HARMFUL, (letter) =>
+    letter === '\n' ? letter : codeOf(letter),
+  );
+}
+
 function codeOf(letter: string): string {
   return `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
