@@ -35,6 +35,7 @@ import {
 } from './requests.ts';
 import { ResultFiles } from './result-files.ts';
 import { NodeCalls } from './node-calls.ts';
+import { OutputCalls } from './output-calls.ts';
 import { PastCalls } from './past-calls.ts';
 import { readMessages, type StreamAddress } from './stream.ts';
 import { type SubscribeOptions, followLog } from './subscription.ts';
@@ -83,7 +84,7 @@ function usesOwnHttp({ fetch, dial }: Partial<Environment>): boolean {
 
 export class Client {
   /** Commands and reads for work items. Calling `work` itself runs a worker. */
-  readonly work: WorkCalls & RunWork;
+  readonly work: WorkCalls & Pick<OutputCalls, 'output' | 'logs'> & RunWork;
   readonly queues: QueueCalls;
   readonly locks: LockCalls;
   readonly assignments: AssignmentCalls;
@@ -138,7 +139,11 @@ export class Client {
   #workWith(calls: WorkCalls): Client['work'] {
     const run: RunWork = (filter, handler, options = {}) =>
       new QueueWorker(this.#workingParts(options), { filter, handler, options }).run();
-    return Object.assign(run, calls);
+    return Object.assign(
+      run,
+      calls,
+      new OutputCalls(this.#requests, this.#parts.environment.clock),
+    );
   }
 
   /** A worker has its own websocket and session, so that other calls cannot delay its leases. */
@@ -152,6 +157,7 @@ export class Client {
       environment,
       calls: new WorkCalls(calls, environment.newKey),
       subscribe: (options) => followLog({ ...parts, messages }, options),
+      post: own.post,
       history: () => own.history,
       openResults: (directory) => new ResultFiles(directory, environment.newKey),
       close: () => own.close(),
@@ -235,6 +241,7 @@ export type { Call, CallOptions, Reply } from './requests.ts';
 export { type WorkContext, type WorkEvent, WorkFailure, type WorkHandler } from './reporting.ts';
 export { WorkStopped } from './lease.ts';
 export type { WorkFilter } from './capacity.ts';
+export type { LogsQuery, OutputQuery, WorkOutput } from './output-calls.ts';
 export type { WorkOptions } from './queue-worker.ts';
 export type { Training, TrainingReport, TrainingSetup } from './training-calls.ts';
 export type { Webhook, WebhookSetup } from './webhook-calls.ts';

@@ -200,6 +200,8 @@ export class Lease {
   }
 }
 
+type Progress = (fraction: number | null, message?: string) => void;
+
 /** The second argument of a handler. `signal` is created on first use, and is an own property so that a spread copies it. */
 export class HandlerContext {
   static readonly #SIGNAL = {
@@ -212,13 +214,15 @@ export class HandlerContext {
   declare readonly signal: AbortSignal;
   readonly gpus: readonly number[];
   readonly draining: AbortSignal;
+  readonly progress: Progress;
   readonly #lease: Lease;
   readonly markFinished = (): void => this.#lease.markHandled();
 
-  constructor(lease: Lease, gpus: readonly number[], draining: AbortSignal) {
+  constructor(lease: Lease, gpus: readonly number[], draining: AbortSignal, progress: Progress) {
     this.#lease = lease;
     this.gpus = gpus;
     this.draining = draining;
+    this.progress = progress;
     Object.defineProperty(this, 'signal', HandlerContext.#SIGNAL);
   }
 }

@@ -24,6 +24,8 @@ import { HandIn } from './hand-in.ts';
 import { HandlerContext, Lease, WorkStopped } from './lease.ts';
 import { auditLeases } from './lease-audit.ts';
 import { Outbox, RESULTS_MAX } from './outbox.ts';
+import { OutputServer, type OutputSource } from './output-server.ts';
+import { ProgressReporter } from './progress-reporter.ts';
 import {
   finalReport,
   invalidResultReport,
@@ -40,6 +42,7 @@ import { shouldWorkerRetry } from './retry-policy.ts';
 import type { ClaimedWork } from './types.ts';
 import { pauseUnlessAborted } from './deadlines.ts';
 import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
+import type { Post } from './worker-channel.ts';
 
 export interface WorkOptions {
   /** The name under which items are claimed. Default: the host name. */
@@ -68,6 +71,8 @@ export interface WorkOptions {
    * Several workers may share it. Default: results are kept in memory.
    */
   readonly resultsDir?: string | undefined;
+  /** Answers requests for the output of this worker's attempts. `quorate worker` sets it. Default: none are answered. */
+  readonly readOutput?: OutputSource | undefined;
   readonly onEvent?: ((event: WorkEvent) => void) | undefined;
 }
 
@@ -79,6 +84,7 @@ const OPTIONS = [
   'signal',
   'drainMs',
   'resultsDir',
+  'readOutput',
   'onEvent',
 ] satisfies (keyof WorkOptions)[];
 
@@ -86,6 +92,7 @@ export interface QueueWorkerParts {
   readonly environment: Environment;
   readonly calls: WorkCalls;
   readonly subscribe: Subscribe;
+  readonly post: Post;
   /** Returns the history id that a node sent last. */
   readonly history: () => string | undefined;
   readonly openResults: (directory: string) => ResultFiles;
@@ -124,6 +131,10 @@ export class QueueWorker {
   readonly #stopping = new AbortController();
   /** Interrupts the claims in flight when draining begins, or when a result must go first. */
   #claiming = new AbortController();
+  /** Aborted when the worker holds no more items. */
+  readonly #ended = new AbortController();
+  /** Created by the first report. */
+  #progress: ProgressReporter | undefined;
   readonly #store: ResultStore | undefined;
   readonly #outbox: Outbox;
   #isFullReported = false;
@@ -143,7 +154,7 @@ export class QueueWorker {
     this.#options = options;
     this.#capacity = new Capacity(filter);
     // Each slot may listen to these signals.
-    setMaxListeners(0, this.#draining.signal, this.#stopping.signal);
+    setMaxListeners(0, this.#draining.signal, this.#stopping.signal, this.#ended.signal);
     this.#draining.signal.addEventListener('abort', () => this.#claiming.abort());
     const { clock } = parts.environment;
     const emit = (event: WorkEvent): void => this.#emit(event);
@@ -168,9 +179,8 @@ export class QueueWorker {
   async run(): Promise<void> {
     checkOptions(this.#options, OPTIONS);
     checkSlots(this.#slots);
-    const ended = new AbortController();
     const stopListening = this.#drainOnSignal();
-    const watching = this.#watchLeases(ended.signal);
+    const watching = Promise.all([this.#watchLeases(this.#ended.signal), this.#serveOutput()]);
     await this.#store?.prepare();
     await this.#outbox.recover();
     const recovering = this.#outbox.keepRecovering(this.#draining.signal);
@@ -182,7 +192,7 @@ export class QueueWorker {
       await this.#store?.flush();
       this.#cancelStop?.();
       stopListening();
-      ended.abort();
+      this.#ended.abort();
       await watching;
       this.#parts.close();
     }
@@ -200,6 +210,24 @@ export class QueueWorker {
       this.#cancellations.follow(subscribe, clock, signal),
       auditLeases({ calls, clock, holder: this.#nodeId, leases }, signal),
     ]);
+  }
+
+  async #serveOutput(): Promise<void> {
+    const { post, environment } = this.#parts;
+    const { readOutput: source } = this.#options;
+    if (source === undefined) return;
+    const parts = { post, clock: environment.clock, node_id: this.#nodeId, source };
+    await new OutputServer({ ...parts, process: environment.newKey() }, this.#ended.signal).run();
+  }
+
+  #reportProgress(lease: Lease, fraction: number | null, message: string | undefined): void {
+    const { post, environment } = this.#parts;
+    if (!lease.isHeld) return;
+    this.#progress ??= new ProgressReporter(
+      { post, clock: environment.clock, node_id: this.#nodeId },
+      this.#ended.signal,
+    );
+    this.#progress.report(lease.item, fraction, message);
   }
 
   async #finishReports(): Promise<void> {
@@ -395,7 +423,9 @@ export class QueueWorker {
 
   async #handle(lease: Lease): Promise<void> {
     const { gpus, giveBack } = this.#capacity.allocate(lease.item);
-    const context = new HandlerContext(lease, gpus, this.#draining.signal);
+    const context = new HandlerContext(lease, gpus, this.#draining.signal, (fraction, message) =>
+      this.#reportProgress(lease, fraction, message),
+    );
     const history = this.#parts.history();
     this.#running += 1;
     const report = await runHandler(() => this.#handler(lease.item, context));
@@ -422,6 +452,7 @@ export class QueueWorker {
 
   #finish(lease: Lease): void {
     lease.end();
+    this.#progress?.forget(lease.item);
     this.#cancellations.unwatch(lease);
     this.#unreported -= 1;
     this.#wake();

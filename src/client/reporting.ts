@@ -17,6 +17,11 @@ export interface WorkContext {
   /** Aborted when the worker begins to drain. The handler may go on until `signal` is aborted. */
   readonly draining: AbortSignal;
   /**
+   * Reports progress, which lists of work show: a fraction from 0 to 1 or null, and up to 200 characters. Only the newest
+   * report is sent, at most once a second.
+   */
+  readonly progress: (fraction: number | null, message?: string) => void;
+  /**
    * Declares that the work is done and only cleanup is left. If `signal` is not aborted yet, it never will be, and the
    * handler's result counts even if the lease is lost meanwhile. The worker always provides this function.
    */

@@ -8,6 +8,7 @@ import type { Access } from '../access/access.ts';
 import type { Audience, Caller } from '../access/roles.ts';
 import type { AppliedIndexWaiter } from '../state/applied-index.ts';
 import type { Metrics } from '../metrics/metrics.ts';
+import type { LiveWork } from '../state/live-work.ts';
 import type { ParkedClaims } from '../state/parked-claims.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import type { JsonRead } from '../../base/json.ts';
@@ -59,6 +60,7 @@ export interface RequestContext {
   readonly node: ServedNode;
   readonly applied: (group: Group) => AppliedIndexWaiter;
   readonly claims: ParkedClaims;
+  readonly live: LiveWork;
   readonly metrics: Metrics;
   readonly access: Access;
   /** The caller that access control admitted. */

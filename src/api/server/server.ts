@@ -18,6 +18,7 @@ import { AppliedIndexWaiter } from '../state/applied-index.ts';
 import { ContactMonitor } from '../state/contact-monitor.ts';
 import type { ErrorLog, Problem } from '../wire/problem.ts';
 import { Metrics } from '../metrics/metrics.ts';
+import { LiveWork } from '../state/live-work.ts';
 import { ParkedClaims } from '../state/parked-claims.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import {
@@ -165,16 +166,19 @@ function createServerContext(
   // The entry of an unloaded group is garbage collected. A group is never unloaded while it has waiters.
   const waiting = new WeakMap<Group, AppliedIndexWaiter>();
   const claims = new ParkedClaims(node.main, node.clock, contacts.of(node.main));
+  const live = new LiveWork(node);
   server.server.once('listening', () => contacts.start());
   server.addHook('preClose', (done) => {
     contacts.stop();
     claims.stop();
+    live.stop();
     for (const group of node.groups()) waiting.get(group)?.stop();
     done();
   });
   return {
     ...parts,
     claims,
+    live,
     applied: (group) => {
       const applied =
         waiting.get(group) ?? new AppliedIndexWaiter(group, node.clock, contacts.of(group));

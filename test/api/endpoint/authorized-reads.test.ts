@@ -6,6 +6,7 @@ import {
 } from '../../../src/api/endpoint/authorized-reads.ts';
 import { AppliedIndexWaiter } from '../../../src/api/state/applied-index.ts';
 import { Metrics } from '../../../src/api/metrics/metrics.ts';
+import { LiveWork } from '../../../src/api/state/live-work.ts';
 import { ParkedClaims } from '../../../src/api/state/parked-claims.ts';
 import { ok, type ServerContext } from '../../../src/api/endpoint/endpoint.ts';
 import { query } from '../../../src/api/endpoint/query.ts';
@@ -22,6 +23,7 @@ beforeAll(async () => {
     node: node.node,
     applied: (group) => new AppliedIndexWaiter(group, realClock),
     claims: new ParkedClaims(node.group, realClock),
+    live: new LiveWork(node.node),
     metrics: new Metrics(node.node),
     access: LOCAL_ACCESS,
   };
