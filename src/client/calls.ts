@@ -120,9 +120,13 @@ export class Calls {
   }
 
   /** Sends a request that writes no log entry and therefore needs no session. */
-  async post<Answer>(path: string, body: object, options: CallOptions = {}): Promise<Answer> {
+  async post<Answer>(
+    path: string,
+    body: object,
+    { waitMs, ...options }: CallOptions & Pick<Call, 'waitMs'> = {},
+  ): Promise<Answer> {
     checkOptions(options, OPTIONS);
-    return this.#requests.json({ method: 'POST', path, body }, options);
+    return this.#requests.json({ method: 'POST', path, body, waitMs }, options);
   }
 
   async read<Answer>(

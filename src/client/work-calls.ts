@@ -1,4 +1,6 @@
 /** Client methods for work items and queues. Each method sends one command or one read. */
+import { realClock } from '../base/real-clock.ts';
+import type { Clock } from '../base/time.ts';
 import type { WorkExplanation } from '../projections/why/explanation.ts';
 import type { Capacity } from '../projections/work-queue/reservations.ts';
 import {
@@ -18,6 +20,7 @@ import type {
   WorkStats,
   Written,
 } from './types.ts';
+import { type Waited, type WaitOptions, WorkWait } from './work-wait.ts';
 
 /** The id and fencing token of a claimed item. */
 export interface HeldWork {
@@ -130,8 +133,10 @@ const PATH_WORDS: ReadonlySet<string> = new Set(['stats', '.', '..']);
 export class WorkCalls {
   readonly #calls: Calls;
   readonly #newId: () => string;
+  readonly #clock: Clock;
 
-  constructor(calls: Calls, newId: () => string) {
+  constructor(calls: Calls, newId: () => string, clock: Clock = realClock) {
+    this.#clock = clock;
     this.#calls = calls;
     this.#newId = newId;
   }
@@ -258,6 +263,17 @@ export class WorkCalls {
       { consistency: 'linearizable', ...options },
     );
     return items[0];
+  };
+
+  /**
+   * Waits until each item has ended, cannot start, or is found not to exist. Once a node has answered, the wait outlasts
+   * every outage. It does not throw for items that fail: check `ok`.
+   */
+  readonly wait = (
+    work_ids: string | readonly string[],
+    options: WaitOptions = {},
+  ): Promise<Waited> => {
+    return new WorkWait(this.#calls, this.#clock, options).run([work_ids].flat());
   };
 
   /** Explains why the item waits. Returns undefined if it does not exist. */

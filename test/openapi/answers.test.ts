@@ -52,6 +52,7 @@ const WORK: readonly Step[] = [
   ['POST', '/v1/work/c/cancel', { reason: 'enough' }],
   ['POST', '/v1/work/c/retry', {}],
   ['GET', '/v1/work/c/explain'],
+  ['POST', '/v1/work/wait', { work_ids: ['a', 'c', 'none'], wait_seconds: 0 }],
   ['GET', '/v1/why/work/b'],
   ['GET', '/v1/why/machine/n'],
   ['GET', '/v1/work?limit=2'],

@@ -14,6 +14,7 @@ import { explainWork } from '../../projections/why/explain.ts';
 import { WorkExplanation } from '../../projections/why/explanation.ts';
 import type { ProblemCode } from '../wire/problem.ts';
 import { CLAIM } from './claim.ts';
+import { WAIT_FOR_WORK } from './work-wait.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks, requireBody } from '../endpoint/strict-request.ts';
 import { list, LIST, singleItemPage } from '../endpoint/list.ts';
@@ -130,6 +131,7 @@ const ENDPOINTS: readonly Endpoint[] = [
     response: WorkAdded,
   },
   CLAIM,
+  WAIT_FOR_WORK,
   {
     ...command({ method: 'POST', path: '/v1/work/extend', type: 'extend_work' }),
     operation: 'extendWorkBatch',

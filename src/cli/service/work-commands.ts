@@ -12,6 +12,7 @@ import { setServiceAction, type CommandContext } from '../terminal/connection.ts
 import { addListOptions } from '../terminal/listing.ts';
 import { addResourceOptions } from './resource-options.ts';
 import { declareAdd } from './work-add.ts';
+import { declareWait } from './work-wait.ts';
 import {
   cancelWork,
   claimWork,
@@ -44,7 +45,8 @@ export function addWorkCommands(
 ): void {
   const work = program.command('work').description('add, claim, finish and look up items of work');
   const surroundings = { invocation, ends };
-  for (const declare of [declareAdd, claim, finish, list, operate]) declare(work, surroundings);
+  for (const declare of [declareAdd, claim, finish, list, declareWait, operate])
+    declare(work, surroundings);
 }
 
 function claim(work: Command, surroundings: CommandContext): void {

@@ -12,10 +12,12 @@ export const EXIT = {
   unreachable: 3,
   /** Stored data is damaged. */
   corrupt: 4,
-  /** The remaining codes follow sysexits.h. */
+  /** The next three codes follow sysexits.h. */
   internal: 70,
   disk: 74,
   configuration: 78,
+  /** The time given for a wait is up, as with timeout(1). */
+  timeout: 124,
 } as const;
 
 export type Exit = (typeof EXIT)[keyof typeof EXIT];

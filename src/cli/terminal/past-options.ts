@@ -15,8 +15,8 @@ export interface PastFlags {
 
 /** The families in which every command either writes or reads tables. */
 const FAMILIES = /^(?:work|queues|locks|assignments|nodes|jobs|groups|training|webhooks)\b/;
-/** It shows which groups a node has loaded, which is in no table. */
-const LIVE = 'groups list';
+/** These show what is in no table: the groups that a node has loaded, what happens next, and output. */
+const LIVE: ReadonlySet<string> = new Set(['groups list', 'work wait', 'work logs']);
 
 /** The forms that `parseInstant` accepts, for help texts. */
 export const INSTANT_FORMS = 'an index, or a time like 2h (ago), 03:00 or 2030-01-31T08:00Z';
@@ -50,7 +50,7 @@ export function wantsPast(command: Command): boolean {
 function readsTables(command: Command): boolean {
   const name = fullName(command);
   const writes = command.options.some(({ long }) => long === '--key');
-  return FAMILIES.test(name) && name !== LIVE && !writes;
+  return FAMILIES.test(name) && !LIVE.has(name) && !writes;
 }
 
 function fullName(command: Command): string {
