@@ -6,10 +6,27 @@ import { z } from 'zod';
 import { secondsUntil } from '../machine/grants.ts';
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
+import { lineLength, lineOf, LOCK_WAITERS, type LockWaiter } from './lock-line.ts';
 import { LOCKS, type LockState, lockStateOf } from './lock-table.ts';
 
 const COLUMN = LOCKS.schema.shape;
 const SECONDS = z.int().min(0);
+/** The number of waiters that a page of locks names for each lock. */
+const LISTED_WAITERS_MAX = 10;
+
+const LINE = z.object({
+  waiting: z
+    .int()
+    .min(1)
+    .describe('The number of owners that wait. Absent if nobody waits.')
+    .optional(),
+  waiters: z
+    .array(LOCK_WAITERS.schema.pick({ owner: true, joined_at: true }))
+    .describe(
+      `The owners that wait, in order. A list of locks has the first ${LISTED_WAITERS_MAX}.`,
+    )
+    .optional(),
+});
 
 /** The response for a lock. OpenAPI, the client and the dashboard take their types from this schema. */
 export const Lock = z
@@ -24,6 +41,7 @@ export const Lock = z
       deadline_at: COLUMN.deadline_at,
       expires_in: SECONDS,
       changed_index: COLUMN.changed_index,
+      ...LINE.shape,
     }),
     z.object({
       state: z.literal('delayed').describe('The lock delay after a lost lease is not over.'),
@@ -32,6 +50,7 @@ export const Lock = z
       blocked_until: COLUMN.blocked_until.unwrap(),
       retry_after_seconds: SECONDS,
       changed_index: COLUMN.changed_index,
+      ...LINE.shape,
     }),
   ])
   .meta({ id: 'Lock', description: 'A lock that is not free.' });
@@ -43,7 +62,8 @@ export function lockView(
   moment: QueryMoment,
   name: string,
 ): Lock | undefined {
-  return viewOf(lockStateOf(tables.of(LOCKS).get(name), moment), moment);
+  const view = viewOf(lockStateOf(tables.of(LOCKS).get(name), moment), moment);
+  return view && withLine(tables, view, Number.POSITIVE_INFINITY);
 }
 
 /** Lists held and delayed locks by name, optionally filtered by owner. A page may contain fewer than `limit` rows. */
@@ -55,7 +75,28 @@ export function listLocks(
   const selection =
     owner === undefined ? { index: 'by_name', prefix: [] } : { index: 'by_owner', prefix: [owner] };
   const { rows, next } = pageOfRows(tables.of(LOCKS), selection, page);
-  return { rows: rows.flatMap((row) => viewOf(lockStateOf(row, moment), moment) ?? []), next };
+  const views = rows.flatMap((row) => viewOf(lockStateOf(row, moment), moment) ?? []);
+  return { rows: views.map((view) => withLine(tables, view, LISTED_WAITERS_MAX)), next };
+}
+
+/** Returns the position of an owner in the line, counted from 1, or undefined if the owner does not wait. */
+export function positionOf(
+  tables: ReadonlyTables,
+  { name, owner }: LockWaiter,
+): number | undefined {
+  const ahead = [...lineOf(tables, name)].findIndex((row) => row.owner === owner);
+  return ahead < 0 ? undefined : ahead + 1;
+}
+
+function withLine(tables: ReadonlyTables, lock: Lock, limit: number): Lock {
+  const waiting = lineLength(tables, lock.name);
+  if (waiting === 0) return lock;
+  const waiters = [];
+  for (const { owner, joined_at } of lineOf(tables, lock.name)) {
+    if (waiters.length === limit) break;
+    waiters.push({ owner, joined_at });
+  }
+  return { ...lock, waiting, waiters };
 }
 
 function viewOf(state: LockState, { now }: QueryMoment): Lock | undefined {

@@ -17,6 +17,8 @@
  * An owner that acquires its own lock again receives a new token, so that a restarted process does not share a token
  * with its predecessor. A lock that expired without a release can stay unavailable for `lock_delay_seconds`, so that
  * in-flight requests of its last holder arrive first.
+ *
+ * While owners wait for a lock, only the first of them can acquire it (`lock-line.ts`).
  */
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
@@ -34,6 +36,19 @@ import {
   type RuleContext,
   type WritableTables,
 } from '../machine/projection.ts';
+import {
+  LINE_COMMANDS,
+  LINE_FOLDS,
+  LINE_REFUSALS,
+  type LineFacts,
+  linesDue,
+  LOCK_WAITERS,
+  type LockWaiter,
+  offeredWaiter,
+  offerLock,
+  placeEndsAt,
+  removeWaiter,
+} from './lock-line.ts';
 import { copyLockRow, LOCKS, type LockRow, type LockState, lockStateOf } from './lock-table.ts';
 
 /** Maximum number of rows. At the limit, acquiring another lock is refused with `backpressure`. */
@@ -46,6 +61,12 @@ const LOCK_DELAY_SECONDS_MAX = 60 * 60;
 const ACQUIRE_AGAIN = 'check the name, or acquire it again';
 
 const REFUSALS = {
+  ...LINE_REFUSALS,
+  offered: {
+    code: 'already-claimed',
+    detail: 'the lock is kept for an owner that waited for it',
+    remedy: 'send wait_seconds to wait in line',
+  },
   tooMany: {
     code: 'backpressure',
     detail: 'too many locks',
@@ -63,6 +84,7 @@ const REFUSALS = {
 type LockHolder = Pick<LockRow, 'name' | 'owner' | 'token'>;
 
 type Facts =
+  | LineFacts
   | ({
       readonly type: 'lock_acquired';
       readonly deadline_at: number;
@@ -94,7 +116,7 @@ const acquireSchema = LOCKS.schema.pick({ name: true, owner: true }).extend({
 function acquire(ctx: RuleContext, wanted: z.output<typeof acquireSchema>): Decision {
   const { name, owner } = wanted;
   const locks = ctx.tables.of(LOCKS);
-  const obstacle = checkAcquirable(owner, lockStateOf(locks.get(name), ctx), ctx);
+  const obstacle = checkAcquirable(ctx.tables, ctx, wanted);
   if (obstacle !== undefined) return obstacle;
   if (locks.size >= LOCKS_MAX && !locks.has(name))
     return refuseFor(REFUSALS.tooMany, {
@@ -115,8 +137,14 @@ function acquire(ctx: RuleContext, wanted: z.output<typeof acquireSchema>): Deci
   return undefined;
 }
 
-function checkAcquirable(owner: string, state: LockState, moment: Moment): Refusal | undefined {
-  if (state.kind === 'free') return undefined;
+/** Returns the refusal that the lock's holder, delay or line causes, or undefined if the owner can acquire it. */
+export function checkAcquirable(
+  tables: ReadonlyTables,
+  moment: Moment,
+  { name, owner }: LockWaiter,
+): Refusal | undefined {
+  const state = lockStateOf(tables.of(LOCKS).get(name), moment);
+  if (state.kind === 'free') return checkTurn(tables, moment, { name, owner });
   const seconds = secondsUntil(state.until, moment.at);
   if (state.kind === 'delayed')
     return refuseFor(REFUSALS.delayed, {
@@ -129,6 +157,13 @@ function checkAcquirable(owner: string, state: LockState, moment: Moment): Refus
     token,
     expires_in: seconds,
   });
+}
+
+function checkTurn(tables: ReadonlyTables, moment: Moment, asker: LockWaiter): Refusal | undefined {
+  const first = offeredWaiter(tables, moment, asker.name);
+  if (first === undefined || first.owner === asker.owner) return undefined;
+  const expires_in = secondsUntil(placeEndsAt(first, moment), moment.at);
+  return refuseFor(REFUSALS.offered, { holder: first.owner, token: null, expires_in });
 }
 
 function consecutiveAcquisitions(before: LockRow | undefined, owner: string): number {
@@ -194,6 +229,7 @@ function release(ctx: RuleContext, claim: Claim): Decision {
   if (grip.kind === 'refused') return grip;
   const { name, owner, token } = grip.row;
   ctx.emit<Facts>({ type: 'lock_released', name, owner, token });
+  offerLock(ctx, name);
   return undefined;
 }
 
@@ -213,10 +249,21 @@ const expireSchema = z.object({
 function emitExpiry(ctx: RuleContext, { name, token }: { name: string; token: number }): void {
   const row = ctx.tables.of(LOCKS).get(name);
   const end = row?.token === token ? endOf(row, ctx) : undefined;
-  if (end !== undefined) ctx.emit<Facts>(end);
+  if (end === undefined) return;
+  ctx.emit<Facts>(end);
+  offerLock(ctx, name);
 }
 
 function due(tables: ReadonlyTables, moment: Moment): Due {
+  const both = [leasesDue(tables, moment), linesDue(tables, moment)];
+  const times = both.flatMap(({ next_at }) => next_at ?? []);
+  return {
+    duties: both.flatMap(({ duties }) => duties),
+    next_at: times.length === 0 ? undefined : Math.min(...times),
+  };
+}
+
+function leasesDue(tables: ReadonlyTables, moment: Moment): Due {
   const passed = passedRows(tables, moment);
   const ended = passed.filter((row) => endOf(row, moment) !== undefined);
   if (ended.length === 0) return { duties: [], next_at: nextEnd(tables, moment, passed) };
@@ -263,7 +310,7 @@ function copyForUpdate(tables: WritableTables, name: string): ReturnType<typeof 
 export const locks = projection<Facts>({
   name: 'locks',
   summary: 'Named locks with a lease and a fencing token.',
-  tables: [LOCKS],
+  tables: [LOCKS, LOCK_WAITERS],
   refusals: REFUSALS,
   commands: {
     acquire_lock: command({
@@ -301,10 +348,13 @@ export const locks = projection<Facts>({
         return undefined;
       },
     }),
+    ...LINE_COMMANDS,
   },
   folds: {
+    ...LINE_FOLDS,
     // The fields are listed explicitly, as in `copyLockRow`, because an object spread takes five times as long.
-    lock_acquired: (tables, granted, moment) =>
+    lock_acquired: (tables, granted, moment) => {
+      removeWaiter(tables, granted);
       tables.of(LOCKS).put({
         name: granted.name,
         owner: granted.owner,
@@ -317,7 +367,8 @@ export const locks = projection<Facts>({
         state: 'held',
         acquired_count: granted.acquired_count,
         changed_index: moment.token,
-      }),
+      });
+    },
     lock_renewed: (tables, { name, deadline_at }, moment) => {
       const row = copyForUpdate(tables, name);
       row.deadline_at = deadline_at;

@@ -1,9 +1,10 @@
 /** Says in one sentence how the subject of a story stands now. */
-import { formatCount } from '../../base/format.ts';
+import { formatCount, formatNames } from '../../base/format.ts';
 import type { SubjectKind } from '../../base/subject.ts';
 import { ASSIGNMENTS } from '../assignments/assignment-table.ts';
 import { JOBS } from '../jobs/job-table.ts';
-import { LOCKS, lockStateOf } from '../locks/lock-table.ts';
+import { lineOf } from '../locks/lock-line.ts';
+import { LOCKS, type LockState, lockStateOf } from '../locks/lock-table.ts';
 import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
 import { barOf, NODES } from '../nodes/node-table.ts';
 import { QUEUES, waitingIn } from '../work-queue/queues.ts';
@@ -22,10 +23,9 @@ const STATES: Partial<Record<SubjectKind, Describe>> = {
   },
   lock: (tables, id, moment) => {
     const state = lockStateOf(tables.of(LOCKS).get(id), moment);
-    if (state.kind === 'free') return undefined;
-    return state.kind === 'held'
-      ? `is held by ${state.row.owner} with token ${state.row.token}`
-      : 'is in its lock delay';
+    const waiters = [...lineOf(tables, id)].map(({ owner }) => owner);
+    if (waiters.length === 0) return describeLock(state);
+    return `${describeLock(state) ?? 'is free'}; in line: ${formatNames(waiters)}`;
   },
   assignment: (tables, id) => {
     const row = tables.of(ASSIGNMENTS).get(id);
@@ -49,6 +49,13 @@ const STATES: Partial<Record<SubjectKind, Describe>> = {
     );
   },
 };
+
+function describeLock(state: LockState): string | undefined {
+  if (state.kind === 'free') return undefined;
+  return state.kind === 'held'
+    ? `is held by ${state.row.owner} with token ${state.row.token}`
+    : 'is in its lock delay';
+}
 
 /** Returns null if the subject has no row, or if its kind has no state to tell. */
 export function describePresentState(

@@ -11,6 +11,7 @@ const ROUTINE: ReadonlySet<string> = new Set([
   'work_extended',
   'work_reserved',
   'lock_renewed',
+  'lock_wait_confirmed',
   'gate_renewed',
   'job_set',
   'dc_job_context_updated',

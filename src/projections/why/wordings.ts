@@ -155,6 +155,12 @@ const LOCKS_AND_ASSIGNMENTS: Readonly<Record<string, Wording>> = {
   lock_released: '{owner} released {name}',
   lock_delayed: '{owner} did not renew {name} in time; nobody gets it until {blocked_until}',
   lock_expired: '{name} is free, because {owner} did not renew it in time',
+  lock_wait_began: '{owner} joined the line for {name} at position {position}',
+  lock_wait_confirmed: '{owner} still waits for {name}',
+  lock_wait_abandoned: '{owner} stopped waiting for {name}',
+  lock_wait_expired: '{owner} lost its place in the line for {name}, because it did not answer',
+  lock_offered: '{name} was offered to {owner}, the first in line',
+  lock_waiters_called: 'all who wait for {name} were asked to confirm their places',
   job_assigned: '{job_id} was assigned to {node_id}: token {token}',
   job_placed:
     '{chosen} was chosen for {job_id} as the best candidate that could take it[; passed over: {passed_over}]',

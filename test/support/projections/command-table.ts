@@ -26,6 +26,7 @@ import { type ClaimKind, JOB_CLAIMS } from '../../../src/projections/jobs/claim-
 import { JOB_STATUSES } from '../../../src/projections/jobs/job-states.ts';
 import { JOBS as JOB_ROWS } from '../../../src/projections/jobs/job-table.ts';
 import { DC_STATUSES } from '../../../src/projections/jobs/result-table.ts';
+import { LOCK_WAITERS } from '../../../src/projections/locks/lock-line.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
 import type { Machine } from '../../../src/projections/machine/machine.ts';
 import { rulesInForce } from '../../../src/projections/machine/rules.ts';
@@ -189,6 +190,10 @@ const JOBS: Target = {
 const HELD_LOCKS: Target = {
   columns: ['name', 'owner', 'token'],
   rows: ({ tables }) => [...tables.of(LOCKS).rows()].map(asData),
+};
+const WAITERS: Target = {
+  columns: ['name', 'owner'],
+  rows: ({ tables }) => [...tables.of(LOCK_WAITERS).select('by_deadline', [])].map(asData),
 };
 const HELD_WORK: Target = {
   columns: ['work_id', 'token'],
@@ -370,6 +375,12 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   expire_lock: recipe(
     { locks: several(fc.record({ which, name: lock, token })) },
     each('locks', at({ ...HELD_LOCKS, columns: ['name', 'token'] })),
+  ),
+  join_lock_line: recipe({ name: lock, owner }),
+  leave_lock_line: recipe({ which, name: lock, owner }, at(WAITERS)),
+  expire_lock_waiters: recipe(
+    { waiters: several(fc.record({ which, name: lock, owner })) },
+    each('waiters', at(WAITERS)),
   ),
 
   assign_job: recipe({ ...placed, node_id: node }),
@@ -701,6 +712,7 @@ const WEIGHTS: Readonly<Record<string, number>> = {
   add_work_batch: 4,
   claim_work: 8,
   acquire_lock: 4,
+  join_lock_line: 4,
   assign_job: 2,
   place_job: 2,
   resume_queue: 3,

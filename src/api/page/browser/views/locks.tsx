@@ -15,6 +15,8 @@ const COLUMNS: readonly Column<Lock>[] = [
       `in ${formatDuration((lock.state === 'held' ? lock.expires_in : lock.retry_after_seconds) * 1000)}`,
   },
   { title: 'Token', cell: (lock) => (lock.state === 'held' ? lock.token : '–'), isNumber: true },
+  { title: 'Waiting', cell: ({ waiting = 0 }) => waiting, isNumber: true },
+  { title: 'Next', cell: ({ waiters = [] }) => waiters[0]?.owner ?? '–' },
 ];
 
 export function LocksView({ route }: { readonly route: Route }): JSX.Element {
