@@ -5,7 +5,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { findObject, RESULT_BYTES_MAX } from './item-result.ts';
 import { LastLine, type Line } from './last-line.ts';
-import { LineTail } from './line-tail.ts';
 import type { OutputBuffer } from './output-buffer.ts';
 
 export interface CommandSetup {
@@ -13,8 +12,6 @@ export interface CommandSetup {
   readonly env: NodeJS.ProcessEnv;
   readonly input: string;
   readonly output: Readonly<Record<'stdout' | 'stderr', Pick<OutputBuffer, 'write'>>>;
-  /** How much of the end of stderr to keep. */
-  readonly stderrBytes: number;
   readonly clock: Clock;
 }
 
@@ -28,16 +25,14 @@ export class CommandProcess {
   readonly #closed: Promise<unknown>;
   readonly #clock: Clock;
   readonly #stdout = new LastLine(RESULT_BYTES_MAX);
-  readonly #stderr: LineTail;
   #hasExited = false;
 
-  constructor({ words, env, input, output, stderrBytes, clock }: CommandSetup) {
+  constructor({ words, env, input, output, clock }: CommandSetup) {
     const [program = '', ...rest] = words;
     // A session of its own keeps Ctrl-C and the hangup of a terminal from reaching the command.
     const child = spawn(program, rest, { env, detached: true, stdio: ['pipe', 'pipe', 'pipe'] });
     this.#child = child;
     this.#clock = clock;
-    this.#stderr = new LineTail(stderrBytes);
     this.#closed = new Promise((resolve) => child.once('close', resolve));
     this.exited = new Promise((resolve) => {
       child.once('error', (error) => resolve(`the command does not start: ${error.message}`));
@@ -45,8 +40,9 @@ export class CommandProcess {
     });
     // The command need not read its input.
     child.stdin.on('error', () => undefined).end(input);
-    this.#forward(child.stdout, this.#stdout, output.stdout);
-    this.#forward(child.stderr, this.#stderr, output.stderr);
+    child.stdout.on('data', (chunk: Buffer) => this.#stdout.add(chunk));
+    this.#forward(child.stdout, output.stdout);
+    this.#forward(child.stderr, output.stderr);
   }
 
   /** Undefined if the command did not start. */
@@ -56,10 +52,6 @@ export class CommandProcess {
 
   get outputs(): readonly Readable[] {
     return [this.#child.stdout, this.#child.stderr];
-  }
-
-  get stderr(): string {
-    return this.#stderr.bytes.toString();
   }
 
   /**
@@ -91,10 +83,9 @@ export class CommandProcess {
     cancel?.();
   }
 
-  #forward(from: Readable, kept: Pick<LineTail, 'add'>, to: Pick<OutputBuffer, 'write'>): void {
+  #forward(from: Readable, to: Pick<OutputBuffer, 'write'>): void {
     from.on('error', () => undefined);
     from.on('data', (chunk: Buffer) => {
-      kept.add(chunk);
       const caughtUp = to.write(chunk);
       if (caughtUp === undefined || this.#hasExited) return;
       from.pause();

@@ -1,5 +1,5 @@
 /** Declares `quorate worker`, `quorate agent` and `quorate check`. */
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import {
   schemaParser,
   parseNames,
@@ -18,6 +18,7 @@ import {
   tokenOption,
   urlOption,
 } from '../terminal/declare.ts';
+import { parseSize } from '../../base/quantities.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { addResourceOptions } from './resources.ts';
 import { startWorker, type WorkerOptions } from './worker.ts';
@@ -30,7 +31,10 @@ The command gets the item as JSON on stdin, and its id, type, queue, attempt and
 QUORATE_WORK_TYPE, QUORATE_WORK_QUEUE, QUORATE_WORK_ATTEMPT and QUORATE_WORK_TOKEN. If it exits with 0, the item is
 completed. Its result is what it wrote to the file QUORATE_RESULT_FILE, or else the last line of stdout. Otherwise the
 item fails, and is tried again while attempts are left. SIGTERM tells all processes of the command to stop: the item
-was cancelled, its time-out passed, its lease was lost, the command has exited, or the worker is stopping.`;
+was cancelled, its time-out passed, its lease was lost, the command has exited, or the worker is stopping.
+
+\`quorate work logs\` shows what the command prints. To report progress, it writes a line such as "40% epoch 4" to the
+file QUORATE_PROGRESS_FILE.`;
 
 export function addWorkerCommand(
   program: Command,
@@ -60,7 +64,7 @@ export function addWorkerCommand(
     .addOption(duration('--grace <duration>', 'time between SIGTERM and SIGKILL for a command', 10))
     .option(
       '--state-dir <directory>',
-      'where results wait until they are handed in (default: $STATE_DIRECTORY, else $XDG_STATE_HOME/quorate or ~/.local/state/quorate)',
+      'where output is kept, and results wait until they are handed in (default: $STATE_DIRECTORY, else $XDG_STATE_HOME/quorate or ~/.local/state/quorate)',
     )
     .addHelpText('after', WORKER_HELP)
     .addHelpText(
@@ -70,12 +74,35 @@ export function addWorkerCommand(
         'quorate worker --gpu 8xH100 --slots 8 --capabilities cuda12 -- ./run.sh --fast',
       ),
     );
-  worker.addOption(urlOption(invocation)).addOption(tokenOption(invocation));
+  addOutputOptions(worker).addOption(urlOption(invocation)).addOption(tokenOption(invocation));
   addGossipOptions(worker);
   worker.action(() => {
     const words = worker.processedArgs[0] as readonly string[];
     return ends(startWorker(invocation, worker.opts<WorkerOptions>(), words));
   });
+}
+
+function addOutputOptions(worker: Command): Command {
+  const limit = new Option(
+    '--output-limit <size>',
+    'output to keep of one attempt; beyond it, the middle is cut',
+  );
+  const total = new Option(
+    '--output-total <size>',
+    'output to keep in all; the oldest goes first; 0 keeps none',
+  );
+  const age = new Option('--output-age <duration>', 'how long output is kept');
+  const parseTotal = (text: string): number => (parseSize(text) === 0 ? 0 : parseOutputSize(text));
+  return worker
+    .addOption(limit.argParser(parseOutputSize).default(32 * 2 ** 20, '32MiB'))
+    .addOption(total.argParser(parseTotal).default(2 ** 30, '1GiB'))
+    .addOption(age.argParser(parseSeconds).default(7 * 86_400, '7d'));
+}
+
+function parseOutputSize(text: string): number {
+  const bytes = Number(parseSize(text));
+  if (bytes >= 64 * 1024) return bytes;
+  throw new InvalidArgumentError('write a size of at least 64KiB, like 32MiB or 1GiB.');
 }
 
 function duration(flags: string, description: string, byDefault: number): Option {

@@ -9,6 +9,7 @@
  * ```
  */
 import { mkdtemp, rm } from 'node:fs/promises';
+import { devNull } from 'node:os';
 import { join } from 'node:path';
 import {
   type ClaimedWork,
@@ -20,10 +21,13 @@ import { pauseUnlessAborted } from '../../client/deadlines.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { escapeControls } from '../terminal/text.ts';
 import { CommandProcess } from './command-process.ts';
+import { ItemOutput } from './item-output.ts';
 import { readResultFile, type Result, resultOfLine, resultOfText } from './item-result.ts';
 import type { Line } from './last-line.ts';
+import type { OutputStore } from './output-store.ts';
 import { ProcessFamily, type ProcessHost } from './process-family.ts';
 import { MARK_VARIABLE, type Marker } from './process-mark.ts';
+import { watchProgress } from './progress-file.ts';
 import type { Redactor } from './secrets.ts';
 import type { Watchdog } from './watchdog.ts';
 import type { WorkerOutput } from './worker-output.ts';
@@ -33,19 +37,18 @@ export interface ItemCommand {
   readonly env: NodeJS.ProcessEnv;
   readonly variablesFor: (gpus: readonly number[]) => NodeJS.ProcessEnv;
   readonly graceMs: Milliseconds;
-  /** Candidate parents for the folder of the result file. The worker uses the first writable one. */
+  /** Candidate parents for the folder of the result and progress files. The worker uses the first writable one. */
   readonly temporaryFolders: readonly string[];
   readonly output: Omit<WorkerOutput, 'close'>;
+  readonly store: Pick<OutputStore, 'open'>;
   readonly redactor: Redactor;
   readonly host: ProcessHost;
   readonly marker: Marker;
   readonly watchdog: Pick<Watchdog, 'watch' | 'markExited' | 'forget' | 'signalled'>;
 }
 
-type ItemContext = Pick<WorkContext, 'signal' | 'draining' | 'gpus' | 'markFinished'>;
+type ItemContext = Pick<WorkContext, 'signal' | 'draining' | 'gpus' | 'markFinished' | 'progress'>;
 
-/** Bytes of stderr to keep. The service accepts error messages of up to 4096 characters. */
-const ERROR_BYTES_MAX = 3_000;
 /** The endings of a command that did not catch SIGTERM, SIGINT or SIGHUP, or of a shell that reports this. */
 const TERMINATED = /^(?:ended by SIG(?:TERM|INT|HUP)|exit code (?:143|130|129))$/;
 /** How long after the exit of a command a signal to the worker counts as the same stop. */
@@ -64,12 +67,19 @@ export async function runItem(
   item: ClaimedWork,
   context: ItemContext,
 ): Promise<Result> {
+  const output = new ItemOutput({
+    ...command,
+    work_id: item.work_id,
+    writer: command.store.open(item),
+    clock: command.host.clock,
+  });
   const folder = await makeFolder(command.temporaryFolders);
   const mark = command.marker.next();
   try {
     context.signal.throwIfAborted();
-    return await new ItemRun({ command, item, context, mark, folder }).finish();
+    return await new ItemRun({ command, item, context, mark, folder, output }).finish();
   } finally {
+    output.close();
     if (folder !== undefined) await rm(folder, { recursive: true }).catch(() => undefined);
     command.watchdog.forget(mark);
   }
@@ -86,25 +96,27 @@ interface ItemSetup {
   readonly context: ItemContext;
   readonly mark: string;
   readonly folder: string | undefined;
+  readonly output: ItemOutput;
 }
 
 class ItemRun {
   readonly #setup: ItemSetup;
   readonly #resultFile: string | undefined;
+  readonly #progressFile: string | undefined;
   readonly #process: CommandProcess;
   readonly #family: ProcessFamily;
   #stopping: Promise<void> | undefined;
 
   constructor(setup: ItemSetup) {
-    const { command, item, mark, folder } = setup;
+    const { command, item, mark, folder, output } = setup;
     this.#setup = setup;
     this.#resultFile = folder === undefined ? undefined : join(folder, 'result.json');
+    this.#progressFile = folder === undefined ? undefined : join(folder, 'progress');
     this.#process = new CommandProcess({
       words: command.marker.wrap(mark, command.words),
       env: this.#environment(),
       input: `${JSON.stringify(item)}\n`,
-      output: command.output,
-      stderrBytes: ERROR_BYTES_MAX + command.redactor.margin,
+      output,
       clock: command.host.clock,
     });
     const { pid, outputs } = this.#process;
@@ -113,18 +125,17 @@ class ItemRun {
   }
 
   async finish(): Promise<Result> {
-    const { command } = this.#setup;
+    const { command, output } = this.#setup;
     const startedAt = command.host.clock.monotonic();
     const ending = await this.#waitForExit();
     const [line, isInterrupted] = await Promise.all([
       this.#process.readLastLine(),
       this.#isInterrupted(ending, command.host.clock.monotonic() - startedAt),
     ]);
-    const { stderr } = this.#process;
+    const reason = output.readError();
     await this.#removeLeftovers(ending, isInterrupted);
     if (isInterrupted) throw new WorkStopped('draining', 'this worker is stopping');
     if (ending === undefined) return this.#readResult(line);
-    const reason = command.redactor.redactTail(stderr, ERROR_BYTES_MAX).trim();
     throw new WorkFailure(`${ending}\n${reason}`.trim());
   }
 
@@ -149,6 +160,8 @@ class ItemRun {
       QUORATE_WORK_ATTEMPT: String(item.attempt),
       QUORATE_WORK_TOKEN: String(item.token),
       QUORATE_RESULT_FILE: this.#resultFile,
+      // A command that writes to the variable must not fail for want of a folder.
+      QUORATE_PROGRESS_FILE: this.#progressFile ?? devNull,
       [MARK_VARIABLE]: mark,
       ...command.variablesFor(context.gpus),
     };
@@ -159,12 +172,24 @@ class ItemRun {
     const exited = new AbortController();
     context.signal.addEventListener('abort', () => void this.#stop(), { signal: exited.signal });
     if (!command.marker.usesLimit) void this.#track(exited.signal);
+    this.#watchProgress(exited.signal);
     const ending = await this.#process.exited;
     exited.abort();
     // A lost lease or the end of a drain must not discard the result while output and leftovers are awaited.
     if (ending === undefined) context.markFinished?.();
     command.watchdog.markExited(mark);
     return ending;
+  }
+
+  #watchProgress(exited: AbortSignal): void {
+    const { command, context } = this.#setup;
+    const parts = {
+      clock: command.host.clock,
+      redactor: command.redactor,
+      report: context.progress,
+    };
+    if (this.#progressFile !== undefined)
+      void watchProgress({ path: this.#progressFile, ...parts }, exited);
   }
 
   /** Records descendants while their parents live, so that they are found later even without a mark. */

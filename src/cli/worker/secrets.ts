@@ -57,6 +57,15 @@ export class Redactor {
     );
   }
 
+  /** Returns the length of the longest end of `text` with which a secret begins. */
+  openSecretLength(text: string): number {
+    for (let length = Math.min(text.length, this.margin); length > 0; length--) {
+      const end = text.slice(-length);
+      if (this.#secrets.some((secret) => secret.startsWith(end))) return length;
+    }
+    return 0;
+  }
+
   /**
    * Returns the last `bytes` bytes of the redacted text. If the text is itself a tail, it needs `margin` more bytes, so
    * that a secret that was cut in two is discarded.

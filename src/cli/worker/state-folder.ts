@@ -22,7 +22,15 @@ function findHome(): string {
   }
 }
 
-/** The name is escaped, so that it is always a single path segment. */
 export function resultsFolder(state: string, node_id: string): string {
-  return join(state, 'results', encodeURIComponent(node_id).replace(/^\./, '%2E'));
+  return join(state, 'results', segmentOf(node_id));
+}
+
+export function outputFolder(state: string, node_id: string): string {
+  return join(state, 'output', segmentOf(node_id));
+}
+
+/** Escapes a name, so that it is always a single path segment. */
+function segmentOf(node_id: string): string {
+  return encodeURIComponent(node_id).replace(/^\./, '%2E');
 }

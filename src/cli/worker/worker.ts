@@ -23,13 +23,14 @@ import { wrapClientError } from './client-error.ts';
 import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
 import { type ItemCommand, runItem } from './item-process.ts';
 import { HeartbeatLoop } from './heartbeat-loop.ts';
+import { OutputStore } from './output-store.ts';
 import { killProcess } from './process-family.ts';
 import { Marker } from './process-mark.ts';
 import { openProcessTable, readOwnStart } from './process-table.ts';
 import { acquireResources, type ResourceFlags, type Resources } from './resources.ts';
 import { Redactor, withoutNodeSecrets } from './secrets.ts';
 import { onTerminateOrHangUp } from './signals.ts';
-import { resultsFolder, stateFolder } from './state-folder.ts';
+import { outputFolder, resultsFolder, stateFolder } from './state-folder.ts';
 import { Watchdog } from './watchdog.ts';
 import { openOutput, type WorkerOutput } from './worker-output.ts';
 
@@ -39,11 +40,15 @@ export interface WorkerOptions extends ConnectionFlags, GossipFlags, ResourceFla
   readonly type?: string[];
   readonly capabilities?: string[];
   readonly slots: number;
-  /** `lease`, `drain` and `grace` are in seconds. */
+  /** `lease`, `drain`, `grace` and `outputAge` are in seconds. */
   readonly lease?: number;
   readonly drain: number;
   readonly grace: number;
   readonly stateDir?: string;
+  readonly outputAge: number;
+  /** In bytes. */
+  readonly outputLimit: number;
+  readonly outputTotal: number;
 }
 
 type Tell = WorkerOutput['tell'];
@@ -86,29 +91,46 @@ async function work(setup: WorkerSetup, resources: Resources): Promise<void> {
   const { options, client, output } = setup;
   const command = await prepareCommand(setup, resources);
   const heartbeats = startHeartbeats(client, output.tell, options, resources);
+  const store = openStore(setup, heartbeats.name);
   const run: WorkHandler = async (item, context) => {
     // The claim may have been waiting since before the name was refused.
     if (heartbeats.isNameRefused())
       throw new WorkStopped('draining', 'another machine has the name of this worker');
-    return runItem(command, item, context);
+    return runItem({ ...command, store }, item, context);
   };
   try {
     await client.work(filterOf(options, resources), run, {
       ...workOptions(options, output.tell),
       resultsDir: resultsFolder(stateFolder(options.stateDir, setup.env), heartbeats.name),
       process: heartbeats.process,
+      readOutput: (read, signal) => store.read(read, signal),
     });
   } finally {
     await command.watchdog.close();
     await heartbeats.stop();
+    await store.close();
   }
+}
+
+function openStore({ options, env, output }: WorkerSetup, node_id: string): OutputStore {
+  const store = new OutputStore({
+    folder: outputFolder(stateFolder(options.stateDir, env), node_id),
+    attemptBytes: options.outputLimit,
+    totalBytes: options.outputTotal,
+    ageMs: options.outputAge * 1000,
+    slots: options.slots,
+    clock: realClock,
+    warn: (detail) => output.tell(lineOf({ kind: 'warning', detail })),
+  });
+  void store.keepSweeping();
+  return store;
 }
 
 /** Starts the watchdog, and gathers what every item needs. */
 async function prepareCommand(
   { words, options, env, output }: WorkerSetup,
   { variablesFor, holdFor }: Resources,
-): Promise<ItemCommand & { readonly watchdog: Watchdog }> {
+): Promise<Omit<ItemCommand, 'store'> & { readonly watchdog: Watchdog }> {
   const [clock, since, graceMs] = [realClock, readOwnStart(), options.grace * 1000];
   const marker = await Marker.probe();
   const { prefix } = marker;
@@ -193,10 +215,12 @@ function workOptions({ as, slots, lease, drain }: WorkerOptions, tell: Tell): Wo
   };
 }
 
-/** Formats a worker event, such as `w1 failed: exit code 1`. */
+/** Formats a worker event, such as `w1 failed: exit code 1`. The middle of an error was already printed as output. */
 function lineOf({ kind, work_id = 'quorate', detail = '' }: WorkEvent): string {
   const line = `${work_id} ${kind}`;
-  return detail === '' ? line : `${line}: ${escapeControls(detail)}`;
+  const [first, ...others] = detail.split('\n') as [string, ...string[]];
+  const parts = kind === 'failed' ? [first, ...others.slice(-1)] : [detail];
+  return [line, ...parts.filter(Boolean).map(escapeControls)].join(': ');
 }
 
 function filterOf({ queue, type, capabilities }: WorkerOptions, { filter }: Resources): WorkFilter {

@@ -9,7 +9,7 @@ import { Marker } from '../../../src/cli/worker/process-mark.ts';
 import { openProcessTable, readOwnStart } from '../../../src/cli/worker/process-table.ts';
 import { Redactor } from '../../../src/cli/worker/secrets.ts';
 import { openOutput } from '../../../src/cli/worker/worker-output.ts';
-import type { ClaimedWork } from '../../../src/client/client.ts';
+import type { ClaimedWork, WorkContext } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { isRunning } from '../../support/processes/is-running.ts';
@@ -38,11 +38,12 @@ interface Surroundings extends Partial<ItemCommand> {
   readonly folder?: string;
   readonly isStalled?: boolean;
   readonly markFinished?: () => void;
+  readonly progress?: WorkContext['progress'];
 }
 
 async function run(script: string, surroundings: Surroundings = {}) {
   const { signal = NEVER, draining = NEVER, signalled = NEVER, gpus = [] } = surroundings;
-  const { markFinished = () => undefined } = surroundings;
+  const { markFinished = () => undefined, progress = () => undefined } = surroundings;
   const seen = { printed: '', told: '' };
   const reader = (name: keyof typeof seen): Writable =>
     new Writable({
@@ -58,13 +59,14 @@ async function run(script: string, surroundings: Surroundings = {}) {
     graceMs: 200,
     temporaryFolders: [await temporaryFolder()],
     output: openOutput({ stdout: reader('printed'), stderr: reader('told') }, realClock),
+    store: { open: () => undefined },
     redactor: new Redactor({}, TOKEN),
     host: HOST,
     marker: MARKER,
     watchdog: { watch() {}, markExited() {}, forget() {}, signalled },
     ...surroundings,
   };
-  const result = await runItem(command, ITEM, { signal, draining, gpus, markFinished });
+  const result = await runItem(command, ITEM, { signal, draining, gpus, markFinished, progress });
   return { result, ...seen };
 }
 
@@ -76,7 +78,7 @@ describe('the result of a command', () => {
   it('is the JSON in its last line, and all that it prints is shown', async () => {
     const { result, printed } = await run(`echo step 1; echo '{"loss": 0.12}'; echo`);
     expect(result).toEqual({ loss: 0.12 });
-    expect(printed).toBe('step 1\n{"loss": 0.12}\n\n');
+    expect(printed).toBe('w1 | step 1\nw1 | {"loss": 0.12}\nw1 | \n');
   });
 
   it('wraps other text as output', async () => {
@@ -163,7 +165,7 @@ describe('a command', () => {
 
   it('fails without the part of a token at which stderr is cut', async () => {
     const running = run('printf "$QUORATE_TOKEN%02990d" 0 >&2; exit 1');
-    await expect(running).rejects.toThrow(/^exit code 1\n\*{10}0{2990}$/);
+    await expect(running).rejects.toThrow(/^exit code 1\n\*{9}0{2990}$/);
   });
 
   it.each(['kill $$', 'exit 143', 'exit 1'])('costs no attempt by `%s` in a drain', async (end) => {
