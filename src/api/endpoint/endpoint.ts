@@ -10,6 +10,7 @@ import type { AppliedIndexWaiter } from '../state/applied-index.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { LiveWork } from '../state/live-work.ts';
 import type { ParkedClaims } from '../state/parked-claims.ts';
+import type { ParkedLocks } from '../state/parked-locks.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import type { JsonRead } from '../../base/json.ts';
 import type { Problem, ProblemCode } from '../wire/problem.ts';
@@ -61,6 +62,7 @@ export interface RequestContext {
   readonly applied: (group: Group) => AppliedIndexWaiter;
   readonly claims: ParkedClaims;
   readonly live: LiveWork;
+  readonly locks: ParkedLocks;
   readonly metrics: Metrics;
   readonly access: Access;
   /** The caller that access control admitted. */

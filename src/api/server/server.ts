@@ -20,6 +20,7 @@ import type { ErrorLog, Problem } from '../wire/problem.ts';
 import { Metrics } from '../metrics/metrics.ts';
 import { LiveWork } from '../state/live-work.ts';
 import { ParkedClaims } from '../state/parked-claims.ts';
+import { ParkedLocks } from '../state/parked-locks.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import {
   NOT_AN_UPGRADE,
@@ -167,11 +168,13 @@ function createServerContext(
   const waiting = new WeakMap<Group, AppliedIndexWaiter>();
   const claims = new ParkedClaims(node.main, node.clock, contacts.of(node.main));
   const live = new LiveWork(node);
+  const locks = new ParkedLocks(node.main, node.clock, contacts.of(node.main));
   server.server.once('listening', () => contacts.start());
   server.addHook('preClose', (done) => {
     contacts.stop();
     claims.stop();
     live.stop();
+    locks.stop();
     for (const group of node.groups()) waiting.get(group)?.stop();
     done();
   });
@@ -179,6 +182,7 @@ function createServerContext(
     ...parts,
     claims,
     live,
+    locks,
     applied: (group) => {
       const applied =
         waiting.get(group) ?? new AppliedIndexWaiter(group, node.clock, contacts.of(group));

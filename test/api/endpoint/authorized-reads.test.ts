@@ -8,6 +8,7 @@ import { AppliedIndexWaiter } from '../../../src/api/state/applied-index.ts';
 import { Metrics } from '../../../src/api/metrics/metrics.ts';
 import { LiveWork } from '../../../src/api/state/live-work.ts';
 import { ParkedClaims } from '../../../src/api/state/parked-claims.ts';
+import { ParkedLocks } from '../../../src/api/state/parked-locks.ts';
 import { ok, type ServerContext } from '../../../src/api/endpoint/endpoint.ts';
 import { query } from '../../../src/api/endpoint/query.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
@@ -24,6 +25,7 @@ beforeAll(async () => {
     applied: (group) => new AppliedIndexWaiter(group, realClock),
     claims: new ParkedClaims(node.group, realClock),
     live: new LiveWork(node.node),
+    locks: new ParkedLocks(node.group, realClock),
     metrics: new Metrics(node.node),
     access: LOCAL_ACCESS,
   };
