@@ -1,4 +1,4 @@
-/** Client methods for locks, job assignments, groups and the log. Each method sends one command or one read. */
+/** Client methods for job assignments, groups and the log. Each method sends one command or one read. */
 import {
   type Calls,
   type ListOptions,
@@ -14,71 +14,12 @@ import type {
   Group,
   GroupSummary,
   SealedGroup,
-  Lock,
   LogEntry,
   LogRange,
   LogStats,
   Page,
   Written,
 } from './types.ts';
-
-interface Acquisition {
-  readonly owner: string;
-  readonly ttl_seconds?: number;
-  /** How long the lock stays unavailable after its lease expires. */
-  readonly lock_delay_seconds?: number;
-}
-
-/** The owner and fencing token of a held lock. */
-export interface HeldLock {
-  readonly owner: string;
-  readonly token: number;
-}
-
-export class LockCalls {
-  readonly #calls: Calls;
-
-  constructor(calls: Calls) {
-    this.#calls = calls;
-  }
-
-  /**
-   * Acquires a free lock. The response contains the fencing token.
-   * @throws QuorateError `already-claimed` if the lock is held.
-   */
-  async acquire(
-    name: string,
-    acquisition: Acquisition,
-    options?: WriteOptions,
-  ): Promise<Written & HeldLock> {
-    const written = await this.#calls.command('PUT', path`/v1/locks/${name}`, acquisition, options);
-    // Acquiring a lock always grants a token.
-    return { ...written, owner: acquisition.owner, token: written.token as number };
-  }
-
-  /** Restarts the lease. */
-  renew(name: string, { owner, token }: HeldLock, options?: WriteOptions): Promise<Written> {
-    return this.#calls.command('POST', path`/v1/locks/${name}/renew`, { owner, token }, options);
-  }
-
-  release(name: string, { owner, token }: HeldLock, options?: WriteOptions): Promise<Written> {
-    return this.#calls.command('DELETE', path`/v1/locks/${name}`, { owner, token }, options);
-  }
-
-  /** Returns the lock, or undefined if it is free. */
-  get(name: string, options?: ReadOptions): Promise<Lock | undefined> {
-    return this.#calls.find(path`/v1/locks/${name}`, options);
-  }
-
-  list(which: { readonly owner?: string } = {}, options?: ListOptions): Promise<Page<Lock>> {
-    return this.#calls.page('/v1/locks', which, options);
-  }
-
-  /** Iterates over the locks on all pages. */
-  each(which: { readonly owner?: string } = {}, options?: ListOptions): AsyncGenerator<Lock> {
-    return this.#calls.each('/v1/locks', which, options);
-  }
-}
 
 interface Job {
   readonly job_id: string;

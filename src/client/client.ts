@@ -14,7 +14,8 @@ import type { Milliseconds } from '../base/time.ts';
 import type { SubjectKind } from '../base/subject.ts';
 import type { Story } from '../projections/why/story.ts';
 import { Addresses } from './addresses.ts';
-import { AssignmentCalls, GroupCalls, LockCalls, LogCalls } from './area-calls.ts';
+import { AssignmentCalls, GroupCalls, LogCalls } from './area-calls.ts';
+import { LockCalls } from './lock-calls.ts';
 import type { WorkFilter } from './capacity.ts';
 import { Calls, type ListOptions, type WriteOptions } from './calls.ts';
 import { createChannel } from './channel.ts';
@@ -118,7 +119,7 @@ export class Client {
     this.#calls = new Calls(this.#requests);
     this.work = this.#workWith(new WorkCalls(this.#calls, environment.newKey));
     this.queues = new QueueCalls(this.#calls);
-    this.locks = new LockCalls(this.#calls);
+    this.locks = new LockCalls(this.#calls, environment.clock);
     this.assignments = new AssignmentCalls(this.#calls);
     this.jobs = new JobCalls(this.#calls);
     this.groups = new GroupCalls(this.#calls);
@@ -252,7 +253,8 @@ export type { Story, StoryStep } from '../projections/why/story.ts';
 export type { StoryRange } from './why-calls.ts';
 export type { Measuring } from './measuring.ts';
 export type { SubscribeOptions } from './subscription.ts';
-export type { HeldJob, HeldLock } from './area-calls.ts';
+export type { HeldJob } from './area-calls.ts';
+export type { HeldLock } from './lock-calls.ts';
 export type { ClaimRequest, Failure, HeldWork } from './work-calls.ts';
 export type {
   Assignment,
