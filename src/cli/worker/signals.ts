@@ -18,9 +18,8 @@ export function onTerminate(task: () => void): () => void {
  * send SIGHUP twice, so SIGHUP never counts as a second request.
  */
 export function onTerminateOrHangUp(task: () => void): () => void {
-  const terminals = [0, 1, 2].filter((fd) => isatty(fd));
-  if (terminals.length > 0) process.once('exit', () => closeHungUp(terminals));
-  let ignoresHangUp = terminals.length === 0 && isStdoutFile();
+  closeHungUpAtExit();
+  let ignoresHangUp = runsLikeNohup();
   const terminate = (): void => {
     ignoresHangUp = true;
     task();
@@ -38,12 +37,20 @@ export function onTerminateOrHangUp(task: () => void): () => void {
  * `nohup` leaves a process with no terminal, and with stdout in a file. Node resets ignored signals when it starts, so
  * the ignored SIGHUP itself cannot be seen.
  */
-function isStdoutFile(): boolean {
+export function runsLikeNohup(): boolean {
   const stdout = fstatSync(1);
-  return !stdout.isFIFO() && !stdout.isSocket();
+  return findTerminals().length === 0 && !stdout.isFIFO() && !stdout.isSocket();
 }
 
 /** Node 20 crashes at exit if it cannot restore the settings of a terminal. It skips descriptors that are closed. */
-function closeHungUp(terminals: readonly number[]): void {
-  for (const fd of terminals) if (!isatty(fd)) closeSync(fd);
+export function closeHungUpAtExit(): void {
+  const terminals = findTerminals();
+  if (terminals.length === 0) return;
+  process.once('exit', () => {
+    for (const fd of terminals) if (!isatty(fd)) closeSync(fd);
+  });
+}
+
+function findTerminals(): readonly number[] {
+  return [0, 1, 2].filter((fd) => isatty(fd));
 }
