@@ -25,9 +25,12 @@ import { TRAINING } from '../routes/training.ts';
 import { WEBHOOKS } from '../routes/webhooks.ts';
 import { WHY } from '../routes/why.ts';
 import { WORK } from '../routes/work.ts';
+import { WORK_OUTPUT } from '../routes/work-output.ts';
+import { WORKER_REPORTS } from '../routes/worker-reports.ts';
 
 const OWN_ENDPOINTS: readonly Endpoint[] = [
   ...WORK,
+  WORK_OUTPUT,
   ...QUEUES,
   ...ASSIGNMENTS,
   ...JOBS,
@@ -44,6 +47,7 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
   ...SNAPSHOT,
   ...RAFT,
   ...NODES,
+  ...WORKER_REPORTS,
   ...UPGRADE,
   ...SERVICE,
   ...SESSION_ENDPOINTS,

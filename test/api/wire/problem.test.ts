@@ -176,6 +176,13 @@ const WAYS: Partial<Record<ProblemCode, Way>> = {
       return ask.get('/v1/work/w?at=1&timeout=1ms').finally(() => goOn());
     },
   },
+  'output-unavailable': {
+    ask: async (ask) => {
+      await work(ask, 'w');
+      await claim(ask, 'w');
+      return ask.get('/v1/work/w/output');
+    },
+  },
   'past-unavailable': {
     changes: { served: { past: undefined } },
     ask: (ask) => ask.get('/v1/work?at=1'),
