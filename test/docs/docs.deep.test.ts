@@ -38,6 +38,7 @@ const OF_PROGRAMS = [
   'training',
   'past',
   'proofs',
+  'recipes',
   'worker',
 ].map((name) => `docs/${name}.md`);
 
