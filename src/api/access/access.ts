@@ -18,13 +18,14 @@ import { problem, type Problem } from '../wire/problem.ts';
 import { checkLocalHost, type HostCheck } from './host.ts';
 import { beyondMachine } from './machine-rights.ts';
 import { type Audience, type Caller, LOCAL_CALLER, permits } from './roles.ts';
-import { Sessions } from './sessions.ts';
+import { type CookieScope, Sessions } from './sessions.ts';
 import { type Credential, type KnownCredential, TokenTable } from './tokens.ts';
 import { AuthThrottle } from './auth-throttle.ts';
 
 /** The parts of a request that access control reads. */
 export interface AccessRequest {
-  readonly headers: Pick<IncomingHttpHeaders, 'host' | 'origin' | 'authorization' | 'cookie'>;
+  readonly headers: Pick<IncomingHttpHeaders, 'host' | 'origin' | 'authorization' | 'cookie'> &
+    Partial<Pick<IncomingHttpHeaders, 'x-forwarded-prefix'>>;
   /** The client's IP address. */
   readonly address: string;
 }
@@ -128,12 +129,12 @@ export class TokenAccess implements Access {
     if (found.kind === 'refused') return found;
     const { node } = found.caller;
     if (node !== undefined) return rejectAdmission(beyondMachine(node, 'sign in to the dashboard'));
-    const cookie = this.#sessions.begin(String(found.caller.mark), isSecure(headers));
+    const cookie = this.#sessions.begin(String(found.caller.mark), scopeOf(headers));
     return { kind: 'signed-in', caller: found.caller, cookie };
   }
 
   signOut({ headers }: AccessRequest): string {
-    return this.#sessions.end(headers.cookie, isSecure(headers));
+    return this.#sessions.end(headers.cookie, scopeOf(headers));
   }
 
   /** Identifies a caller that sent no Authorization header, by its session cookie or as anonymous. */
@@ -183,11 +184,19 @@ function rateLimitProblem(wait: number): Problem {
   return problem('rate-limited', detail, { retry_after_seconds: seconds });
 }
 
+/** A path without the characters that would end the attribute of a cookie. */
+const PREFIX = /^\/[\x21-\x3a\x3c-\x7e]{0,255}$/;
+
 /**
- * Reports whether the browser uses HTTPS, to this node or to a proxy. Browsers return Secure cookies only over HTTPS.
+ * Browsers return Secure cookies only over HTTPS, to this node or to a proxy. Below a sub-path of a proxy, the cookie
+ * must neither reach the other programs of that host nor replace the cookie of another cluster.
  */
-function isSecure({ origin = '' }: AccessRequest['headers']): boolean {
-  return origin.startsWith('https:');
+function scopeOf({
+  origin = '',
+  'x-forwarded-prefix': prefix,
+}: AccessRequest['headers']): CookieScope {
+  const path = PREFIX.test(String(prefix)) ? String(prefix).replace(/\/?$/, '/') : '/';
+  return { isSecure: origin.startsWith('https:'), path };
 }
 
 /** Returns a 401 or 403 problem unless the caller belongs to the audience of an endpoint. */

@@ -25,6 +25,12 @@ interface SessionsOptions {
   readonly nonce: () => string;
 }
 
+/** Where the browser sends a cookie. */
+export interface CookieScope {
+  readonly isSecure: boolean;
+  readonly path: string;
+}
+
 export class Sessions {
   readonly #options: SessionsOptions;
   readonly #ended = new LruMap<true>(ENDED_MAX);
@@ -34,10 +40,10 @@ export class Sessions {
   }
 
   /** Starts a session and returns its Set-Cookie header. */
-  begin(mark: string, isSecure: boolean): string {
+  begin(mark: string, scope: CookieScope): string {
     const end = Math.floor(this.#options.clock.now() / 1000) + SESSION_SECONDS;
     const text = `${mark}.${end}.${this.#options.nonce()}`;
-    return cookie(`${text}.${this.#sign(text)}`, SESSION_SECONDS, isSecure);
+    return cookie(`${text}.${this.#sign(text)}`, SESSION_SECONDS, scope);
   }
 
   /** Returns the token mark from a Cookie header, or undefined if the header has no valid session. */
@@ -48,10 +54,10 @@ export class Sessions {
   }
 
   /** Ends a session and returns the Set-Cookie header that clears the cookie. */
-  end(header: string | undefined, isSecure: boolean): string {
+  end(header: string | undefined, scope: CookieScope): string {
     // Record only valid cookies. Otherwise any client could flood the set and evict real entries.
     if (this.markIn(header) !== undefined) this.#ended.set(valueIn(header), true);
-    return cookie('', 0, isSecure);
+    return cookie('', 0, scope);
   }
 
   #isValid(value: string, parts: Readonly<Record<string, string>>): boolean {
@@ -73,7 +79,7 @@ function valueIn(header = ''): string {
   return own === undefined ? '' : own.slice(COOKIE.length + 1);
 }
 
-function cookie(value: string, seconds: number, isSecure: boolean): string {
+function cookie(value: string, seconds: number, { isSecure, path }: CookieScope): string {
   const secure = isSecure ? '; Secure' : '';
-  return `${COOKIE}=${value}; Path=/; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secure}`;
+  return `${COOKIE}=${value}; Path=${path}; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secure}`;
 }

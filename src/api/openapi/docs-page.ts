@@ -160,7 +160,7 @@ export function renderDocsPage(description: OpenApiDocument, version: string): s
 <meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="data:,">
 <style>${STYLE}</style></head><body>
 <header><h1>Quorate ${escapeHtml(version)}: API</h1>
-<p>The same as <a href="/openapi.json">OpenAPI 3.1</a>, for generators. Back to the <a href="/">dashboard</a>.</p>
+<p>The same as <a href="openapi.json">OpenAPI 3.1</a>, for generators. Back to the <a href="./">dashboard</a>.</p>
 <nav aria-label="Areas"><ul>${links.join('')}</ul></nav>
 <div class="tools"><label>Find an operation<input id="find" type="search" placeholder="claim work"></label>
 <label>Token, if this node asks for one<input id="token" type="password" autocomplete="off"></label></div></header>

@@ -11,9 +11,16 @@ import { problem } from '../wire/problem.ts';
 /** The directory of the built assets. It is the same whether this file runs compiled or from source. */
 const ASSETS = join(import.meta.dirname.replace(`${sep}src${sep}`, `${sep}dist${sep}`), 'assets');
 
+/**
+ * All addresses in the page are relative, so that it works below any path of a proxy. They resolve only if that path
+ * ends in a slash, which the node cannot see. So this script adds the slash, and loads the files only after that.
+ */
+const LOADER = `if (location.pathname.endsWith('/')) document.head.append(document.importNode(document.querySelector('template').content, true));
+else location.replace(location.origin + location.pathname + '/' + location.search + location.hash);`;
+const LOADER_HASH = createHash('sha256').update(LOADER).digest('base64');
+
 const SECURITY = {
-  'content-security-policy':
-    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
+  'content-security-policy': `default-src 'none'; script-src 'self' 'sha256-${LOADER_HASH}'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`,
   'x-content-type-options': 'nosniff',
   'referrer-policy': 'no-referrer',
 };
@@ -25,10 +32,10 @@ const PAGE_HTML = `<!doctype html>
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>Quorate</title>
 <link rel="icon" href="data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' r='6' fill='none' stroke='%230a58b5' stroke-width='3'/%3E%3C/svg%3E">
-<link rel="stylesheet" href="/page/app.css">
-<script type="module" src="/page/app.js"></script>
+<template><link rel="stylesheet" href="page/app.css"><script type="module" src="page/app.js"></script></template>
+<script>${LOADER}</script>
 </head>
-<body><div id="page"></div><noscript>This page needs JavaScript. The API is described at <a href="/docs">/docs</a>.</noscript></body>
+<body><div id="page"></div><noscript>This page needs JavaScript. The API is described at <a href="docs">/docs</a>.</noscript></body>
 </html>
 `;
 

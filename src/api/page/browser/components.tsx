@@ -1,141 +1,64 @@
-/** Components shared by all views: tables, badges, buttons, filters, and empty and error states. */
+/** Components shared by all views: headings, cards, badges, links, buttons, filters, and empty and error states. */
 import type { ComponentChildren, JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import type { List } from './responses.ts';
-import { withQuery } from './api.ts';
-import { useAction, usePolling, type PollResult } from './hooks.ts';
-import { escapeInvisible } from './format.ts';
+import { useAction } from './hooks.ts';
+import { escapeInvisible, formatAgo, formatCount, formatDateTime } from './format.ts';
+import { isPast } from './moment.ts';
+import { linkTo } from './route.ts';
+import { ErrorMessage, escapeContent } from './poll-view.tsx';
 
-/** Escapes invisible characters in string content, which may come from users. */
-function escapeContent(content: ComponentChildren): ComponentChildren {
-  return typeof content === 'string' ? escapeInvisible(content) : content;
-}
+export { type Column, Table } from './table.tsx';
+export { PagedTable } from './paged-table.tsx';
+export { ErrorMessage, PollView } from './poll-view.tsx';
 
-export interface Column<Row> {
+interface HeadingProps {
   readonly title: string;
-  readonly cell: (row: Row) => ComponentChildren;
-  readonly isNumber?: boolean;
+  /** The view that lists this object, as its name and title. */
+  readonly parent?: readonly [view: string, title: string];
+  /** Stands beside the title. */
+  readonly status?: ComponentChildren;
+  /** Actions, at the right end. */
+  readonly children?: ComponentChildren;
 }
 
-interface TableProps<Row> {
-  /** The table's label for screen readers. */
-  readonly label: string;
-  readonly columns: readonly Column<Row>[];
-  readonly rows: readonly Row[];
-  readonly keyOf: (row: Row) => string;
-  /** Shown instead of the table if there are no rows. */
-  readonly empty: ComponentChildren;
-}
-
-/** Renders a table. On a phone, each row becomes a block of labelled lines to avoid horizontal scrolling. */
-export function Table<Row>(props: TableProps<Row>): JSX.Element {
-  const { label, columns, rows, keyOf, empty } = props;
-  if (rows.length === 0) return <p class="empty">{empty}</p>;
+/** Renders the heading of a view. */
+export function Heading({ title, parent, status, children }: HeadingProps): JSX.Element {
   return (
-    <table aria-label={label}>
-      <thead>
-        <tr>
-          {columns.map(({ title, isNumber }) => (
-            <th key={title} scope="col" class={isNumber === true ? 'number' : ''}>
-              {title}
-            </th>
-          ))}
-        </tr>
-      </thead>
-      <tbody>
-        {rows.map((row) => (
-          <tr key={keyOf(row)}>
-            {columns.map(({ title, cell, isNumber }) => (
-              <td key={title} data-title={title} class={isNumber === true ? 'number' : ''}>
-                {escapeContent(cell(row))}
-              </td>
-            ))}
-          </tr>
-        ))}
-      </tbody>
-    </table>
-  );
-}
-
-interface PagedProps<Row> extends Omit<TableProps<Row>, 'rows'> {
-  readonly path: string;
-  readonly query?: Readonly<Record<string, string | undefined>>;
-}
-
-const PAGE_ROWS = 50;
-
-/** Renders a list of any length page by page, so that every row of the API is reachable. */
-export function PagedTable<Row>({ path, query = {}, ...table }: PagedProps<Row>): JSX.Element {
-  const asked = withQuery(path, { limit: PAGE_ROWS, ...query });
-  // The key resets the table to its first page when the query changes.
-  return <Pages key={asked} asked={asked} {...table} />;
-}
-
-function Pages<Row>({
-  asked,
-  ...table
-}: Omit<TableProps<Row>, 'rows'> & { readonly asked: string }): JSX.Element {
-  /** The cursors of the visited pages after the first. */
-  const [cursors, setCursors] = useState<readonly string[]>([]);
-  const cursor = cursors.at(-1);
-  const at = cursor === undefined ? asked : `${asked}&cursor=${encodeURIComponent(cursor)}`;
-  const answer = usePolling<List<Row>>(at);
-  const next = answer.data?.cursor ?? null;
-  return (
-    <PollView of={answer}>
-      {({ items }) => (
-        <>
-          <Table rows={items} {...table} />
-          {(cursors.length > 0 || next !== null) && (
-            <nav class="pages" aria-label={`Pages of ${table.label}`}>
-              <button
-                type="button"
-                disabled={cursors.length === 0}
-                onClick={() => setCursors(cursors.slice(0, -1))}
-              >
-                Previous
-              </button>
-              <span>Page {cursors.length + 1}</span>
-              <button
-                type="button"
-                disabled={next === null}
-                onClick={() => next !== null && setCursors([...cursors, next])}
-              >
-                Next
-              </button>
-            </nav>
-          )}
-        </>
+    <div class="heading">
+      {parent && (
+        <a class="parent" href={linkTo(parent[0])}>
+          {parent[1]}
+        </a>
       )}
-    </PollView>
+      <h1>{escapeInvisible(title)}</h1>
+      {status}
+      <div class="actions">{children}</div>
+    </div>
   );
 }
 
-/** Renders the latest response, with an error message above it if the latest request failed. */
-export function PollView<Answer>({
-  of: { data, error },
-  children,
-}: {
-  readonly of: PollResult<Answer>;
-  readonly children: (data: Answer) => ComponentChildren;
-}): JSX.Element {
+interface CardProps {
+  readonly title: string;
+  /** Links or controls, at the right end of the title. */
+  readonly aside?: ComponentChildren;
+  readonly children: ComponentChildren;
+}
+
+/** Renders a section of a view. */
+export function Card({ title, aside, children }: CardProps): JSX.Element {
   return (
-    <>
-      {error !== undefined && <ErrorMessage>{error.message}</ErrorMessage>}
-      {data === undefined ? error === undefined && <p class="empty">Loading…</p> : children(data)}
-    </>
+    <section class="card">
+      <div class="card-head">
+        <h2>{title}</h2>
+        {aside}
+      </div>
+      {children}
+    </section>
   );
 }
 
-export function ErrorMessage({ children }: { readonly children: ComponentChildren }): JSX.Element {
-  return (
-    <p class="trouble" role="alert">
-      {escapeContent(children)}
-    </p>
-  );
-}
+export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'plain';
 
-const TONES: Readonly<Record<string, string>> = {
+const TONES: Readonly<Record<string, Tone>> = {
   completed: 'good',
   healthy: 'good',
   up: 'good',
@@ -163,8 +86,52 @@ const TONES: Readonly<Record<string, string>> = {
   unavailable: 'bad',
 };
 
-export function Badge({ children }: { readonly children: string }): JSX.Element {
-  return <span class={`badge ${TONES[children] ?? ''}`}>{children}</span>;
+export function toneOf(word: string): Tone {
+  return TONES[word] ?? 'plain';
+}
+
+interface BadgeProps {
+  readonly children: string;
+  /** By default, the tone follows from the word. */
+  readonly tone?: Tone;
+}
+
+export function Badge({ children, tone = toneOf(children) }: BadgeProps): JSX.Element {
+  return <span class={`badge ${tone}`}>{children}</span>;
+}
+
+/** Renders a time relative to the moment that the page shows. */
+export function Time({ at }: { readonly at: number }): JSX.Element {
+  return <time title={formatDateTime(at)}>{formatAgo(at)}</time>;
+}
+
+export function WorkLink({ id }: { readonly id: string }): JSX.Element {
+  return <a href={linkTo('work', id)}>{id}</a>;
+}
+
+export function MachineLink({ id }: { readonly id: string }): JSX.Element {
+  return <a href={linkTo('nodes', id)}>{id}</a>;
+}
+
+/** Renders a count as a link to the rows that it counts. */
+export function Count({ of, href }: { readonly of: number; readonly href: string }): JSX.Element {
+  return of === 0 ? <span class="soft">0</span> : <a href={href}>{formatCount(of)}</a>;
+}
+
+interface MeterProps {
+  readonly label: string;
+  /** From 0 to 1. */
+  readonly share: number;
+  readonly tone?: Tone;
+}
+
+export function Meter({ label, share, tone = 'busy' }: MeterProps): JSX.Element {
+  return (
+    <span class={`meter ${tone}`}>
+      <progress aria-label={label} value={share} />
+      {Math.floor(share * 100)} %
+    </span>
+  );
 }
 
 interface ActionProps {
@@ -174,6 +141,7 @@ interface ActionProps {
   readonly confirm?: string | undefined;
 }
 
+/** Renders a button that changes something. It is off while the page shows the past. */
 export function Action({ children, act, confirm }: ActionProps): JSX.Element {
   const { run, isRunning, error } = useAction(act);
   const start = (): void => {
@@ -181,7 +149,7 @@ export function Action({ children, act, confirm }: ActionProps): JSX.Element {
   };
   return (
     <>
-      <button type="button" disabled={isRunning} onClick={start}>
+      <button type="button" disabled={isRunning || isPast()} onClick={start}>
         {children}
       </button>
       {error !== undefined && <ErrorMessage>{error}</ErrorMessage>}
@@ -191,6 +159,46 @@ export function Action({ children, act, confirm }: ActionProps): JSX.Element {
 
 export function Json({ value }: { readonly value: unknown }): JSX.Element {
   return <pre tabIndex={0}>{escapeInvisible(JSON.stringify(value, null, 2))}</pre>;
+}
+
+interface FoldedJsonProps {
+  readonly title: string;
+  readonly value: unknown;
+}
+
+export function FoldedJson({ title, value }: FoldedJsonProps): JSX.Element {
+  return (
+    <details>
+      <summary>{title}</summary>
+      <Json value={value} />
+    </details>
+  );
+}
+
+interface SegmentsProps<Option extends string> {
+  readonly label: string;
+  readonly value: Option;
+  readonly options: readonly Option[];
+  readonly onChange: (value: Option) => void;
+}
+
+/** Renders a few exclusive options side by side. */
+export function Segments<Option extends string>(props: SegmentsProps<Option>): JSX.Element {
+  const { label, value, options, onChange } = props;
+  return (
+    <div class="segments" role="group" aria-label={label}>
+      {options.map((option) => (
+        <button
+          key={option}
+          type="button"
+          aria-pressed={option === value}
+          onClick={() => onChange(option)}
+        >
+          {option}
+        </button>
+      ))}
+    </div>
+  );
 }
 
 interface ChoiceProps {
@@ -227,12 +235,14 @@ interface TextFilterProps {
 
 /** Renders a text filter that takes effect on Enter or on blur, not on every keystroke. */
 export function TextFilter({ label, value, example, onChange }: TextFilterProps): JSX.Element {
+  // The key keeps what is being typed while the view refreshes, and resets the field when the address changes.
   return (
     <label>
       {label}
       <input
+        key={value}
         type="text"
-        value={value}
+        defaultValue={value}
         placeholder={example}
         onChange={({ currentTarget }) => onChange(currentTarget.value.trim())}
       />

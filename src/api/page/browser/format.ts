@@ -1,4 +1,5 @@
 /** Formats numbers, times and text for display. */
+import { shownTime } from './moment.ts';
 
 const NUMBER = new Intl.NumberFormat('en');
 
@@ -24,7 +25,9 @@ export function escapeInvisible(text: string): string {
   );
 }
 
-const UNITS: readonly (readonly [string, number])[] = [
+type Unit = readonly [name: string, seconds: number];
+
+const UNITS: readonly Unit[] = [
   ['d', 86_400],
   ['h', 3_600],
   ['min', 60],
@@ -38,13 +41,30 @@ export function formatDuration(milliseconds: number): string {
   return `${Math.floor(seconds / size)} ${unit}`;
 }
 
-export function formatAgo(at: number, now = Date.now()): string {
+/** Formats a duration in two units, such as `3 min 20 s`, or with a decimal below ten seconds. */
+export function formatElapsed(milliseconds: number): string {
+  if (milliseconds < 10_000) return `${(Math.max(0, milliseconds) / 1000).toFixed(1)} s`;
+  const place = UNITS.findIndex(([, seconds]) => milliseconds >= seconds * 1000);
+  const [[, size], [unit, smaller] = ['', Infinity]] = UNITS.slice(place) as [Unit, Unit?];
+  const rest = Math.floor(((milliseconds / 1000) % size) / smaller);
+  return rest === 0
+    ? formatDuration(milliseconds)
+    : `${formatDuration(milliseconds)} ${rest} ${unit}`;
+}
+
+/** Formats a count with its noun, such as `1 item` or `1,200 items`. */
+export function formatCounted(count: number, noun: string): string {
+  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** Formats a time relative to the moment that the page shows. */
+export function formatAgo(at: number, now = shownTime()): string {
   return now - at < 1_000 ? 'just now' : `${formatDuration(now - at)} ago`;
 }
 
 /** Formats the full date and time, for example for the tooltip of a relative time. */
 export function formatDateTime(at: number): string {
-  return new Date(at).toLocaleString();
+  return new Date(at).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
 }
 
 export function formatTimeOfDay(at: number): string {

@@ -5,7 +5,7 @@
  */
 import { useEffect, useState } from 'preact/hooks';
 import type { Entry } from './responses.ts';
-import { get, withQuery } from './api.ts';
+import { get, urlOf, withQuery } from './api.ts';
 
 /** Maximum number of entries in the live view. Older entries remain available in the log. */
 export const LIVE_ENTRIES_MAX = 200;
@@ -71,7 +71,7 @@ class Subscription {
 
   #connect(): void {
     const path = withQuery('/v1/stream', { after: this.#after, type: this.#options.type });
-    const socket = new WebSocket(path);
+    const socket = new WebSocket(urlOf(path).replace(/^http/, 'ws'));
     socket.addEventListener('open', () => this.#show(undefined));
     socket.addEventListener('message', ({ data }) => this.#take(JSON.parse(String(data)) as Frame));
     socket.addEventListener('close', this.#lost);

@@ -4,8 +4,8 @@
  */
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
-import { ApiProblem, send } from './api.ts';
-import { type PollResult, useAction, usePolling } from './hooks.ts';
+import { ApiProblem, sendSession, SESSION_PATH } from './api.ts';
+import { type PollResult, useAction, usePresent } from './hooks.ts';
 import { PollView, ErrorMessage } from './components.tsx';
 
 const ROLES = ['reader', 'worker', 'operator', 'admin'] as const;
@@ -28,7 +28,6 @@ export function useHasRole(role: Role): boolean {
   return own !== null && ROLES.indexOf(own) >= ROLES.indexOf(role);
 }
 
-const SESSION_PATH = '/v1/session';
 const RENEW_MS = 60_000;
 
 export function SessionProvider({
@@ -36,7 +35,7 @@ export function SessionProvider({
 }: {
   readonly children: ComponentChildren;
 }): JSX.Element {
-  const session = usePolling<Session>(SESSION_PATH, RENEW_MS);
+  const session = usePresent<Session>(SESSION_PATH, RENEW_MS);
   const [isAsked, setAsked] = useState(false);
   const done = (): void => {
     setAsked(false);
@@ -60,7 +59,7 @@ function needsSignIn({ data, error }: PollResult<Session>): boolean {
 function SignIn({ onDone }: { readonly onDone: () => void }): JSX.Element {
   const [token, setToken] = useState('');
   const { run, isRunning, error } = useAction(async () => {
-    await send('POST', SESSION_PATH, { token });
+    await sendSession('POST', { token });
     onDone();
   });
   return (
@@ -82,7 +81,7 @@ function SignIn({ onDone }: { readonly onDone: () => void }): JSX.Element {
             onInput={({ currentTarget }) => setToken(currentTarget.value)}
           />
         </label>
-        <button type="submit" disabled={isRunning}>
+        <button type="submit" class="primary" disabled={isRunning}>
           Sign in
         </button>
         {error !== undefined && <ErrorMessage>{error}</ErrorMessage>}
@@ -108,12 +107,14 @@ export function UserMenu(): JSX.Element | null {
       </span>
     );
   const leave = async (): Promise<void> => {
-    await send('DELETE', SESSION_PATH);
+    await sendSession('DELETE');
     location.reload();
   };
   return (
     <span class="who">
-      {actor} ({role}){' '}
+      <span>
+        {actor} ({role})
+      </span>
       <button type="button" onClick={() => void leave()}>
         Sign out
       </button>

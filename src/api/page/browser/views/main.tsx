@@ -1,10 +1,13 @@
-/** The entry point of the dashboard. To add a view, create a file in `views/` and list it in VIEWS. */
+/** The entry point of the dashboard. To add a view, create a file in `views/` and list it in GROUPS. */
+import '../style.css';
 import { type JSX, render } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
+import { urlOf } from '../api.ts';
 import { useSampling } from '../history.ts';
+import { isPast } from '../moment.ts';
 import { type Route, linkTo, useRoute } from '../route.ts';
 import { SessionProvider, UserMenu } from '../session.tsx';
-import '../style.css';
+import { TimeFrame } from '../time-bar.tsx';
 import { AssignmentsView } from './assignments.tsx';
 import { JobsView } from './jobs.tsx';
 import { LocksView } from './locks.tsx';
@@ -26,19 +29,64 @@ interface View {
 
 const OVERVIEW: View = { name: '', title: 'Overview', show: Overview };
 
-const VIEWS: readonly View[] = [
-  OVERVIEW,
-  { name: 'queues', title: 'Queues', show: QueuesView },
-  { name: 'work', title: 'Work', show: WorkView },
-  { name: 'nodes', title: 'Nodes', show: NodesView },
-  { name: 'jobs', title: 'Jobs', show: JobsView },
-  { name: 'measurements', title: 'Measurements', show: MeasurementsView },
-  { name: 'locks', title: 'Locks', show: LocksView },
-  { name: 'assignments', title: 'Assignments', show: AssignmentsView },
-  { name: 'training', title: 'Training', show: TrainingView },
-  { name: 'webhooks', title: 'Webhooks', show: WebhooksView },
-  { name: 'log', title: 'Log', show: LogView },
-];
+const GROUPS: Readonly<Record<string, readonly View[]>> = {
+  '': [OVERVIEW],
+  Work: [
+    { name: 'work', title: 'Items', show: WorkView },
+    { name: 'queues', title: 'Queues', show: QueuesView },
+    { name: 'training', title: 'Training', show: TrainingView },
+  ],
+  Fleet: [
+    { name: 'nodes', title: 'Machines', show: NodesView },
+    { name: 'assignments', title: 'Assignments', show: AssignmentsView },
+    { name: 'locks', title: 'Locks', show: LocksView },
+  ],
+  Datacenters: [
+    { name: 'jobs', title: 'Jobs', show: JobsView },
+    { name: 'measurements', title: 'Measurements', show: MeasurementsView },
+  ],
+  Audit: [
+    { name: 'log', title: 'Log', show: LogView },
+    { name: 'webhooks', title: 'Webhooks', show: WebhooksView },
+  ],
+};
+const VIEWS = Object.values(GROUPS).flat();
+
+/** Renders the navigation: a column beside the view, or on a phone a menu above it. */
+function Sidebar({ shown }: { readonly shown: View }): JSX.Element {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <header class={isOpen ? 'sidebar open' : 'sidebar'}>
+      <a class="brand" href={linkTo('')}>
+        Quorate
+      </a>
+      <button type="button" class="menu" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        Menu
+      </button>
+      <nav aria-label="Views" onClick={() => setOpen(false)}>
+        {Object.entries(GROUPS).map(([group, views]) => (
+          <div key={group} role="group" aria-label={group}>
+            {group !== '' && <span aria-hidden="true">{group}</span>}
+            {views.map(({ name, title }) => (
+              <a
+                key={name}
+                href={linkTo(name)}
+                aria-current={shown.name === name ? 'page' : undefined}
+              >
+                {title}
+              </a>
+            ))}
+          </div>
+        ))}
+      </nav>
+      <div class="sidebar-end">
+        <UserMenu />
+        <a href={urlOf('/docs')}>API</a>
+        <a href={urlOf('/metrics')}>Metrics</a>
+      </div>
+    </header>
+  );
+}
 
 /** The dashboard for a user with at least the reader role. */
 function Page(): JSX.Element {
@@ -46,43 +94,30 @@ function Page(): JSX.Element {
   const route = useRoute();
   const view = VIEWS.find(({ name }) => name === route.view) ?? OVERVIEW;
   const Shown = view.show;
+  const title = `${route.id || view.title}${isPast() ? ' (past)' : ''} · Quorate`;
   useEffect(() => {
-    document.title = `${route.id === '' ? view.title : route.id} · Quorate`;
-  }, [view, route.id]);
+    document.title = title;
+  }, [title]);
+  useEffect(() => scrollTo(0, 0), [view, route.id]);
   return (
-    <>
-      <header>
-        <a class="brand" href="#/">
-          Quorate
-        </a>
-        <nav aria-label="Views">
-          {VIEWS.map(({ name, title }) => (
-            <a
-              key={name}
-              href={linkTo(name)}
-              aria-current={view.name === name ? 'page' : undefined}
-            >
-              {title}
-            </a>
-          ))}
-        </nav>
-        <UserMenu />
-      </header>
-      <main>
-        <Shown route={route} />
-      </main>
-      <footer>
-        <a href="/docs">API</a> <a href="/metrics">Metrics</a>
-      </footer>
-    </>
+    <div class="shell" data-past={isPast()}>
+      <Sidebar shown={view} />
+      <div class="content">
+        <TimeFrame>{() => <Shown key={route.id} route={route} />}</TimeFrame>
+      </div>
+    </div>
   );
 }
 
-const place = document.querySelector('#page');
-if (place !== null)
+function start(): void {
   render(
     <SessionProvider>
       <Page />
     </SessionProvider>,
-    place,
+    document.querySelector('#page') as Element,
   );
+}
+
+// Charts read their colours from the style sheet, which may arrive after this script.
+if (document.readyState === 'complete') start();
+else addEventListener('load', start);
