@@ -8,6 +8,7 @@ import { INDEX } from '../endpoint/fields.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { now, query, resourceOr404 } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
+import { ACQUIRE_LOCK } from './acquire-lock.ts';
 
 const HELD = ['stale-token'] as const;
 
@@ -31,7 +32,7 @@ const ENDPOINTS: readonly Endpoint[] = [
   query({
     path: '/v1/locks/{name}',
     operation: 'getLock',
-    summary: 'Get the holder of a lock. Answers 404 if the lock is free.',
+    summary: 'Get the holder of a lock, and who waits for it. Answers 404 if the lock is free.',
     response: Lock,
     params: { name },
     consistency: 'linearizable',
@@ -42,15 +43,7 @@ const ENDPOINTS: readonly Endpoint[] = [
       return resourceOr404(`held lock ${params.name}: it is free`, view, asked.incoming);
     },
   }),
-  {
-    ...command({
-      method: 'PUT',
-      path: '/v1/locks/{name}',
-      type: 'acquire_lock',
-      problems: ['already-claimed', 'conflict'],
-    }),
-    operation: 'acquireLock',
-  },
+  ACQUIRE_LOCK,
   {
     ...command({
       method: 'POST',

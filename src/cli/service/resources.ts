@@ -1,10 +1,11 @@
 /** Implements `quorate queues …`, `quorate locks …` and `quorate assignments`. */
 import { type Command, Option } from 'commander';
 import type { Assignment, Lock, Queue } from '../../client/client.ts';
-import { parseSeconds, parseWholeNumber } from '../terminal/arguments.ts';
+import { parseDelay, parseSeconds, parseWholeNumber } from '../terminal/arguments.ts';
 import { type ExitCallback, formatExamples } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { formatRelativeTime, formatNumber } from '../terminal/layout.ts';
+import { EXIT } from '../terminal/exit.ts';
+import { formatColumns, formatRelativeTime, formatNumber } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
 import { setServiceAction, type Service, type CommandContext } from '../terminal/connection.ts';
 import { listCall, listReport, type ListFlags, addListOptions } from '../terminal/listing.ts';
@@ -72,12 +73,22 @@ async function resumeQueue(service: Service, writing: WriteFlags, queue: string)
 }
 
 function addLocks(program: Command, surroundings: CommandContext): void {
-  const locks = program.command('locks').description('list, acquire and release locks');
+  const locks = program.command('locks').description('list, show, acquire and release locks');
   const list = addListOptions(locks.command('list'))
     .description('list the locks that are not free')
     .option('--owner <name>', 'only locks of this owner')
     .addHelpText('after', formatExamples('quorate locks list --owner deploy'));
   setServiceAction(list, surroundings, listLocks);
+  const show = locks
+    .command('show')
+    .description('show the holder of a lock, and all who wait for it')
+    .argument('<name>')
+    .addHelpText('after', formatExamples('quorate locks show release-train'));
+  setServiceAction(show, surroundings, showLock);
+  addLockWrites(locks, surroundings);
+}
+
+function addLockWrites(locks: Command, surroundings: CommandContext): void {
   const acquire = addWriteOptions(locks.command('acquire'))
     .description('acquire a lock, and print its fencing token')
     .argument('<name>')
@@ -92,6 +103,7 @@ function addLocks(program: Command, surroundings: CommandContext): void {
       'time before it is free again if its lease ends unreleased',
       parseSeconds,
     )
+    .option('--wait <duration>', 'time to wait in line if the lock is not free', parseDelay)
     .addHelpText(
       'after',
       formatExamples('quorate locks acquire release-train --owner deploy --ttl 10m'),
@@ -119,11 +131,42 @@ function listLocks(service: Service, options: ListFlags & Partial<OwnerFlags>): 
     options,
     {
       none: 'all locks are free',
-      titles: ['LOCK', 'OWNER', 'FENCING TOKEN', 'HELD UNTIL'],
+      titles: ['LOCK', 'OWNER', 'FENCING TOKEN', 'HELD UNTIL', 'WAITING'],
       alignments: ['left', 'left', 'right'],
-      row: (lock) => lockCells(lock, service.now),
+      row: (lock) => [...lockCells(lock, service.now), summarizeLine(lock)],
     },
   );
+}
+
+function summarizeLine({ waiting = 0, waiters = [] }: Lock): string {
+  const [next] = waiters;
+  return next === undefined ? '-' : `${formatNumber(waiting)}, next is ${next.owner}`;
+}
+
+async function showLock({ client, call, now }: Service, _: object, name: string): Promise<Report> {
+  const lock = await client.locks.get(name, call);
+  if (lock === undefined)
+    return { exit: EXIT.fine, data: { state: 'free', name }, lines: [`${name} is free`] };
+  return { exit: EXIT.fine, data: lock, lines: [describeLock(lock, now), ...lineTable(lock, now)] };
+}
+
+function describeLock(lock: Lock, now: number): string {
+  if (lock.state === 'delayed')
+    return `${lock.last_owner} lost ${lock.name}; it is free ${formatRelativeTime(lock.blocked_until, now)}`;
+  const [since, until] = [lock.acquired_at, lock.deadline_at].map((at) =>
+    formatRelativeTime(at, now),
+  );
+  return `${lock.owner} holds ${lock.name}, fencing token ${lock.token}; acquired ${since}, the lease ends ${until}`;
+}
+
+function lineTable({ waiters = [] }: Lock, now: number): readonly string[] {
+  if (waiters.length === 0) return ['nobody waits'];
+  const rows = waiters.map(({ owner, joined_at }, ahead) => [
+    String(ahead + 1),
+    owner,
+    formatRelativeTime(joined_at, now),
+  ]);
+  return ['', ...formatColumns([['POSITION', 'OWNER', 'JOINED'], ...rows], ['right'])];
 }
 
 function lockCells(lock: Lock, now: number): readonly string[] {
@@ -138,16 +181,17 @@ function lockCells(lock: Lock, now: number): readonly string[] {
 }
 
 type AcquireFlags = WriteFlags &
-  OwnerFlags & { readonly ttl?: number; readonly lockDelay?: number };
+  OwnerFlags & { readonly ttl?: number; readonly lockDelay?: number; readonly wait?: number };
 
 async function acquireLock(
   service: Service,
   acquiring: AcquireFlags,
   name: string,
 ): Promise<Report> {
-  const { owner, ttl, lockDelay } = acquiring;
+  const { owner, ttl, lockDelay, wait = 0 } = acquiring;
   const acquisition = {
     owner,
+    wait_seconds: wait,
     ...(ttl !== undefined && { ttl_seconds: ttl }),
     ...(lockDelay !== undefined && { lock_delay_seconds: lockDelay }),
   };
