@@ -20,7 +20,7 @@ const ORDER = `
   api/admin api/routes api/compat api/page/browser api/page/browser/views api/page api/server
   node/engines node/services node
   client
-  cli/terminal cli/log cli/backup cli/cluster cli/node cli/service cli/worker cli
+  cli/terminal cli/log cli/backup cli/cluster cli/node cli/service cli/worker cli/lock cli
 `
   .trim()
   .split(/\s+/)
