@@ -37,6 +37,7 @@ const OF_PROGRAMS = [
   'membership',
   'training',
   'past',
+  'locks',
   'proofs',
   'recipes',
   'worker',
