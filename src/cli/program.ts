@@ -29,6 +29,7 @@ const FAMILIES: readonly Family[] = [
     ['queues', 'locks', 'assignments'],
     async () => (await import('./service/resources.ts')).addResourceCommands,
   ],
+  [['lock'], async () => (await import('./lock/commands.ts')).addLockCommand],
   [['why'], async () => (await import('./service/why.ts')).addWhyCommand],
   [['nodes'], async () => (await import('./service/nodes.ts')).addNodeCommands],
   [['jobs'], async () => (await import('./service/jobs.ts')).addJobCommands],
