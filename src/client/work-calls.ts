@@ -1,4 +1,4 @@
-/** Client methods for work items and queues. Each method sends one command or one read. */
+/** Client methods for work items and queues. Most send one command or one read. */
 import { realClock } from '../base/real-clock.ts';
 import type { Clock } from '../base/time.ts';
 import type { WorkExplanation } from '../projections/why/explanation.ts';
@@ -10,6 +10,7 @@ import {
   type ReadOptions,
   type WriteOptions,
 } from './calls.ts';
+import { type Dependencies, readDependencies } from './dependencies.ts';
 import type {
   ClaimedWork,
   ClaimFilter,
@@ -20,6 +21,15 @@ import type {
   WorkStats,
   Written,
 } from './types.ts';
+import {
+  type BulkOptions,
+  type BulkOutcome,
+  type BulkSelection,
+  cancelAction,
+  changeAll,
+  retryAction,
+  type WorkSelection,
+} from './work-bulk.ts';
 import { type Waited, type WaitOptions, WorkWait } from './work-wait.ts';
 
 /** The id and fencing token of a claimed item. */
@@ -59,11 +69,13 @@ export interface Failure {
   readonly delay_seconds?: number;
 }
 
-interface WorkListing {
-  readonly status?: WorkItem['status'];
-  readonly queue?: string;
-  /** Selects the items held by this node. */
-  readonly holder?: string;
+export interface WorkListing extends WorkSelection {
+  /** `queue`, the default, lists by queue and then oldest first. The others list across queues by the time of adding. */
+  readonly order?: 'queue' | 'oldest' | 'newest' | undefined;
+}
+
+function queryOf({ status, ...others }: WorkListing) {
+  return { ...others, status: status === undefined ? undefined : String(status) };
 }
 
 interface ClaimResponse {
@@ -208,6 +220,19 @@ export class WorkCalls {
     return this.#post('start', idAndTokenOf(held), options);
   };
 
+  /** Marks up to 1000 held items as running. The worker loop does this by itself. Needs rules version 3. */
+  readonly reportRunning = (
+    items: readonly HeldWork[],
+    options?: WriteOptions,
+  ): Promise<Written> => {
+    return this.#calls.command(
+      'POST',
+      '/v1/work/running',
+      { items: items.map(idAndTokenOf) },
+      options,
+    );
+  };
+
   /** Restarts the lease. The `directive` in `results` indicates whether the item was cancelled. */
   readonly extend = (
     { lease_seconds, ...held }: Extension,
@@ -254,6 +279,30 @@ export class WorkCalls {
     return this.#post('retry', { work_id, ...changes }, options);
   };
 
+  /** Retries the selected items; without `status`, those that are failed, dead or timed out. Needs rules version 3. */
+  readonly retryAll = (
+    which: BulkSelection,
+    {
+      excluded_nodes,
+      ...options
+    }: BulkOptions & { readonly excluded_nodes?: readonly string[] | undefined } = {},
+  ): Promise<BulkOutcome> => {
+    return changeAll(this, retryAction(this.#calls, excluded_nodes), which, options);
+  };
+
+  /** Cancels the selected items that have not ended. Needs rules version 3. */
+  readonly cancelAll = (
+    which: BulkSelection,
+    { reason, ...options }: BulkOptions & { readonly reason?: string | undefined } = {},
+  ): Promise<BulkOutcome> => {
+    return changeAll(this, cancelAction(this.#calls, this, reason), which, options);
+  };
+
+  /** Returns the status, result and error of each item on which this item depends. */
+  readonly dependencies = (work_id: string, options?: ReadOptions): Promise<Dependencies> => {
+    return readDependencies(this.#calls, this.get, work_id, options);
+  };
+
   /** Returns the item, or undefined if it does not exist. */
   readonly get = async (work_id: string, options?: ReadOptions): Promise<WorkItem | undefined> => {
     if (!PATH_WORDS.has(work_id)) return this.#calls.find(path`/v1/work/${work_id}`, options);
@@ -284,13 +333,14 @@ export class WorkCalls {
     return this.#calls.find(path`/v1/work/${work_id}/explain`, options);
   };
 
+  /** Returns one page. It may be short or empty without being the last. */
   readonly list = (which: WorkListing = {}, options?: ListOptions): Promise<Page<WorkItem>> => {
-    return this.#calls.page('/v1/work', { ...which }, options);
+    return this.#calls.page('/v1/work', queryOf(which), options);
   };
 
   /** Iterates over the items on all pages. */
   readonly each = (which: WorkListing = {}, options?: ListOptions): AsyncGenerator<WorkItem> => {
-    return this.#calls.each('/v1/work', { ...which }, options);
+    return this.#calls.each('/v1/work', queryOf(which), options);
   };
 
   readonly stats = (options?: ReadOptions): Promise<WorkStats> => {

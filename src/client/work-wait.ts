@@ -3,6 +3,7 @@
  * simply sent to another node.
  */
 import { setMaxListeners } from 'node:events';
+import { chunksOf } from '../base/chunks.ts';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { WorkVerdict } from '../projections/work-queue/verdicts.ts';
 import type { Calls } from './calls.ts';
@@ -69,7 +70,7 @@ export class WorkWait {
     const ids = [...new Set(work_ids)];
     const until = this.#clock.monotonic() + (this.#options.timeoutMs ?? Infinity);
     const { signal } = this.#options;
-    for (const chunk of chunksOf(ids)) await this.#look(chunk, { signal });
+    for (const chunk of chunksOf(ids, IDS_MAX)) await this.#look(chunk, { signal });
     await this.#followUntil(until);
     const items = ids.map((id) => this.#items.get(id) as WaitedItem);
     return { ok: items.every(({ verdict }) => verdict === 'completed'), items };
@@ -106,10 +107,13 @@ export class WorkWait {
   /** An item that failed early may have been retried while the others ran, so it is read again at the end. */
   async #followAll(): Promise<void> {
     while (this.#idsWith(isOpen).length > 0) {
-      const chunks = chunksOf(this.#idsWith(isOpen));
+      const chunks = chunksOf(this.#idsWith(isOpen), IDS_MAX);
       const readers = chunks.slice(0, READS_MAX).map(() => this.#followEach(chunks));
       await Promise.all(readers);
-      for (const chunk of chunksOf(this.#idsWith(({ verdict }) => verdict !== 'completed')))
+      for (const chunk of chunksOf(
+        this.#idsWith(({ verdict }) => verdict !== 'completed'),
+        IDS_MAX,
+      ))
         await this.#lookUntilServed(chunk);
     }
   }
@@ -208,11 +212,6 @@ function stateOf({ verdict, status, attempts }: WaitedItem): string {
 function merge(before: WaitedItem, read: WorkVerdict): WaitedItem {
   if (read.verdict !== 'unknown') return read;
   return isOpen(before) || before.verdict === 'blocked' ? { ...read, verdict: 'removed' } : before;
-}
-
-function chunksOf(ids: readonly string[]): (readonly string[])[] {
-  const length = Math.ceil(ids.length / IDS_MAX);
-  return Array.from({ length }, (_, at) => ids.slice(at * IDS_MAX, (at + 1) * IDS_MAX));
 }
 
 /** The request is a POST, but nothing can have been applied. Older nodes do not have the route. */

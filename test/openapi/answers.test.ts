@@ -56,6 +56,7 @@ const WORK: readonly Step[] = [
   ['POST', '/v1/nodes/n/progress', { items: [{ work_id: 'c', token: 1, fraction: 0.5 }] }],
   ['POST', '/v1/nodes/n/output/poll', { process: 'p' }],
   ['POST', '/v1/nodes/n/output/answer', { id: 'late', kind: 'off' }],
+  ['GET', '/v1/work/c/dependencies'],
   ['POST', '/v1/work/wait', { work_ids: ['a', 'c', 'none'], wait_seconds: 0 }],
   ['GET', '/v1/why/work/b'],
   ['GET', '/v1/why/machine/n'],
@@ -113,6 +114,9 @@ const NODE: readonly Step[] = [
   ['POST', '/v1/upgrade'],
   // Nodes came with the rules version that this puts in force.
   ['POST', '/v1/commands', { type: 'register_node', data: { node_id: 'gpu-1', reports: true } }],
+  ['POST', '/v1/work/cancel', { work_ids: ['c', 'x'] }],
+  ['POST', '/v1/work/retry', { work_ids: ['c', 'x'] }],
+  ['POST', '/v1/work/running', { items: [{ work_id: 'c', token: 1 }] }],
   ['GET', '/v1/nodes?state=alive'],
   ['GET', '/v1/nodes/gpu-1'],
   ['GET', '/v1/nodes/gpu-1/history'],

@@ -36,6 +36,7 @@ const COMMANDS: ReadonlyMap<string, Check> = new Map([
   ['register_node', ownName],
   ['claim_work', (...asked) => ownName(...asked) ?? ownItems(...asked)],
   ['start_work', ownItems],
+  ['report_running_work', ownItems],
   ['extend_work', ownItems],
   ['complete_work', ownItems],
   ['fail_work', ownItems],

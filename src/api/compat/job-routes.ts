@@ -102,10 +102,12 @@ interface Filter {
 /** Lists the items that match the legacy status and the job type, oldest first. */
 function jobsOf({ main }: ServedNode, { type, status, limit }: Filter): readonly object[] {
   const wanted = STATUSES.filter((one) => status === undefined || toLegacyStatus(one) === status);
-  const found = wanted.flatMap(
-    (one) =>
-      listWork(main.machine.tables, now(main), { status: one, limit: LIST_MAX, after: undefined })
-        .rows,
+  const found = wanted.flatMap((one) =>
+    listWork(main.machine.tables, now(main), {
+      statuses: [one],
+      limit: LIST_MAX,
+      after: undefined,
+    }).rows.filter((view) => view.status === one),
   );
   return found
     .filter(({ work_type }) => type === undefined || work_type === type)

@@ -64,7 +64,7 @@ function firstIn(
   status: Status,
   limit: number,
 ): readonly object[] {
-  const { rows } = listWork(tables, moment, { status, limit, after: undefined });
+  const { rows } = listWork(tables, moment, { statuses: [status], limit, after: undefined });
   return takeWithinBytes(rows.map(toLegacyWork), SHOWN_BYTES_MAX);
 }
 

@@ -4,6 +4,7 @@ import { BARS } from '../../projections/nodes/node-table.ts';
 import { TOTALS as TOTAL_NAMES } from '../../projections/work-queue/queues.ts';
 import { ON_DEPENDENCY_FAILURE } from '../../projections/work-queue/work-item.ts';
 import { STATUSES } from '../../projections/work-queue/work-table.ts';
+import { WorkProgress } from './output.ts';
 import {
   COUNT,
   INDEX,
@@ -84,6 +85,7 @@ export const WorkItem = z
     result: OBJECT.nullable(),
     error: z.string().nullable(),
     changed_index: INDEX,
+    progress: WorkProgress.optional(),
   })
   .meta({ id: 'WorkItem', description: 'An item of work.' });
 export type WorkItem = z.output<typeof WorkItem>;
@@ -133,6 +135,11 @@ export const WorkAdded = writtenWith(z.union([DONE, ItemRefusal])).meta({
   description: 'The outcome of adding several items.',
 });
 export type WorkAdded = z.output<typeof WorkAdded>;
+
+export const WorkChanged = writtenWith(z.union([DONE, ItemRefusal])).meta({
+  id: 'WorkChanged',
+  description: 'The outcome of changing several items.',
+});
 
 export const WorkExtended = writtenWith(
   z.union([

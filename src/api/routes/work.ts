@@ -1,23 +1,17 @@
 /** HTTP endpoints that add, list and claim work items and report their results. */
 import { randomUUID } from 'node:crypto';
-import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import { WorkAdded, WorkExtended, WorkItem, WorkPage, WorkStats } from '../responses/work.ts';
-import {
-  listWork,
-  workStats,
-  type WorkView,
-  workView,
-} from '../../projections/work-queue/queries.ts';
-import { STATUSES } from '../../projections/work-queue/work-table.ts';
+import { WorkAdded, WorkChanged, WorkExtended, WorkItem, WorkStats } from '../responses/work.ts';
+import { workStats, workView } from '../../projections/work-queue/queries.ts';
 import { explainWork } from '../../projections/why/explain.ts';
 import { WorkExplanation } from '../../projections/why/explanation.ts';
 import type { ProblemCode } from '../wire/problem.ts';
 import { CLAIM } from './claim.ts';
+import { LIST_DEPENDENCIES, LIST_WORK } from './work-list.ts';
+import { withProgress } from '../state/live-work.ts';
 import { WAIT_FOR_WORK } from './work-wait.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks, requireBody } from '../endpoint/strict-request.ts';
-import { list, LIST, singleItemPage } from '../endpoint/list.ts';
 import { notFound, now, query, resourceOr404 } from '../endpoint/query.ts';
 import { onlyItemOf } from '../endpoint/wrapping.ts';
 import { command } from '../endpoint/write.ts';
@@ -36,42 +30,14 @@ const VERBS: Readonly<Record<string, readonly ProblemCode[]>> = {
   retry: NAMED,
 };
 
-/** Returns the item only if it is currently held. An ended item still has its last holder in `claimed_by`. */
-function ifHeld(view: WorkView | undefined): WorkView | undefined {
-  return view?.expires_in === null ? undefined : view;
-}
+const BATCHES = [
+  ['running', 'report_running_work', 'reportWorkRunning'],
+  ['retry', 'retry_work_batch', 'retryWorkBatch'],
+  ['cancel', 'cancel_work_batch', 'cancelWorkBatch'],
+] as const;
 
 const ENDPOINTS: readonly Endpoint[] = [
-  query({
-    path: '/v1/work',
-    operation: 'listWork',
-    summary: 'List items of work.',
-    response: WorkPage,
-    query: {
-      ...LIST,
-      status: z.enum(STATUSES).optional().describe('Only items in this status.'),
-      queue: IDENTIFIER.optional().describe('Only items of this queue.'),
-      holder: IDENTIFIER.optional(),
-      work_id: IDENTIFIER.optional().describe(
-        'Only the item with this id. Finds `stats`, too, which is a path of its own.',
-      ),
-    },
-    consistency: 'local',
-    reply: ({ group, query: asked }) => {
-      const { status, queue, holder, work_id } = asked;
-      if (work_id !== undefined) {
-        const view = workView(group.machine.tables, now(group), work_id);
-        return singleItemPage(holder === undefined ? view : ifHeld(view), {
-          status,
-          queue,
-          claimed_by: holder,
-        });
-      }
-      return list(asked, (page) =>
-        listWork(group.machine.tables, now(group), { ...page, status, queue, holder }),
-      );
-    },
-  }),
+  LIST_WORK,
   query({
     path: '/v1/work/stats',
     operation: 'getWorkStats',
@@ -88,8 +54,14 @@ const ENDPOINTS: readonly Endpoint[] = [
     params: { work_id: IDENTIFIER },
     consistency: 'linearizable',
     problems: ['not-found'],
-    reply: ({ group, params, incoming }) => {
-      const view = workView(group.machine.tables, now(group), params.work_id);
+    reply: ({ serving, group, params, incoming }) => {
+      const view = withProgress(
+        serving,
+        workView(group.machine.tables, now(group), params.work_id),
+      );
+      // Progress changes without an entry, so the ETag cannot show that the caller has it.
+      if (view !== undefined && 'progress' in view)
+        return ok(view, { etag: `"${view.changed_index}"` });
       return resourceOr404(`work with the id ${params.work_id}`, view, incoming);
     },
   }),
@@ -112,6 +84,7 @@ const ENDPOINTS: readonly Endpoint[] = [
         : ok(explanation);
     },
   }),
+  LIST_DEPENDENCIES,
   {
     ...requireBody(
       command({
@@ -137,6 +110,11 @@ const ENDPOINTS: readonly Endpoint[] = [
     operation: 'extendWorkBatch',
     response: WorkExtended,
   },
+  ...BATCHES.map(([verb, type, operation]) => ({
+    ...command({ method: 'POST', path: `/v1/work/${verb}`, type }),
+    operation,
+    response: WorkChanged,
+  })),
   ...Object.entries(VERBS).map(([verb, problems]) => ({
     ...command({
       method: 'POST',

@@ -1,5 +1,5 @@
 /** Declares `quorate work …`. */
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import {
   parseJsonObject,
   parseNames,
@@ -12,6 +12,8 @@ import { setServiceAction, type CommandContext } from '../terminal/connection.ts
 import { addListOptions } from '../terminal/listing.ts';
 import { addResourceOptions } from './resource-options.ts';
 import { declareAdd } from './work-add.ts';
+import { addBulkOptions } from './work-bulk.ts';
+import { addFilterOptions } from './work-filters.ts';
 import { declareWait } from './work-wait.ts';
 import {
   cancelWork,
@@ -24,19 +26,6 @@ import {
   showWork,
 } from './work.ts';
 import { addWriteOptions } from '../terminal/write-options.ts';
-
-/** The item statuses of the API. */
-export const STATUSES = [
-  'scheduled',
-  'pending',
-  'claimed',
-  'running',
-  'completed',
-  'failed',
-  'cancelled',
-  'timeout',
-  'dead',
-] as const;
 
 export function addWorkCommands(
   program: Command,
@@ -101,15 +90,14 @@ function finish(work: Command, surroundings: CommandContext): void {
 }
 
 function list(work: Command, surroundings: CommandContext): void {
-  const some = addListOptions(work.command('list'))
+  const some = addFilterOptions(addListOptions(work.command('list')))
     .description('list items of work')
-    .addOption(new Option('--status <status>', 'only items in this status').choices(STATUSES))
-    .option('--queue <name>', 'only items of this queue')
-    .option('--holder <node>', 'only items that this node holds')
+    .option('--newest', 'newest first (default: by queue, and then oldest first)')
     .addHelpText(
       'after',
       formatExamples(
-        'quorate work list --status pending',
+        'quorate work list --status running',
+        'quorate work list --status failed,cancelled --prefix sweep- --newest',
         'quorate work list --holder gpu-7 -o json',
       ),
     );
@@ -129,16 +117,28 @@ function list(work: Command, surroundings: CommandContext): void {
 }
 
 function operate(work: Command, surroundings: CommandContext): void {
-  const cancel = addWriteOptions(work.command('cancel'))
-    .description('cancel an item; if a node works on it, that node is told to stop')
-    .argument('<work-id>')
+  const cancel = addBulkOptions(addWriteOptions(work.command('cancel')))
+    .description('cancel an item, or all that match; a node that works on one is told to stop')
     .option('--reason <text>', 'reason, for people')
-    .addHelpText('after', formatExamples("quorate work cancel w1 --reason 'wrong data'"));
+    .addHelpText(
+      'after',
+      formatExamples(
+        "quorate work cancel w1 --reason 'wrong data'",
+        'quorate work cancel --prefix sweep- --status waiting --dry-run',
+      ),
+    );
   setServiceAction(cancel, surroundings, cancelWork);
-  const retry = addWriteOptions(work.command('retry'))
-    .description('offer an item again that failed, timed out or was cancelled')
-    .argument('<work-id>')
+  const retry = addBulkOptions(addWriteOptions(work.command('retry')))
+    .description(
+      'offer an item again that failed, timed out or was cancelled, or all that match; cancelled ones only with --status cancelled',
+    )
     .option('--not-on <names>', 'nodes that may not claim it', parseNames)
-    .addHelpText('after', formatExamples('quorate work retry w1 --not-on gpu-7'));
+    .addHelpText(
+      'after',
+      formatExamples(
+        'quorate work retry w1 --not-on gpu-7',
+        'quorate work retry --status failed --holder gpu-7 --yes',
+      ),
+    );
   setServiceAction(retry, surroundings, retryWork);
 }

@@ -1,5 +1,12 @@
 /** Implements the `quorate work …` commands. */
-import { type ClaimedWork, QuorateError, type WorkItem } from '../../client/client.ts';
+import {
+  type ClaimedWork,
+  QuorateError,
+  type WorkItem,
+  type WriteOptions,
+  type Written,
+} from '../../client/client.ts';
+import type { WorkListing } from '../../client/work-calls.ts';
 import type { WorkExplanation } from '../../projections/why/explanation.ts';
 import type { JsonObject } from '../terminal/arguments.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
@@ -10,6 +17,9 @@ import type { Service } from '../terminal/connection.ts';
 import { formatFields, listCall, listReport, type ListFlags } from '../terminal/listing.ts';
 import { factText, writeCall, type WriteFlags, writeReport } from '../terminal/write-options.ts';
 import type { ResourceFlags } from './resource-options.ts';
+import { type BulkFlags, changeInBulk, namesOne } from './work-bulk.ts';
+import { type FilterFlags, selectionOf } from './work-filters.ts';
+import { errorFacts, formatProgress, progressFacts } from './work-progress.ts';
 
 export interface ClaimFlags extends ResourceFlags, WriteFlags {
   readonly as: string;
@@ -113,14 +123,30 @@ export async function failWork(
 
 export async function cancelWork(
   service: Service,
-  { reason, ...writing }: WriteFlags & { readonly reason?: string },
-  work_id: string,
+  { reason, ...flags }: BulkFlags & { readonly reason?: string },
+  work_id: string | undefined,
 ): Promise<Report> {
-  const data = await service.client.work.cancel(work_id, reason, writeCall(service, writing));
-  return writeReport(
-    data,
-    `${work_id} ${CANCELLED[factText(data, 'type') ?? ''] ?? CANCELLED_BEFORE}`,
-  );
+  const { work } = service.client;
+  if (!namesOne(flags, work_id))
+    return changeInBulk(service, flags, {
+      verb: 'cancel',
+      done: 'cancelled',
+      run: (which, options) => work.cancelAll(which, { ...options, reason }),
+    });
+  const data = await work.cancel(work_id, reason, singleCall(service, flags));
+  return singleReport(data, `cancel ${work_id}`, `${work_id} ${cancellationOf(data)}`);
+}
+
+function singleCall(service: Service, flags: BulkFlags): WriteOptions {
+  return { ...writeCall(service, flags), dryRun: flags.dryRun };
+}
+
+function singleReport(data: Written, act: string, done: string): Report {
+  return writeReport(data, data.dry_run === true ? `would ${act}` : done);
+}
+
+function cancellationOf(data: Written): string {
+  return CANCELLED[factText(data, 'type') ?? ''] ?? CANCELLED_BEFORE;
 }
 
 const CANCELLED: Readonly<Record<string, string>> = {
@@ -131,25 +157,41 @@ const CANCELLED_BEFORE = 'was cancelled before';
 
 export async function retryWork(
   service: Service,
-  { notOn, ...writing }: WriteFlags & { readonly notOn?: readonly string[] },
-  work_id: string,
+  { notOn, ...flags }: BulkFlags & { readonly notOn?: readonly string[] },
+  work_id: string | undefined,
 ): Promise<Report> {
+  const { work } = service.client;
   const changes = notOn === undefined ? {} : { excluded_nodes: notOn };
-  const data = await service.client.work.retry(work_id, changes, writeCall(service, writing));
-  return writeReport(data, `${work_id} is ${factText(data, 'status') ?? 'offered'} again`);
+  if (!namesOne(flags, work_id))
+    return changeInBulk(service, flags, {
+      verb: 'retry',
+      done: 'retried',
+      run: (which, options) => work.retryAll(which, { ...options, ...changes }),
+    });
+  const data = await work.retry(work_id, changes, singleCall(service, flags));
+  const status = factText(data, 'status') ?? 'offered';
+  return singleReport(data, `retry ${work_id}`, `${work_id} is ${status} again`);
 }
 
-export interface WorkListFlags extends ListFlags {
-  readonly status?: WorkItem['status'];
-  readonly queue?: string;
-  readonly holder?: string;
+export interface WorkListFlags extends ListFlags, FilterFlags {
+  readonly newest?: true;
 }
 
 export function listWork(service: Service, options: WorkListFlags): Promise<Report> {
-  const items = service.client.work.each(listFilterOf(options), listCall(service, options));
+  const items = eachItem(service, options);
   return listReport(service, items, options, {
     none: 'there is no such work',
-    titles: ['WORK', 'STATUS', 'QUEUE', 'TYPE', 'PRIORITY', 'ATTEMPTS', 'NODE', 'ADDED'],
+    titles: [
+      'WORK',
+      'STATUS',
+      'QUEUE',
+      'TYPE',
+      'PRIORITY',
+      'ATTEMPTS',
+      'NODE',
+      'ADDED',
+      'PROGRESS',
+    ],
     alignments: ['left', 'left', 'left', 'left', 'right', 'right'],
     row: (item) => [
       item.work_id,
@@ -160,16 +202,32 @@ export function listWork(service: Service, options: WorkListFlags): Promise<Repo
       `${item.attempts} of ${item.max_attempts}`,
       item.claimed_by ?? '-',
       formatRelativeTime(item.added_at, service.now),
+      formatProgress(item),
     ],
   });
 }
 
-function listFilterOf({ status, queue, holder }: WorkListFlags) {
-  return {
-    ...(status !== undefined && { status }),
-    ...(queue !== undefined && { queue }),
-    ...(holder !== undefined && { holder }),
-  };
+async function* eachItem(service: Service, flags: WorkListFlags): AsyncGenerator<WorkItem> {
+  const which = listingOf(flags);
+  const each = (listing: WorkListing) =>
+    service.client.work.each(listing, listCall(service, flags));
+  try {
+    yield* each(which);
+  } catch (error) {
+    if (!takesOneStatus(error)) throw error;
+    for (const status of new Set(which.status)) yield* each({ ...which, status });
+  }
+}
+
+function listingOf(flags: WorkListFlags) {
+  return { ...selectionOf(flags), order: flags.newest && ('newest' as const) };
+}
+
+/** Nodes of older releases refuse a list of statuses. */
+function takesOneStatus(error: unknown): boolean {
+  return (
+    error instanceof QuorateError && error.faults.some(({ pointer }) => pointer === '/query/status')
+  );
 }
 
 function noSuchWork(work_id: string): CommandError {
@@ -249,10 +307,11 @@ function formatTimeout({ timeout_seconds: limit }: WorkItem): string {
 function outcomeFacts(item: WorkItem, now: number): readonly Fact[] {
   return [
     ['node', item.claimed_by ?? undefined],
+    ...progressFacts(item, now),
     ['fencing token', item.token?.toString()],
     ['lease ends', momentOf(item.deadline_at, now)],
     ['ended', momentOf(item.ended_at, now)],
-    ['error', item.error ?? undefined],
+    ...errorFacts(item.error),
     ['config', formatObject(item.config)],
     ['result', formatObject(item.result)],
   ];

@@ -122,6 +122,12 @@ export class OrderedIndex implements ReadonlyOrderedIndex {
     return startsWith(found, prefix) ? found : undefined;
   }
 
+  /** Returns the last tuple below `bound`, if it begins with `prefix`. */
+  previous(bound: IndexKey, prefix: IndexKey): IndexKey | undefined {
+    const found = this.#tuples.below(bound);
+    return found !== undefined && startsWith(found, prefix) ? found : undefined;
+  }
+
   *scan(prefix: IndexKey, behind?: IndexKey): Generator<IndexKey> {
     const tuples = behind === undefined ? this.#tuples.from(prefix) : this.#tuples.behind(behind);
     for (const key of tuples) {

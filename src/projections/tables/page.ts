@@ -4,10 +4,12 @@
  * The cursor is the index tuple of the last row returned. It ends in that row's key, so each page starts exactly after
  * the previous page, even if rows were inserted or removed in between.
  */
+import { assert } from '../../base/assert.ts';
 import {
+  AFTER_NUMBER,
   compareKeys,
   type IndexKey,
-  type IndexPart,
+  OrderedIndex,
   type ReadonlyOrderedIndex,
 } from './ordered-index.ts';
 import { bytesAdded, bytesOf } from './row-bytes.ts';
@@ -18,15 +20,23 @@ export const PAGE_ROWS_MAX = 1000;
 /** Maximum bytes of caller-supplied data in a page. The first row is always included, even if it is larger. */
 export const PAGE_BYTES_MAX = 4 * 1024 * 1024;
 
+/** Maximum number of rows that one page examines, so that a rare match does not hold up the node. */
+export const EXAMINED_MAX = 10_000;
+
 /** Selects the rows whose tuples in `index` begin with `prefix`. */
-export interface Selection {
+export interface Selection<Row = unknown> {
   readonly index: string;
   readonly prefix: IndexKey;
   /**
-   * Values of the first tuple part. The rows of all these lanes are merged into one list, ordered by the remaining
-   * parts. `prefix` and cursors omit the lane.
+   * Leading parts of tuples. The rows of all these lanes are merged into one list, ordered by the remaining parts.
+   * `prefix` and cursors omit the lane.
    */
-  readonly lanes?: readonly IndexPart[];
+  readonly lanes?: readonly IndexKey[];
+  /** Reverses the order. The part that follows `prefix` must be a number. */
+  readonly isDescending?: boolean;
+  /** Filters by key, without unpacking the row. */
+  readonly matchesKey?: (key: string) => boolean;
+  readonly matches?: (row: Row) => boolean;
 }
 
 export interface PageRequest {
@@ -43,18 +53,17 @@ export interface Page<Row> {
 
 export function pageOfRows<Row>(
   table: ReadonlyTable<Row>,
-  selection: Selection,
+  selection: Selection<Row>,
   { after, limit }: PageRequest,
 ): Page<Row> {
-  const filling = new PageBuilder(table, Math.min(limit, PAGE_ROWS_MAX));
-  for (const spot of positionsAfter(
-    table.index(selection.index),
-    selection,
-    after ?? selection.prefix,
-  ))
+  const filling = new PageBuilder(table, selection, Math.min(limit, PAGE_ROWS_MAX));
+  for (const spot of positionsAfter(table.index(selection.index), selection, after))
     if (!filling.take(spot)) return { rows: filling.rows, next: filling.last };
   return { rows: filling.rows, next: undefined };
 }
+
+type Filters<Row> = Required<Pick<Selection<Row>, 'matchesKey' | 'matches'>>;
+const NO_FILTERS: Filters<unknown> = { matchesKey: () => true, matches: () => true };
 
 /**
  * Builds a page one row at a time, because packed rows are decoded on each read and a thousand rows may take a
@@ -64,21 +73,31 @@ class PageBuilder<Row> {
   readonly rows: Row[] = [];
   last: IndexKey | undefined;
   readonly #table: ReadonlyTable<Row>;
+  readonly #filters: Filters<Row>;
   readonly #limit: number;
   readonly #heavy: readonly string[];
   #bytes = 0;
+  #examined = 0;
 
-  constructor(table: ReadonlyTable<Row>, limit: number) {
+  constructor(table: ReadonlyTable<Row>, selection: Selection<Row>, limit: number) {
     this.#table = table;
+    this.#filters = { ...NO_FILTERS, ...selection };
     this.#limit = limit;
     this.#heavy = table.definition.heavy?.columns ?? [];
   }
 
-  /** Adds a row to the page. Returns false if the page is full. */
+  /** Adds a row to the page, or skips it if it does not match. Returns false if the page is full. */
   take({ tuple, cursor }: ListPosition): boolean {
-    if (this.rows.length === this.#limit || !this.#keep(this.#table.at(tuple))) return false;
+    if (this.#examined === EXAMINED_MAX || !this.#keepIfMatching(tuple)) return false;
+    this.#examined += 1;
     this.last = cursor;
     return true;
+  }
+
+  #keepIfMatching(tuple: IndexKey): boolean {
+    if (!this.#filters.matchesKey(tuple.at(-1) as string)) return true;
+    const row = this.#table.at(tuple);
+    return !this.#filters.matches(row) || (this.rows.length < this.#limit && this.#keep(row));
   }
 
   #keep(row: Row): boolean {
@@ -96,14 +115,40 @@ interface ListPosition {
   readonly cursor: IndexKey;
 }
 
-/** Yields the positions above `bound`. Each position is looked up from the previous one. */
+type Range = Pick<Selection, 'prefix' | 'lanes' | 'isDescending'>;
+
+/** Yields the positions that follow the cursor. Each position is looked up from the previous one. */
 function positionsAfter(
   index: ReadonlyOrderedIndex,
-  { prefix, lanes }: Selection,
-  bound: IndexKey,
+  { prefix, lanes = [[]], isDescending }: Range,
+  after: IndexKey | undefined,
 ): Generator<ListPosition> {
-  if (lanes === undefined) return scanLane(index, { prefix, bound, front: [] });
-  return mergeLanes(lanes.map((part) => scanLane(index, { prefix, bound, front: [part] })));
+  const direction = isDescending === true ? downwards(index) : upwards(index);
+  const bound = after ?? [...prefix, ...direction.start];
+  return mergeLanes(
+    lanes.map((front) => scanLane(direction, { prefix, bound, front })),
+    direction,
+  );
+}
+
+interface Direction {
+  /** Appended to a prefix, gives the bound that precedes all its tuples. */
+  readonly start: IndexKey;
+  readonly step: ReadonlyOrderedIndex['next'];
+  readonly compare: typeof compareKeys;
+}
+
+function upwards(index: ReadonlyOrderedIndex): Direction {
+  return { start: [], step: (bound, prefix) => index.next(bound, prefix), compare: compareKeys };
+}
+
+function downwards(index: ReadonlyOrderedIndex): Direction {
+  assert(index instanceof OrderedIndex, 'a rising index is read upwards');
+  return {
+    start: [AFTER_NUMBER],
+    step: (bound, prefix) => index.previous(bound, prefix),
+    compare: (one, other) => compareKeys(other, one),
+  };
 }
 
 interface Lane {
@@ -113,24 +158,14 @@ interface Lane {
   readonly front: IndexKey;
 }
 
-function* scanLane(
-  index: ReadonlyOrderedIndex,
-  { prefix, bound, front }: Lane,
-): Generator<ListPosition> {
+function* scanLane({ step }: Direction, { prefix, bound, front }: Lane): Generator<ListPosition> {
   const whole = [...front, ...prefix];
-  let tuple = index.next([...front, ...bound], whole);
-  for (; tuple !== undefined; tuple = index.next(tuple, whole))
+  for (
+    let tuple = step([...front, ...bound], whole);
+    tuple !== undefined;
+    tuple = step(tuple, whole)
+  )
     yield { tuple, cursor: tuple.slice(front.length) };
-}
-
-/** Merges a few lanes in cursor order. No row may appear in two lanes. */
-function* mergeLanes(lanes: readonly Generator<ListPosition>[]): Generator<ListPosition> {
-  const heads = lanes.flatMap((one) => headOf(one));
-  while (heads.length > 0) {
-    const first = heads.reduce(earlier);
-    yield first.spot;
-    heads.splice(heads.indexOf(first), 1, ...headOf(first.lane));
-  }
 }
 
 interface Head {
@@ -138,14 +173,35 @@ interface Head {
   readonly spot: ListPosition;
 }
 
-/** Returns the next position of a lane, or an empty list if the lane is exhausted. */
-function headOf(one: Generator<ListPosition>): readonly Head[] {
-  const next = one.next();
-  return next.done === true ? [] : [{ lane: one, spot: next.value }];
+/** Merges up to some thousand lanes in cursor order. No row may appear in two lanes. */
+function* mergeLanes(
+  lanes: readonly Generator<ListPosition>[],
+  { compare }: Direction,
+): Generator<ListPosition> {
+  // The heads are sorted so that the next position is the last element.
+  const heads: Head[] = [];
+  const advance = (lane: Generator<ListPosition>): void => {
+    const next = lane.next();
+    if (next.done === true) return;
+    const isLater = ({ spot }: Head): boolean => compare(spot.cursor, next.value.cursor) > 0;
+    heads.splice(countLeading(heads, isLater), 0, { lane, spot: next.value });
+  };
+  for (const lane of lanes) advance(lane);
+  for (let head = heads.pop(); head !== undefined; head = heads.pop()) {
+    yield head.spot;
+    advance(head.lane);
+  }
 }
 
-function earlier(one: Head, other: Head): Head {
-  return compareKeys(other.spot.cursor, one.spot.cursor) < 0 ? other : one;
+/** Counts the heads that pass a test, which must all come before those that fail it. */
+function countLeading(heads: readonly Head[], passes: (head: Head) => boolean): number {
+  let [low, high] = [0, heads.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (passes(heads[middle] as Head)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 /** Upper bound on the bytes of numbers and punctuation that accompany a name in a response. */

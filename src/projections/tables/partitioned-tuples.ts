@@ -35,6 +35,14 @@ export class PartitionedTuples implements Tuples {
     return first;
   }
 
+  below(bound: Tuple): Tuple | undefined {
+    for (const partition of [...this.#partitions.values()].reverse()) {
+      const found = partition.below(bound);
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  }
+
   *from(bound: Tuple): Generator<Tuple> {
     for (const partition of this.#partitions.values()) yield* partition.from(bound);
   }

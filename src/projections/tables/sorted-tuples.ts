@@ -70,6 +70,17 @@ export class SortedTuples {
     return this.#aboveIn(this.#blockFor(bound, undefined), bound);
   }
 
+  /** Returns the last tuple below `bound`, including its key. */
+  below(bound: Tuple): Tuple | undefined {
+    if (this.#size === 0) return undefined;
+    const number = this.#blockFor(bound, undefined);
+    const block = this.#block(number);
+    const place = block.offsetOf(bound, undefined);
+    if (place > block.start) return block.at(place - this.#width);
+    const before = this.#blocks[number - 1];
+    return before?.at(before.end - this.#width);
+  }
+
   /** Yields all tuples at or above `bound`, including their keys. The set must not change during the iteration. */
   *from(bound: Tuple): Generator<Tuple> {
     const first = this.#blockFor(bound, undefined);

@@ -72,7 +72,7 @@ const RULES: ReadonlyMap<string, CauseRule> = new Map(
     work_retried: () => COMPLETION,
     work_expired: causeOfExpiry,
     work_cancelled: (fact, command) =>
-      command === 'cancel_work' ? undefined : cancelRequestOf(fact),
+      command.startsWith('cancel_work') ? undefined : cancelRequestOf(fact),
     work_dependency_failed: ({ dependency }) => factOfItem(dependency, FAILURES),
     job_reassigned: ({ from_node_id }, command) =>
       command === 'move_assignments'

@@ -12,6 +12,7 @@ import {
 } from './dependency-failures.ts';
 import { recordCompletion, recordFailure } from './failing-nodes.ts';
 import { forgetKept, recordKept } from './kept-claims.ts';
+import { keepResult, KEPT_RESULTS, releaseResults } from './kept-results.ts';
 import { forgetLapse, lapsedClaimOf, recordLapse } from './lapsed-claims.ts';
 import { nextToTrim, trimLimit } from './retention.ts';
 import {
@@ -62,7 +63,13 @@ export type Facts =
       /** The item's position among the items of this claim. */
       readonly place: number;
     }
-  | { readonly type: 'work_started'; readonly work_id: string; readonly token: number }
+  | {
+      readonly type: 'work_started';
+      readonly work_id: string;
+      readonly token: number;
+      /** Present if a worker loop reported the item as running. */
+      readonly reported?: true;
+    }
   | {
       readonly type: 'work_extended';
       readonly work_id: string;
@@ -155,6 +162,8 @@ function remove(tables: WritableTables, row: WorkRow, moment: Moment): void {
   forgetLapse(tables, row.work_id);
   forgetExclusion(tables, row.work_id, moment);
   recordRemoval(tables, row, moment);
+  keepResult(tables, row, moment);
+  releaseResults(tables, row);
 }
 
 /**
@@ -246,6 +255,7 @@ export const folds: FoldsOf<Facts> = {
     const row = newRow(added, moment);
     put(tables, row, moment);
     recordWaiting(tables, row, moment);
+    tables.of(KEPT_RESULTS).remove(row.work_id);
     for (const work_id of added.waiting_on) countDependent(tables, work_id);
     incrementTotal(tables, added.queue, 'added');
   },
@@ -271,15 +281,21 @@ export const folds: FoldsOf<Facts> = {
   work_reserved: (tables, { type: _type, ...reservation }) =>
     tables.of(RESERVATIONS).put(reservation),
   work_unreserved: (tables, { work_id }) => removeReservation(tables, work_id),
-  work_started: (tables, { work_id }, moment) =>
-    void change(tables, { work_id, moment }, { status: 'running', started_at: moment.at }),
+  work_started: (tables, { work_id, reported }, moment) =>
+    void change(
+      tables,
+      { work_id, moment },
+      { status: 'running', started_at: reported ? null : moment.at },
+    ),
   work_extended: (tables, { work_id, lease_ms, deadline_at }, moment) =>
     void change(tables, { work_id, moment }, { lease_ms, deadline_at }),
   work_completed: (tables, { work_id, result, late }, moment) => {
     const columns = { status: 'completed', result: sharedJson(result), error: null } as const;
     const at = { work_id, moment };
     const holder = late && takeLapsedClaim(tables, work_id);
-    recordCompletion(tables, settle(tables, at, holder ? { ...holder, ...columns } : columns));
+    const row = settle(tables, at, holder ? { ...holder, ...columns } : columns);
+    recordCompletion(tables, row);
+    releaseResults(tables, row);
     meetDependency(tables, work_id);
   },
   work_failed: (tables, { work_id, status, error, not_before, ...passing }, moment) => {

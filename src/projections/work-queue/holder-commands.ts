@@ -27,6 +27,7 @@ import {
   holderAt,
   isEnded,
   isGranted,
+  isUnstarted,
   timeoutAt,
   waitingStatus,
   WORK,
@@ -78,11 +79,31 @@ export function startWork(ctx: RuleContext, grip: ClaimRef): Decision {
   const held = heldBy(ctx, grip);
   if (held.kind === 'refused') return held;
   const { work_id, token, queue, status, directive } = held.row;
-  if (status === 'running') return refuseTransition(held.row);
+  if (!isUnstarted(held.row)) return refuseTransition(held.row);
   if (directive === 'cancel')
     return refuse('illegal-transition', `${work_id} is to be cancelled`, { status, directive });
   emitWorkFact(ctx, queue, { type: 'work_started', work_id, token });
   return undefined;
+}
+
+/**
+ * Marks claimed items as running, on the report of a worker loop. Their handlers may still call `start_work`, as they
+ * could before the loops reported.
+ */
+export function reportRunning(
+  ctx: RuleContext,
+  { items }: { readonly items: readonly ClaimRef[] },
+): Decision {
+  return { results: items.map((item) => markRunning(ctx, item)) };
+}
+
+function markRunning(ctx: RuleContext, item: ClaimRef): unknown {
+  const held = heldBy(ctx, item);
+  if (held.kind === 'refused') return toItemRefusal(item.work_id, held);
+  const { work_id, token, queue, status } = held.row;
+  if (status === 'claimed')
+    emitWorkFact(ctx, queue, { type: 'work_started', work_id, token, reported: true });
+  return { work_id, ok: true };
 }
 
 interface Extension {

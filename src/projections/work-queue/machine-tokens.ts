@@ -89,6 +89,7 @@ function isRefusal(decision: Decision): decision is Refusal {
 const SPECIAL: Readonly<Record<string, Confined>> = {
   claim_work: decideClaim,
   extend_work: decideEach,
+  report_running_work: decideEach,
 };
 
 /** Adds the ownership check to the commands of holders. Commands of other actors are decided as before. */

@@ -2,13 +2,7 @@
  * Queries for work items and queues. Holders are determined as of the last entry, so that all nodes agree. The
  * remaining time of a claim is computed from the local clock.
  */
-import {
-  countsByName,
-  type Page,
-  pageOfRows,
-  type PageRequest,
-  type Selection,
-} from '../tables/page.ts';
+import { countsByName, type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import { grantExpiresAt } from '../machine/grants.ts';
 import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
 import type { Claim } from './claim-work.ts';
@@ -22,6 +16,7 @@ import {
 } from './queues.ts';
 import { RESERVATIONS } from './reservation-table.ts';
 import type { Requirements } from './work-item.ts';
+import { matchesSearch, selectionOf, type WorkSearch } from './work-search.ts';
 import {
   holderAt,
   queueStatusLabel,
@@ -109,7 +104,7 @@ function viewOf(row: WorkRow, moment: QueryMoment): WorkView {
     token: row.token,
     claim_count: row.claim_count,
     claimed_at: row.claimed_at,
-    started_at: row.started_at,
+    started_at: startOf(row),
     deadline_at: holder === undefined ? null : grantExpiresAt(holder, moment),
     lease_ms: row.lease_ms,
     directive: row.directive,
@@ -122,6 +117,11 @@ function viewOf(row: WorkRow, moment: QueryMoment): WorkView {
   };
   const { on_dependency_failure } = row;
   return moment.rules < 2 ? view : Object.assign(view, { on_dependency_failure });
+}
+
+/** A worker loop starts its handler when it gets the item. */
+function startOf({ status, started_at, claimed_at }: WorkRow): number | null {
+  return status === 'running' ? (started_at ?? claimed_at) : started_at;
 }
 
 function withReservation(tables: ReadonlyTables, view: WorkView): WorkView {
@@ -143,39 +143,31 @@ function viewOfRequirements(requires: Requirements): WorkView['requires'] {
   };
 }
 
-export interface WorkQuery extends PageRequest {
-  readonly status?: Status | undefined;
-  readonly queue?: string | undefined;
-  /** Selects the items held by this node id. */
-  readonly holder?: string | undefined;
-}
+export type WorkQuery = PageRequest & WorkSearch;
 
-/**
- * Lists items by queue and then by arrival, or only by arrival for a holder. A page may hold fewer than `limit` rows.
- */
+/** Lists the items that match. A page may hold fewer than `limit` rows, or none, without being the last. */
 export function listWork(
   tables: ReadonlyTables,
   moment: QueryMoment,
   query: WorkQuery,
 ): Page<WorkView> {
-  const { rows, next } = pageOfRows(tables.of(WORK), selectionOf(query), query);
-  const asked = rows.filter((row) => matchesQuery(row, query));
-  return { rows: asked.map((row) => withReservation(tables, viewOf(row, moment))), next };
+  const work = tables.of(WORK);
+  const { rows, next } = pageOfRows(work, selectionOf(work, query), query);
+  return { rows: rows.map((row) => withReservation(tables, viewOf(row, moment))), next };
 }
 
-/** Chooses the most selective index. `matchesQuery` applies the remaining filters. */
-function selectionOf({ status, queue, holder }: WorkQuery): Selection {
-  if (holder !== undefined) return { index: 'by_holder', prefix: [holder] };
-  const lanes = status === undefined ? STATUSES : [status];
-  return { index: 'by_status', lanes, prefix: queue === undefined ? [] : [queue] };
-}
-
-function matchesQuery(row: WorkRow, { status, queue }: WorkQuery): boolean {
-  return isOneOf(status, row.status) && isOneOf(queue, row.queue);
-}
-
-function isOneOf(asked: string | undefined, value: string): boolean {
-  return asked === undefined || asked === value;
+/** Returns a page with one item, or an empty page if the item does not exist or does not match. */
+export function findWork(
+  tables: ReadonlyTables,
+  moment: QueryMoment,
+  work_id: string,
+  search: WorkSearch,
+): Page<WorkView> {
+  const rows = [tables.of(WORK).get(work_id) ?? []]
+    .flat()
+    .filter((row) => matchesSearch(row, search))
+    .filter((row) => [undefined, holderAt(row, moment)?.claimed_by].includes(search.holder));
+  return { rows: rows.map((row) => withReservation(tables, viewOf(row, moment))), next: undefined };
 }
 
 type Totals = Pick<QueueRow, (typeof TOTALS)[number]>;

@@ -21,14 +21,16 @@ import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
 import { command, DUTIES_MAX, projection, type ReadonlyTables } from '../machine/projection.ts';
 import { addWork, addWorkBatch } from './add-work.ts';
+import { batchCommands } from './batch-commands.ts';
 import { CLAIM_PROCESSES } from './claim-processes.ts';
 import { claimWork } from './claim-work.ts';
 import { activateWork, due, endClaims, expireWork } from './duties.ts';
 import { settleDependents } from './dependencies.ts';
 import { FINISHED, UNMEETABLE } from './dependency-failures.ts';
 import { type Facts, folds } from './facts.ts';
-import { extendWork, failWork, releaseWork, startWork } from './holder-commands.ts';
+import { extendWork, failWork, releaseWork, reportRunning, startWork } from './holder-commands.ts';
 import { KEPT_CLAIMS } from './kept-claims.ts';
+import { KEPT_RESULTS } from './kept-results.ts';
 import { LANES, turnLanesIntoGroups } from './lanes.ts';
 import { LAPSED_CLAIMS } from './lapsed-claims.ts';
 import { completeWorkOrLate } from './late-completion.ts';
@@ -148,6 +150,16 @@ const holderCommands = {
     schema: HELD_TOKEN_OPTIONAL,
     changed: workChanged,
     decide: startWork,
+  }),
+  report_running_work: command({
+    summary:
+      'Mark up to 1 000 held items as running. Worker loops send it; `start_work` stays possible.',
+    traffic: 'control',
+    whenFull: 'accept',
+    fenced: true,
+    since: 3,
+    schema: batchOf(HELD),
+    decide: reportRunning,
   }),
   extend_work: command({
     summary: 'Extend the leases of up to 1 000 held items. The answer can tell the holder to stop.',
@@ -313,11 +325,13 @@ export const workQueue = projection<Facts>({
     KEPT_CLAIMS,
     LAPSED_CLAIMS,
     RESERVATIONS,
+    KEPT_RESULTS,
   ],
   commands: {
     ...producerCommands,
     ...confineMachines(holderCommands),
     ...operatorCommands,
+    ...batchCommands,
     ...duties,
   },
   folds,

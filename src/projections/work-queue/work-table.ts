@@ -5,6 +5,7 @@
  * held. Use `holderAt`, which returns the same result before and after that command.
  */
 import { assert } from '../../base/assert.ts';
+import type { ENDED, Status } from '../../base/work-statuses.ts';
 import { isGrantExpired, secondsUntil, grantExpiresAt } from '../machine/grants.ts';
 import type { Moment, ReadonlyTables } from '../machine/projection.ts';
 import { realTime, type RealTimeInput } from '../machine/real-time.ts';
@@ -12,19 +13,13 @@ import { memoryOf } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { packEnded, unpackEnded } from './ended-row.ts';
 import { internKey } from './interned-keys.ts';
+import { NEEDED } from './needed-results.ts';
 import { PENDING } from './pending-items.ts';
 import { compactRow } from './row-layout.ts';
 import { type Json, NO_TIMEOUT, type OnDependencyFailure, type Requirements } from './work-item.ts';
 
-/** The statuses of an unclaimed item. A `scheduled` item waits for its `not_before` time or for a dependency. */
-export const WAITING = ['scheduled', 'pending'] as const;
-/** The statuses of a claimed item. */
-export const HELD = ['claimed', 'running'] as const;
-/** The terminal statuses. An operator can retry an item in any of them except `completed`. */
-export const ENDED = ['completed', 'failed', 'cancelled', 'timeout', 'dead'] as const;
+export { ENDED, HELD, type Status, STATUSES, WAITING } from '../../base/work-statuses.ts';
 
-export const STATUSES = [...WAITING, ...HELD, ...ENDED] as const;
-export type Status = (typeof STATUSES)[number];
 type Ended = (typeof ENDED)[number];
 
 /** The instruction returned to the holder with its next lease extension. `drain` is for machines being drained. */
@@ -68,6 +63,7 @@ export interface WorkRow {
   /** The total number of claims. If it is above 1, a command without a token is ambiguous. */
   readonly claim_count: number;
   readonly claimed_at: number | null;
+  /** The time of `start_work`. Null for an item that was only reported as running. */
   readonly started_at: number | null;
   /** The end of the lease, at most `timeout_seconds` after the claim. */
   readonly deadline_at: number | null;
@@ -110,6 +106,11 @@ function isHeld(status: Status): boolean {
 
 export function isGranted(row: WorkRow): row is HeldRow {
   return isHeld(row.status);
+}
+
+/** Reports whether an item is held, and its holder has not called `start_work`. */
+export function isUnstarted(row: WorkRow): boolean {
+  return isHeld(row.status) && row.started_at === null;
 }
 
 export function isEnd(status: Status): status is Ended {
@@ -251,7 +252,7 @@ export const WORK: TableDefinition<WorkRow> = {
       isPartitioned: true,
     },
   },
-  own: [PENDING],
+  own: [PENDING, NEEDED],
   counters: {
     status: (row) => row.status,
     work_type: (row) => row.work_type,

@@ -77,7 +77,7 @@ test('lanes of an index are listed as one, in the order of what follows their na
   const shelves = ['north', 'south', 'west'];
   for (let place = 0; place < 30; place++)
     shelved.put({ id: `b${place}`, year: (place * 7) % 10, shelf: shelves[place % 3]! });
-  const wanted = { index: 'by_shelf', lanes: ['south', 'north'], prefix: [] };
+  const wanted = { index: 'by_shelf', lanes: [['south'], ['north']], prefix: [] };
   const expected = [...shelved.rows()]
     .filter(({ shelf }) => shelf !== 'west')
     .sort((one, other) => one.year - other.year || (one.id < other.id ? -1 : 1));

@@ -81,12 +81,12 @@ describe('lists', () => {
   test.each([
     [{}, ['a1', 'a2', 'a3', 'b1', 'b2']],
     [{ queue: 'a' }, ['a1', 'a2', 'a3']],
-    [{ status: 'pending' }, ['a1', 'a3']],
-    [{ status: 'claimed' }, ['a2', 'b1', 'b2']],
-    [{ status: 'claimed', queue: 'b' }, ['b1', 'b2']],
+    [{ statuses: ['pending'] }, ['a1', 'a3']],
+    [{ statuses: ['claimed'] }, ['a2', 'b1', 'b2']],
+    [{ statuses: ['claimed'], queue: 'b' }, ['b1', 'b2']],
     [{ holder: 'n1' }, ['a2', 'b1']],
     [{ holder: 'n1', queue: 'b' }, ['b1']],
-    [{ holder: 'n2', status: 'running' }, []],
+    [{ holder: 'n2', statuses: ['running'] }, []],
   ] as const)('by %j', (query, expected) => {
     expect(ids(listed(), query)).toEqual(expected);
   });

@@ -1,0 +1,90 @@
+/** The endpoints that list items: by filter, and as the dependencies of an item. */
+import { z } from 'zod';
+import { findNearest } from '../../base/nearest.ts';
+import { parseList } from '../../base/quantities.ts';
+import { expandStatuses, isStatusName, STATUS_NAMES } from '../../base/work-statuses.ts';
+import { IDENTIFIER } from '../../projections/machine/identifier.ts';
+import { LABEL } from '../../projections/placement/claim-filter.ts';
+import {
+  listDependencies,
+  WorkDependency,
+} from '../../projections/work-queue/dependency-results.ts';
+import { findWork, listWork } from '../../projections/work-queue/queries.ts';
+import { WORK_ORDERS } from '../../projections/work-queue/work-search.ts';
+import { WORK } from '../../projections/work-queue/work-table.ts';
+import { list, LIST } from '../endpoint/list.ts';
+import { notFound, now, query } from '../endpoint/query.ts';
+import { pageOf } from '../responses/parts.ts';
+import { WorkPage } from '../responses/work.ts';
+import { withProgress } from '../state/live-work.ts';
+
+const STATUS_LIST = z
+  .string()
+  .max(256)
+  .transform((text, context) => {
+    const words = parseList(text.toLowerCase());
+    if (words.length > 0 && words.every(isStatusName)) return expandStatuses(words);
+    const meant = findNearest(String(words.find((word) => !isStatusName(word))), STATUS_NAMES);
+    const hint = meant === undefined ? '' : `did you mean ${meant}? `;
+    const message = `${hint}send one or more of ${STATUS_NAMES.join(', ')}, with commas between them`;
+    context.addIssue({ code: 'invalid_value', values: [...STATUS_NAMES], message });
+    return z.NEVER;
+  });
+
+export const LIST_WORK = query({
+  path: '/v1/work',
+  operation: 'listWork',
+  summary: 'List items of work. A page may be short or empty; the last one has no cursor.',
+  response: WorkPage,
+  query: {
+    ...LIST,
+    status: STATUS_LIST.optional().describe(
+      'Only items in these statuses, with commas between them. Groups: `waiting` (scheduled, pending), `held` (claimed, running), `ended`, `failures` (failed, timeout, dead). `claimed` also finds running items whose holder has not called `start`.',
+    ),
+    queue: IDENTIFIER.optional().describe('Only items of this queue.'),
+    holder: IDENTIFIER.optional(),
+    claimed_by: IDENTIFIER.optional().describe(
+      'Only items that this machine holds, or held when they ended.',
+    ),
+    work_type: LABEL.optional().describe('Only items of this type.'),
+    prefix: IDENTIFIER.optional().describe('Only items whose id begins with this text.'),
+    order: z
+      .enum(WORK_ORDERS)
+      .default('queue')
+      .describe('By queue and then oldest first, or across queues by the time of adding.'),
+    work_id: IDENTIFIER.optional().describe(
+      'Only the item with this id. Finds `stats`, too, which is a path of its own.',
+    ),
+  },
+  consistency: 'local',
+  reply: ({ serving, group, query: { status, work_id, ...asked } }) => {
+    const { tables } = group.machine;
+    const search = { ...asked, statuses: status };
+    return list(asked, (page) => {
+      const { rows, next } =
+        work_id === undefined
+          ? listWork(tables, now(group), { ...search, ...page })
+          : findWork(tables, now(group), work_id, search);
+      return { rows: rows.map((view) => withProgress(serving, view)), next };
+    });
+  },
+});
+
+export const LIST_DEPENDENCIES = query({
+  path: '/v1/work/{work_id}/dependencies',
+  operation: 'listWorkDependencies',
+  summary: 'List the items on which an item depends, with their results.',
+  response: pageOf(WorkDependency).meta({
+    id: 'WorkDependencyPage',
+    description: 'A page of dependencies, in the order of `depends_on`.',
+  }),
+  params: { work_id: IDENTIFIER },
+  query: LIST,
+  consistency: 'linearizable',
+  problems: ['not-found'],
+  reply: ({ group: { machine }, params: { work_id }, query: asked }) => {
+    const row = machine.tables.of(WORK).get(work_id);
+    if (row === undefined) return notFound(`work with the id ${work_id}`);
+    return list(asked, (page) => listDependencies(machine.tables, row, page));
+  },
+});
