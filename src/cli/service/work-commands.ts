@@ -10,6 +10,7 @@ import { type ExitCallback, formatExamples } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { setServiceAction, type CommandContext } from '../terminal/connection.ts';
 import { addListOptions } from '../terminal/listing.ts';
+import { addLogsCommand } from './logs-command.ts';
 import { addResourceOptions } from './resource-options.ts';
 import { declareAdd } from './work-add.ts';
 import { addBulkOptions } from './work-bulk.ts';
@@ -34,7 +35,7 @@ export function addWorkCommands(
 ): void {
   const work = program.command('work').description('add, claim, finish and look up items of work');
   const surroundings = { invocation, ends };
-  for (const declare of [declareAdd, claim, finish, list, declareWait, operate])
+  for (const declare of [declareAdd, claim, finish, list, declareWait, addLogsCommand, operate])
     declare(work, surroundings);
 }
 

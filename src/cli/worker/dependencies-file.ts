@@ -13,7 +13,7 @@ export async function writeDependencies(
   { dependencies }: { readonly dependencies?: () => Promise<object> },
   folder: string | undefined,
 ): Promise<string | undefined> {
-  if (depends_on.length === 0 || dependencies === undefined) return undefined;
+  if (dependencies === undefined || depends_on.length === 0) return undefined;
   // As with the result file, a worker without a writable folder still runs its command.
   return folder && write(join(folder, 'dependencies.json'), await dependencies());
 }
