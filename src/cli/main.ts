@@ -5,16 +5,7 @@
  * The shebang line limits V8's young generation to 3 × 8 MiB instead of 3 × 16 MiB. Short-lived objects are still
  * collected there, and a node uses 15 MiB less memory.
  */
-import { EXIT } from './terminal/exit.ts';
-import { run } from './program.ts';
+import { loadPrecompiled } from './precompiled.ts';
 
-/**
- * Delay before a forced exit after an error. A handle left open must not keep the process alive, because a supervisor
- * may be waiting for it to exit.
- */
-const LINGER_MS = 5_000;
-
-process.exitCode = await run(process.argv.slice(2), process);
-if (process.exitCode !== EXIT.fine)
-  // Flush stdout first, however slow its reader is.
-  process.stdout.write('', () => setTimeout(() => process.exit(), LINGER_MS).unref());
+const { main } = loadPrecompiled(process.argv.slice(2)) ?? (await import('./entry.ts'));
+await main();

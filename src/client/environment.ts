@@ -66,12 +66,12 @@ export const WITHOUT_PROXY =
 export const realEnvironment: Environment = {
   clock: realClock,
   random: Math.random,
-  newKey: randomUUID,
+  newKey: () => randomUUID(),
   ...networkWith(PROXIES),
   inBackground: (delay, task) => void setTimeout(task, delay).unref(),
   onTerminate: (task) => {
     process.on('SIGTERM', task);
     return () => process.off('SIGTERM', task);
   },
-  hostName: hostname,
+  hostName: () => hostname(),
 };

@@ -36,7 +36,9 @@ const NAME = /^[A-Za-z0-9._:-]{1,128}$/;
  * The bucket mapping of DDSketch. Only non-empty buckets are stored and written, because the library's own store is
  * dense. The accuracy of 0.99 % keeps the error within 1 % after rounding to five digits.
  */
-const BUCKETS = new DDSketch({ relativeAccuracy: 0.0099 }).mapping;
+const RELATIVE_ACCURACY = 0.0099;
+/** Created on first use, so that commands do not load the library. */
+let buckets: DDSketch['mapping'] | undefined;
 
 export type Propose = (type: string, data: Readonly<Record<string, unknown>>) => Promise<unknown>;
 
@@ -57,7 +59,8 @@ interface ClosedWindow {
 /** Rounds a value to its bucket. All collectors use the same buckets, so their counts can be added. */
 function roundToBucket(value: number): number {
   const size = Math.abs(value);
-  return size < BUCKETS.minPossible ? 0 : Math.sign(value) * BUCKETS.value(BUCKETS.key(size));
+  buckets ??= new DDSketch({ relativeAccuracy: RELATIVE_ACCURACY }).mapping;
+  return size < buckets.minPossible ? 0 : Math.sign(value) * buckets.value(buckets.key(size));
 }
 
 /**

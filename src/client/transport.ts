@@ -69,6 +69,12 @@ async function fetchReply(
     ...(body === undefined ? {} : { body }),
   });
   const bytes = new Uint8Array(await response.arrayBuffer());
-  if (response.ok) return { headers: response.headers, body: bytes };
-  throw parseErrorResponse(url, response.status, Buffer.from(bytes).toString());
+  if (!response.ok) throw parseErrorResponse(url, response.status, Buffer.from(bytes).toString());
+  return {
+    // The command line builds headers on demand, and few callers read them.
+    get headers() {
+      return response.headers;
+    },
+    body: bytes,
+  };
 }

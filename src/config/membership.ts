@@ -15,8 +15,8 @@ import {
   parsePercent,
   reader,
   shortDuration,
-  parseNodeUrl,
 } from './values.ts';
+import { parseNodeUrl } from './locations.ts';
 
 export const SWIM_PORT = 7947;
 export const MEMBERSHIP_MODES = ['http', 'swim', 'hybrid'] as const;

@@ -4,23 +4,14 @@
  */
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { homedir } from 'node:os';
 import { z } from 'zod';
 import type { Retention } from '../log/snapshots/retention.ts';
 import type { Milliseconds } from '../base/time.ts';
 import { isBare, parseDuration, parseList, parseSize } from '../base/quantities.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
 import { unquote } from './env-value.ts';
-
-/** A parse failure with a more specific message than the expected format. */
-export class ParseFailure {
-  /** The error text, phrased to follow the word "which". */
-  readonly problem: string;
-
-  constructor(problem: string) {
-    this.problem = problem;
-  }
-}
+import { parseNodeUrl, parsePath, SCHEME } from './locations.ts';
+import { ParseFailure } from './parse-failure.ts';
 
 type Read<Value> = (text: string) => Value | ParseFailure | undefined;
 
@@ -213,8 +204,6 @@ export const anonymousRole = reader('reader, the only role without a token', (te
   text.toLowerCase() === 'reader' ? ('reader' as const) : undefined,
 );
 
-const SCHEME = /^(?:http|ws)(s?):\/\//i;
-
 /**
  * Parses a peer address. An HTTP URL is converted to a websocket URL, because the HTTP port also accepts peer
  * connections.
@@ -228,12 +217,6 @@ export const addresses = list(
   'addresses like 10.0.0.1:4321, [fd00::7]:4321, http://10.0.0.1:8770 or ws://10.0.0.1:8770, between commas',
   addressIn,
 );
-
-/** Parses the URL of a node's HTTP port. `host:port` defaults to the `http` scheme. */
-export function parseNodeUrl(text: string): URL | undefined {
-  const url = /^[^/]+:\d+\/?$/.test(text) ? `http://${text}` : text;
-  return SCHEME.test(url) && URL.canParse(url) ? new URL(url) : undefined;
-}
 
 /** A node of the PEERS setting that has an id. */
 export interface ConfiguredPeer {
@@ -324,26 +307,9 @@ export const secret = z
 /** Parses a secret and removes its quotes. Only for settings that older builds do not have. */
 export const quotableSecret = z.string().transform(unquote).pipe(secret);
 
-/** Patterns of invalid paths, such as unexpanded shell syntax, with their error messages. */
-const INVALID_PATHS = [
-  [/^$/, 'is not a path'],
-  [/\uFFFD/, 'is not UTF-8; save it in that encoding'],
-  [/\$[{A-Z]|^~/, 'only a shell would expand; write the whole path, or begin it with ~/'],
-  [/^["'“]|["”]$/, 'has a quote without its partner; remove it'],
-] as const;
-
-/**
- * Builds a schema for a path that removes quotes and expands `~`. If the literal text is an existing path, it is used
- * unchanged, because older builds did no expansion and may have stored data there.
- */
+/** Builds a schema for a path, as `parsePath` reads it. */
 export function pathReader(exists: (path: string) => boolean): z.ZodType<string, string> {
-  return schemaOf((given) => {
-    const text = given.trim();
-    const tidy = unquote(text).replace(/^~(?=\/|$)/, homedir);
-    const found = [text, tidy].find(exists);
-    const slip = INVALID_PATHS.find(([form]) => form.test(tidy));
-    return found ?? (slip === undefined ? tidy : new ParseFailure(slip[1]));
-  });
+  return schemaOf((given) => parsePath(given, exists));
 }
 
 export const path = pathReader(existsSync);

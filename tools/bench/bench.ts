@@ -23,6 +23,7 @@ import { endurance } from './work/endurance.ts';
 import { FAILOVER } from './consensus/failover.ts';
 import { GOSSIP } from './fleet/gossip.ts';
 import { roughNight } from './fleet/rough-night.ts';
+import { commandLine } from './resources/command-line.ts';
 import { idle } from './resources/idle.ts';
 import { memory } from './resources/memory.ts';
 import { Busy } from './harness/quiet.ts';
@@ -45,6 +46,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   replay,
   idle,
   memory,
+  commandLine,
   restart,
   snapshot,
   past,

@@ -4,9 +4,12 @@
  */
 import type { z } from 'zod';
 import { memberOf, type SchemaOutline, outlineOf } from './outline.ts';
+import { cut, pointerTo } from './pointer.ts';
 import { isContainer, type Malformed } from '../../base/json.ts';
 import { findNearest } from '../../base/nearest.ts';
 import type { FieldError } from '../wire/problem.ts';
+
+export { pointerTo };
 
 /** The maximum number of errors in a response. The errors of a large invalid batch are mostly repetitive. */
 export const FIELD_ERRORS_MAX = 100;
@@ -14,8 +17,6 @@ export const FIELD_ERRORS_MAX = 100;
 const COMPARED_MAX = 3;
 /** Longer field names get no suggestion, and longer values are truncated. */
 const TEXT_LENGTH_MAX = 64;
-/** Longer field names are truncated in pointers, because every error below a field repeats its name. */
-const NAME_LENGTH_MAX = 128;
 /** Matches fields whose values are never echoed, because error responses end up in logs. */
 const SECRET = /secret|token|password|url/i;
 
@@ -27,15 +28,6 @@ export type Locate = (path: readonly PropertyKey[]) => string;
 /** Returns a `Locate` that prepends a fixed prefix: `/query`, `/path`, or an empty string for the body. */
 export function locateUnder(place: string): Locate {
   return (path) => place + pointerTo(path);
-}
-
-export function pointerTo(path: readonly PropertyKey[]): string {
-  return path
-    .map(
-      (name) =>
-        `/${cut(String(name), NAME_LENGTH_MAX).replaceAll('~', '~0').replaceAll('/', '~1')}`,
-    )
-    .join('');
 }
 
 export function malformedJsonError({ path, detail }: Malformed): FieldError {
@@ -97,12 +89,6 @@ export function quoteInput(text: string): string {
 
 function truncateValue(value: unknown): unknown {
   return typeof value === 'string' ? cut(value, TEXT_LENGTH_MAX) : value;
-}
-
-function cut(whole: string, length: number): string {
-  const text = whole.length > length ? `${whole.slice(0, length)}…` : whole;
-  // Replace lone surrogates with U+FFFD, because strict JSON parsers reject them.
-  return Buffer.from(text).toString();
 }
 
 /**

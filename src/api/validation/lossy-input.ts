@@ -13,15 +13,14 @@ import {
   pointerTo,
   echoValue,
 } from './field-errors.ts';
+import { checkScalar } from './lossy-scalars.ts';
 import { ANYTHING, memberOf, type SchemaOutline, outlineOf } from './outline.ts';
 import { type FieldErrorDetail, checkTimestamp } from './times.ts';
 import { isContainer } from '../../base/json.ts';
 import type { FieldError } from '../wire/problem.ts';
 
-/** Matches integer literals of 16 or more digits, but not exponent notation such as 1e20. */
-const LONG_INTEGERS = /(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
-const STRINGS = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
-const WELL_FORMED = /^[^\ud800-\udfff]*$/u;
+export { inexactNumbers } from './lossy-scalars.ts';
+
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Context about the request that contains the value. */
@@ -46,12 +45,6 @@ export function findLossyInput(
 
 const NONE: ReadonlySet<number> = new Set();
 
-/** Returns a function that lazily finds the integers in a JSON text that lose precision when parsed. */
-export function inexactNumbers(text: () => string): () => ReadonlySet<number> {
-  let found: ReadonlySet<number> | undefined;
-  return () => (found ??= inexactIn(text()));
-}
-
 /** Walks a value together with its schema and collects errors. */
 class LossyInputChecker {
   readonly faults: FieldError[] = [];
@@ -74,10 +67,8 @@ class LossyInputChecker {
   }
 
   #checkScalar(value: unknown): void {
-    if (hasLoneSurrogate(value))
-      this.#addError('malformed', 'the text holds half a character; cut it between characters');
-    if (isLong(value) && this.#inexact().has(value))
-      this.#addError('too-big', 'an integer above 2^53 would lose digits; send it as a string');
+    const error = checkScalar(value, this.#inexact);
+    if (error !== undefined) this.#addError(error.code, error.detail);
   }
 
   #items({ element = ANYTHING }: SchemaOutline, items: readonly unknown[]): void {
@@ -144,28 +135,4 @@ function checkGpuPower(name: string, fields: Fields): FieldErrorDetail | undefin
   return [0, Math.round(power * 1000)].includes(fields[name] as number)
     ? undefined
     : { code: 'contradiction', detail: `min_gpu_power says ${power}; send only one of the two` };
-}
-
-function hasLoneSurrogate(value: unknown): boolean {
-  return typeof value === 'string' && !WELL_FORMED.test(value);
-}
-
-function isLong(value: unknown): value is number {
-  return Number.isInteger(value) && !Number.isSafeInteger(value);
-}
-
-/** Returns the parsed values of the long integers in a JSON text that do not survive conversion to a double. */
-function inexactIn(text: string): ReadonlySet<number> {
-  const integers = text.replaceAll(STRINGS, '""').match(LONG_INTEGERS) ?? [];
-  return new Set(integers.filter((digits) => !roundTrips(digits)).map(Number));
-}
-
-/**
- * Reports whether an integer serializes to the same digits. 2^63 is an exact double, but prints as 9223372036854776000.
- */
-function roundTrips(digits: string): boolean {
-  const shortest = Number(digits)
-    .toExponential()
-    .replaceAll(/\.|e.*/g, '');
-  return shortest.padEnd(digits.length, '0') === digits;
 }

@@ -72,8 +72,8 @@ const PARTS: Readonly<Record<string, (schema: never) => Partial<SchemaOutline>>>
   }),
 };
 
+/** An `instanceof` would need `z.core`, and put all of zod's locales into the bundle. */
 function lengthMaxOf(check: unknown): number {
-  return check instanceof z.core.$ZodCheckMaxLength
-    ? check._zod.def.maximum
-    : Number.POSITIVE_INFINITY;
+  const { def } = (check as z.core.$ZodChecks)._zod;
+  return def.check === 'max_length' ? def.maximum : Number.POSITIVE_INFINITY;
 }

@@ -11,14 +11,12 @@ import {
   tokenOption,
 } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { type DumpOptions, logDump } from './dump.ts';
-import { EXPORT_FORMATS } from './export-file.ts';
-import { type ExportOptions, logExport } from './export.ts';
-import { logRepair, type RepairCommandOptions } from './repair.ts';
-import { logReplay, type ReplayCommandOptions } from './replay.ts';
-import { logStat } from './stat.ts';
+import type { DumpOptions } from './dump.ts';
+import { EXPORT_FORMATS } from './export-formats.ts';
+import type { ExportOptions } from './export.ts';
+import type { RepairCommandOptions } from './repair.ts';
+import type { ReplayCommandOptions } from './replay.ts';
 import { addProofCommands, KEYS_HELP } from './proof-commands.ts';
-import { logVerify } from './verify.ts';
 import type { LogOptions } from './open-log.ts';
 import type { Exit } from '../terminal/exit.ts';
 import { parseNames } from '../terminal/arguments.ts';
@@ -79,8 +77,14 @@ function addStat(log: Command, invocation: Invocation, ends: ExitCallback): void
   addLogOptions(log.command('stat'), invocation)
     .description('show sizes, snapshots and the number of entries by type and term')
     .addHelpText('after', formatExamples('quorate log stat --data-dir ./data'))
-    .action((options: LogOptions & OutputFlags) =>
-      ends(awaitAndPrint(invocation, options, logStat(invocation, options))),
+    .action(async (options: LogOptions & OutputFlags) =>
+      ends(
+        awaitAndPrint(
+          invocation,
+          options,
+          (await import('./stat.ts')).logStat(invocation, options),
+        ),
+      ),
     );
 }
 
@@ -131,7 +135,9 @@ function addDump(log: Command, invocation: Invocation, ends: ExitCallback): void
         "quorate log dump --type '*_lock,claim_work' -o ndjson | jq .outcome",
       ),
     )
-    .action((options: DumpOptions) => ends(logDump(invocation, { ...OFF, ...options })));
+    .action(async (options: DumpOptions) =>
+      ends((await import('./dump.ts')).logDump(invocation, { ...OFF, ...options })),
+    );
 }
 
 function addVerify(log: Command, invocation: Invocation, ends: ExitCallback): void {
@@ -150,8 +156,14 @@ function addVerify(log: Command, invocation: Invocation, ends: ExitCallback): vo
         'quorate log verify --data-dir ./data --checkpoint main.checkpoint',
       ),
     )
-    .action((options: LogOptions & OutputFlags) =>
-      ends(awaitAndPrint(invocation, options, logVerify(invocation, options))),
+    .action(async (options: LogOptions & OutputFlags) =>
+      ends(
+        awaitAndPrint(
+          invocation,
+          options,
+          (await import('./verify.ts')).logVerify(invocation, options),
+        ),
+      ),
     );
 }
 
@@ -167,8 +179,14 @@ function addReplay(log: Command, invocation: Invocation, ends: ExitCallback): vo
         'quorate log replay --until 1000 -o json',
       ),
     )
-    .action((options: ReplayCommandOptions & OutputFlags) =>
-      ends(awaitAndPrint(invocation, options, logReplay(invocation, { ...OFF, ...options }))),
+    .action(async (options: ReplayCommandOptions & OutputFlags) =>
+      ends(
+        awaitAndPrint(
+          invocation,
+          options,
+          (await import('./replay.ts')).logReplay(invocation, { ...OFF, ...options }),
+        ),
+      ),
     );
 }
 
@@ -188,7 +206,9 @@ function addExport(log: Command, invocation: Invocation, ends: ExitCallback): vo
         'quorate log export --format raw --url http://127.0.0.1:8770 > main.log',
       ),
     )
-    .action((options: ExportOptions) => ends(logExport(invocation, { ...OFF, ...options })));
+    .action(async (options: ExportOptions) =>
+      ends((await import('./export.ts')).logExport(invocation, { ...OFF, ...options })),
+    );
 }
 
 function addRepair(log: Command, invocation: Invocation, ends: ExitCallback): void {
@@ -202,7 +222,13 @@ function addRepair(log: Command, invocation: Invocation, ends: ExitCallback): vo
       'after',
       formatExamples('quorate log repair --data-dir ./data --to ./data.repaired'),
     )
-    .action((options: RepairCommandOptions & OutputFlags) =>
-      ends(awaitAndPrint(invocation, options, logRepair(invocation, options))),
+    .action(async (options: RepairCommandOptions & OutputFlags) =>
+      ends(
+        awaitAndPrint(
+          invocation,
+          options,
+          (await import('./repair.ts')).logRepair(invocation, options),
+        ),
+      ),
     );
 }

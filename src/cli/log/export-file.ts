@@ -13,8 +13,8 @@ import { type FileHandle, open, readFile, rename, writeFile } from 'node:fs/prom
 import { z } from 'zod';
 import type { AuditEntry } from '../../log/format/audit-record.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
+import { EXPORT_FORMATS } from './export-formats.ts';
 
-export const EXPORT_FORMATS = ['ndjson', 'raw'] as const;
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];
 
 const MANIFEST = z.object({

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Webhook, WebhookSetup } from '../../client/webhook-calls.ts';
 import { findUndecodableLine, textOf } from '../../config/text-file.ts';
-import { path } from '../../config/values.ts';
+import { parsePath } from '../../config/locations.ts';
 import { EVENT_TYPES, FORMATS } from '../../projections/webhooks/events.ts';
 import { parseNames, parseWholeNumber } from '../terminal/arguments.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
@@ -180,7 +180,8 @@ async function put(
  * Reads a UTF-8 file. Error messages omit the file name, because the user may have passed the secret itself by mistake.
  */
 function textIn(file: string, what: string): string {
-  const bytes = bytesIn(path.safeParse(file).data ?? file, what);
+  const path = parsePath(file);
+  const bytes = bytesIn(typeof path === 'string' ? path : file, what);
   if (findUndecodableLine(bytes) === undefined) return textOf(bytes).trim();
   throw new CommandError(EXIT.usage, `the file for ${what} is not UTF-8; save it in that encoding`);
 }

@@ -3,11 +3,13 @@
  * input.
  */
 import { InvalidArgumentError } from 'commander';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { isContainer, readJson } from '../../base/json.ts';
 import { isBare, parseDuration, parseList, parseSize } from '../../base/quantities.ts';
 import { unquote } from '../../config/env-value.ts';
-import { inexactNumbers, findLossyInput } from '../../api/validation/lossy-input.ts';
+import { parsePath } from '../../config/locations.ts';
+import { pointerTo } from '../../api/validation/pointer.ts';
+import { findLossyScalars, inexactNumbers } from '../../api/validation/lossy-scalars.ts';
 
 /**
  * Creates a parser that throws if `read` returns undefined.
@@ -33,6 +35,12 @@ export function schemaParser<Value>(schema: z.ZodType<Value>): (text: string) =>
       `It ${read.error.issues.map(({ message }) => message).join(', ')}.`,
     );
   };
+}
+
+export function parseFileName(text: string): string {
+  const path = parsePath(text);
+  if (typeof path === 'string') return path;
+  throw new InvalidArgumentError(`It ${path.problem}.`);
 }
 
 export function integerParser(
@@ -141,6 +149,9 @@ function readGpus(text: string): Gpus | undefined {
 export function findJsonError(text: string): string | undefined {
   const read = readJson(text);
   if (read.kind === 'malformed') return read.detail;
-  const [fault] = findLossyInput(z.unknown(), read.value, { inexact: inexactNumbers(() => text) });
-  return fault && `${fault.pointer}: ${fault.detail}`;
+  const [fault] = findLossyScalars(
+    read.value,
+    inexactNumbers(() => text),
+  );
+  return fault && `${pointerTo(fault.path)}: ${fault.detail}`;
 }

@@ -7,11 +7,11 @@
  */
 import type { Command } from 'commander';
 import { type Client, connect, QuorateError, type ReadOptions } from '../../client/client.ts';
-import { realEnvironment } from '../../client/environment.ts';
 import { isNeverSent } from '../../client/failures.ts';
 import { assert } from '../../base/assert.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { type Problem, type ProblemCode, PROBLEMS } from '../../api/wire/problem.ts';
+import { fetchDirectly } from './direct-fetch.ts';
 import { CommandError, EXIT } from './exit.ts';
 import {
   type ConnectionFlags,
@@ -162,7 +162,7 @@ class Connection implements Pick<Service, 'client' | 'call'> {
   async #fetch(...[url, request]: Parameters<typeof fetch>): Promise<Response> {
     this.#sent = typeof request?.body === 'string' ? JSON.parse(request.body) : undefined;
     try {
-      const response = await realEnvironment.fetch(url, request);
+      const response = await fetchDirectly(url, request);
       this.#wasConnected = true;
       return response;
     } catch (error) {

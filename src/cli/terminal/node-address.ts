@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { ProxyError } from '../../base/env-proxy.ts';
 import { isUntrusted, reasonOf, toQuorateError } from '../../client/failures.ts';
 import { unquote } from '../../config/env-value.ts';
-import { parseNodeUrl } from '../../config/values.ts';
+import { parseNodeUrl } from '../../config/locations.ts';
 import { CommandError, EXIT } from './exit.ts';
 import { escapeControls } from './text.ts';
 

@@ -3,8 +3,7 @@
  * in a declaration, such as `<file>` or `<names>`, selects the rules.
  */
 import { type Command, InvalidArgumentError, type Option } from 'commander';
-import { path } from '../../config/values.ts';
-import { schemaParser } from './arguments.ts';
+import { parseFileName } from './arguments.ts';
 
 /**
  * Options exempt from these rules. Settings are validated together later, and tokens must not appear in error messages.
@@ -56,7 +55,7 @@ interface Declared {
 }
 
 function readerOf(form: string, { argChoices, parseArg }: Declared): (text: string) => unknown {
-  if (PATH.test(form)) return schemaParser(path);
+  if (PATH.test(form)) return parseFileName;
   const parse = parseArg ?? String;
   return (text) => {
     if (!MAY_BE_EMPTY.test(form)) checkText(text);

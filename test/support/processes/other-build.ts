@@ -1,6 +1,6 @@
 /** A build with a defence removed: what the tests of that defence must notice. */
 import assert from 'node:assert/strict';
-import { cp, readFile, symlink, writeFile } from 'node:fs/promises';
+import { cp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../folder.ts';
 
@@ -26,6 +26,7 @@ export async function buildWithout({ file, text, instead }: Removal): Promise<st
   // The bundle contains its own copy of the file, so this entry point loads the compiled modules instead.
   const main = await readFile(join(PROJECT, 'src', 'cli', 'main.ts'), 'utf8');
   await writeFile(join(folder, 'dist', 'cli', 'main.js'), main.replaceAll(".ts'", ".js'"));
+  await rm(join(folder, 'dist', 'precompiled'), { recursive: true });
   return folder;
 }
 
