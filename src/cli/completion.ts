@@ -26,6 +26,8 @@ interface CommandSpec {
   /** Subcommands and argument choices. */
   readonly words: readonly Choice[];
   readonly flags: readonly Flag[];
+  /** Whether an argument is a file, or a command to run. */
+  readonly takesFile: boolean;
 }
 
 const SHELLS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
@@ -58,7 +60,8 @@ function collectCommands(command: Command, path: readonly string[]): readonly Co
     ),
   ];
   const inner = commands.flatMap((each) => collectCommands(each, [...path, each.name()]));
-  return [{ path, words, flags: options.map(flagOf) }, ...inner];
+  const takesFile = registeredArguments.some((each) => /^(?:file|command)$/.test(each.name()));
+  return [{ path, words, flags: options.map(flagOf), takesFile }, ...inner];
 }
 
 function flagOf({ long, short, required, optional, argChoices, description }: Option): Flag {
@@ -72,8 +75,8 @@ function flagOf({ long, short, required, optional, argChoices, description }: Op
 }
 
 /**
- * Generates a function for bash and zsh that prints the completions, given the first two words and the previous word.
- * If the function prints nothing, the shell completes file names.
+ * Generates a function for bash and zsh that prints the completions, given the first two words, the previous word and
+ * the current one. If nothing that the function prints matches, the shell completes file names.
  */
 function wordsFunction(places: readonly CommandSpec[]): string {
   return `_quorate_words() {
@@ -94,7 +97,7 @@ _quorate() {
   local one='' two=''
   if [ "$COMP_CWORD" -gt 1 ]; then one="\${COMP_WORDS[1]}"; fi
   if [ "$COMP_CWORD" -gt 2 ]; then two="\${COMP_WORDS[2]}"; fi
-  local words="$(_quorate_words "$one" "$two" "\${COMP_WORDS[COMP_CWORD-1]}")"
+  local words="$(_quorate_words "$one" "$two" "\${COMP_WORDS[COMP_CWORD-1]}" "\${COMP_WORDS[COMP_CWORD]}")"
   COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
 complete -o default -F _quorate quorate`;
@@ -107,8 +110,12 @@ _quorate() {
   local one='' two=''
   if (( CURRENT > 2 )); then one="$words[2]"; fi
   if (( CURRENT > 3 )); then two="$words[3]"; fi
-  local -a offered=(\${=$(_quorate_words "$one" "$two" "$words[CURRENT-1]")})
-  if (( $#offered > 0 )); then compadd -- $offered; else _files; fi
+  local previous="$words[CURRENT-1]"
+  # --option=value, and @file as a value.
+  if compset -P 1 '--*='; then previous="\${IPREFIX%=}"; fi
+  if compset -P '@'; then _files; return; fi
+  local -a offered=(\${=$(_quorate_words "$one" "$two" "$previous" "$PREFIX")})
+  compadd -- $offered || _files
 }
 (( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }
 compdef _quorate quorate`;
@@ -132,7 +139,8 @@ function valueLines(place: CommandSpec): readonly string[] {
 
 function wordLine(place: CommandSpec): string {
   const offered = [...place.words, ...place.flags, { word: '--help' }].map(({ word }) => word);
-  return `    ${patternOf(place)}) echo '${offered.join(' ')}' ;;`;
+  const echo = `echo '${offered.join(' ')}'`;
+  return `    ${patternOf(place)}) ${place.takesFile ? `case "$4" in -*) ${echo} ;; esac` : echo} ;;`;
 }
 
 function fishScript(places: readonly CommandSpec[]): string {
@@ -147,7 +155,7 @@ complete -c quorate -f
 ${places.flatMap(fishLines).join('\n')}`;
 }
 
-function fishLines({ path, words, flags }: CommandSpec): readonly string[] {
+function fishLines({ path, words, flags, takesFile }: CommandSpec): readonly string[] {
   const at = path.join(' ');
   const place = path.length === 0 ? '__quorate_behind' : '__quorate_in';
   return [
@@ -156,6 +164,7 @@ function fishLines({ path, words, flags }: CommandSpec): readonly string[] {
         `complete -c quorate -n '__quorate_behind ${at}' -a ${word} -d ${fishText(description)}`,
     ),
     ...flags.map((flag) => `complete -c quorate -n '${place} ${at}' ${fishFlag(flag)}`),
+    ...(takesFile ? [`complete -c quorate -n '${place} ${at}' -F`] : []),
   ];
 }
 
