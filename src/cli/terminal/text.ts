@@ -25,7 +25,14 @@ function codeOf(letter: string): string {
   return `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
-const LETTERS = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
+/** Created on first use, because loading its rules takes as long as the rest of a command's start. */
+let segmenter: Intl.Segmenter | undefined;
+
+function lettersOf(text: string): Intl.Segments {
+  segmenter ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' });
+  return segmenter.segment(text);
+}
+
 const ONLY_ASCII = /^[\x20-\x7E]*$/;
 const NO_CELL = /^[\p{Mn}\p{Me}\p{Cf}]+$/u;
 const TWO_CELLS =
@@ -40,14 +47,14 @@ function cellsOf(letter: string): number {
 export function printedWidth(text: string): number {
   const plain = stripVTControlCharacters(text);
   if (ONLY_ASCII.test(plain)) return plain.length;
-  return [...LETTERS.segment(plain)].reduce((sum, { segment }) => sum + cellsOf(segment), 0);
+  return [...lettersOf(plain)].reduce((sum, { segment }) => sum + cellsOf(segment), 0);
 }
 
 /** Truncates uncoloured text to at most `width` cells. Truncated text ends with `…`. */
 export function truncateToWidth(text: string, width: number): string {
   if (printedWidth(text) <= width) return text;
   let [kept, cells] = ['', 0];
-  for (const { segment } of LETTERS.segment(text)) {
+  for (const { segment } of lettersOf(text)) {
     cells += cellsOf(segment);
     // Reserve one cell for the ellipsis.
     if (cells >= width) break;
