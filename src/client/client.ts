@@ -117,7 +117,7 @@ export class Client {
     this.#parts = { environment, addresses, headers, timeoutMs };
     this.#requests = new Requests(this.#parts, linkFor(this.#parts, options.environment));
     this.#calls = new Calls(this.#requests);
-    this.work = this.#workWith(new WorkCalls(this.#calls, environment.newKey));
+    this.work = this.#workWith(new WorkCalls(this.#calls, environment.newKey, environment.clock));
     this.queues = new QueueCalls(this.#calls);
     this.locks = new LockCalls(this.#calls, environment.clock);
     this.assignments = new AssignmentCalls(this.#calls);
@@ -255,7 +255,10 @@ export type { Measuring } from './measuring.ts';
 export type { SubscribeOptions } from './subscription.ts';
 export type { HeldJob } from './area-calls.ts';
 export type { HeldLock } from './lock-calls.ts';
-export type { ClaimRequest, Failure, HeldWork } from './work-calls.ts';
+export type { ClaimRequest, Failure, HeldWork, WorkListing } from './work-calls.ts';
+export type { Waited, WaitedItem, WaitOptions } from './work-wait.ts';
+export type { BulkOptions, BulkOutcome, BulkSelection, WorkSelection } from './work-bulk.ts';
+export type { Dependencies } from './dependencies.ts';
 export type {
   Assignment,
   ClaimedWork,

@@ -24,6 +24,8 @@ function templateOf(wording: Wording, fields: Fields): string {
 
 const ATTEMPT = '[attempt {attempt} of ]{work_id}[ on {machine}]';
 
+const CANCELLED = '{work_id} was cancelled[ by {actor}][ with the reason {reason}]';
+
 const WORK: Readonly<Record<string, Wording>> = {
   work_added:
     '{work_id} was added to the queue {queue}[ in a batch of {batch}][, priority {priority}][, to start after {waiting_on}][, not before {not_before}]',
@@ -53,7 +55,7 @@ const WORK: Readonly<Record<string, Wording>> = {
   work_cancel_requested: '[{actor} ]asked to cancel {work_id}[ with the reason {reason}]',
   work_cancelled: by(
     'command',
-    { cancel_work: '{work_id} was cancelled[ by {actor}][ with the reason {reason}]' },
+    { cancel_work: CANCELLED, cancel_work_batch: CANCELLED },
     '{work_id} was stopped[ on {machine}] and is cancelled',
   ),
   work_expired: all(

@@ -516,6 +516,19 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   ),
   release_work: recipe({ which, work_id: workId, token }, at(HELD_WORK)),
   retry_work: recipe({ work_id: workId, excluded_nodes: fc.constantFrom(null, [], ['n2']) }),
+  retry_work_batch: recipe({
+    work_ids: several(workId),
+    excluded_nodes: fc.constantFrom(null, ['n2']),
+  }),
+  cancel_work_batch: recipe({
+    work_ids: several(workId),
+    statuses: fc.subarray(['scheduled', 'pending', 'claimed', 'running'], { minLength: 1 }),
+    reason: text,
+  }),
+  report_running_work: recipe(
+    { items: several(fc.record({ which, work_id: workId, token })) },
+    each('items', at(HELD_WORK)),
+  ),
   purge_work: recipe({
     queue,
     statuses: fc.subarray(['completed', 'dead', 'pending', 'cancelled'], { minLength: 1 }),
