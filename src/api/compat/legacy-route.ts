@@ -35,8 +35,6 @@ export interface LegacyRoute extends Endpoint {
   readonly response?: z.ZodType;
   /** The path, query and body fields of a request that succeeds after the samples of the preceding routes. */
   readonly sample: Fields;
-  /** Response fields that are always empty, because nodes do not exchange the data for them. */
-  readonly awaitsMembership: readonly string[];
 }
 
 /** A legacy request with its parsed fields. */
@@ -60,7 +58,6 @@ interface RouteSpec<Shape extends z.ZodRawShape> {
   readonly isQueried?: boolean;
   readonly response?: z.ZodType;
   readonly sample?: Fields;
-  readonly awaitsMembership?: readonly string[];
   readonly problems?: readonly ProblemCode[];
   /** Marks a GET that changes state. Browsers and proxies must not send such a request automatically. */
   readonly writes?: boolean;
@@ -70,7 +67,6 @@ interface RouteSpec<Shape extends z.ZodRawShape> {
 const PLAIN = {
   fields: {},
   sample: {},
-  awaitsMembership: [],
   problems: [],
   writes: false,
   isQueried: false,

@@ -1,8 +1,9 @@
 /** Legacy routes for GPU rankings, background loops, cluster health and metrics. */
+import { VERSION } from '../../base/version.ts';
 import { gpuPower, gpuPowers } from '../../projections/placement/gpu-power.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { listNodes } from '../../projections/nodes/node-queries.ts';
-import { NODES, NODES_MAX } from '../../projections/nodes/node-table.ts';
+import { type NodeRow, NODES, NODES_MAX } from '../../projections/nodes/node-table.ts';
 import { isUnhealthy, type LoopSummary, loopsOf } from '../state/background-loops.ts';
 import { content, ok } from '../endpoint/endpoint.ts';
 import type { ServedNode } from '../state/served-node.ts';
@@ -21,6 +22,7 @@ const MODELS = ['GH200', 'H100', 'A100', 'RTX_5090', 'RTX_4090', 'A10', 'CPU'];
 const TRAINERS_MAX = 5;
 /** The disk usage at which the legacy API reports a warning. */
 const DISK_WARNING_PERCENT = 85;
+const MEMORY_WARNING_PERCENT = 85;
 
 function rankedModels(tables: ReadonlyTables): readonly object[] {
   const added = gpuPowers.tables.flatMap((table) => [...tables.of(table).rows()].map(table.key));
@@ -118,9 +120,9 @@ function healthOf(node: ServedNode): object {
     },
     issues: {
       unhealthy_nodes: unhealthy,
-      code_version_mismatches: [],
+      code_version_mismatches: versionMismatches(node),
       disk_warnings: diskWarnings(node),
-      memory_warnings: [],
+      memory_warnings: memoryWarnings(node),
     },
   };
 }
@@ -130,6 +132,22 @@ const UNREACHED = { code: 'unreachable', description: 'this node has no connecti
 function diskWarnings({ nodeId, log }: ServedNode): readonly object[] {
   const disk_percent = 100 * log.usage().disk_fraction;
   return disk_percent < DISK_WARNING_PERCENT ? [] : [{ node_id: nodeId, disk_percent }];
+}
+
+function aliveRows({ main }: ServedNode): readonly NodeRow[] {
+  return [...main.machine.tables.of(NODES).rows()].filter(({ state }) => state === 'alive');
+}
+
+function versionMismatches(node: ServedNode): readonly object[] {
+  return aliveRows(node)
+    .filter(({ version }) => version !== null && version !== VERSION)
+    .map(({ node_id, version }) => ({ node_id, version, expected: VERSION }));
+}
+
+function memoryWarnings(node: ServedNode): readonly object[] {
+  return aliveRows(node)
+    .map(({ node_id }) => ({ node_id, memory_percent: node.fleet.loadOf(node_id)?.memory_percent }))
+    .filter(({ memory_percent = 0 }) => memory_percent >= MEMORY_WARNING_PERCENT);
 }
 
 export const NODE_ROUTES: readonly LegacyRoute[] = [
@@ -185,7 +203,6 @@ export const NODE_ROUTES: readonly LegacyRoute[] = [
     summary: 'Get the health of the cluster, as the node that is asked sees it.',
     role: 'reader',
     response: LegacyClusterHealth,
-    awaitsMembership: ['issues.code_version_mismatches', 'issues.memory_warnings'],
     reply: ({ serving }) => ok(healthOf(serving.node)),
   }),
   {

@@ -306,9 +306,13 @@ export const LegacyClusterHealth = z.object({
           }),
         )
         .describe('Nodes in trouble.'),
-      code_version_mismatches: z.array(AT_NODE).describe('Nodes with another version.'),
+      code_version_mismatches: z
+        .array(AT_NODE)
+        .describe('Machines that run another version than this node.'),
       disk_warnings: z.array(AT_NODE).describe('Nodes whose disk is full to 85 percent.'),
-      memory_warnings: z.array(AT_NODE).describe('Nodes whose memory is short.'),
+      memory_warnings: z
+        .array(AT_NODE)
+        .describe('Machines that use at least 85 percent of their memory.'),
     })
     .describe('What is wrong.'),
 });

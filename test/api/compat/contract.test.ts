@@ -52,13 +52,10 @@ test('each route answers its sample request with the fields of its row', async (
   expect(ids.size).toBe(Object.keys(REMEMBERED).length);
 });
 
-test('the page of these routes lists each row, and what it lacks until there is membership', async () => {
+test('the page of these routes lists each row', async () => {
   const page = await readFile(
     new URL('../../../docs/source-endpoints.md', import.meta.url),
     'utf8',
   );
-  for (const { method, path, awaitsMembership } of LEGACY_ENDPOINTS) {
-    expect(page).toContain(`\`${method} ${path}\``);
-    for (const field of awaitsMembership) expect(page).toContain(`\`${field}\``);
-  }
+  for (const { method, path } of LEGACY_ENDPOINTS) expect(page).toContain(`\`${method} ${path}\``);
 });
