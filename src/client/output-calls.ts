@@ -134,6 +134,6 @@ function throwUnless(goesOn: boolean, error: QuorateError, at: OutputQuery): Out
 function explainMissingRoute(error: unknown): never {
   const isMissing = error instanceof QuorateError && error.code === 'not-found';
   if (!isMissing || 'work_id' in error.problem) throw error;
-  const detail = 'this node is too old to pass output on; upgrade the nodes, or ask a newer one';
+  const detail = 'this node cannot pass output on; upgrade the nodes, or ask a newer one';
   throw new QuorateError({ code: 'upgrade-required', detail, cause: error });
 }

@@ -5,6 +5,7 @@ import type { Service } from '../terminal/connection.ts';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import type { Format } from '../terminal/report.ts';
+import { formatJson } from '../terminal/text.ts';
 import { withLog, type LogOptions } from './open-log.ts';
 import { type PrintedEntry, toPrintedEntry } from './entry-line.ts';
 import { formatRow } from './entry-table.ts';
@@ -121,7 +122,7 @@ class Dump {
     const { output, subject } = this.#options;
     return output === 'table'
       ? formatRow(entry, { screen: this.#screen, subject, hasTerm: true })
-      : JSON.stringify(entry);
+      : formatJson(entry);
   }
 
   /** Tells a person that a search found nothing, and what it could not read. */

@@ -8,7 +8,7 @@ import type { LogRange } from '../../client/types.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { ConnectionFlags, OutputFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls, formatJson } from '../terminal/text.ts';
 import { withService, type Service } from '../terminal/connection.ts';
 import { formatRow, hasSubject } from './entry-table.ts';
 import { assertTimeOrder, isSearch, type SearchFlags, searchFlagsOf } from './search-options.ts';
@@ -184,7 +184,7 @@ class Follower {
       const line =
         options.output === 'table'
           ? formatRow(whole, { screen, subject: options.subject, hasTerm: false })
-          : JSON.stringify(entry);
+          : formatJson(entry);
       await screen.write(`${line}\n`);
     } else this.#progress.at(entry.index);
     await bookmark.move(entry);

@@ -58,6 +58,8 @@ export class AttemptWriter {
   constructor(parts: AttemptWriterParts) {
     this.#parts = parts;
     this.closed = new Promise((resolve) => (this.#markClosed = resolve));
+    // If the worker is killed, the folder tells an attempt that printed nothing from one whose output has expired.
+    void parts.inTurn(() => this.#makeFolder().catch(parts.onError));
   }
 
   /** The offset up to which output has been written or dropped. */

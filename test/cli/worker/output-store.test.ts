@@ -57,7 +57,9 @@ function bytesIn(folder: string): number {
 test('output is read again after a restart, whole or from its last lines', async () => {
   const first = await open();
   await first.write('w1', numbered(3000));
-  await first.write('quiet', '');
+  // This attempt never ends, as if its worker were killed.
+  first.store.open(keyOf('quiet'));
+  await first.read('quiet');
   const { read, readAll } = await open({ folder: first.folder });
   expect(await readAll('w1')).toBe(numbered(3000));
   const tail = async (lines: number) => readAll('w1', (await read('w1', { tail: lines })).offset);
