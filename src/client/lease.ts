@@ -9,6 +9,7 @@
  * ```
  */
 import type { Clock, Milliseconds } from '../base/time.ts';
+import { type Dependencies, dependenciesForHandler } from './dependencies.ts';
 import { QuorateError } from './errors.ts';
 import type { ClaimedWork } from './types.ts';
 import type { WorkCalls } from './work-calls.ts';
@@ -28,7 +29,7 @@ export class WorkStopped extends Error {
 }
 
 interface LeaseParts {
-  readonly work: Pick<WorkCalls, 'extend'>;
+  readonly work: Pick<WorkCalls, 'extend' | 'dependencies'>;
   readonly clock: Clock;
   readonly leaseSeconds: number;
 }
@@ -97,6 +98,10 @@ export class Lease {
   /** The time since the item was received. */
   get age(): Milliseconds {
     return this.#parts.clock.monotonic() - this.#startedAt;
+  }
+
+  readDependencies(): Promise<Dependencies> {
+    return dependenciesForHandler(this.#parts, this.item, this.signal);
   }
 
   /** Stops the handler and the extensions, because the claim has ended. */
@@ -217,6 +222,7 @@ export class HandlerContext {
   readonly progress: Progress;
   readonly #lease: Lease;
   readonly markFinished = (): void => this.#lease.markHandled();
+  readonly dependencies = (): Promise<Dependencies> => this.#lease.readDependencies();
 
   constructor(lease: Lease, gpus: readonly number[], draining: AbortSignal, progress: Progress) {
     this.#lease = lease;

@@ -39,6 +39,7 @@ import {
 import type { ResultFiles } from './result-files.ts';
 import { ResultStore } from './result-store.ts';
 import { shouldWorkerRetry } from './retry-policy.ts';
+import { reportRunning } from './running-reports.ts';
 import type { ClaimedWork } from './types.ts';
 import { pauseUnlessAborted } from './deadlines.ts';
 import type { ClaimRequest, Grant, WorkCalls } from './work-calls.ts';
@@ -198,7 +199,7 @@ export class QueueWorker {
     }
   }
 
-  /** Stops the handlers of items that are cancelled or lost, until the signal is aborted. Never rejects. */
+  /** Reports running items, and stops those that are cancelled or lost, until the signal is aborted. Never rejects. */
   #watchLeases(signal: AbortSignal): Promise<unknown> {
     const {
       subscribe,
@@ -209,6 +210,7 @@ export class QueueWorker {
     return Promise.all([
       this.#cancellations.follow(subscribe, clock, signal),
       auditLeases({ calls, clock, holder: this.#nodeId, leases }, signal),
+      reportRunning({ calls, clock, leases }, signal),
     ]);
   }
 

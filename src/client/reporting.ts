@@ -2,6 +2,7 @@
 import type { CommandOptions } from './calls.ts';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import { pause } from './deadlines.ts';
+import type { Dependencies } from './dependencies.ts';
 import { type Lease, WorkStopped } from './lease.ts';
 import { shouldWorkerRetry } from './retry-policy.ts';
 import type { ClaimedWork } from './types.ts';
@@ -21,6 +22,8 @@ export interface WorkContext {
    * report is sent, at most once a second.
    */
   readonly progress: (fraction: number | null, message?: string) => void;
+  /** Reads the status, result and error of each item in `depends_on`, by id. It waits out an outage. */
+  readonly dependencies: () => Promise<Dependencies>;
   /**
    * Declares that the work is done and only cleanup is left. If `signal` is not aborted yet, it never will be, and the
    * handler's result counts even if the lease is lost meanwhile. The worker always provides this function.

@@ -65,7 +65,12 @@ test.each([
   ['the variables of a worker', { QUORATE_WORK_ID: 'w1' }, { port: 8770 }],
   [
     'the files of a worker',
-    { QUORATE_RESULT_FILE: 'r', QUORATE_GPU_LOCK_DIR: 'd', QUORATE_WORK_MARK: 'm' },
+    {
+      QUORATE_RESULT_FILE: 'r',
+      QUORATE_PROGRESS_FILE: 'p',
+      QUORATE_GPU_LOCK_DIR: 'd',
+      QUORATE_WORK_MARK: 'm',
+    },
     { port: 8770 },
   ],
 ])('%s', (_what, env, expected) => {

@@ -21,6 +21,7 @@ import { pauseUnlessAborted } from '../../client/deadlines.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { escapeControls } from '../terminal/text.ts';
 import { CommandProcess } from './command-process.ts';
+import { writeDependencies } from './dependencies-file.ts';
 import { ItemOutput } from './item-output.ts';
 import { readResultFile, type Result, resultOfLine, resultOfText } from './item-result.ts';
 import type { Line } from './last-line.ts';
@@ -47,7 +48,8 @@ export interface ItemCommand {
   readonly watchdog: Pick<Watchdog, 'watch' | 'markExited' | 'forget' | 'signalled'>;
 }
 
-type ItemContext = Pick<WorkContext, 'signal' | 'draining' | 'gpus' | 'markFinished' | 'progress'>;
+type ItemContext = Pick<WorkContext, 'signal' | 'draining' | 'gpus' | 'markFinished' | 'progress'> &
+  Partial<Pick<WorkContext, 'dependencies'>>;
 
 /** The endings of a command that did not catch SIGTERM, SIGINT or SIGHUP, or of a shell that reports this. */
 const TERMINATED = /^(?:ended by SIG(?:TERM|INT|HUP)|exit code (?:143|130|129))$/;
@@ -76,8 +78,17 @@ export async function runItem(
   const folder = await makeFolder(command.temporaryFolders);
   const mark = command.marker.next();
   try {
+    const dependenciesFile = await writeDependencies(item, context, folder);
     context.signal.throwIfAborted();
-    return await new ItemRun({ command, item, context, mark, folder, output }).finish();
+    return await new ItemRun({
+      command,
+      item,
+      context,
+      mark,
+      folder,
+      output,
+      dependenciesFile,
+    }).finish();
   } finally {
     output.close();
     if (folder !== undefined) await rm(folder, { recursive: true }).catch(() => undefined);
@@ -97,6 +108,7 @@ interface ItemSetup {
   readonly mark: string;
   readonly folder: string | undefined;
   readonly output: ItemOutput;
+  readonly dependenciesFile: string | undefined;
 }
 
 class ItemRun {
@@ -159,6 +171,7 @@ class ItemRun {
       QUORATE_WORK_QUEUE: item.queue,
       QUORATE_WORK_ATTEMPT: String(item.attempt),
       QUORATE_WORK_TOKEN: String(item.token),
+      QUORATE_DEPENDENCIES_FILE: this.#setup.dependenciesFile,
       QUORATE_RESULT_FILE: this.#resultFile,
       // A command that writes to the variable must not fail for want of a folder.
       QUORATE_PROGRESS_FILE: this.#progressFile ?? devNull,
