@@ -32,6 +32,10 @@ export interface WorkSelection {
   readonly work_type?: string | undefined;
   /** Selects the items whose id begins with this text. */
   readonly prefix?: string | undefined;
+  /** Selects the items whose id, type or error contains this text, in any letter case. */
+  readonly search?: string | undefined;
+  /** Selects the items whose error contains exactly this text. */
+  readonly error?: string | undefined;
 }
 
 /** A selection without any filter needs `all: true`. */

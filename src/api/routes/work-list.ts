@@ -48,6 +48,16 @@ export const LIST_WORK = query({
     ),
     work_type: LABEL.optional().describe('Only items of this type.'),
     prefix: IDENTIFIER.optional().describe('Only items whose id begins with this text.'),
+    search: z
+      .string()
+      .max(256)
+      .optional()
+      .describe('Only items whose id, type or error contains this text, in any letter case.'),
+    error: z
+      .string()
+      .max(1024)
+      .optional()
+      .describe('Only items whose error contains exactly this text.'),
     order: z
       .enum(WORK_ORDERS)
       .default('queue')

@@ -19,6 +19,7 @@ export interface FilterFlags {
   readonly type?: string;
   readonly holder?: string;
   readonly prefix?: string;
+  readonly error?: string;
 }
 
 /** What people mean by these words. Short jobs, and the items of older workers, run while they are `claimed`. */
@@ -41,7 +42,8 @@ export function addFilterOptions(command: Command): Command {
       '--holder <node>',
       'only items that this node holds, or, with --status, that ended there',
     )
-    .option('--prefix <start>', 'only items whose id begins like this');
+    .option('--prefix <start>', 'only items whose id begins like this')
+    .option('--error <part>', 'only items whose error contains this text');
 }
 
 function parseStatuses(text: string): readonly StatusName[] {
@@ -56,10 +58,10 @@ type Selection = WorkSelection & { readonly status: readonly Status[] | undefine
 
 /** @param isOfEnded whether the command applies only to items that have ended */
 export function selectionOf(flags: FilterFlags, isOfEnded = false): Selection {
-  const { queue, type: work_type, prefix, holder } = flags;
+  const { queue, type: work_type, prefix, error, holder } = flags;
   const status = statusesOf(flags);
   const machine = isOfEnded || hasEnded(status) ? { claimed_by: holder } : { holder };
-  return { status, queue, work_type, prefix, ...machine };
+  return { status, queue, work_type, prefix, error, ...machine };
 }
 
 function hasEnded(statuses: readonly Status[] = []): boolean {

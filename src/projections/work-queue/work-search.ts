@@ -21,6 +21,10 @@ export interface WorkSearch {
   readonly work_type?: string | undefined;
   /** Selects the items whose id begins with this text. */
   readonly prefix?: string | undefined;
+  /** Selects the items whose id, type or error contains this text, in any letter case. */
+  readonly search?: string | undefined;
+  /** Selects the items whose error contains exactly this text. */
+  readonly error?: string | undefined;
   readonly order?: (typeof WORK_ORDERS)[number] | undefined;
 }
 
@@ -34,11 +38,22 @@ const EQUAL = ['queue', 'claimed_by', 'work_type'] as const;
 /** Checks all filters except `holder`. */
 export function matchesSearch(row: WorkRow, search: WorkSearch): boolean {
   const { statuses = STATUSES } = search;
-  return (
-    hasPrefix(row.work_id, search) &&
-    hasStatus(row, statuses) &&
-    EQUAL.every((name) => search[name] === undefined || search[name] === row[name])
-  );
+  return hasPrefix(row.work_id, search) && hasStatus(row, statuses) && hasFields(row, search);
+}
+
+function hasFields(row: WorkRow, search: WorkSearch): boolean {
+  const isEqual = EQUAL.every((name) => search[name] === undefined || search[name] === row[name]);
+  return isEqual && hasError(row, search) && hasText(row, search);
+}
+
+function hasError(row: WorkRow, { error }: WorkSearch): boolean {
+  return error === undefined || row.error?.includes(error) === true;
+}
+
+function hasText({ work_id, work_type, error }: WorkRow, { search }: WorkSearch): boolean {
+  if (search === undefined) return true;
+  const wanted = search.toLowerCase();
+  return [work_id, work_type, error].some((text) => text?.toLowerCase().includes(wanted));
 }
 
 function hasPrefix(work_id: string, { prefix = '' }: WorkSearch): boolean {

@@ -24,7 +24,7 @@ async function start() {
     })),
   );
   await work.fail({ ...(await take('a-dead')), error: 'x' });
-  await work.fail({ ...(await take('b-dead', 'gpu-2')), error: 'x' });
+  await work.fail({ ...(await take('b-dead', 'gpu-2')), error: 'CUDA error' });
   await work.fail({ ...(await take('a-failed')), error: 'x', retryable: false });
   await work.cancel('a-off');
   await take('a-held');
@@ -37,6 +37,8 @@ test('a list takes several statuses, a prefix, a machine and an order', async ()
   expect(await ids('--status failed --exact')).toBe('a-failed');
   expect(await ids('--status failed --holder gpu-2')).toBe('b-dead');
   expect(await ids('--status RUNNING --status pending --newest')).toBe('b-new a-held');
+  expect(await ids('--error CUDA')).toBe('b-dead');
+  expect((await work.list({ search: 'cuda E' })).items).toMatchObject([{ work_id: 'b-dead' }]);
   expect(await ids('--prefix b- --newest --limit 1')).toBe('b-new');
   expect(await ask('list --status pending,runing')).toMatchObject({
     exit: 2,
