@@ -2,9 +2,12 @@
 import { performance } from 'node:perf_hooks';
 import type { Logger } from 'pino';
 import { realClock, yieldTurn } from '../../base/real-clock.ts';
+import { ActivityFile } from '../../log/store/activity-file.ts';
 import { fileSystem } from '../../log/store/files.ts';
 import { filterDirectory, FilterFiles } from '../../log/store/filter-files.ts';
+import { ACTIVITY_VERSION } from '../../projections/history/activity-parts.ts';
 import { SUBJECTS_VERSION } from '../../projections/subjects.ts';
+import { ActivityRecorder } from '../../protocols/group/activity-recorder.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { type LogConsumer, LogFeed } from '../../protocols/group/log-feed.ts';
 import { SubjectFilters } from '../../protocols/group/subject-filters.ts';
@@ -35,6 +38,11 @@ export function createLogFeed(
     isBusy: createBusyGauge(),
     onError: (err) => logger.error({ loop: 'log feed', err }, 'loop_failed'),
   });
+}
+
+export function createActivityRecorder({ config, main }: FeedParts): ActivityRecorder {
+  const file = new ActivityFile(filterDirectory(config.dataDir), fileSystem, ACTIVITY_VERSION);
+  return new ActivityRecorder(main, file, realClock);
 }
 
 function createBusyGauge(): () => boolean {

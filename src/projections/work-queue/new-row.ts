@@ -10,9 +10,9 @@ import type { WorkRow } from './work-table.ts';
 type AddedItem = Omit<WorkItem, 'on_dependency_failure'> & Partial<WorkItem>;
 
 /** The parsed data of `add_work` or `add_work_batch`. */
-type AddedData = AddedItem | { readonly items: readonly AddedItem[] };
+export type AddedData = AddedItem | { readonly items: readonly AddedItem[] };
 
-function itemAt(data: AddedData, position: number): AddedItem {
+export function itemAt(data: AddedData, position: number): AddedItem {
   if (!('items' in data)) return data;
   const item = data.items[position];
   assert(item !== undefined, 'an added item is in its batch');
