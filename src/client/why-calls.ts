@@ -15,7 +15,7 @@ export interface StoryRange {
 
 const RANGE = ['group', 'since', 'until'] satisfies (keyof StoryRange)[];
 
-function timeOf(time: PastTime | undefined): number | string | undefined {
+export function timeOf(time: PastTime | undefined): number | string | undefined {
   return time instanceof Date ? time.getTime() : time;
 }
 

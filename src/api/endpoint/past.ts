@@ -39,7 +39,10 @@ const NOT_TABLES = /^\/v1\/(?:commands|groups)$|^\/v1\/(?:groups\/\{group\}\/)?t
 
 /** The endpoints that read tables although `query` does not define them. */
 const ALSO_TABLES: ReadonlySet<string> = new Set([
+  '/v1/fleet',
   '/v1/nodes/{node_id}/history',
+  '/v1/overview',
+  '/v1/overview/alerts/{alert_id}',
   '/api/jobs',
   '/api/jobs/{job_id}',
   '/dispatch/stats',

@@ -35,7 +35,8 @@ function awaitedBy(tables: ReadonlyTables, work_id: string): readonly string[] {
   return row?.status === 'scheduled' ? row.waiting_on : [];
 }
 
-function brokenReason(
+/** Returns undefined unless the dependency has ended or was removed. `via` is the direct dependency that leads to it. */
+export function brokenReason(
   tables: ReadonlyTables,
   dependency: string,
   via: string,

@@ -99,6 +99,24 @@ function explainWaiting(
   };
 }
 
+/** The reasons that end within a minute, without an operator. */
+const PASSING: ReadonlySet<string> = new Set(['failed-there', 'machines-slowed']);
+
+/**
+ * Returns why a waiting item will not start until someone acts, or undefined if it may start. Dependencies are not
+ * considered, so the result is the same for all items of one shape.
+ */
+export function findBlock(
+  waiting: Waiting,
+  claims: readonly WaitingClaim[],
+): WaitReason | undefined {
+  const [paused] = pauseReasons(waiting);
+  if (paused !== undefined) return paused;
+  const fleet = surveyFleet(waiting, claims);
+  const reasons = fleet.unregistered.length > 0 ? [] : lastingReasons(waiting, fleet);
+  return reasons.some(({ code }) => PASSING.has(code)) ? undefined : reasons[0];
+}
+
 interface Fleet {
   /** The workers of all queues that are not gone. */
   readonly workers: readonly Worker[];

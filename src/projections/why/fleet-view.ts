@@ -1,0 +1,115 @@
+/** Describes machines with the items that they run, and counts the GPUs of the fleet. */
+import type { ReadonlyTables } from '../machine/projection.ts';
+import { type NodeRow, NODES, unavailableReasonOf } from '../nodes/node-table.ts';
+import { arrivalOf } from '../work-queue/pending-items.ts';
+import { gpuMilliOf } from '../work-queue/shape.ts';
+import { WORK, type WorkRow } from '../work-queue/work-table.ts';
+import { isMachine } from './fleet-alerts.ts';
+import type { Sliced } from './slices.ts';
+
+const WHOLE = 1000;
+/** The items of one machine that are listed. */
+export const LISTED_MAX = 64;
+
+export const CONDITIONS = [
+  'alive',
+  'suspect',
+  'dead',
+  'left',
+  'drained',
+  'benched',
+  'degraded',
+  'overloaded',
+] as const;
+export type Condition = (typeof CONDITIONS)[number];
+
+export function conditionOf(row: NodeRow): Condition {
+  return unavailableReasonOf(row) ?? 'alive';
+}
+
+export interface PlacedItem {
+  readonly row: WorkRow;
+  readonly gpu_milli: number;
+  /** The positions of its GPUs, from 0. */
+  readonly gpus: readonly number[];
+}
+
+export interface Placement {
+  /** The thousandths in use of each GPU. */
+  readonly used: readonly number[];
+  readonly items: readonly PlacedItem[];
+}
+
+/**
+ * Places the held items of a machine on its GPUs, oldest claim first, as a worker does: on the fullest GPUs that have
+ * room. The log does not record which device a worker chose, so the positions are not device numbers.
+ */
+export function placeItems(tables: ReadonlyTables, { node_id, gpu_count }: NodeRow): Placement {
+  const used = Array.from({ length: gpu_count }, () => 0);
+  const items = [...tables.of(WORK).select('by_holder', [node_id])]
+    .sort(
+      (one, other) => Number(one.token) - Number(other.token) || arrivalOf(one) - arrivalOf(other),
+    )
+    .map((row) => {
+      const gpu_milli = gpuMilliOf(row.requires);
+      return { row, gpu_milli, gpus: gpu_milli === 0 ? [] : occupy(used, gpu_milli) };
+    });
+  return { used, items };
+}
+
+function occupy(used: number[], gpu_milli: number): readonly number[] {
+  const each = Math.min(gpu_milli, WHOLE);
+  const chosen = [...used.entries()]
+    .filter(([, milli]) => milli + each <= WHOLE)
+    .sort(([, one], [, other]) => other - one)
+    .slice(0, gpu_milli / each);
+  for (const [gpu, milli] of chosen) used[gpu] = milli + each;
+  return chosen.map(([gpu]) => gpu);
+}
+
+export interface GpuCount {
+  readonly model: string | null;
+  total: number;
+  in_use: number;
+  free: number;
+  unavailable: number;
+}
+
+export interface FleetCount {
+  readonly machines: Record<Condition, number>;
+  readonly gpus: GpuCount[];
+}
+
+/** The conditions in which a machine is granted items. */
+const SERVING: ReadonlySet<Condition> = new Set(['alive', 'suspect', 'degraded', 'overloaded']);
+
+export function* countFleet(tables: ReadonlyTables): Sliced<FleetCount> {
+  const machines = Object.fromEntries(CONDITIONS.map((one) => [one, 0])) as FleetCount['machines'];
+  const byModel = new Map<string | null, GpuCount>();
+  for (const row of [...tables.of(NODES).select('by_name', [])].filter(isMachine)) {
+    machines[conditionOf(row)] += 1;
+    yield row.gpu_count === 0 || row.state === 'left' ? 1 : addGpus(byModel, tables, row);
+  }
+  return { machines, gpus: [...byModel.values()].sort((one, other) => other.total - one.total) };
+}
+
+/** Returns the effort. */
+function addGpus(
+  byModel: Map<string | null, GpuCount>,
+  tables: ReadonlyTables,
+  row: NodeRow,
+): number {
+  const { gpu_model: model, gpu_count } = row;
+  const count = byModel.get(model) ?? { model, total: 0, in_use: 0, free: 0, unavailable: 0 };
+  const { used, items } = placeItems(tables, row);
+  const inUse = used.filter((milli) => milli > 0).length;
+  count.total += gpu_count;
+  count.in_use += inUse;
+  count[isServing(row) ? 'free' : 'unavailable'] += gpu_count - inUse;
+  byModel.set(model, count);
+  return 1 + items.length;
+}
+
+function isServing(row: NodeRow): boolean {
+  return SERVING.has(conditionOf(row)) && !row.is_drained && row.benched_until === null;
+}
