@@ -42,6 +42,7 @@ import { readMessages, type StreamAddress } from './stream.ts';
 import { type SubscribeOptions, followLog } from './subscription.ts';
 import { jsonOverHttp } from './transport.ts';
 import type { FollowedEntry, Written } from './types.ts';
+import { OverviewCalls } from './overview-calls.ts';
 import { readStory, type StoryRange } from './why-calls.ts';
 import { QueueCalls, WorkCalls } from './work-calls.ts';
 import { WorkerChannel } from './worker-channel.ts';
@@ -93,6 +94,7 @@ export class Client {
   readonly jobs: JobCalls;
   readonly groups: GroupCalls;
   readonly nodes: NodeCalls;
+  readonly overview: OverviewCalls;
   readonly training: TrainingCalls;
   readonly webhooks: WebhookCalls;
   readonly log: LogCalls;
@@ -124,6 +126,7 @@ export class Client {
     this.jobs = new JobCalls(this.#calls);
     this.groups = new GroupCalls(this.#calls);
     this.nodes = new NodeCalls(this.#calls);
+    this.overview = new OverviewCalls(this.#calls);
     this.training = new TrainingCalls(this.#calls);
     this.webhooks = new WebhookCalls(this.#calls);
     this.log = new LogCalls(this.#calls);
@@ -250,6 +253,21 @@ export type { WaitReason, WorkExplanation } from '../projections/why/explanation
 export type { PastProgress } from './past.ts';
 export type { Diff, DiffRange, RowChange } from './past-calls.ts';
 export type { Story, StoryStep } from '../projections/why/story.ts';
+export type {
+  ActivityStep,
+  ActivitySteps,
+  Alert,
+  AlertItems,
+  FleetMachine,
+  GpuCount,
+  Overview,
+  Timeline,
+  TimelineAttempt,
+  TimelineMark,
+  TimelineRow,
+  TimelineStep,
+} from '../api/responses/overview.ts';
+export type { FleetFilter, TimeWindow } from './overview-calls.ts';
 export type { StoryRange } from './why-calls.ts';
 export type { Measuring } from './measuring.ts';
 export type { SubscribeOptions } from './subscription.ts';

@@ -16,6 +16,8 @@ import { canRepairFromPeers } from './engines/known-peers.ts';
 import { checkReadiness } from '../api/admin/readiness.ts';
 import { buildServer, useCertificate } from '../api/server/server.ts';
 import { OpenRequests } from '../api/server/open-requests.ts';
+import { SharedSurvey } from '../api/state/fleet-survey.ts';
+import { PeerReports } from '../api/state/peer-reports.ts';
 import type { ServedNode } from '../api/state/served-node.ts';
 import { type ClientAccess, openClientAccess } from './services/client-access.ts';
 import { createCheckpoints } from './services/checkpoints.ts';
@@ -41,7 +43,7 @@ import { createPastReader } from './services/past.ts';
 import { realClock } from '../base/real-clock.ts';
 import { createThresholdsLoop } from './services/training-thresholds.ts';
 import type { LogFeed } from '../protocols/group/log-feed.ts';
-import { createLogFeed } from './services/log-feed.ts';
+import { createActivityRecorder, createLogFeed } from './services/log-feed.ts';
 import { VERSION } from '../base/version.ts';
 import { WebhookService } from './services/webhooks.ts';
 
@@ -95,10 +97,12 @@ export class Node {
     this.#checkpoints = createCheckpoints({ ...parts, rpc: exchange });
     this.#webhooks = new WebhookService(parts);
     this.#thresholds = createThresholdsLoop(parts.main, parts.config.training);
-    this.#feed = createLogFeed(parts, []);
+    const recorder = createActivityRecorder(parts);
+    this.#feed = createLogFeed(parts, [recorder]);
     parts.main.snapshots.holdLog(() => this.#feed.held());
     this.#past = createPastReader(parts.config.pastBytes, parts.logger);
-    this.#servedNode = this.#served();
+    const served = this.#served(() => recorder.activity);
+    this.#servedNode = Object.assign(served, { peers: new PeerReports(served) });
     this.#server = buildServer(this.#servedNode, {
       logger: httpLogger(parts.logger),
       access: parts.clients.access,
@@ -243,7 +247,7 @@ export class Node {
       .catch((error: unknown) => this.#end({ kind: 'fault', fault: error as Error }));
   }
 
-  #served(): ServedNode {
+  #served(activity: ServedNode['activity']): ServedNode {
     const { log, main, groups, batches, cluster } = this.#parts;
     const isStopping = (): boolean => this.isStopping;
     return {
@@ -270,6 +274,8 @@ export class Node {
       consensus: this.#parts.config.consensus,
       checkpoints: this.#checkpoints,
       past: this.#past,
+      activity,
+      survey: new SharedSurvey(realClock),
       peering: cluster,
       rpc: cluster?.groupDirectory,
       sections: { set_aside: () => listQuarantined(this.#parts.config.dataDir) },

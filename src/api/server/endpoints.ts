@@ -19,6 +19,8 @@ import { QUEUES } from '../routes/queues.ts';
 import { RAFT } from '../admin/raft.ts';
 import { SERVICE } from '../admin/service.ts';
 import { NODES } from '../routes/nodes.ts';
+import { OVERVIEW_ENDPOINTS } from '../routes/overview.ts';
+import { ACTIVITY } from '../routes/activity.ts';
 import { UPGRADE } from '../admin/upgrade.ts';
 import { STATS } from '../routes/stats.ts';
 import { TRAINING } from '../routes/training.ts';
@@ -47,6 +49,8 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
   ...SNAPSHOT,
   ...RAFT,
   ...NODES,
+  ...OVERVIEW_ENDPOINTS,
+  ...ACTIVITY,
   ...WORKER_REPORTS,
   ...UPGRADE,
   ...SERVICE,

@@ -18,6 +18,9 @@ import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { NodeRpc } from '../../protocols/transport/router.ts';
 import type { Upgrade } from '../../protocols/upgrade/upgrade.ts';
 import type { VoterConfig } from '../../protocols/membership/voter-list.ts';
+import type { Activity } from '../../projections/history/activity.ts';
+import type { SharedSurvey } from './fleet-survey.ts';
+import type { PeerReports } from './peer-reports.ts';
 import type { PastReader } from '../past/past-reader.ts';
 import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
 
@@ -101,6 +104,12 @@ export interface ServedNode {
   readonly checkpoints: Pick<Checkpoints, 'treeOf' | 'publicKey'>;
   /** Serves reads with `?at=`. Undefined if they are turned off. */
   readonly past?: PastReader | undefined;
+  /** Returns what the node has derived from the log of `main` for charts and the timeline. */
+  readonly activity: () => Activity;
+  /** Undefined in a view of the past, which surveys anew for each request. */
+  readonly survey?: Pick<SharedSurvey, 'get'>;
+  /** Undefined in a view of the past, which knows only the tables. */
+  readonly peers?: Pick<PeerReports, 'health' | 'loadsOf'>;
   /** Undefined on a standalone node. */
   readonly peering: Peering | undefined;
   /** Exchanges requests with other nodes. Undefined on a standalone node. */

@@ -16,6 +16,10 @@ const NOT_OF_TABLES = [
   /^\/v1\/(?:groups\/\{group\}\/)?(?:log|tlog|snapshot)\b/,
   /^\/v1\/(?:why\/|groups$|commands$|raft|voters|upgrade|session|swim)/,
   /^\/(?:health|livez|readyz|status|metrics|loops|swim|cluster\/health|peer-health|raft\/status)/,
+  // Workers keep the output.
+  /^\/v1\/work\/\{work_id\}\/output$/,
+  // These take `until`.
+  /^\/v1\/(?:activity|timeline)$/,
   // These claim work.
   /^\/work\/claim/,
 ];

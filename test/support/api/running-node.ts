@@ -15,6 +15,7 @@ import { localView, ViewHost } from '../../../src/api/server/view-host.ts';
 import type { ServedNode } from '../../../src/api/state/served-node.ts';
 import { Log } from '../../../src/log/log.ts';
 import type { BatchReport } from '../../../src/log/write/usage.ts';
+import { Activity } from '../../../src/projections/history/activity.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { Group } from '../../../src/protocols/group/group.ts';
 import { Fleet } from '../../../src/protocols/fleet/fleet.ts';
@@ -144,6 +145,7 @@ export async function startNode(changes: NodeChanges = {}): Promise<RunningNode>
     swim: NO_GOSSIP,
     consensus: { mode: 'raft', isChosen: false, leaseMs: 30_000, fallbackAfterMs: 10_000 } as const,
     past: new PastReader({ clock: patient, startView }),
+    activity: () => new Activity(),
     peering: undefined,
     sections: {},
     isStopping: false,

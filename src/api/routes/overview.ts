@@ -1,0 +1,157 @@
+/** HTTP endpoints that tell what is wrong, and what each machine runs. */
+import { z } from 'zod';
+import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import { type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
+import type { Page, PageRequest } from '../../projections/tables/page.ts';
+import { byUrgency } from '../../projections/why/alert.ts';
+import { clusterAlerts, recordedHealth } from '../../projections/why/cluster-alerts.ts';
+import {
+  isMachine,
+  MACHINE_ALERTS,
+  machineAlerts,
+  queueAlerts,
+  raisesAlert,
+} from '../../projections/why/fleet-alerts.ts';
+import {
+  conditionOf,
+  CONDITIONS,
+  LISTED_MAX,
+  placeItems,
+} from '../../projections/why/fleet-view.ts';
+import type { AlertItem } from '../../projections/why/item-groups.ts';
+import { workView } from '../../projections/work-queue/queries.ts';
+import type { Load } from '../../protocols/fleet/report.ts';
+import type { Group } from '../../protocols/group/group.ts';
+import { pageAfter, withFields } from '../endpoint/computed-list.ts';
+import { type Endpoint, ok, type RequestContext } from '../endpoint/endpoint.ts';
+import { list, LIST } from '../endpoint/list.ts';
+import { longQuery, notFound, now } from '../endpoint/query.ts';
+import { AlertItems, type FleetMachine, FleetPage, Overview } from '../responses/overview.ts';
+import { runSurvey, type Survey } from '../state/fleet-survey.ts';
+
+const ALERTS_MAX = 50;
+
+/** The view of the past has no `survey`, because its tables move between requests. */
+function surveyOf({ node, claims }: RequestContext, group: Group): Promise<Survey> {
+  const input = { tables: group.machine.tables, moment: now(group), claims: claims.claims() };
+  return node.survey?.get(input) ?? runSurvey(input);
+}
+
+const OVERVIEW = longQuery({
+  path: '/v1/overview',
+  operation: 'getOverview',
+  summary: 'Tell what is wrong and what to do about it, and count machines and GPUs.',
+  response: Overview,
+  consistency: 'local',
+  reply: async ({ serving, group }) => {
+    const [survey, health] = await Promise.all([
+      surveyOf(serving, group),
+      serving.node.peers?.health(),
+    ]);
+    const { tables } = group.machine;
+    const alerts = [
+      ...clusterAlerts(health ?? recordedHealth(tables)),
+      ...machineAlerts(tables),
+      ...queueAlerts(tables),
+      ...survey.itemAlerts.map(({ alert }) => alert),
+    ].sort(byUrgency);
+    return ok({
+      alerts: alerts.slice(0, ALERTS_MAX),
+      alerts_not_shown: Math.max(0, alerts.length - ALERTS_MAX),
+      is_partial: survey.isPartial,
+      machines: survey.machines,
+      gpus: survey.gpus,
+    } satisfies Overview);
+  },
+});
+
+function itemPage(group: Group, items: readonly AlertItem[], page: PageRequest): Page<object> {
+  const { rows, next } = pageAfter(items, ({ arrival }) => arrival, page);
+  const { tables } = group.machine;
+  return { rows: rows.flatMap(({ work_id }) => workView(tables, now(group), work_id) ?? []), next };
+}
+
+const ALERT_ITEMS = longQuery({
+  path: '/v1/overview/alerts/{alert_id}',
+  operation: 'listAlertItems',
+  summary: 'List the items that an alert counts.',
+  response: AlertItems,
+  params: { alert_id: z.string().max(255).describe('The `alert_id` of an alert about items.') },
+  query: LIST,
+  consistency: 'local',
+  problems: ['not-found'],
+  reply: async ({ serving, group, params: { alert_id }, query }) => {
+    const { itemAlerts } = await surveyOf(serving, group);
+    const found = itemAlerts.find(({ alert }) => alert.alert_id === alert_id);
+    if (found === undefined)
+      return notFound(
+        'such alert about items',
+        'it may be over; GET /v1/overview lists the alerts',
+      );
+    const items = found.items.toSorted((one, other) => one.arrival - other.arrival);
+    const page = list(query, (request) => itemPage(group, items, request));
+    return withFields(page, { alert: found.alert });
+  },
+});
+
+function describeMachine(tables: ReadonlyTables, row: NodeRow, load?: Load | null): FleetMachine {
+  const { used, items } = placeItems(tables, row);
+  return {
+    node_id: row.node_id,
+    condition: conditionOf(row),
+    state_since: row.state_since,
+    is_drained: row.is_drained,
+    benched_until: row.benched_until,
+    datacenter: row.datacenter,
+    queues: [...(row.worker?.queues ?? [])],
+    cpu_milli: row.cpu_milli,
+    memory_mib: row.memory_mib,
+    gpu_model: row.gpu_model,
+    gpu_use: [...used],
+    held: items.length,
+    items: items.slice(0, LISTED_MAX).map(({ row: item, gpu_milli, gpus }) => ({
+      work_id: item.work_id,
+      queue: item.queue,
+      claimed_at: Number(item.claimed_at),
+      gpu_milli,
+      gpus: [...gpus],
+    })),
+    load: load ?? null,
+  };
+}
+
+const FLEET = longQuery({
+  path: '/v1/fleet',
+  operation: 'listFleet',
+  summary: 'List the machines by name, with their GPUs, their items and their load.',
+  response: FleetPage,
+  query: {
+    ...LIST,
+    condition: z.enum(CONDITIONS).optional().describe('Only machines in this condition.'),
+    alert: z.enum(MACHINE_ALERTS).optional().describe('Only the machines that this alert counts.'),
+    gpu_model: z
+      .string()
+      .max(255)
+      .optional()
+      .describe('Only machines with exactly this GPU model.'),
+    prefix: z.string().max(255).default('').describe('Only machines whose names begin with this.'),
+  },
+  consistency: 'local',
+  reply: async ({ serving, group: { machine }, query }) => {
+    const { condition, alert, gpu_model, prefix, limit, cursor } = query;
+    const machines = [...machine.tables.of(NODES).select('by_name', [])]
+      .filter((row) => isMachine(row) && row.node_id.startsWith(prefix))
+      .filter((row) => condition === undefined || conditionOf(row) === condition)
+      .filter((row) => alert === undefined || raisesAlert(row, alert))
+      .filter((row) => gpu_model === undefined || row.gpu_model === gpu_model);
+    const pageOf = (page: PageRequest) => pageAfter(machines, ({ node_id }) => node_id, page);
+    const names = pageOf({ limit, after: cursor }).rows.map(({ node_id }) => node_id);
+    const loads = (await serving.node.peers?.loadsOf(names)) ?? [];
+    return list(query, (page) => {
+      const { rows, next } = pageOf(page);
+      return { rows: rows.map((row, at) => describeMachine(machine.tables, row, loads[at])), next };
+    });
+  },
+});
+
+export const OVERVIEW_ENDPOINTS: readonly Endpoint[] = [OVERVIEW, ALERT_ITEMS, FLEET];
