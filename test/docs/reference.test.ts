@@ -1,0 +1,36 @@
+/** The reference pages list what the code has. */
+import { readFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { SETTING_NAMES } from '../../src/config/settings.ts';
+import { STATUSES } from '../../src/projections/work-queue/work-table.ts';
+import { settingsPage } from '../../tools/settings-page.ts';
+import { PROJECT } from './blocks.ts';
+
+function read(page: string): string {
+  return readFileSync(join(PROJECT, 'docs', page), 'utf8');
+}
+
+/** Returns the names that fill the first cell of a table row. */
+function rowNames(text: string): readonly string[] {
+  return [...text.matchAll(/^\| `(\w+)` \|/gm)].map(([, name = '']) => name);
+}
+
+test('settings.md is current; `npx tsx tools/make-settings-page.ts` regenerates it', () => {
+  expect(read('settings.md')).toBe(settingsPage());
+});
+
+test('the page of settings has each setting once', () => {
+  const names = rowNames(settingsPage()).filter((name) => !name.startsWith('RINGRIFT_'));
+  expect(names.toSorted()).toEqual(SETTING_NAMES.toSorted());
+});
+
+test('the page of settings does not depend on the machine that generates it', () => {
+  expect(settingsPage()).not.toContain(`| \`NODE_ID\` | \`${hostname()}\` |`);
+});
+
+test('items.md describes each status', () => {
+  const [, section = ''] = /^## Statuses$([^]*?)^## /m.exec(read('items.md')) ?? [];
+  expect(rowNames(section).toSorted()).toEqual(STATUSES.toSorted());
+});
