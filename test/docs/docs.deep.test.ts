@@ -14,7 +14,6 @@ const PAGES = [
   'how-to/deploy',
   'how-to/change-members',
   'how-to/restart',
-  'how-to/drain-worker',
   'how-to/replace-disk',
   'how-to/rotate-secrets',
   'how-to/encrypt',
@@ -32,9 +31,12 @@ const IN_A_CLONE = ['README.md', 'docs/campaign.md', 'docs/webhooks.md'];
 const OF_PROGRAMS = [
   'api',
   'client',
+  'assignments',
   'jobs',
   'source-endpoints',
   'membership',
+  // Drains the machine of the agent that the page before has started.
+  'how-to/drain-worker',
   'training',
   'past',
   'locks',
