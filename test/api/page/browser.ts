@@ -2,8 +2,6 @@
 import { join } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
-import { onTestFinished } from 'vitest';
-import { until } from '../../support/condition.ts';
 
 /** Another browser of the Chromium family may be named. */
 const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
@@ -18,12 +16,16 @@ export const LOOKS = [
   { width: 375, colorScheme: 'light' },
   { width: 375, colorScheme: 'dark' },
 ] as const;
-export type Look = (typeof LOOKS)[number];
 
-export async function browser(): Promise<Browser> {
-  const started = await chromium.launch({ executablePath: CHROMIUM, args: QUIET });
-  onTestFinished(() => started.close());
-  return started;
+export interface Look {
+  readonly width: number;
+  readonly colorScheme: 'light' | 'dark';
+}
+
+const HEIGHT = 860;
+
+export function launchBrowser(): Promise<Browser> {
+  return chromium.launch({ executablePath: CHROMIUM, args: QUIET });
 }
 
 export interface Visit {
@@ -35,8 +37,9 @@ export interface Visit {
 export async function visit(by: Browser, url: string, look: Look = LOOKS[0]): Promise<Visit> {
   const { width, colorScheme } = look;
   const context = await by.newContext({
-    viewport: { width, height: 800 },
+    viewport: { width, height: HEIGHT },
     colorScheme,
+    reducedMotion: 'reduce',
   });
   context.setDefaultTimeout(ANSWER_MS_MAX);
   const page = await context.newPage();
@@ -51,14 +54,33 @@ export async function visit(by: Browser, url: string, look: Look = LOOKS[0]): Pr
   return { page, faults };
 }
 
+/** Changes the look of a page that is open, which costs far less than opening another. */
+export async function changeLook(page: Page, { width, colorScheme }: Look): Promise<void> {
+  await page.setViewportSize({ width, height: HEIGHT });
+  await page.emulateMedia({ colorScheme });
+  await page.evaluate(TWO_FRAMES);
+}
+
+/** Effects run, and charts follow a new size, after the next frame. */
+const TWO_FRAMES = 'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))';
+
 /** Shows a view and waits until it has its first answers. */
 export async function show(page: Page, view: string): Promise<void> {
-  await page.goto(`${new URL(page.url()).origin}/#/${view}`);
-  // Until the page has followed the address, it shows the view before.
-  const [name, id] = view.split(/\/|\?.*/);
-  await page.locator(`nav a[aria-current][href="#/${name}"]`).waitFor();
-  if (id) await until(`${view} is shown`, async () => (await page.title()).startsWith(id));
-  await page.getByText('Loading…').first().waitFor({ state: 'detached' });
+  await page.locator('.shell').waitFor();
+  await page.evaluate(`new Promise((done) => {
+    const hash = ${JSON.stringify(`#/${view}`)};
+    if (location.hash === hash) return done();
+    addEventListener('hashchange', () => done(), { once: true });
+    location.hash = hash;
+  })`);
+  await settle(page);
+}
+
+/** Waits until the view has the answers for its address. */
+export async function settle(page: Page): Promise<void> {
+  await page.evaluate(TWO_FRAMES);
+  const unfinished = page.getByText('Loading…').or(page.locator('[aria-busy=true]'));
+  await unfinished.first().waitFor({ state: 'detached' });
 }
 
 /** Saves a picture of the page, if `SCREENSHOTS` names a directory. */

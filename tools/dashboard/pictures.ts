@@ -1,0 +1,69 @@
+/** Takes pictures of the dashboard in Chromium. */
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { changeLook, type Look, launchBrowser, show, visit } from '../../test/api/page/browser.ts';
+import { DEAD_MACHINE } from './cast.ts';
+
+const LOOKS: Readonly<Record<string, Look>> = {
+  light: { width: 1360, colorScheme: 'light' },
+  dark: { width: 1360, colorScheme: 'dark' },
+  phone: { width: 375, colorScheme: 'light' },
+};
+
+export function allViews(): readonly string[] {
+  return [
+    '',
+    'work',
+    'work?status=held',
+    'work?status=failures',
+    'work/gauntlet-v42-1',
+    'work/gauntlet-v43-1',
+    'work/publish-v42',
+    `work?status=held&at_time=${Date.now() - 20 * 60_000}`,
+    'queues',
+    'queues/evaluate',
+    'training',
+    'nodes',
+    `nodes/${DEAD_MACHINE}`,
+    'timeline',
+    'assignments',
+    'locks',
+    'jobs',
+    'jobs/load-test-7',
+    'measurements',
+    'log',
+    'webhooks',
+  ];
+}
+
+/** Saves a picture of each view in each look. Returns the errors that the browser reported. */
+export async function photographViews(url: string, views: readonly string[], directory: string): Promise<readonly string[]> {
+  await mkdir(directory, { recursive: true });
+  const browser = await launchBrowser();
+  try {
+    const { page, faults } = await visit(browser, url);
+    for (const view of views) {
+      await show(page, view);
+      for (const [name, look] of Object.entries(LOOKS)) {
+        await changeLook(page, look);
+        const file = `${view.replaceAll(/\d{13}/g, '').replaceAll(/\W/g, '-') || 'overview'}.${name}.png`;
+        await page.screenshot({ path: join(directory, file) });
+      }
+    }
+    return faults;
+  } finally {
+    await browser.close();
+  }
+}
+
+/** Saves the picture of the README: the overview. */
+export async function photographOverview(url: string, path: string): Promise<void> {
+  const browser = await launchBrowser();
+  try {
+    const { page } = await visit(browser, url, { width: 1280, colorScheme: 'light' });
+    await show(page, '');
+    await page.screenshot({ path });
+  } finally {
+    await browser.close();
+  }
+}
