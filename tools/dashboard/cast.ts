@@ -74,4 +74,3 @@ export function durationOf({ queue, work_id, config }: WorkView): number {
   const minutes = 'error' in config ? 1 : (KINDS[queue]?.minutes ?? 1);
   return minutes * (0.4 + 1.2 * chanceOf(work_id)) * 60_000;
 }
-

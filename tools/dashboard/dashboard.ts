@@ -38,13 +38,19 @@ const options = new Command('tsx tools/dashboard/dashboard.ts')
   .opts<Options>();
 
 function showProgress(share: number): void {
-  if (process.stderr.isTTY) process.stderr.write(`\rFilling: ${Math.round(share * 100)} %${share === 1 ? '\n' : ''}`);
+  if (process.stderr.isTTY)
+    process.stderr.write(`\rFilling: ${Math.round(share * 100)} %${share === 1 ? '\n' : ''}`);
 }
 
 async function takePictures({ url }: ShiftedNode): Promise<void> {
   const { pictures, view = allViews(), readme } = options;
   if (readme !== undefined) await photographOverview(url, readme);
-  if (pictures !== undefined) console.log([...(await photographViews(url, view, pictures)), `The pictures are in ${pictures}.`].join('\n'));
+  if (pictures !== undefined)
+    console.log(
+      [...(await photographViews(url, view, pictures)), `The pictures are in ${pictures}.`].join(
+        '\n',
+      ),
+    );
 }
 
 async function serve({ url }: ShiftedNode): Promise<void> {
@@ -54,9 +60,16 @@ async function serve({ url }: ShiftedNode): Promise<void> {
 
 async function present(node: ShiftedNode): Promise<void> {
   await sendReports(node.url);
-  const timer = setInterval(() => void sendReports(node.url).catch(console.error), REPORT_MS);
+  const repeat = (): void => {
+    sendReports(node.url).catch(console.error);
+  };
+  const timer = setInterval(repeat, REPORT_MS);
   const use = (options.pictures ?? options.readme) === undefined ? serve : takePictures;
-  await use(node).finally(() => clearInterval(timer));
+  try {
+    await use(node);
+  } finally {
+    clearInterval(timer);
+  }
 }
 
 async function run(directory: string): Promise<void> {

@@ -5,7 +5,17 @@
 import { connect } from '../../src/client/client.ts';
 import type { WorkView } from '../../src/projections/work-queue/queries.ts';
 import { until } from '../../test/support/condition.ts';
-import { DEAD_MACHINE, durationOf, type Kind, KINDS, type Machine, MACHINES, MISSING_FILE, OUT_OF_MEMORY, UNSERVED_QUEUE } from './cast.ts';
+import {
+  DEAD_MACHINE,
+  durationOf,
+  type Kind,
+  KINDS,
+  type Machine,
+  MACHINES,
+  MISSING_FILE,
+  OUT_OF_MEMORY,
+  UNSERVED_QUEUE,
+} from './cast.ts';
 import { sendReports } from './reports.ts';
 import { PEER_TIMEOUT_MS, type ShiftedNode } from './shifted-node.ts';
 
@@ -56,7 +66,9 @@ export class Night {
   async play(onProgress: (share: number) => void): Promise<void> {
     const steps = (this.#options.minutes * MINUTE_MS) / STEP_MS;
     const start = Date.now() - steps * STEP_MS;
-    const incidents = new Map(this.#incidents().map(([share, run]) => [Math.round(share * steps), run]));
+    const incidents = new Map(
+      this.#incidents().map(([share, run]) => [Math.round(share * steps), run]),
+    );
     await Promise.all(MACHINES.map((machine) => this.#register(machine)));
     for (let step = 0; step <= steps; step++) {
       this.#now = start + step * STEP_MS;
@@ -123,16 +135,24 @@ export class Night {
   }
 
   #addFailing(): Promise<void> {
-    const failing = (error: string): object => ({ priority: 70, max_attempts: 2, config: { batch_size: 8192, error } });
+    const failing = (error: string): object => ({
+      priority: 70,
+      max_attempts: 2,
+      config: { batch_size: 8192, error },
+    });
     return this.#add([
       ...numbered('gauntlet-v42', 21).map((id) => itemOf('evaluate', id, failing('memory'))),
       ...numbered('export-v42', 4).map((id) => itemOf('export', id, failing('file'))),
-      itemOf('export', 'publish-v42', { depends_on: ['gauntlet-v42-1', 'export-v42-1', 'finetune-1'] }),
+      itemOf('export', 'publish-v42', {
+        depends_on: ['gauntlet-v42-1', 'export-v42-1', 'finetune-1'],
+      }),
     ]);
   }
 
   #addUnserved(): Promise<void> {
-    return this.#add(numbered('gauntlet-v43', 12).map((id) => itemOf('evaluate', id, { queue: UNSERVED_QUEUE })));
+    return this.#add(
+      numbered('gauntlet-v43', 12).map((id) => itemOf('evaluate', id, { queue: UNSERVED_QUEUE })),
+    );
   }
 
   /** Lets the node's time-out pass while all machines but one report. */
@@ -144,7 +164,9 @@ export class Night {
     }
     await until('the machine is dead', async () => {
       const path = `/v1/nodes/${DEAD_MACHINE}`;
-      return (await this.#client.request<{ state: string }>({ method: 'GET', path })).state === 'dead';
+      return (
+        (await this.#client.request<{ state: string }>({ method: 'GET', path })).state === 'dead'
+      );
     });
   }
 
@@ -161,23 +183,34 @@ export class Night {
   async #work(machine: Machine): Promise<void> {
     const held = this.#held.get(machine) as readonly Attempt[];
     const running = held.filter(({ endsAt }) => endsAt > this.#now);
-    await Promise.all(held.filter((one) => !running.includes(one)).map(({ item }) => this.#finish(item)));
+    await Promise.all(
+      held.filter((one) => !running.includes(one)).map(({ item }) => this.#finish(item)),
+    );
     const claimed = await this.#claim(machine, machine.slots - running.length);
     const begun = claimed.map((item) => ({ item, endsAt: this.#now + durationOf(item) }));
     this.#held.set(machine, [...running, ...begun]);
   }
 
-  async #claim({ id, model, gpus, slots, queue }: Machine, max: number): Promise<readonly WorkView[]> {
+  async #claim(
+    { id, model, gpus, slots, queue }: Machine,
+    max: number,
+  ): Promise<readonly WorkView[]> {
     if (max === 0) return [];
     const gpu = model === null ? null : { model, count: (gpus / slots) * max };
-    const body = { node_id: id, filter: { queues: [queue], gpu, max }, lease_seconds: LEASE_SECONDS };
+    const body = {
+      node_id: id,
+      filter: { queues: [queue], gpu, max },
+      lease_seconds: LEASE_SECONDS,
+    };
     const { claimed } = await this.#post<{ claimed: readonly WorkView[] }>('/v1/work/claim', body);
-    await Promise.all(claimed.map(({ work_id, token }) => this.#post(`/v1/work/${work_id}/start`, { token })));
+    await Promise.all(
+      claimed.map(({ work_id, token }) => this.#post(`/v1/work/${work_id}/start`, { token })),
+    );
     return claimed;
   }
 
   #finish({ work_id, token, config }: WorkView): Promise<unknown> {
-    const error = ERRORS[String(config['error'])];
+    const error = ERRORS[config['error'] as string];
     return error === undefined
       ? this.#post(`/v1/work/${work_id}/complete`, { token, result: { games: 512 } })
       : this.#post(`/v1/work/${work_id}/fail`, { token, error, delay_seconds: 0 });

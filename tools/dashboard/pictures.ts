@@ -37,7 +37,11 @@ export function allViews(): readonly string[] {
 }
 
 /** Saves a picture of each view in each look. Returns the errors that the browser reported. */
-export async function photographViews(url: string, views: readonly string[], directory: string): Promise<readonly string[]> {
+export async function photographViews(
+  url: string,
+  views: readonly string[],
+  directory: string,
+): Promise<readonly string[]> {
   await mkdir(directory, { recursive: true });
   const browser = await launchBrowser();
   try {

@@ -19,8 +19,16 @@ async function report(url: string, { id, slots, gpus }: Machine): Promise<void> 
     disk_percent: 30 + 35 * chanceOf(`disk ${id}`),
     gpu_percent: gpus === 0 ? null : 98 * busy,
   };
-  await client.request({ method: 'POST', path: `/v1/nodes/${id}/heartbeat`, body: { machine: id, load } });
-  await client.request({ method: 'POST', path: `/v1/nodes/${id}/progress`, body: { items: items.map(progressOf) } });
+  await client.request({
+    method: 'POST',
+    path: `/v1/nodes/${id}/heartbeat`,
+    body: { machine: id, load },
+  });
+  await client.request({
+    method: 'POST',
+    path: `/v1/nodes/${id}/progress`,
+    body: { items: items.map(progressOf) },
+  });
 }
 
 function progressOf(item: WorkView): object {

@@ -38,9 +38,9 @@ export async function startShiftedNode(directory: string, behindMs: number): Pro
   const closed = once(child, 'exit');
   process.once('exit', () => child.kill('SIGKILL'));
   const tell = async (message: object): Promise<void> => {
- child.send(message);
- await once(child, 'message');
-};
+    child.send(message);
+    await once(child, 'message');
+  };
   return {
     url: await addressOf(child),
     advance: (time) => tell({ time }),

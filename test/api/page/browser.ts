@@ -62,7 +62,8 @@ export async function changeLook(page: Page, { width, colorScheme }: Look): Prom
 }
 
 /** Effects run, and charts follow a new size, after the next frame. */
-const TWO_FRAMES = 'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))';
+const TWO_FRAMES =
+  'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))';
 
 /** Shows a view and waits until it has its first answers. */
 export async function show(page: Page, view: string): Promise<void> {

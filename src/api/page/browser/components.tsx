@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useAction } from './hooks.ts';
 import { escapeInvisible, formatAgo, formatCount, formatDateTime } from './format.ts';
 import { isPast } from './moment.ts';
-import { linkTo } from './route.ts';
+import { linkTo, type Route, setQuery } from './route.ts';
 import { ErrorMessage, escapeContent } from './poll-view.tsx';
 
 export { type Column, Table } from './table.tsx';
@@ -79,6 +79,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   overloaded: 'bad',
   benched: 'bad',
   failed: 'bad',
+  lost: 'bad',
   dead: 'bad',
   reject: 'bad',
   refused: 'bad',
@@ -248,6 +249,22 @@ export function TextFilter({ label, value, example, onChange }: TextFilterProps)
       />
     </label>
   );
+}
+
+/** Renders the field whose text a `PagedTable` takes as `search`. */
+export function Search({ route }: { readonly route: Route }): JSX.Element {
+  return (
+    <TextFilter
+      label="Search"
+      value={searchIn(route)}
+      example="any text"
+      onChange={(search) => setQuery({ search })}
+    />
+  );
+}
+
+export function searchIn({ query }: Route): string {
+  return query.get('search') ?? '';
 }
 
 interface FactProps {

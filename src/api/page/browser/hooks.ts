@@ -1,6 +1,6 @@
 /** Hooks that poll the API while a view is mounted, and that run user actions. */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
-import { get } from './api.ts';
+import { ApiProblem, get } from './api.ts';
 import { type Moment, readMoment } from './moment.ts';
 import { getAt, isTransient } from './past-reads.ts';
 
@@ -77,7 +77,7 @@ function useLoad<Answer>({ key, moment, every, load }: Load<Answer>): PollResult
     const ask = async (): Promise<void> => {
       const answer = await newest.current(signal).then(
         (data) => ({ data, error: undefined }),
-        (error: unknown) => ({ error: error as Error }),
+        (error: unknown) => failureOf(error as Error),
       );
       if (signal.aborted) return;
       if (isFinal(when, answer.error)) stop();
@@ -99,11 +99,18 @@ function useLoad<Answer>({ key, moment, every, load }: Load<Answer>): PollResult
   return { data: state.data, error: state.error, isStale: state.when !== when, reload };
 }
 
+/** A failed request keeps the response before it, unless what it asked for is gone. */
+function failureOf(error: Error): { readonly data?: undefined; readonly error: Error } {
+  return error instanceof ApiProblem && error.status === 404
+    ? { data: undefined, error }
+    : { error };
+}
+
 function isFinal(when: string, error: Error | undefined): boolean {
   return when !== '' && !isTransient(error);
 }
 
-/** A failed request keeps the response before it, unless that was about something else. */
+/** Drops a response that was about something else. */
 function keptOf<Answer>(
   before: Loaded<Answer>,
   key: string,

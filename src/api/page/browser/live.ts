@@ -29,7 +29,7 @@ export interface LiveLog {
 }
 
 const NOT_CONNECTED = 'Not connected. Trying again…';
-const NOTHING: LiveLog = { entries: [], error: NOT_CONNECTED };
+const NOTHING: LiveLog = { entries: [], error: undefined };
 
 /** Subscribes to the entries after index `after`. Sends no request while `after` is undefined. */
 export function useLiveLog(after: number | undefined, type: string): LiveLog {

@@ -2,11 +2,12 @@
 import type { AssignmentRow } from '../../../projections/assignments/assignment-table.ts';
 import type { DcManager as DcManagerView, JobView } from '../../../projections/jobs/job-queries.ts';
 import type { QueueView, WorkStats, WorkView } from '../../../projections/work-queue/queries.ts';
+import type { WorkProgress } from '../../responses/output.ts';
 import type { ListedNode } from '../../routes/nodes.ts';
 import type { EntryJson } from '../../wire/entry.ts';
 
 export type { StatsStep } from '../../../projections/stats/stat-queries.ts';
-export type Work = WorkView;
+export type Work = WorkView & { readonly progress?: WorkProgress };
 export type Queue = QueueView;
 export type { Lock } from '../../../projections/locks/lock-queries.ts';
 export type Assignment = AssignmentRow;
@@ -16,19 +17,7 @@ export type FleetNode = ListedNode;
 export type Job = JobView;
 export type DcManager = DcManagerView;
 
-/** Options of the status filter. They are written as record keys so that the compiler reports a missing status. */
-export const WORK_STATUSES = Object.keys({
-  scheduled: true,
-  pending: true,
-  claimed: true,
-  running: true,
-  completed: true,
-  failed: true,
-  cancelled: true,
-  timeout: true,
-  dead: true,
-} satisfies Record<Work['status'], true>);
-
+/** Options of the status filters. They are written as record keys so that the compiler reports a missing status. */
 export const NODE_STATES = Object.keys({
   alive: true,
   suspect: true,

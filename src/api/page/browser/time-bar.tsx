@@ -170,15 +170,35 @@ function Slider({ from, to, time, onDrag }: SliderProps): JSX.Element {
     if (drag.current.timer === undefined) onDrag(undefined);
   });
   return (
-    <input
-      type="range"
-      aria-label="Moment"
-      aria-valuetext={isPast() ? formatDateTime(time) : 'now'}
-      min={Math.min(-1, Math.ceil(from / SECOND_MS) - Math.floor(to / SECOND_MS))}
-      max={0}
-      value={Math.floor(time / SECOND_MS) - Math.floor(to / SECOND_MS)}
-      onInput={({ currentTarget }) => move(currentTarget.valueAsNumber)}
-    />
+    <div class="slider">
+      <input
+        type="range"
+        aria-label="Moment"
+        aria-valuetext={isPast() ? formatDateTime(time) : 'now'}
+        min={Math.min(-1, Math.ceil(from / SECOND_MS) - Math.floor(to / SECOND_MS))}
+        max={0}
+        value={Math.floor(time / SECOND_MS) - Math.floor(to / SECOND_MS)}
+        onInput={({ currentTarget }) => move(currentTarget.valueAsNumber)}
+      />
+      <Scale from={from} to={to} />
+    </div>
+  );
+}
+
+const SCALE_MARKS = [0, 0.25, 0.5, 0.75];
+
+function Scale({ from, to }: Pick<SliderProps, 'from' | 'to'>): JSX.Element {
+  const clock = { timeStyle: to - from < HOUR_MS / 12 ? 'medium' : 'short' } as const;
+  const format = to - from > 48 * HOUR_MS ? ({ month: 'short', day: 'numeric' } as const) : clock;
+  return (
+    <div class="scale" aria-hidden="true">
+      {SCALE_MARKS.map((share) => (
+        <span key={share}>
+          {new Date(from + share * (to - from)).toLocaleString(undefined, format)}
+        </span>
+      ))}
+      <span>now</span>
+    </div>
   );
 }
 

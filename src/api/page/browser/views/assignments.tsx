@@ -1,21 +1,47 @@
-/** The assignments view, which lists jobs with the nodes that run them. */
+/** The assignments view, which lists work that is pinned to machines. */
 import type { JSX } from 'preact';
 import { type Assignment, ASSIGNMENT_STATUSES } from '../responses.ts';
-import { Badge, Choice, type Column, PagedTable, TextFilter } from '../components.tsx';
-import { linkTo, type Route } from '../route.ts';
-import { formatAgo, formatDateTime } from '../format.ts';
+import {
+  Badge,
+  Choice,
+  type Column,
+  Heading,
+  MachineLink,
+  PagedTable,
+  Search,
+  searchIn,
+  TextFilter,
+  Time,
+} from '../components.tsx';
+import { type Route, setQuery } from '../route.ts';
 
 const COLUMNS: readonly Column<Assignment>[] = [
-  { title: 'Job', cell: ({ job_id: id }) => id },
-  { title: 'Type', cell: ({ job_type: type }) => type },
-  { title: 'Node', cell: ({ node_id: node }) => node },
-  { title: 'Status', cell: ({ status }) => <Badge>{status}</Badge> },
+  { title: 'Assignment', sortBy: (row) => row.job_id, cell: ({ job_id: id }) => id },
+  { title: 'Type', sortBy: (row) => row.job_type, cell: ({ job_type: type }) => type },
+  {
+    title: 'Machine',
+    sortBy: (row) => row.node_id,
+    cell: ({ node_id: id }) => <MachineLink id={id} />,
+  },
+  {
+    title: 'Status',
+    kind: 'bare',
+    sortBy: (row) => row.status,
+    cell: ({ status }) => <Badge>{status}</Badge>,
+  },
   {
     title: 'Assigned',
-    cell: ({ assigned_at: at }) => <time title={formatDateTime(at)}>{formatAgo(at)}</time>,
+    sortBy: (row) => row.assigned_at,
+    cell: ({ assigned_at: at }) => <Time at={at} />,
   },
-  { title: 'Moved', cell: ({ reassigned_count: times }) => times, isNumber: true },
-  { title: 'Error', cell: ({ error }) => error ?? '–' },
+  {
+    title: 'Moved',
+    kind: 'minor',
+    sortBy: (row) => row.reassigned_count,
+    cell: ({ reassigned_count: times }) => times,
+    isNumber: true,
+  },
+  { title: 'Error', kind: 'wide', cell: ({ error }) => error ?? '–' },
 ];
 
 export function AssignmentsView({ route }: { readonly route: Route }): JSX.Element {
@@ -23,33 +49,32 @@ export function AssignmentsView({ route }: { readonly route: Route }): JSX.Eleme
     status: route.query.get('status') ?? '',
     node: route.query.get('node') ?? '',
   };
-  const filter = (changed: Partial<typeof asked>): void => {
-    location.hash = linkTo('assignments', '', { ...asked, ...changed });
-  };
   return (
     <>
-      <h1>Job assignments</h1>
+      <Heading title="Assignments" />
       <div class="filters">
+        <Search route={route} />
         <Choice
           label="Status"
           value={asked.status}
           options={ASSIGNMENT_STATUSES}
-          onChange={(status) => filter({ status })}
+          onChange={(status) => setQuery({ status })}
         />
         <TextFilter
-          label="Node"
+          label="Machine"
           value={asked.node}
           example="gpu-7"
-          onChange={(node) => filter({ node })}
+          onChange={(node) => setQuery({ node })}
         />
       </div>
       <PagedTable<Assignment>
-        label="Job assignments"
+        label="Assignments"
         path="/v1/assignments"
         query={asked}
+        search={searchIn(route)}
         columns={COLUMNS}
         keyOf={({ job_id: id }) => id}
-        empty="No jobs are assigned."
+        empty="No assignment matches."
       />
     </>
   );

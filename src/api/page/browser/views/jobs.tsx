@@ -5,19 +5,56 @@
 import type { JSX } from 'preact';
 import { type DcManager, type Job, JOB_STATUSES } from '../responses.ts';
 import { usePolling } from '../hooks.ts';
-import { PollView, Badge, Choice, type Column, Fact, Json, PagedTable } from '../components.tsx';
-import { linkTo, type Route } from '../route.ts';
-import { formatAgo, formatCount, formatDateTime } from '../format.ts';
+import {
+  Badge,
+  Card,
+  Choice,
+  type Column,
+  Fact,
+  FoldedJson,
+  Heading,
+  PagedTable,
+  PollView,
+  Search,
+  searchIn,
+  Time,
+} from '../components.tsx';
+import { linkTo, type Route, setQuery } from '../route.ts';
+import { formatCount, formatDateTime } from '../format.ts';
+import { Story } from '../story.tsx';
 import { Measurements } from './measurements.tsx';
 
 const JOBS: readonly Column<Job>[] = [
-  { title: 'Job', cell: ({ job_id: id }) => <a href={linkTo('jobs', id)}>{id}</a> },
-  { title: 'Status', cell: ({ status }) => <Badge>{status}</Badge> },
+  {
+    title: 'Job',
+    sortBy: (row) => row.job_id,
+    cell: ({ job_id: id }) => <a href={linkTo('jobs', id)}>{id}</a>,
+  },
+  {
+    title: 'Status',
+    kind: 'bare',
+    sortBy: (row) => row.status,
+    cell: ({ status }) => <Badge>{status}</Badge>,
+  },
   { title: 'Leader', cell: ({ leader }) => leader?.leader_id ?? '–' },
   { title: 'Datacenters', cell: ({ target_dcs: targets }) => targets.join(', ') || '–' },
-  { title: 'Completed', cell: (job) => formatCount(job.total_completed), isNumber: true },
-  { title: 'Failed', cell: (job) => formatCount(job.total_failed), isNumber: true },
-  { title: 'Created', cell: ({ created_at: at }) => <Time at={at} /> },
+  {
+    title: 'Completed',
+    sortBy: (row) => row.total_completed,
+    cell: (job) => formatCount(job.total_completed),
+    isNumber: true,
+  },
+  {
+    title: 'Failed',
+    sortBy: (row) => row.total_failed,
+    cell: (job) => formatCount(job.total_failed),
+    isNumber: true,
+  },
+  {
+    title: 'Created',
+    sortBy: (row) => row.created_at,
+    cell: ({ created_at: at }) => <Time at={at} />,
+  },
 ];
 
 const MANAGERS: readonly Column<DcManager>[] = [
@@ -25,34 +62,30 @@ const MANAGERS: readonly Column<DcManager>[] = [
   { title: 'Datacenter', cell: ({ dc_id: id }) => id },
   { title: 'Manager', cell: ({ manager_id: id }) => id },
   { title: 'Address', cell: ({ manager_addr: address }) => address ?? '–' },
-  { title: 'Fencing token', cell: ({ token }) => token, isNumber: true },
+  { title: 'Fencing token', kind: 'minor', cell: ({ token }) => token, isNumber: true },
   { title: 'Since', cell: ({ claimed_at: at }) => <Time at={at} /> },
 ];
-
-function Time({ at }: { readonly at: number }): JSX.Element {
-  return <time title={formatDateTime(at)}>{formatAgo(at)}</time>;
-}
 
 export function JobsView({ route }: { readonly route: Route }): JSX.Element {
   const status = route.query.get('status') ?? '';
   if (route.id !== '') return <OneJob id={route.id} />;
   return (
     <>
-      <h1>Jobs</h1>
+      <Heading title="Jobs" />
       <div class="filters">
+        <Search route={route} />
         <Choice
           label="Status"
           value={status}
           options={JOB_STATUSES}
-          onChange={(value) => {
-            location.hash = linkTo('jobs', '', { status: value });
-          }}
+          onChange={(value) => setQuery({ status: value })}
         />
       </div>
       <PagedTable<Job>
         label="Jobs"
         path="/v1/jobs"
         query={{ status }}
+        search={searchIn(route)}
         columns={JOBS}
         keyOf={({ job_id: id }) => id}
         empty="There are no such jobs. Gates add them with PUT /v1/jobs/{job_id}."
@@ -80,20 +113,21 @@ function OneJob({ id }: { readonly id: string }): JSX.Element {
   const answer = usePolling<Job>(`/v1/jobs/${encodeURIComponent(id)}`);
   return (
     <>
-      <p>
-        <a href={linkTo('jobs')}>All jobs</a>
-      </p>
-      <h1>{id}</h1>
+      <Heading title={id} parent={['jobs', 'Jobs']} />
       <PollView of={answer}>
         {(job) => (
           <>
             <Facts job={job} />
-            <h2>Measurements</h2>
-            <Measurements job={id} endedAt={job.ended_at} />
-            <h2>Managers by datacenter</h2>
-            <Managers job={id} />
-            <h2>All fields</h2>
-            <Json value={job} />
+            <Card title="Measurements">
+              <Measurements job={id} endedAt={job.ended_at} />
+            </Card>
+            <Card title="Managers by datacenter">
+              <Managers job={id} />
+            </Card>
+            <Card title="History">
+              <Story kind="job" id={id} />
+            </Card>
+            <FoldedJson title="All fields" value={job} />
           </>
         )}
       </PollView>

@@ -1,99 +1,125 @@
-/** The log view, which shows new entries live and older entries page by page, each with its outcome. */
+/** The log view, which shows new entries live, searches older ones, and shows one entry with its outcome. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import type { RaftStatus, Entry } from '../responses.ts';
+import { splitSubject, type Subject, type SubjectKind } from '../../../../base/subject.ts';
+import type { Outcome } from '../../../../projections/machine/outcome.ts';
+import { targetsOf } from '../../../../projections/subjects.ts';
 import { withQuery } from '../api.ts';
-import { usePolling } from '../hooks.ts';
-import { type LogPage, useLiveLog } from '../live.ts';
-import { PollView, Badge, Json, TextFilter, ErrorMessage } from '../components.tsx';
-import { linkTo, type Route } from '../route.ts';
-import { formatDateTime, formatTimeOfDay } from '../format.ts';
+import {
+  Badge,
+  type Column,
+  ErrorMessage,
+  Fact,
+  Heading,
+  Json,
+  PollView,
+  Table,
+  TextFilter,
+} from '../components.tsx';
+import { escapeInvisible, formatCount, formatDateTime, formatTimeOfDay } from '../format.ts';
+import { usePolling, useReads } from '../hooks.ts';
+import { useLiveLog } from '../live.ts';
+import { type LogExtent, type LogFilters, PAGE_ENTRIES, readEntryPage } from '../log-reads.ts';
+import { isPast } from '../moment.ts';
+import type { Entry } from '../responses.ts';
+import { linkTo, linkWith, type Route, setQuery } from '../route.ts';
+import { formatActor } from '../story.tsx';
 
-const PAGE_ENTRIES = 100;
 /** Number of existing entries that the live view shows when it opens. */
 const RECENT = 50;
 const NEVER_MS = 3_600_000;
+const REFRESH_MS = 10_000;
+const SUBJECTS_SHOWN = 3;
 
-export function LogView({ route }: { readonly route: Route }): JSX.Element {
-  const { type = '', after = '' } = Object.fromEntries(route.query);
-  const go = (query: Readonly<Record<string, string>>): void => {
-    location.hash = linkTo('log', '', { type, after, ...query });
-  };
+export function LogView({ route: { id, query } }: { readonly route: Route }): JSX.Element {
+  if (id !== '') return <OneEntry index={id} />;
+  const valueOf = (name: string): string => query.get(name) ?? '';
+  const filters = { type: valueOf('type'), subject: valueOf('subject'), actor: valueOf('actor') };
+  const field = (name: string, label: string, example: string): JSX.Element => (
+    <TextFilter
+      label={label}
+      value={valueOf(name)}
+      example={example}
+      onChange={(value) => setQuery({ [name]: value })}
+    />
+  );
+  const after = parseIndex(valueOf('after'));
   return (
     <>
-      <h1>Log</h1>
+      <Heading title="Log" />
       <div class="filters">
-        <TextFilter
-          label="Types"
-          value={type}
-          example="*_work,*_lock"
-          onChange={(value) => go({ type: value })}
-        />
+        {field('subject', 'Subject', 'machine:gpu-7')}
+        {field('actor', 'Actor', 'any')}
+        {field('type', 'Types', '*_work,*_lock')}
         <TextFilter
           label="From entry"
-          value={entryAfter(after)}
+          value={after === undefined ? '' : String(after + 1)}
           example="newest"
-          onChange={(value) => go({ after: beforeEntry(value) })}
+          onChange={(value) => setQuery({ after: beforeEntry(value) })}
         />
       </div>
-      {after === '' ? (
-        <LiveEntries type={type} />
-      ) : (
-        <OlderEntries after={Number(after)} type={type} />
-      )}
+      <Found filters={filters} after={after} />
     </>
   );
 }
 
-function entryAfter(before: string): string {
-  return before === '' ? '' : String(Number(before) + 1);
+function parseIndex(text: string): number | undefined {
+  return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
 
-/**
- * Converts an entry index to the `after` parameter, which is the preceding index. Returns '' for invalid input, which
- * selects the live view.
- */
+/** Converts an entry's index to the `after` parameter. Invalid input selects the newest entries. */
 function beforeEntry(text: string): string {
-  const index = Number(text);
-  return text !== '' && Number.isSafeInteger(index) && index > 0 ? String(index - 1) : '';
+  const index = parseIndex(text);
+  return index === undefined ? '' : String(Math.max(0, index - 1));
 }
 
-export function LiveEntries({ type }: { readonly type: string }): JSX.Element {
-  const start = usePolling<RaftStatus>('/v1/raft', NEVER_MS);
-  const head = start.data?.applied_index;
-  const after = head === undefined ? undefined : Math.max(0, head - RECENT);
-  const { entries, error } = useLiveLog(after, type);
-  return (
-    <PollView of={start}>
-      {() => (
-        <>
-          {error !== undefined && <ErrorMessage>{error}</ErrorMessage>}
-          <Entries entries={entries} />
-        </>
-      )}
-    </PollView>
+interface FoundProps {
+  readonly filters: LogFilters;
+  readonly after: number | undefined;
+}
+
+/** A search for a subject or an actor covers the whole log, so it begins with the oldest entry. */
+function Found({ filters, after }: FoundProps): JSX.Element {
+  if (filters.subject + filters.actor !== '')
+    return <PagedEntries filters={filters} after={after ?? 0} />;
+  return <Unsearched filters={filters} after={after} />;
+}
+
+function Unsearched({ filters, after }: FoundProps): JSX.Element {
+  return after === undefined ? (
+    <LiveEntries type={filters.type} />
+  ) : (
+    <PagedEntries filters={filters} after={after} />
   );
 }
 
-function OlderEntries({
-  after,
-  type,
-}: {
-  readonly after: number;
-  readonly type: string;
-}): JSX.Element {
-  const answer = usePolling<LogPage>(withQuery('/v1/log', { after, type, limit: PAGE_ENTRIES }));
-  const to = (index: number): string =>
-    linkTo('log', '', { type, after: String(Math.max(0, index)) });
+/** Shows the newest entries of the moment that the page shows. */
+export function LiveEntries({ type }: { readonly type: string }): JSX.Element {
+  return isPast() ? (
+    <PagedEntries filters={{ type, subject: '', actor: '' }} after={undefined} />
+  ) : (
+    <StreamedEntries type={type} />
+  );
+}
+
+function StreamedEntries({ type }: { readonly type: string }): JSX.Element {
+  const start = usePolling<LogExtent>('/v1/log/stats', NEVER_MS);
+  const after = start.data && Math.max(start.data.oldest - 1, start.data.applied - RECENT);
+  const { entries, error } = useLiveLog(after, type);
   return (
-    <PollView of={answer}>
-      {({ items, covered, head }) => (
+    <PollView of={start}>
+      {({ applied }) => (
         <>
-          <Entries entries={items} />
+          {error !== undefined && <ErrorMessage>{error}</ErrorMessage>}
+          <Entries entries={entries} />
           <nav class="pages" aria-label="Pages of the log">
-            {after > 0 && <a href={to(after - PAGE_ENTRIES)}>Older</a>}
-            {covered < head && <a href={to(covered)}>Newer</a>}
-            <a href={linkTo('log', '', { type })}>Newest</a>
+            <a
+              href={linkTo('log', '', {
+                type,
+                after: String(Math.max(0, applied - RECENT - PAGE_ENTRIES)),
+              })}
+            >
+              Older
+            </a>
           </nav>
         </>
       )}
@@ -101,27 +127,135 @@ function OlderEntries({
   );
 }
 
-function Entries({ entries }: { readonly entries: readonly Entry[] }): JSX.Element {
-  const [open, setOpen] = useState<number>();
-  if (entries.length === 0) return <p class="empty">No entries match yet.</p>;
+function PagedEntries({ filters, after: wanted }: FoundProps): JSX.Element {
+  const answer = useReads(
+    JSON.stringify([filters, wanted]),
+    (get) => readEntryPage(get, filters, wanted),
+    REFRESH_MS,
+  );
   return (
-    <ol class="entries">
-      {entries.map((entry) => (
-        <li key={entry.index}>
-          <button
-            type="button"
-            aria-expanded={open === entry.index}
-            onClick={() => setOpen(open === entry.index ? undefined : entry.index)}
-          >
-            <span class="index">{entry.index}</span>
-            <time title={formatDateTime(entry.at)}>{formatTimeOfDay(entry.at)}</time>
-            <code>{entry.type}</code>
-            <span class="subject">{entry.subject ?? ''}</span>
-            {entry.outcome !== 'applied' && <Badge>{entry.outcome}</Badge>}
-          </button>
-          {open === entry.index && <Json value={entry} />}
-        </li>
-      ))}
-    </ol>
+    <PollView of={answer}>
+      {({ entries, after, covered, hasOlder, hasNewer }) => (
+        <>
+          <Entries entries={wanted === undefined ? entries.toReversed() : entries} />
+          <nav class="pages" aria-label="Pages of the log">
+            {hasOlder && (
+              <a href={linkWith({ after: String(Math.max(0, after - PAGE_ENTRIES)) })}>Older</a>
+            )}
+            {hasNewer && <a href={linkWith({ after: String(covered) })}>Newer</a>}
+            <a href={linkTo('log', '', { type: filters.type })}>Newest</a>
+          </nav>
+        </>
+      )}
+    </PollView>
+  );
+}
+
+/** The view that has a page for each kind of subject. Other subjects link to their entries. */
+const VIEWS: Readonly<Partial<Record<SubjectKind, string>>> = {
+  work: 'work',
+  queue: 'queues',
+  machine: 'nodes',
+  lock: 'locks',
+  job: 'jobs',
+};
+
+function SubjectLink({ subject }: { readonly subject: Subject }): JSX.Element {
+  const { kind, id } = splitSubject(subject);
+  const view = VIEWS[kind];
+  return (
+    <a href={view === undefined ? linkTo('log', '', { subject }) : linkTo(view, id)} title={kind}>
+      {escapeInvisible(id)}
+    </a>
+  );
+}
+
+/** The subjects of each entry, because an entry may have a thousand and is rendered again with every new one. */
+const TARGETS = new WeakMap<Entry, readonly Subject[]>();
+
+function subjectsIn(entry: Entry): JSX.Element | string {
+  // The cast is safe because the JSON of an entry has the fields of its outcome.
+  const outcome = { ...entry, ...entry.refusal, kind: entry.outcome } as unknown as Outcome;
+  const subjects = TARGETS.get(entry) ?? targetsOf(entry, outcome);
+  TARGETS.set(entry, subjects);
+  if (subjects.length === 0) return '–';
+  const more = subjects.length - SUBJECTS_SHOWN;
+  return (
+    <>
+      {subjects
+        .slice(0, SUBJECTS_SHOWN)
+        .flatMap((subject, place) => [
+          place > 0 && ', ',
+          <SubjectLink key={subject} subject={subject} />,
+        ])}
+      {more > 0 && (
+        <a class="soft" href={linkTo('log', String(entry.index))}>
+          {` and ${formatCount(more)} more`}
+        </a>
+      )}
+    </>
+  );
+}
+
+function actorOf({ actor }: Entry): JSX.Element | string {
+  return actor === undefined ? (
+    '–'
+  ) : (
+    <a href={linkTo('log', '', { actor })}>{formatActor(actor)}</a>
+  );
+}
+
+const COLUMNS: readonly Column<Entry>[] = [
+  { title: 'Entry', cell: ({ index }) => <a href={linkTo('log', String(index))}>{index}</a> },
+  {
+    title: 'Time',
+    cell: ({ at }) => <time title={formatDateTime(at)}>{formatTimeOfDay(at)}</time>,
+    kind: 'bare',
+  },
+  { title: 'Command', cell: ({ type }) => <code>{escapeInvisible(type)}</code>, kind: 'bare' },
+  { title: 'Subjects', cell: subjectsIn, kind: 'wide' },
+  { title: 'Actor', cell: actorOf },
+  {
+    title: 'Outcome',
+    cell: ({ outcome }) => outcome !== 'applied' && <Badge>{outcome}</Badge>,
+    kind: 'bare',
+  },
+];
+
+function Entries({ entries }: { readonly entries: readonly Entry[] }): JSX.Element {
+  return (
+    <Table
+      label="Entries"
+      columns={COLUMNS}
+      rows={entries}
+      keyOf={({ index }) => String(index)}
+      empty="No entries match yet."
+    />
+  );
+}
+
+function OneEntry({ index }: { readonly index: string }): JSX.Element {
+  return (
+    <>
+      <Heading title={`Entry ${index}`} parent={['log', 'Log']}>
+        <a class="button" href={withQuery('#/', { at: index })}>
+          Show the state after it
+        </a>
+      </Heading>
+      <PollView of={usePolling<Entry>(`/v1/log/${encodeURIComponent(index)}`, NEVER_MS)}>
+        {(entry) => (
+          <>
+            <dl class="facts">
+              <Fact name="Command">{entry.type}</Fact>
+              <Fact name="Time">{formatDateTime(entry.at)}</Fact>
+              <Fact name="Actor">{actorOf(entry)}</Fact>
+              <Fact name="Subjects">{subjectsIn(entry)}</Fact>
+              <Fact name="Outcome">{entry.refusal?.detail ?? entry.outcome}</Fact>
+            </dl>
+            <Json value={entry} />
+          </>
+        )}
+      </PollView>
+    </>
   );
 }

@@ -7,7 +7,16 @@ import type { Job, StatsStep } from '../responses.ts';
 import { withQuery } from '../api.ts';
 import { Chart, type Line } from '../chart.tsx';
 import { usePolling } from '../hooks.ts';
-import { PollView, Choice, type Column, PagedTable, Table, TextFilter } from '../components.tsx';
+import { shownTime } from '../moment.ts';
+import {
+  PollView,
+  Choice,
+  type Column,
+  Heading,
+  PagedTable,
+  Table,
+  TextFilter,
+} from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
 import { formatAmount, formatCount, formatDateTime, formatDuration } from '../format.ts';
 
@@ -49,7 +58,7 @@ export function MeasurementsView({ route: { id, query } }: { readonly route: Rou
   const group = query.get('group') ?? '';
   return (
     <>
-      <h1>Measurements</h1>
+      <Heading title="Measurements" />
       <div class="filters">
         <TextFilter
           label="Job"
@@ -97,7 +106,7 @@ export function Measurements({ job, group, endedAt }: MeasurementsProps): JSX.El
   const answer = usePolling<{ readonly items: readonly StatsStep[] }>(
     withQuery('/v1/stats/windows', { job, group, step }),
     REFRESH_MS,
-    (path) => `${path}&${boundsOf(endedAt ?? Date.now(), step * 1000)}`,
+    (path) => `${path}&${boundsOf(endedAt ?? shownTime(), step * 1000)}`,
   );
   return (
     <>

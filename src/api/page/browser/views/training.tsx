@@ -2,48 +2,76 @@
 import type { JSX } from 'preact';
 import type { TrainingView as Training } from '../../../../projections/training/training-queries.ts';
 import { send } from '../api.ts';
-import { Action, Badge, type Column, PagedTable } from '../components.tsx';
-import { linkTo } from '../route.ts';
+import {
+  Action,
+  Badge,
+  type Column,
+  Heading,
+  PagedTable,
+  Search,
+  searchIn,
+} from '../components.tsx';
+import { linkTo, type Route } from '../route.ts';
 import { useHasRole } from '../session.tsx';
 import { formatCount, formatDateTime } from '../format.ts';
 
 const COLUMNS: readonly Column<Training>[] = [
-  { title: 'Configuration', cell: ({ config }) => config },
-  { title: 'State', cell: ({ state }) => <Badge>{state.replace('_', ' ')}</Badge> },
+  { title: 'Configuration', sortBy: (row) => row.config, cell: ({ config }) => config },
+  {
+    title: 'State',
+    kind: 'bare',
+    sortBy: (row) => row.state,
+    cell: ({ state }) => <Badge>{state.replace('_', ' ')}</Badge>,
+  },
   {
     title: 'New games',
+    sortBy: (row) => row.new_games,
     cell: ({ new_games, thresholds }) =>
       `${formatCount(new_games)} of ${formatCount(thresholds.min_games)}`,
     isNumber: true,
   },
-  { title: 'Runs', cell: ({ completed_runs }) => formatCount(completed_runs), isNumber: true },
-  { title: 'Elo', cell: ({ elo }) => elo ?? '–', isNumber: true },
+  {
+    title: 'Runs',
+    sortBy: (row) => row.completed_runs,
+    cell: ({ completed_runs }) => formatCount(completed_runs),
+    isNumber: true,
+  },
+  { title: 'Elo', sortBy: (row) => row.elo, cell: ({ elo }) => elo ?? '–', isNumber: true },
   { title: 'Model', cell: ({ model }) => model ?? '–' },
   {
     title: 'Last run',
     cell: ({ work_id }) =>
       work_id === null ? '–' : <a href={linkTo('work', work_id)}>{work_id}</a>,
   },
-  { title: 'Next run', cell: ({ due_at }) => (due_at === null ? '–' : formatDateTime(due_at)) },
+  {
+    title: 'Next run',
+    sortBy: (row) => row.due_at,
+    cell: ({ due_at }) => (due_at === null ? '–' : formatDateTime(due_at)),
+  },
 ];
 
 const RESUME: Column<Training> = {
   title: 'Action',
+  kind: 'bare',
   cell: ({ config, state }) =>
     state === 'paused' && (
       <Action act={() => send('POST', `/v1/training/${config}/resume`, {})}>Resume</Action>
     ),
 };
 
-export function TrainingView(): JSX.Element {
+export function TrainingView({ route }: { readonly route: Route }): JSX.Element {
   const columns = useHasRole('operator') ? [...COLUMNS, RESUME] : COLUMNS;
   return (
     <>
-      <h1>Training</h1>
+      <Heading title="Training" />
+      <div class="filters">
+        <Search route={route} />
+      </div>
       <PagedTable<Training>
         label="Training"
         path="/v1/training"
         columns={columns}
+        search={searchIn(route)}
         keyOf={({ config }) => config}
         empty="No games were reported. Report some with: quorate training report"
       />

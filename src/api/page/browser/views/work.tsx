@@ -1,196 +1,226 @@
-/** The work view, which shows a filtered list of items, or one item with its actions. */
+/** The list of items, with its filters. `item.tsx` shows one item. */
 import type { JSX } from 'preact';
-import { type Work, WORK_STATUSES } from '../responses.ts';
-import { send } from '../api.ts';
-import { usePolling } from '../hooks.ts';
 import {
-  Action,
-  PollView,
+  expandStatuses,
+  STATUS_NAMES,
+  type StatusName,
+  STATUSES,
+} from '../../../../base/work-statuses.ts';
+import { withQuery } from '../api.ts';
+import type { Filters, Source } from '../bulk.ts';
+import {
   Badge,
   Choice,
   type Column,
-  Fact,
-  Json,
+  Heading,
+  MachineLink,
   PagedTable,
   TextFilter,
+  Time,
+  WorkLink,
 } from '../components.tsx';
-import { linkTo, type Route } from '../route.ts';
-import { type Role, useHasRole } from '../session.tsx';
-import { formatAgo, formatDateTime, formatDuration } from '../format.ts';
+import { escapeInvisible, formatCount, formatElapsed } from '../format.ts';
+import { usePolling } from '../hooks.ts';
+import { readMoment } from '../moment.ts';
+import { getAt } from '../past-reads.ts';
+import type { List, Stats, Work } from '../responses.ts';
+import { linkTo, linkWith, type Route, setQuery } from '../route.ts';
+import { durationOf, gistOf } from '../work-facts.ts';
+import { ItemPage, Progress } from './item.tsx';
+import { SelectableTable } from './work-selection.tsx';
+import './work.css';
 
-export function WorkLink({ id }: { readonly id: string }): JSX.Element {
-  return <a href={linkTo('work', id)}>{id}</a>;
+export { WorkLink };
+
+function detailOf({ progress, error }: Work): JSX.Element | null {
+  if (progress !== undefined) return <Progress {...progress} />;
+  if (!error) return null;
+  return (
+    <span class="error-line" title={escapeInvisible(error)}>
+      {escapeInvisible(gistOf(error))}
+    </span>
+  );
 }
 
 const COLUMNS: readonly Column<Work>[] = [
-  { title: 'Item', cell: ({ work_id: id }) => <WorkLink id={id} /> },
-  { title: 'Type', cell: ({ work_type: type }) => type },
-  { title: 'Queue', cell: ({ queue }) => <a href={linkTo('queues', queue)}>{queue}</a> },
-  { title: 'Status', cell: ({ status }) => <Badge>{status}</Badge> },
-  { title: 'Priority', cell: ({ priority }) => priority, isNumber: true },
-  { title: 'Holder', cell: ({ claimed_by: holder }) => holder ?? '–' },
   {
-    title: 'Lease ends',
-    cell: ({ expires_in: left }) => (left === null ? '–' : `in ${formatDuration(left * 1000)}`),
+    title: 'Item',
+    cell: ({ work_id: id }) => <WorkLink id={id} />,
+    sortBy: ({ work_id: id }) => id,
+  },
+  {
+    title: 'Status',
+    cell: ({ status }) => <Badge>{status}</Badge>,
+    kind: 'bare',
+    sortBy: ({ status }) => STATUSES.indexOf(status),
+  },
+  {
+    title: 'Queue',
+    cell: ({ queue }) => <a href={linkTo('queues', queue)}>{queue}</a>,
+    sortBy: ({ queue }) => queue,
+  },
+  {
+    title: 'Type',
+    cell: ({ work_type: type }) => type,
+    kind: 'minor',
+    sortBy: ({ work_type: type }) => type,
+  },
+  {
+    title: 'Priority',
+    cell: ({ priority }) => priority,
+    isNumber: true,
+    kind: 'minor',
+    sortBy: ({ priority }) => priority,
+  },
+  {
+    title: 'Machine',
+    cell: ({ claimed_by: id }) => (id === null ? '–' : <MachineLink id={id} />),
+    kind: 'bare',
+    sortBy: ({ claimed_by: id }) => id,
+  },
+  {
+    title: 'Duration',
+    cell: (item) => formatOptional(durationOf(item)),
+    isNumber: true,
+    kind: 'bare',
+    sortBy: durationOf,
   },
   {
     title: 'Added',
-    cell: ({ added_at: at }) => <time title={formatDateTime(at)}>{formatAgo(at)}</time>,
+    cell: ({ added_at: at }) => <Time at={at} />,
+    kind: 'minor',
+    sortBy: ({ added_at: at }) => at,
   },
+  { title: 'Progress or error', cell: detailOf, kind: 'wide' },
 ];
 
-export function WorkView({ route }: { readonly route: Route }): JSX.Element {
-  return route.id === '' ? <WorkList query={route.query} /> : <WorkItem id={route.id} />;
+function formatOptional(duration: number | null): string {
+  return duration === null ? '–' : formatElapsed(duration);
 }
 
-interface WorkFilters {
-  readonly status: string;
-  readonly queue: string;
-  readonly holder: string;
+const ORDERS = {
+  '': { order: 'newest' },
+  '-added': { order: 'newest' },
+  added: { order: 'oldest' },
+  queue: { order: 'queue' },
+};
+
+export function WorkView({ route }: { readonly route: Route }): JSX.Element {
+  return route.id === '' ? <WorkList query={route.query} /> : <ItemPage route={route} />;
 }
+
+/** The filters that other views link with, and that have no field of their own. */
+const LINKED = { holder: 'Held by', error: 'Error', prefix: 'Id begins with' };
+const FILTERS = ['status', 'queue', 'search', 'work_type', 'claimed_by', ...Object.keys(LINKED)];
 
 function WorkList({ query }: { readonly query: URLSearchParams }): JSX.Element {
-  const { status = '', queue = '', holder = '' } = Object.fromEntries(query);
-  const asked = { status, queue, holder };
+  const filters = Object.fromEntries(
+    [...query].filter(([name, value]) => FILTERS.includes(name) && value !== ''),
+  );
   return (
     <>
-      <h1>Work</h1>
-      <Filters asked={asked} />
-      <PagedTable<Work>
-        label="Work"
-        path="/v1/work"
-        query={asked}
-        columns={COLUMNS}
-        keyOf={({ work_id: id }) => id}
-        empty="No work matches."
-      />
+      <Heading title="Items" />
+      <Tabs filters={filters} />
+      <Fields filters={filters} />
+      <ItemList path="/v1/work" filters={filters} />
     </>
   );
 }
 
-function Filters({ asked }: { readonly asked: WorkFilters }): JSX.Element {
-  const filter = (changed: Partial<WorkFilters>): void => {
-    location.hash = linkTo('work', '', { ...asked, ...changed });
-  };
+/** Lists the items of any route that answers with a page of them. */
+export function ItemList(source: Source): JSX.Element {
+  const { path, filters } = source;
+  return (
+    <PagedTable<Work>
+      label="Items"
+      path={path}
+      {...(filters && { query: { ...filters, order: 'newest' }, orders: ORDERS })}
+      columns={COLUMNS}
+      keyOf={({ work_id: id }) => id}
+      empty="No item matches."
+      show={(table, reload) => <SelectableTable table={table} source={source} onChanged={reload} />}
+    />
+  );
+}
+
+const TABS: readonly (readonly [title: string, status: StatusName | ''])[] = [
+  ['All', ''],
+  ['Waiting', 'waiting'],
+  ['Held', 'held'],
+  ['Failures', 'failures'],
+  ['Completed', 'completed'],
+  ['Cancelled', 'cancelled'],
+];
+
+function countOf({ by_status }: Pick<Stats, 'by_status'>, tab: StatusName | ''): string {
+  const statuses = tab === '' ? STATUSES : expandStatuses([tab]);
+  return formatCount(statuses.reduce((sum, status) => sum + by_status[status], 0));
+}
+
+/** The node counts only by queue and status, so the tabs have no counts beside any other filter. */
+function Tabs({
+  filters: { status = '', queue, ...others },
+}: {
+  readonly filters: Filters;
+}): JSX.Element {
+  const { data } = usePolling<Stats>(
+    queue === undefined ? '/v1/work/stats' : `/v1/queues/${encodeURIComponent(queue)}`,
+  );
+  const counts = Object.keys(others).length === 0 ? data : undefined;
+  return (
+    <nav class="tabs" aria-label="Statuses">
+      {TABS.map(([title, tab]) => (
+        <a key={tab} href={linkWith({ status: tab })} aria-current={tab === status}>
+          {title} {counts && <span>{countOf(counts, tab)}</span>}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+/** Opens the item with exactly this id, and otherwise searches. */
+async function find(text: string): Promise<void> {
+  const path = withQuery('/v1/work', { work_id: text });
+  const found = /^[\w.:-]{1,128}$/.test(text)
+    ? await getAt<List<Work>>(path, readMoment(), AbortSignal.timeout(3_000)).catch(() => undefined)
+    : undefined;
+  location.hash = found?.items.length === 1 ? linkTo('work', text) : linkWith({ search: text });
+}
+
+function Fields({ filters }: { readonly filters: Filters }): JSX.Element {
+  const { search = '', status = '' } = filters;
+  const field = (name: string, label: string): JSX.Element => (
+    <TextFilter
+      label={label}
+      value={filters[name] ?? ''}
+      example="any"
+      onChange={(value) => setQuery({ [name]: value })}
+    />
+  );
   return (
     <div class="filters">
       <TextFilter
         label="Find an item"
-        value=""
-        example="its id"
-        onChange={(id) => {
-          if (id !== '') location.hash = linkTo('work', id);
-        }}
+        value={search}
+        example="id, type or error"
+        onChange={(text) => void find(text)}
       />
       <Choice
         label="Status"
-        value={asked.status}
-        options={WORK_STATUSES}
-        onChange={(status) => filter({ status })}
+        value={status}
+        options={[...new Set([...STATUS_NAMES, status])].filter(Boolean)}
+        onChange={(value) => setQuery({ status: value })}
       />
-      <TextFilter
-        label="Queue"
-        value={asked.queue}
-        example="default"
-        onChange={(queue) => filter({ queue })}
-      />
-      <TextFilter
-        label="Holder"
-        value={asked.holder}
-        example="gpu-7"
-        onChange={(holder) => filter({ holder })}
-      />
+      {field('queue', 'Queue')}
+      {field('work_type', 'Type')}
+      {field('claimed_by', 'Machine')}
+      {Object.entries(LINKED)
+        .filter(([name]) => name in filters)
+        .map(([name, label]) => (
+          <a key={name} class="chip" href={linkWith({ [name]: '' })} title="Remove this filter">
+            {label}: {escapeInvisible(String(filters[name]))}
+          </a>
+        ))}
     </div>
-  );
-}
-
-interface Verb {
-  readonly name: 'cancel' | 'retry';
-  readonly role: Role;
-  readonly words: string;
-}
-
-const CANCEL: Verb = { name: 'cancel', role: 'worker', words: 'Cancel this item' };
-const RETRY: Verb = { name: 'retry', role: 'operator', words: 'Try it again' };
-
-/** The action available for an item in each status. */
-const VERBS: Readonly<Partial<Record<Work['status'], Verb>>> = {
-  scheduled: CANCEL,
-  pending: CANCEL,
-  claimed: CANCEL,
-  running: CANCEL,
-  failed: RETRY,
-  cancelled: RETRY,
-  timeout: RETRY,
-  dead: RETRY,
-};
-
-function WorkItem({ id }: { readonly id: string }): JSX.Element {
-  // The tilde distinguishes an item named `stats` from the route `/v1/work/stats`.
-  const answer = usePolling<Work>(`/v1/work/~${encodeURIComponent(id)}`);
-  return (
-    <>
-      <p>
-        <a href={linkTo('work')}>All work</a>
-      </p>
-      <h1>{id}</h1>
-      <PollView of={answer}>
-        {(item) => (
-          <>
-            <Facts item={item} />
-            <Change item={item} onDone={answer.reload} />
-            <h2>All fields</h2>
-            <Json value={item} />
-          </>
-        )}
-      </PollView>
-    </>
-  );
-}
-
-function Facts({ item }: { readonly item: Work }): JSX.Element {
-  return (
-    <dl class="facts">
-      <Fact name="Status">
-        <Badge>{item.status}</Badge>
-      </Fact>
-      <Fact name="Type">{item.work_type}</Fact>
-      <Fact name="Queue">
-        <a href={linkTo('queues', item.queue)}>{item.queue}</a>
-      </Fact>
-      <Fact name="Holder">{item.claimed_by ?? 'nobody'}</Fact>
-      <Fact name="Attempts">{`${item.attempts} of ${item.max_attempts}`}</Fact>
-      <Fact name="Added">{formatDateTime(item.added_at)}</Fact>
-      {item.error !== null && <Fact name="Error">{item.error}</Fact>}
-    </dl>
-  );
-}
-
-interface ChangeProps {
-  readonly item: Work;
-  readonly onDone: () => void;
-}
-
-function Change({ item, onDone }: ChangeProps): JSX.Element | null {
-  const verb = VERBS[item.status];
-  return verb === undefined ? null : <ChangeBy verb={verb} id={item.work_id} onDone={onDone} />;
-}
-
-interface ChangeByProps {
-  readonly verb: Verb;
-  readonly id: string;
-  readonly onDone: () => void;
-}
-
-function ChangeBy({ verb, id, onDone }: ChangeByProps): JSX.Element | null {
-  if (!useHasRole(verb.role)) return null;
-  const act = async (): Promise<void> => {
-    await send('POST', `/v1/work/${encodeURIComponent(id)}/${verb.name}`, {});
-    onDone();
-  };
-  return (
-    <Action act={act} confirm={verb === CANCEL ? `Cancel ${id}?` : undefined}>
-      {verb.words}
-    </Action>
   );
 }
