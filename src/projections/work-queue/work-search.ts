@@ -52,8 +52,14 @@ function hasError(row: WorkRow, { error }: WorkSearch): boolean {
 
 function hasText({ work_id, work_type, error }: WorkRow, { search }: WorkSearch): boolean {
   if (search === undefined) return true;
-  const wanted = search.toLowerCase();
-  return [work_id, work_type, error].some((text) => text?.toLowerCase().includes(wanted));
+  const wanted = foldCase(search);
+  return [work_id, work_type, error].some((text) => foldCase(text ?? '').includes(wanted));
+}
+
+function foldCase(text: string): string {
+  // No rule searches, so the Unicode version of a node cannot change an outcome.
+  // oxlint-disable-next-line no-restricted-properties
+  return text.toLowerCase();
 }
 
 function hasPrefix(work_id: string, { prefix = '' }: WorkSearch): boolean {
