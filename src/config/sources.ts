@@ -89,7 +89,7 @@ export function fromDefaults(): SettingSource {
  * for a Service named `quorate`. `QUORATE_PORT=8770` does not match, because it is probably a misnamed setting.
  */
 const NON_SETTINGS = [
-  /^(?:URL|TOKEN|RESULT_FILE|PROGRESS_FILE|GPU_LOCK_DIR)=/,
+  /^(?:URL|TOKEN|RESULT_FILE|PROGRESS_FILE|DEPENDENCIES_FILE|GPU_LOCK_DIR)=/,
   /^WORK_(?:ID|TYPE|QUEUE|ATTEMPT|TOKEN|MARK)=/,
   /^LOCK_(?:NAME|OWNER|TOKEN)=/,
   /^SERVICE_(?:HOST|PORT(?:_\w+)?)=/,
