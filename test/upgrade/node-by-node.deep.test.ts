@@ -85,6 +85,31 @@ async function gateTokenAt(url: string): Promise<object> {
   return jobs.set('j', { token });
 }
 
+async function workIdsAt(url: string): Promise<ReadonlySet<string>> {
+  const ids = new Set<string>();
+  const options = { limit: 1000, consistency: 'linearizable' } as const;
+  for await (const { work_id } of connect(url).work.each({}, options)) ids.add(work_id);
+  return ids;
+}
+
+/** Waits for a lock at each node. Neither has a line yet, and a node of a release does not know the field. */
+async function waitForLock(...urls: readonly string[]): Promise<void> {
+  await connect(urls).locks.acquire('door', { owner: 'first', ttl_seconds: 1 });
+  await Promise.all(
+    urls.map(async (url, place) => {
+      const { locks } = connect(url);
+      await locks.release('door', await locks.acquire('door', { owner: `o${place}`, wait_seconds: 120 }));
+    }),
+  );
+}
+
+const REPLACEMENTS = [
+  ['b', 'today'],
+  ['b', 'released'],
+  ['b', 'today'],
+  ['c', 'today'],
+] as const;
+
 const RELEASES = [
   {
     commit: RELEASED,
@@ -124,10 +149,11 @@ test.each(RELEASES)(
     await upgraded.join('d', 'released', 'a');
     await until('d votes', async () => (await cluster.members('a')).voters.includes('d'));
 
-    await upgraded.replace('b', 'today');
-    await upgraded.replace('b', 'released');
-    await upgraded.replace('b', 'today');
-    await upgraded.replace('c', 'today');
+    for (const [id, build] of REPLACEMENTS) {
+      await upgraded.replace(id, build);
+      await writers.advance();
+    }
+    await waitForLock(url, cluster.node('d').url);
 
     expect(await client.cluster.upgrade()).toMatchObject({
       rules_version: rules,
@@ -171,7 +197,8 @@ test.each(RELEASES)(
     expect([replayed.code, JSON.parse(replayed.stdout)]).toMatchObject([0, { stop: null }]);
     const { total } = await client.work.stats();
     expect([written.length > 0, total]).toEqual([true, written.length + cluster.ids.length]);
-    for (const work_id of written) expect(await cluster.reads('b', work_id)).toBe(200);
+    const stored = await workIdsAt(cluster.node('b').url);
+    expect(written.filter((work_id) => !stored.has(work_id))).toEqual([]);
 
     // The last release refuses what it cannot decide by any more, and leaves the store whole.
     await upgraded.stop('c');

@@ -1,10 +1,11 @@
 /** Clients that go on writing while nodes come and go: each item under its key, at whichever node answers. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect, QuorateError } from '../../src/client/client.ts';
+import { until } from '../support/condition.ts';
 
-const AGAIN_MS = 20;
-/** Leaves the cores to the nodes that are starting, and keeps the list of items to read back short. */
-const BETWEEN_MS = 50;
+const AGAIN_MS = 50;
+/** Leaves the cores to the nodes that are starting, and keeps the log short that each start replays. */
+const BETWEEN_MS = 250;
 /** What a client tries again: the answer was lost, or said that nobody could decide just then. */
 const TRIED_AGAIN: ReadonlySet<number> = new Set([0, 409, 503, 504]);
 
@@ -19,6 +20,12 @@ export class Writers {
   constructor(clients: number, urls: () => readonly string[]) {
     this.#urls = urls;
     this.#clients = Array.from({ length: clients }, (_, place) => this.#write(place));
+  }
+
+  /** Resolves when another write has been acknowledged. */
+  async advance(): Promise<void> {
+    const { length } = this.written;
+    await until('a write is acknowledged', () => this.written.length > length);
   }
 
   async stop(): Promise<void> {

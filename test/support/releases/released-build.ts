@@ -15,10 +15,13 @@ export const SECOND_RELEASE = 'ce48743';
 
 const PROJECT = join(import.meta.dirname, '../../..');
 const CACHE = join(PROJECT, 'node_modules', '.cache', 'quorate');
+const TSC = join(PROJECT, 'node_modules', '.bin', 'tsc');
+/** A release has passed its type check. The emitted code is the same without it. */
+const ONLY_JAVASCRIPT = ['--noCheck', '--declaration', 'false', '--incremental', 'false', '--tsBuildInfoFile', 'null'];
 
 const run = promisify(execFile);
 
-/** @returns a project folder with `dist` in it, as `npm run build` leaves it */
+/** @returns a project folder with the compiled code in `dist` */
 export async function releasedBuild(commit = RELEASED): Promise<string> {
   const built = join(CACHE, commit);
   if (existsSync(built)) return built;
@@ -26,7 +29,7 @@ export async function releasedBuild(commit = RELEASED): Promise<string> {
   const folder = await mkdtemp(join(CACHE, 'building-'));
   await unpack(folder, commit);
   await symlink(join(PROJECT, 'node_modules'), join(folder, 'node_modules'));
-  await run('npx', ['tsc', '-p', 'tsconfig.build.json'], { cwd: folder });
+  await run(TSC, ['-p', 'tsconfig.build.json', ...ONLY_JAVASCRIPT], { cwd: folder });
   await moved(folder, built);
   return built;
 }
