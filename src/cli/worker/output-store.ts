@@ -172,9 +172,13 @@ async function answer(
   return { kind: 'output', ...found, size, is_writing: false };
 }
 
-function isWorthWaiting({ kind, text, offset }: OutputAnswer, read: OutputRead): boolean {
-  const hasSkipped = read.tail === undefined && offset > read.offset;
-  return kind === 'output' && text === '' && !hasSkipped;
+function isWorthWaiting(found: OutputAnswer, read: OutputRead): boolean {
+  return read.wait_ms > 0 && found.kind === 'output' && !hasNews(found, read);
+}
+
+/** A gap is news, too. */
+function hasNews({ text, offset }: OutputAnswer, read: OutputRead): boolean {
+  return text !== '' || (read.tail === undefined && offset > read.offset);
 }
 
 function messageOf(error: unknown): string {
