@@ -4,7 +4,12 @@ import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { ONE, responsesTo, startMachineNode } from './machine-node.ts';
 
-const OPEN_READS = ['GET /v1/nodes/{node_id}', 'GET /v1/work', 'GET /v1/work/{work_id}'];
+const OPEN_READS = [
+  'GET /v1/nodes/{node_id}',
+  'GET /v1/work',
+  'GET /v1/work/{work_id}',
+  'GET /v1/work/{work_id}/dependencies',
+];
 const OPEN_WRITES = [
   'POST /v1/commands',
   'POST /v1/commands/batch',
@@ -14,6 +19,7 @@ const OPEN_WRITES = [
   'POST /v1/nodes/{node_id}/progress',
   'POST /v1/work/claim',
   'POST /v1/work/extend',
+  'POST /v1/work/running',
   'POST /v1/work/{work_id}/complete',
   'POST /v1/work/{work_id}/extend',
   'POST /v1/work/{work_id}/fail',
@@ -28,6 +34,7 @@ const OPEN_COMMANDS = [
   'open_client_session',
   'register_node',
   'release_work',
+  'report_running_work',
   'start_work',
 ];
 
