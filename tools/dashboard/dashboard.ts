@@ -28,7 +28,7 @@ function atLeast(least: number): (text: string) => number {
 
 const options = new Command('tsx tools/dashboard/dashboard.ts')
   .description('Fill a node with a fleet of 50 machines. Without pictures, it serves until Ctrl-C.')
-  .option('--minutes <count>', 'the length of the history', atLeast(10), 90)
+  .option('--minutes <count>', 'the length of the history', atLeast(30), 90)
   .option('--items <count>', 'add waiting items until there are this many', atLeast(0), 0)
   .option('--data-dir <directory>', 'keep the data there; one that has data is not filled again')
   .option('--pictures <directory>', 'photograph each view: light, dark and on a phone')

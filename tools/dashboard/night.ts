@@ -4,7 +4,6 @@
  */
 import { connect } from '../../src/client/client.ts';
 import type { WorkView } from '../../src/projections/work-queue/queries.ts';
-import { until } from '../../test/support/condition.ts';
 import {
   DEAD_MACHINE,
   durationOf,
@@ -16,11 +15,12 @@ import {
   OUT_OF_MEMORY,
   UNSERVED_QUEUE,
 } from './cast.ts';
-import { sendReports } from './reports.ts';
-import { PEER_TIMEOUT_MS, type ShiftedNode } from './shifted-node.ts';
+import { sendHeartbeat } from './reports.ts';
+import type { ShiftedNode } from './shifted-node.ts';
 
 const MINUTE_MS = 60_000;
 const STEP_MS = 30_000;
+const STEPS_PER_HEARTBEAT = 6;
 const BATCH = 1_000;
 /** Long enough to outlast a look at the page, because nobody extends these leases. */
 const LEASE_SECONDS = 6 * 3_600;
@@ -73,21 +73,22 @@ export class Night {
     for (let step = 0; step <= steps; step++) {
       this.#now = start + step * STEP_MS;
       await this.#node.advance(this.#now);
+      await this.#beat(step);
       await this.#addRoutineWork(step);
+      await this.#addSweep(step / steps);
       await incidents.get(step)?.();
       await Promise.all([...this.#held.keys()].map((machine) => this.#work(machine)));
       onProgress(step / steps);
     }
     await this.#node.advance(Number.MAX_SAFE_INTEGER);
-    await this.#addSweep();
   }
 
   /** What goes wrong, and after which share of the night. */
   #incidents(): readonly (readonly [number, () => Promise<unknown>])[] {
     return [
       [0.6, () => this.#addFailing()],
-      [0.75, () => this.#addUnserved()],
-      [0.85, () => this.#loseMachine()],
+      [0.8, () => this.#addUnserved()],
+      [0.7, () => this.#loseMachine()],
       [0.95, () => this.#useTheRest()],
     ];
   }
@@ -127,9 +128,13 @@ export class Night {
     );
   }
 
-  async #addSweep(): Promise<void> {
-    for (let first = 1; this.#total < this.#options.items; first += BATCH) {
-      const ids = numbered('sweep', Math.min(BATCH, this.#options.items - this.#total), first);
+  /** Adds the sweep during the first half of the night, and at the end what is missing. */
+  async #addSweep(share: number): Promise<void> {
+    const wanted = Math.floor(
+      this.#options.items * (share === 1 ? 1 : 0.95 * Math.min(1, 2 * share)),
+    );
+    while (this.#total < wanted) {
+      const ids = numbered('sweep', Math.min(BATCH, wanted - this.#total), this.#total);
       await this.#add(ids.map((id) => itemOf('selfplay', id, { priority: 10 })));
     }
   }
@@ -155,19 +160,16 @@ export class Night {
     );
   }
 
-  /** Lets the node's time-out pass while all machines but one report. */
+  /** The machine falls silent, and the node declares it dead by itself. */
   async #loseMachine(): Promise<void> {
     this.#held.delete(MACHINES.find(({ id }) => id === DEAD_MACHINE) as Machine);
-    for (let third = 0; third < 3; third++) {
-      await sendReports(this.#node.url);
-      await this.#node.skip(PEER_TIMEOUT_MS / 3);
-    }
-    await until('the machine is dead', async () => {
-      const path = `/v1/nodes/${DEAD_MACHINE}`;
-      return (
-        (await this.#client.request<{ state: string }>({ method: 'GET', path })).state === 'dead'
-      );
-    });
+  }
+
+  async #beat(step: number): Promise<void> {
+    if (step % STEPS_PER_HEARTBEAT !== 0) return;
+    await Promise.all(
+      [...this.#held].map(([machine, { length }]) => sendHeartbeat(this.#client, machine, length)),
+    );
   }
 
   /** Gives the other views something to show. */

@@ -1,7 +1,7 @@
 /** Takes pictures of the dashboard in Chromium. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { changeLook, type Look, launchBrowser, show, visit } from '../../test/api/page/browser.ts';
+import { changeLook, type Look, launchBrowser, show, visit } from '../../test/support/browser.ts';
 import { DEAD_MACHINE } from './cast.ts';
 
 const LOOKS: Readonly<Record<string, Look>> = {

@@ -8,11 +8,25 @@ export async function sendReports(url: string): Promise<void> {
   await Promise.all(alive.map((machine) => report(url, machine)));
 }
 
-async function report(url: string, { id, slots, gpus }: Machine): Promise<void> {
+type Client = ReturnType<typeof connect>;
+
+async function report(url: string, machine: Machine): Promise<void> {
   const client = connect(url, { timeoutMs: 120_000 });
-  const path = `/v1/work?holder=${id}`;
-  const { items } = await client.request<{ items: WorkView[] }>({ method: 'GET', path });
-  const busy = (items.length / slots) * (0.8 + 0.2 * chanceOf(id));
+  const { items } = await client.request<{ items: WorkView[] }>({
+    method: 'GET',
+    path: `/v1/work?holder=${machine.id}`,
+  });
+  await sendHeartbeat(client, machine, items.length);
+  const body = { items: items.map(progressOf) };
+  await client.request({ method: 'POST', path: `/v1/nodes/${machine.id}/progress`, body });
+}
+
+export async function sendHeartbeat(
+  client: Client,
+  { id, slots, gpus }: Machine,
+  held: number,
+): Promise<void> {
+  const busy = (held / slots) * (0.8 + 0.2 * chanceOf(id));
   const load = {
     cpu_percent: 4 + 55 * busy,
     memory_percent: 10 + 45 * busy,
@@ -23,11 +37,6 @@ async function report(url: string, { id, slots, gpus }: Machine): Promise<void> 
     method: 'POST',
     path: `/v1/nodes/${id}/heartbeat`,
     body: { machine: id, load },
-  });
-  await client.request({
-    method: 'POST',
-    path: `/v1/nodes/${id}/progress`,
-    body: { items: items.map(progressOf) },
   });
 }
 

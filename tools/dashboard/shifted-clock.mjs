@@ -1,16 +1,63 @@
-/** Preloaded into a node, so that its parent can move its clocks and fill hours of log in seconds. */
-const realNow = Date.now;
-const realMonotonic = performance.now.bind(performance);
-let behind = Number(process.env.CLOCK_BEHIND_MS);
-let skipped = 0;
+/**
+ * Preloaded into a node. Its parent can then move its clocks forward, and fill hours of log in seconds. Both clocks
+ * move, because log time does not follow a jump of the wall clock alone.
+ */
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 
-// The node's own children may inherit this preload, and use their channel for other things.
-if (process.argv.includes('start')) {
-  Date.now = () => realNow() - behind;
-  performance.now = () => realMonotonic() + skipped;
-  process.on('message', ({ time = 0, skip = 0 }) => {
-    behind = Math.max(0, Math.min(behind, realNow() - time));
-    skipped += skip;
-    process.send('set');
+function shiftClocks(behind) {
+  const real = {
+    now: Date.now,
+    monotonic: performance.now.bind(performance),
+    setTimeout,
+    clearTimeout,
+  };
+  const timers = new Map();
+  let skipped = 0;
+  Date.now = () => real.now() - behind + skipped;
+  performance.now = () => real.monotonic() + skipped;
+  globalThis.clearTimeout = (timer) => {
+    timers.delete(timer);
+    real.clearTimeout(timer);
+  };
+  globalThis.setTimeout = (task, delay = 0, ...values) => {
+    const fire = () => {
+      clearTimeout(timer);
+      task(...values);
+    };
+    const timer = real.setTimeout(fire, delay);
+    timers.set(timer, { due: performance.now() + delay, fire });
+    return timer;
+  };
+  process.on('message', (time) => {
+    skipped = Math.min(behind, skipped + Math.max(0, time - Date.now()));
+    for (const { due, fire } of timers.values()) if (due <= performance.now()) fire();
+    process.send('moved');
   });
+}
+
+/** The node reports its own load. It is to show an idle machine, and not the computer that takes the pictures. */
+function hideLoad() {
+  const { readFileSync } = fs;
+  const [cpu] = os.cpus();
+  const times = () => ({
+    user: performance.now() / 20,
+    nice: 0,
+    sys: 0,
+    irq: 0,
+    idle: performance.now(),
+  });
+  fs.readFileSync = (path, ...rest) =>
+    readFileSync(/^\/(?:proc|sys)\//.test(path) ? '' : path, ...rest);
+  os.loadavg = () => [0.2, 0.2, 0.2];
+  os.freemem = () => os.totalmem() * 0.8;
+  os.cpus = () => Array.from({ length: 8 }, () => ({ ...cpu, times: times() }));
+  syncBuiltinESMExports();
+}
+
+// The node's own children may inherit this preload.
+if (process.argv.includes('start')) {
+  shiftClocks(Number(process.env.CLOCK_BEHIND_MS));
+  hideLoad();
 }

@@ -1,4 +1,4 @@
-/** A real node whose wall clock begins in the past, and is moved forward until it is right. */
+/** A real node whose clock begins in the past, and is moved forward until it is right. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -9,14 +9,10 @@ const MAIN = join(import.meta.dirname, '../../dist/cli/main.js');
 const CLOCK = pathToFileURL(join(import.meta.dirname, 'shifted-clock.mjs')).href;
 const LISTENING = /"url":"(http:[^"]+)","msg":"listening"/;
 
-export const PEER_TIMEOUT_MS = 600_000;
-
 export interface ShiftedNode {
   readonly url: string;
   /** Moves the clock forward to a time, but never beyond the present. */
   advance(time: number): Promise<void>;
-  /** Moves the monotonic clock, by which the node measures the silence of machines. */
-  skip(milliseconds: number): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -27,9 +23,9 @@ export async function startShiftedNode(directory: string, behindMs: number): Pro
     QUORATE_DATA_DIR: directory,
     QUORATE_NODE_ID: 'node-1',
     QUORATE_P2P_PORT: '0',
-    // No machine dies by accident when this computer is busy.
-    QUORATE_P2P_HEARTBEAT_INTERVAL: '5m',
-    QUORATE_PEER_TIMEOUT: `${PEER_TIMEOUT_MS}ms`,
+    // Heartbeats are most of the requests, so they are rare.
+    QUORATE_P2P_HEARTBEAT_INTERVAL: '2m',
+    QUORATE_PEER_TIMEOUT: '5m',
   };
   const child = spawn(process.execPath, ['--import', CLOCK, MAIN, 'start'], {
     env,
@@ -37,14 +33,12 @@ export async function startShiftedNode(directory: string, behindMs: number): Pro
   });
   const closed = once(child, 'exit');
   process.once('exit', () => child.kill('SIGKILL'));
-  const tell = async (message: object): Promise<void> => {
-    child.send(message);
-    await once(child, 'message');
-  };
   return {
     url: await addressOf(child),
-    advance: (time) => tell({ time }),
-    skip: (skip) => tell({ skip }),
+    advance: async (time) => {
+      child.send(time);
+      await once(child, 'message');
+    },
     stop: async () => {
       if (child.connected) child.disconnect();
       child.kill('SIGTERM');

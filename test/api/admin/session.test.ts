@@ -53,6 +53,20 @@ test('the header signs in as well as the body; over https the cookie stays there
   expect(headers['set-cookie']).toMatch(/; Secure$/);
 });
 
+test.each([
+  ['/quorate', '/quorate/'],
+  ['/tools/quorate/', '/tools/quorate/'],
+  ['quorate', '/'],
+  ['/a; Domain=example.org', '/'],
+])('with the prefix %s, the cookie is set and cleared for %s', async (prefix, path) => {
+  await start();
+  const headers = { 'x-forwarded-prefix': prefix };
+  const begun = await ask.post('/v1/session', { token: TOKENS.worker }, headers);
+  const ended = await ask.send('DELETE', '/v1/session', undefined, headers);
+  for (const response of [begun, ended])
+    expect(response.headers['set-cookie']).toContain(`; Path=${path}; Max-Age`);
+});
+
 test('a session is open to ask about, whoever asks', async () => {
   await start();
   expect((await ask.get('/v1/session')).body).toEqual({ actor: null, role: null, required: true });

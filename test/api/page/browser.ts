@@ -1,108 +1,42 @@
-/** The dashboard in Debian's Chromium, and what must never be wrong with a page. */
-import { join } from 'node:path';
-import axe from 'axe-core';
-import { type Browser, chromium, type Page } from 'playwright-core';
+/** A browser that ends with the test, and the checks that every view must pass. */
+import type { Browser } from 'playwright-core';
+import { expect, onTestFinished } from 'vitest';
+import {
+  changeLook,
+  launchBrowser,
+  LOOKS,
+  photograph,
+  show,
+  type Visit,
+  wrongWith,
+} from '../../support/browser.ts';
 
-/** Another browser of the Chromium family may be named. */
-const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
-const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync'];
+export * from '../../support/browser.ts';
 
-/** What takes a second takes many on a machine that has other things to do. */
-const ANSWER_MS_MAX = 120_000;
-
-export const LOOKS = [
-  { width: 1280, colorScheme: 'light' },
-  { width: 1280, colorScheme: 'dark' },
-  { width: 375, colorScheme: 'light' },
-  { width: 375, colorScheme: 'dark' },
-] as const;
-
-export interface Look {
-  readonly width: number;
-  readonly colorScheme: 'light' | 'dark';
+export async function browser(): Promise<Browser> {
+  const started = await launchBrowser();
+  onTestFinished(() => started.close());
+  return started;
 }
 
-const HEIGHT = 860;
-
-export function launchBrowser(): Promise<Browser> {
-  return chromium.launch({ executablePath: CHROMIUM, args: QUIET });
-}
-
-export interface Visit {
-  readonly page: Page;
-  /** Errors on the console, exceptions, and requests that left the node. */
-  readonly faults: string[];
-}
-
-export async function visit(by: Browser, url: string, look: Look = LOOKS[0]): Promise<Visit> {
-  const { width, colorScheme } = look;
-  const context = await by.newContext({
-    viewport: { width, height: HEIGHT },
-    colorScheme,
-    reducedMotion: 'reduce',
-  });
-  context.setDefaultTimeout(ANSWER_MS_MAX);
-  const page = await context.newPage();
-  const faults: string[] = [];
-  page.on('console', (line) => line.type() === 'error' && faults.push(line.text()));
-  page.on('pageerror', (error) => faults.push(error.message));
-  page.on('request', (request) => {
-    const { host, protocol } = new URL(request.url());
-    if (protocol !== 'data:' && host !== new URL(url).host) faults.push(`asked ${request.url()}`);
-  });
-  await page.goto(url);
-  return { page, faults };
-}
-
-/** Changes the look of a page that is open, which costs far less than opening another. */
-export async function changeLook(page: Page, { width, colorScheme }: Look): Promise<void> {
-  await page.setViewportSize({ width, height: HEIGHT });
-  await page.emulateMedia({ colorScheme });
-  await page.evaluate(TWO_FRAMES);
-}
-
-/** Effects run, and charts follow a new size, after the next frame. */
-const TWO_FRAMES =
-  'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))';
-
-/** Shows a view and waits until it has its first answers. */
-export async function show(page: Page, view: string): Promise<void> {
-  await page.locator('.shell').waitFor();
-  await page.evaluate(`new Promise((done) => {
-    const hash = ${JSON.stringify(`#/${view}`)};
-    if (location.hash === hash) return done();
-    addEventListener('hashchange', () => done(), { once: true });
-    location.hash = hash;
-  })`);
-  await settle(page);
-}
-
-/** Waits until the view has the answers for its address. */
-export async function settle(page: Page): Promise<void> {
-  await page.evaluate(TWO_FRAMES);
-  const unfinished = page.getByText('Loading…').or(page.locator('[aria-busy=true]'));
-  await unfinished.first().waitFor({ state: 'detached' });
-}
-
-/** Saves a picture of the page, if `SCREENSHOTS` names a directory. */
-export async function photograph(page: Page, name: string): Promise<void> {
-  const directory = process.env['SCREENSHOTS'];
-  if (directory === undefined) return;
-  await page.screenshot({ path: join(directory, `${name.replaceAll(/\W/g, '-')}.png`) });
-}
-
-/** What is wrong with the page as it stands: accessibility, and scrolling sideways. */
-export async function wrongWith(page: Page): Promise<readonly string[]> {
-  const beyond = Number(await page.evaluate('document.documentElement.scrollWidth - innerWidth'));
-  if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source);
-  const { violations } = await page.evaluate(() =>
-    (globalThis as unknown as { axe: typeof axe }).axe.run({
-      resultTypes: ['violations'],
-      preload: false,
-    }),
-  );
-  const found = violations.map(
-    ({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`,
-  );
-  return beyond > 0 ? [`the page is ${beyond} px too wide`, ...found] : found;
+/**
+ * Checks each view in two opposite looks, or with `looks` 1 in one. The looks take turns from view to view, because the
+ * check of accessibility takes most of the time.
+ */
+export async function expectAllWell(
+  { page, faults }: Visit,
+  state: string,
+  views: readonly string[],
+  looks: 1 | 2,
+): Promise<void> {
+  for (const [place, view] of views.entries()) {
+    await show(page, view);
+    for (const look of [LOOKS[place % 4]!, LOOKS[3 - (place % 4)]!].slice(0, looks)) {
+      await changeLook(page, look);
+      expect(await wrongWith(page), `${view} ${JSON.stringify(look)}`).toEqual([]);
+      await photograph(page, `${state} ${look.width} ${look.colorScheme} ${view}`);
+    }
+  }
+  await changeLook(page, LOOKS[0]);
+  expect(faults).toEqual([]);
 }

@@ -113,11 +113,14 @@ export function formatActor(actor: string): string {
   return actor === 'duty' ? 'the leader' : escapeInvisible(actor);
 }
 
+/** The lines of a quoted error after its first. The entry has them all. */
+const MORE_LINES = /\n[^]*?(?="(?:;|$))/;
+
 function Step({ step }: { readonly step: StoryStep }): JSX.Element {
   const { index, at, actor, text, count, last_at } = step;
   return (
     <li class={toneOfStep(step)}>
-      <span class="step-text">{escapeInvisible(text)}</span>
+      <span class="step-text">{escapeInvisible(text.replace(MORE_LINES, '…'))}</span>
       <span class="soft">
         <time>{formatDateTime(at)}</time>
         {actor !== null && ` · by ${formatActor(actor)}`}

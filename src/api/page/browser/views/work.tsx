@@ -57,6 +57,7 @@ const COLUMNS: readonly Column<Work>[] = [
   {
     title: 'Queue',
     cell: ({ queue }) => <a href={linkTo('queues', queue)}>{queue}</a>,
+    kind: 'bare',
     sortBy: ({ queue }) => queue,
   },
   {
@@ -163,12 +164,12 @@ function Tabs({
 }: {
   readonly filters: Filters;
 }): JSX.Element {
-  const { data } = usePolling<Stats>(
+  const { data, isStale } = usePolling<Stats>(
     queue === undefined ? '/v1/work/stats' : `/v1/queues/${encodeURIComponent(queue)}`,
   );
   const counts = Object.keys(others).length === 0 ? data : undefined;
   return (
-    <nav class="tabs" aria-label="Statuses">
+    <nav class="tabs" aria-label="Statuses" aria-busy={isStale}>
       {TABS.map(([title, tab]) => (
         <a key={tab} href={linkWith({ status: tab })} aria-current={tab === status}>
           {title} {counts && <span>{countOf(counts, tab)}</span>}
@@ -198,7 +199,7 @@ function Fields({ filters }: { readonly filters: Filters }): JSX.Element {
     />
   );
   return (
-    <div class="filters">
+    <div class="filters item-filters">
       <TextFilter
         label="Find an item"
         value={search}
