@@ -17,9 +17,9 @@ const ORDER = `
   protocols/upgrade protocols/webhooks protocols/checkpoints
   config
   api/wire api/responses api/past api/state api/validation api/access api/metrics api/endpoint api/stream api/openapi
-  api/admin api/routes api/compat api/page/browser api/page/browser/views api/page api/server
+  api/admin api/routes api/compat api/page api/server
   node/engines node/services node
-  client
+  client api/page/browser api/page/browser/views
   cli/terminal cli/log cli/backup cli/cluster cli/node cli/service cli/worker cli/lock cli
 `
   .trim()
