@@ -50,21 +50,21 @@ function percentOf(number: number): number {
 
 export const MEMBERSHIP_SETTINGS = {
   P2P_HEARTBEAT_INTERVAL: setting({
-    comment: 'How often nodes, agents and workers report; the nodes tell it to the others',
+    comment: 'How often nodes, agents and workers report; agents and workers get it from the nodes',
     example: '5s',
     fallback: '5s',
     schema: duration(100, 300),
     source: ['P2P_HEARTBEAT_INTERVAL', 'HEARTBEAT_INTERVAL'],
   }),
   PEER_TIMEOUT: setting({
-    comment: 'Silence after which a node counts as dead; at least two heartbeats',
+    comment: 'Silence after which a machine counts as dead; at least two heartbeats',
     example: '15s',
     fallback: '15s',
     schema: duration(200, 900),
     source: ['P2P_PEER_TIMEOUT', 'PEER_TIMEOUT'],
   }),
   LOAD_MAX_FOR_NEW_JOBS: setting({
-    comment: 'Load above which a node gets no new jobs, as a share or in percent',
+    comment: 'Load above which a machine is overloaded, as a share or in percent',
     example: '0.8',
     fallback: '0.8',
     schema: share,
