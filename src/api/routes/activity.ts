@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import type { Milliseconds } from '../../base/time.ts';
+import { timestampOf } from '../../log/format/frame.ts';
 import { readCounts, TimelineReader } from '../../projections/history/activity-queries.ts';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import { NODES } from '../../projections/nodes/node-table.ts';
@@ -24,8 +25,8 @@ import { ActivitySteps, Timeline } from '../responses/overview.ts';
 import { validationProblem } from '../wire/problem.ts';
 
 const HOUR: Milliseconds = 3_600_000;
-/** A node is catching up if it has this many entries left to read. It always lags by about a second. */
-const BEHIND_ENTRIES = 20_000;
+/** The log is read about once a second. An entry that is unread for longer than this shows a backlog. */
+const LAG_MS_MAX: Milliseconds = 5_000;
 /** The machines of one page, whatever the limit. Each may have hundreds of attempts or steps. */
 const ROWS_MAX = 100;
 
@@ -52,26 +53,30 @@ const EMPTY_WINDOW = validationProblem([
   },
 ]);
 
-function windowOf({ serving, group, query }: Asked): Window {
-  const { since = { ago: HOUR }, until = { ago: 0 } } = query;
-  const end = Math.min(resolveTime(until, group.now()), group.now());
-  const { position } = serving.node.activity();
-  const isBehind = group.machine.position.index - position.index > BEHIND_ENTRIES;
+/** Returns the time of the oldest entry that the activity lacks, or infinity if it lacks none. */
+async function unreadSince({ serving, group: { history } }: Asked): Promise<Milliseconds> {
+  const next = Math.max(serving.node.activity().position.index + 1, history.stored.first);
+  const entry = await history.entry(next);
+  return entry === undefined ? Infinity : timestampOf(entry.frame);
+}
+
+async function windowOf(asked: Asked): Promise<Window> {
+  const { since = { ago: HOUR }, until = { ago: 0 } } = asked.query;
+  const now = asked.group.now();
+  const end = Math.min(resolveTime(until, now), now);
+  const unread = await unreadSince(asked);
+  const { position } = asked.serving.node.activity();
   return {
     since: Math.max(0, Math.floor(resolveTime(since, end))),
     until: Math.ceil(end),
-    ...(position.index === 0
-      ? { known_since: null, is_catching_up: true }
-      : {
-          known_since: position.since,
-          is_catching_up: [isBehind, position.at < end].every(Boolean),
-        }),
+    known_since: position.index === 0 ? null : position.since,
+    is_catching_up: unread <= Math.min(end, now - LAG_MS_MAX),
   };
 }
 
-function inWindow(asked: Asked, reply: (window: Window) => Reply): Promise<Reply> {
-  const window = windowOf(asked);
-  return Promise.resolve(window.since < window.until ? reply(window) : refusal(EMPTY_WINDOW));
+async function inWindow(asked: Asked, reply: (window: Window) => Reply): Promise<Reply> {
+  const window = await windowOf(asked);
+  return window.since < window.until ? reply(window) : refusal(EMPTY_WINDOW);
 }
 
 const COUNTS = longQuery({
@@ -85,7 +90,9 @@ const COUNTS = longQuery({
     inWindow(asked, (window) => {
       const activity = asked.serving.node.activity();
       const { step, rows } = readCounts(activity, window, asked.query.queue);
-      const known = rows.filter(({ at }) => !window.is_catching_up || at < activity.position.at);
+      const known = rows.filter(
+        ({ at }) => !window.is_catching_up || at + step <= activity.position.at,
+      );
       const steps = known.map(({ name: _name, gpu_milli, ...row }) => ({
         ...row,
         gpus: gpu_milli / 1000,

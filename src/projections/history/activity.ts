@@ -179,10 +179,12 @@ export class Activity {
     return this.#data;
   }
 
+  /** The entry that names the leader may follow others that open the term. */
   #beginTerm(term: number): void {
+    const { type, data } = decodeEntry(this.#frame);
+    if (type !== 'no_op') return;
     this.position.term = term;
-    const { leader_id } = this.#commandData() as { readonly leader_id?: unknown };
-    if (typeof leader_id === 'string') this.#mark('leader', leader_id);
+    if (typeof data['leader_id'] === 'string') this.#mark('leader', data['leader_id']);
   }
 
   #mark(kind: Mark['kind'], node_id: string): void {
