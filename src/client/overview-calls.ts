@@ -16,6 +16,7 @@ export interface FleetFilter {
   /** The `alert_id` of an alert about machines. */
   readonly alert?: string | undefined;
   readonly gpu_model?: string | undefined;
+  readonly gpus?: 'in_use' | 'free' | 'unavailable' | undefined;
   readonly prefix?: string | undefined;
 }
 

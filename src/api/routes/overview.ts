@@ -16,7 +16,9 @@ import {
   conditionOf,
   CONDITIONS,
   LISTED_MAX,
+  GPU_USES,
   placeItems,
+  useOfGpus,
 } from '../../projections/why/fleet-view.ts';
 import type { AlertItem } from '../../projections/why/item-groups.ts';
 import { workView } from '../../projections/work-queue/queries.ts';
@@ -134,16 +136,20 @@ const FLEET = longQuery({
       .max(255)
       .optional()
       .describe('Only machines with exactly this GPU model.'),
+    gpus: z.enum(GPU_USES).optional().describe('Only machines with a GPU that is counted as this.'),
     prefix: z.string().max(255).default('').describe('Only machines whose names begin with this.'),
   },
   consistency: 'local',
   reply: async ({ serving, group: { machine }, query }) => {
-    const { condition, alert, gpu_model, prefix, limit, cursor } = query;
+    const { condition, alert, gpu_model, gpus, prefix, limit, cursor } = query;
     const machines = [...machine.tables.of(NODES).select('by_name', [])]
       .filter((row) => isMachine(row) && row.node_id.startsWith(prefix))
       .filter((row) => condition === undefined || conditionOf(row) === condition)
       .filter((row) => alert === undefined || raisesAlert(row, alert))
-      .filter((row) => gpu_model === undefined || row.gpu_model === gpu_model);
+      .filter((row) => gpu_model === undefined || row.gpu_model === gpu_model)
+      .filter(
+        (row) => gpus === undefined || useOfGpus(row, placeItems(machine.tables, row))[gpus] > 0,
+      );
     const pageOf = (page: PageRequest) => pageAfter(machines, ({ node_id }) => node_id, page);
     const names = pageOf({ limit, after: cursor }).rows.map(({ node_id }) => node_id);
     const loads = (await serving.node.peers?.loadsOf(names)) ?? [];

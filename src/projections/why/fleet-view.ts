@@ -67,6 +67,9 @@ function occupy(used: number[], gpu_milli: number): readonly number[] {
   return chosen.map(([gpu]) => gpu);
 }
 
+export const GPU_USES = ['in_use', 'free', 'unavailable'] as const;
+type GpuUse = (typeof GPU_USES)[number];
+
 export interface GpuCount {
   readonly model: string | null;
   total: number;
@@ -93,6 +96,15 @@ export function* countFleet(tables: ReadonlyTables): Sliced<FleetCount> {
   return { machines, gpus: [...byModel.values()].sort((one, other) => other.total - one.total) };
 }
 
+/** Counts the GPUs of one machine by their use. A machine that has left has none. */
+export function useOfGpus(row: NodeRow, { used }: Placement): Readonly<Record<GpuUse, number>> {
+  const in_use = used.filter((milli) => milli > 0).length;
+  const unused = row.state === 'left' ? 0 : used.length - in_use;
+  return isServing(row)
+    ? { in_use, free: unused, unavailable: 0 }
+    : { in_use, free: 0, unavailable: unused };
+}
+
 /** Returns the effort. */
 function addGpus(
   byModel: Map<string | null, GpuCount>,
@@ -101,13 +113,12 @@ function addGpus(
 ): number {
   const { gpu_model: model, gpu_count } = row;
   const count = byModel.get(model) ?? { model, total: 0, in_use: 0, free: 0, unavailable: 0 };
-  const { used, items } = placeItems(tables, row);
-  const inUse = used.filter((milli) => milli > 0).length;
+  const placement = placeItems(tables, row);
+  const uses = useOfGpus(row, placement);
   count.total += gpu_count;
-  count.in_use += inUse;
-  count[isServing(row) ? 'free' : 'unavailable'] += gpu_count - inUse;
+  for (const use of GPU_USES) count[use] += uses[use];
   byModel.set(model, count);
-  return 1 + items.length;
+  return 1 + placement.items.length;
 }
 
 function isServing(row: NodeRow): boolean {
