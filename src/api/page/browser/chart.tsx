@@ -1,12 +1,13 @@
-/** Time-series line charts, such as the depth and throughput of a queue. */
+/** Time-series line charts. A click on one shows that moment. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { type Sample, useHistory } from './history.ts';
 import { formatAmount, formatTimeOfDay } from './format.ts';
+import { showTime } from './route.ts';
+import './chart.css';
 
-const HEIGHT = 180;
+const HEIGHT = 160;
 
 /** Margin on each side of a single sample, which spans no time range by itself. */
 const MARGIN_SECONDS = 5;
@@ -20,24 +21,6 @@ export interface Line<Point> {
   readonly label: string;
   readonly color: string;
   readonly of: (sample: Point) => number;
-}
-
-const DEPTH: readonly Line<Sample>[] = [
-  { label: 'waiting', color: '--series-1', of: ({ waiting }) => waiting },
-  { label: 'held', color: '--series-2', of: ({ held }) => held },
-];
-const RATE: readonly Line<Sample>[] = [
-  { label: 'completed per second', color: '--series-3', of: ({ rate }) => rate },
-];
-
-export function QueueCharts({ queue }: { readonly queue: string }): JSX.Element {
-  const samples = useHistory(queue);
-  return (
-    <div class="charts">
-      <Chart title={`Items in ${queue}`} lines={DEPTH} samples={samples} />
-      <Chart title={`Throughput of ${queue}`} lines={RATE} samples={samples} />
-    </div>
-  );
 }
 
 interface ChartProps<Point> {
@@ -58,11 +41,18 @@ export function Chart<Point extends Timed>({
     if (parent === null) return undefined;
     const drawn = new uPlot(optionsOf(lines, parent), [[], ...lines.map(() => [])], parent);
     plot.current = drawn;
+    drawn.over.addEventListener('click', ({ offsetX }) =>
+      showTime(drawn.posToVal(offsetX, 'x') * 1000),
+    );
     const resized = new ResizeObserver(() =>
       drawn.setSize({ width: parent.clientWidth, height: HEIGHT }),
     );
     resized.observe(parent);
+    const scheme = matchMedia('(prefers-color-scheme: dark)');
+    const redraw = (): void => drawn.redraw(false);
+    scheme.addEventListener('change', redraw);
     return () => {
+      scheme.removeEventListener('change', redraw);
       resized.disconnect();
       drawn.destroy();
     };
@@ -73,7 +63,7 @@ export function Chart<Point extends Timed>({
     drawn.setData([samples.map(({ at }) => at), ...lines.map(({ of }) => samples.map(of))]);
   }, [samples, lines]);
   return (
-    <figure>
+    <figure class="chart">
       <figcaption>{title}</figcaption>
       <div
         ref={place}
@@ -98,6 +88,24 @@ const SCALES: uPlot.Scales = {
   y: { range: (_plot, least, most) => [Math.min(0, least * 1.1), most > 0 ? most * 1.1 : 1] },
 };
 
+const DAY_MS = 86_400_000;
+
+function formatDay(at: number): string {
+  return new Date(at).toLocaleDateString(undefined, { month: 'short', day: 'numeric' });
+}
+
+/** Formats a time on an axis whose ticks are `step` apart. */
+export function formatTick(at: number, step: number): string {
+  if (step >= DAY_MS) return formatDay(at);
+  if (step < 60_000) return formatTimeOfDay(at);
+  return new Date(at).toLocaleTimeString(undefined, { timeStyle: 'short' });
+}
+
+function formatPointed(at: number): string {
+  const day = formatDay(at);
+  return day === formatDay(Date.now()) ? formatTimeOfDay(at) : `${day} ${formatTick(at, 60_000)}`;
+}
+
 const TICK = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 
 /**
@@ -119,22 +127,37 @@ function newestOf(column: ArrayLike<unknown> = []): unknown {
 
 function optionsOf<Point>(lines: readonly Line<Point>[], parent: HTMLElement): uPlot.Options {
   const style = getComputedStyle(parent);
-  const axis = { stroke: style.color, grid: { stroke: style.getPropertyValue('--line') } };
+  const axis = {
+    stroke: () => style.getPropertyValue('--soft'),
+    font: `11px ${style.fontFamily}`,
+    ticks: { show: false },
+    grid: { stroke: () => style.getPropertyValue('--line'), width: 1 },
+  };
   return {
     width: parent.clientWidth,
     height: HEIGHT,
-    cursor: { y: false },
+    cursor: { y: false, drag: { x: false } },
     scales: SCALES,
     axes: [
-      axis,
-      { ...axis, size: 56, values: (_plot, ticks) => ticks.map((tick) => TICK.format(tick)) },
+      {
+        ...axis,
+        size: 24,
+        space: 72,
+        values: (_plot, ticks) =>
+          ticks.map((tick) =>
+            formatTick(tick * 1000, 1000 * (Number(ticks[1]) - Number(ticks[0]))),
+          ),
+      },
+      { ...axis, size: 44, values: (_plot, ticks) => ticks.map((tick) => TICK.format(tick)) },
     ],
     series: [
-      { value: legend((at) => formatTimeOfDay(at * 1000)) },
+      { label: 'at', value: legend((at) => formatPointed(at * 1000)) },
       ...lines.map(({ label, color }) => ({
         label,
-        stroke: style.getPropertyValue(color),
-        width: 2,
+        stroke: () => style.getPropertyValue(color),
+        // The tokens are six hex digits, so two more make them translucent.
+        fill: () => `${style.getPropertyValue(color)}1a`,
+        width: 1.5,
         value: legend(formatAmount),
       })),
     ],

@@ -1,86 +1,132 @@
-/** The nodes view, which lists the fleet's nodes as recorded in the log. */
+/** The fleet at a glance: each machine with its GPUs, what runs on them, and its load. */
 import type { JSX } from 'preact';
-import { type FleetNode, NODE_STATES } from '../responses.ts';
-import { send } from '../api.ts';
-import { Action, Badge, Choice, type Column, PagedTable } from '../components.tsx';
-import { linkTo, type Route } from '../route.ts';
-import { useHasRole } from '../session.tsx';
-import { formatAgo, formatCount, formatDateTime } from '../format.ts';
+import type { FleetMachine, Overview } from '../../../responses/overview.ts';
+import {
+  Badge,
+  type Column,
+  Count,
+  Heading,
+  MachineLink,
+  PagedTable,
+  TextFilter,
+} from '../components.tsx';
+import { escapeInvisible } from '../format.ts';
+import { usePolling } from '../hooks.ts';
+import { isPast } from '../moment.ts';
+import { linkTo, type Route, setQuery } from '../route.ts';
+import { AlertLine } from './alerts.tsx';
+import { Conditions } from './gpus.tsx';
+import { gpusOf, loadCell, WhatRuns } from './machine-parts.tsx';
+import { MachineView } from './machine.tsx';
 
-const COLUMNS: readonly Column<FleetNode>[] = [
+const COLUMNS: readonly Column<FleetMachine>[] = [
   {
-    title: 'Node',
-    cell: ({ node_id: id }) => <a href={linkTo('work', '', { holder: id })}>{id}</a>,
+    title: 'Machine',
+    cell: ({ node_id }) => <MachineLink id={node_id} />,
+    sortBy: ({ node_id }) => node_id,
   },
-  { title: 'State', cell: (node) => <Badge>{stateOf(node)}</Badge> },
   {
-    title: 'Since',
-    cell: ({ state_since: at }) => <time title={formatDateTime(at)}>{formatAgo(at)}</time>,
+    title: 'State',
+    kind: 'bare',
+    cell: ({ condition }) => <Badge>{condition}</Badge>,
+    sortBy: ({ condition }) => condition,
   },
-  { title: 'GPUs', cell: gpusOf },
-  { title: 'CPUs', cell: ({ cpu_milli: milli }) => formatCount(milli / 1000), isNumber: true },
-  { title: 'Busy', cell: ({ load }) => percent(load?.cpu_percent), isNumber: true },
+  { title: 'GPUs', kind: 'bare', cell: gpusOf, sortBy: ({ gpu_model }) => gpu_model },
   {
-    title: 'Memory',
-    cell: ({ memory_mib: mib }) => `${formatCount(Math.round(mib / 1024))} GiB`,
+    title: 'What runs',
+    kind: 'wide',
+    cell: (machine) => <WhatRuns machine={machine} />,
+  },
+  {
+    title: 'Items',
     isNumber: true,
+    cell: ({ held, node_id }) => <Count of={held} href={linkTo('work', '', { holder: node_id })} />,
+    sortBy: ({ held }) => held,
   },
-  { title: 'Used', cell: ({ load }) => percent(load?.memory_percent), isNumber: true },
-  { title: 'Datacenter', cell: ({ datacenter }) => datacenter ?? '–' },
-  { title: 'Action', cell: (node) => <Drain node={node} /> },
 ];
 
-/** Returns the state to display. A condition that keeps the node from getting work takes precedence over `alive`. */
-function stateOf(node: FleetNode): string {
-  if (node.state !== 'alive') return node.state;
-  return node.is_drained ? 'drained' : healthOf(node);
+const LOADS = [
+  ['GPU', 'gpu_percent'],
+  ['CPU', 'cpu_percent'],
+  ['Memory', 'memory_percent'],
+] as const;
+
+const WITH_LOAD: readonly Column<FleetMachine>[] = [
+  ...COLUMNS,
+  ...LOADS.map(([title, field]): Column<FleetMachine> => ({
+    title,
+    isNumber: true,
+    cell: ({ load }) => loadCell(title, load?.[field]),
+    sortBy: ({ load }) => load?.[field] ?? null,
+  })),
+];
+
+/** Returns the filters of the address. Earlier releases named the condition `state`. */
+function filtersOf({ query }: Route): Readonly<Record<string, string>> {
+  const names = ['state', 'condition', 'alert', 'gpu_model', 'gpus'].filter((name) =>
+    query.get(name),
+  );
+  return Object.fromEntries(
+    names.map((name) => [name === 'state' ? 'condition' : name, String(query.get(name))]),
+  );
 }
 
-function healthOf({ benched_until: benchedUntil, level }: FleetNode): string {
-  if (typeof benchedUntil === 'number') return 'benched';
-  return level === 'normal' ? 'alive' : level;
+function FilterNote({
+  filters,
+  overview,
+}: {
+  readonly filters: Readonly<Record<string, string>>;
+  readonly overview: Overview | undefined;
+}): JSX.Element | null {
+  const alert = overview?.alerts.find(({ alert_id }) => alert_id === filters['alert']);
+  const words = Object.entries(filters).map((pair) => pair.join(' ').replaceAll('_', ' '));
+  if (words.length === 0) return null;
+  return (
+    <>
+      {alert && (
+        <section class="card alerts">
+          <AlertLine alert={alert} />
+        </section>
+      )}
+      <p class="soft">
+        Only machines with {escapeInvisible(words.join(', '))}.{' '}
+        <a href={linkTo('nodes')}>Show all</a>
+      </p>
+    </>
+  );
 }
 
-/** Formats a load figure from the last heartbeat. Only the leader has these figures. */
-function percent(share: number | undefined): string {
-  return share === undefined ? '–' : `${Math.round(share)} %`;
-}
+const SUMMARY_REFRESH_MS = 5_000;
 
-function gpusOf({ gpu_count: gpus, gpu_model: model }: FleetNode): string {
-  return gpus === 0 ? '–' : `${gpus} × ${model ?? 'GPU'}`;
-}
-
-function Drain({ node }: { readonly node: FleetNode }): JSX.Element | null {
-  const { node_id, is_drained: isDrained } = node;
-  const type = isDrained ? 'undrain_node' : 'drain_node';
-  if (!useHasRole('operator')) return null;
-  const act = (): Promise<unknown> => send('POST', '/v1/commands', { type, data: { node_id } });
-  return <Action act={act}>{isDrained ? 'Give it work again' : 'Drain'}</Action>;
+function Fleet({ route }: { readonly route: Route }): JSX.Element {
+  const { data: overview } = usePolling<Overview>('/v1/overview', SUMMARY_REFRESH_MS);
+  const search = route.query.get('search') ?? '';
+  const filters = filtersOf(route);
+  return (
+    <div class="fleet">
+      <Heading title="Machines" status={overview && <Conditions machines={overview.machines} />} />
+      <FilterNote filters={filters} overview={overview} />
+      <div class="filters">
+        <TextFilter
+          label="Search"
+          value={search}
+          example="name, GPU or queue"
+          onChange={(text) => setQuery({ search: text })}
+        />
+      </div>
+      <PagedTable<FleetMachine>
+        label="Machines"
+        path="/v1/fleet"
+        query={filters}
+        search={search}
+        columns={isPast() ? COLUMNS : WITH_LOAD}
+        keyOf={({ node_id }) => node_id}
+        empty="There is no such machine. A machine appears when it runs quorate worker."
+      />
+    </div>
+  );
 }
 
 export function NodesView({ route }: { readonly route: Route }): JSX.Element {
-  const state = route.query.get('state') ?? '';
-  return (
-    <>
-      <h1>Nodes</h1>
-      <div class="filters">
-        <Choice
-          label="State"
-          value={state}
-          options={NODE_STATES}
-          onChange={(value) => {
-            location.hash = linkTo('nodes', '', { state: value });
-          }}
-        />
-      </div>
-      <PagedTable<FleetNode>
-        label="Nodes"
-        path="/v1/nodes"
-        query={{ state }}
-        columns={COLUMNS}
-        keyOf={({ node_id: id }) => id}
-        empty="No node is registered. Machines register with the command register_node."
-      />
-    </>
-  );
+  return route.id === '' ? <Fleet route={route} /> : <MachineView id={route.id} />;
 }

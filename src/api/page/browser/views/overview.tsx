@@ -1,89 +1,61 @@
-/** The overview, which shows cluster health, queue depths, the leases that expire next and the latest entries. */
+/** The overview. It shows first what is wrong and what to do, and then the GPUs, the activity and the queues. */
 import type { JSX } from 'preact';
-import type { RaftStatus, List, Queue, Stats, Work } from '../responses.ts';
-import { QueueCharts } from '../chart.tsx';
-import { ALL_QUEUES } from '../history.ts';
-import { usePolling } from '../hooks.ts';
-import { Action, PollView, Badge, type Column, Fact, Table } from '../components.tsx';
-import { linkTo } from '../route.ts';
+import type { Overview as OverviewAnswer } from '../../../responses/overview.ts';
+import { ActivityCharts } from '../activity.tsx';
+import {
+  Action,
+  Card,
+  type Column,
+  Count,
+  Fact,
+  Heading,
+  PollView,
+  Table,
+  WorkLink,
+} from '../components.tsx';
+import { formatDuration } from '../format.ts';
+import { type PollResult, usePolling } from '../hooks.ts';
+import type { List, Queue, Stats, Work } from '../responses.ts';
+import { linkTo, type Route } from '../route.ts';
 import { runSample } from '../sample.ts';
 import { useHasRole } from '../session.tsx';
-import { formatCount, formatDuration } from '../format.ts';
+import { AlertView } from './alert.tsx';
+import { Alerts } from './alerts.tsx';
+import { ClusterCard } from './cluster.tsx';
+import { GpuCard } from './gpus.tsx';
 import { LiveEntries } from './log.tsx';
-import { QUEUE_COLUMNS } from './queues.tsx';
-import { WorkLink } from './work.tsx';
+import './overview.css';
+import { countOf, QUEUE_COLUMNS, STATUS_GROUPS } from './queues.tsx';
 
-export function Overview(): JSX.Element {
-  const stats = usePolling<Stats>('/v1/work/stats');
-  const isEmpty = stats.data?.totals.added === 0;
+export function Overview({ route }: { readonly route: Route }): JSX.Element {
+  const answer = usePolling<OverviewAnswer>('/v1/overview');
+  const alert = route.query.get('alert');
+  return alert === null ? <Summary answer={answer} /> : <AlertView id={alert} overview={answer} />;
+}
+
+function Summary({ answer }: { readonly answer: PollResult<OverviewAnswer> }): JSX.Element {
+  const { data: stats } = usePolling<Stats>('/v1/work/stats');
+  const isEmpty = stats?.totals.added === 0;
   return (
     <>
-      <h1>Overview</h1>
-      <Nodes />
-      {isEmpty ? <Sample /> : <QueueSummary />}
+      <Heading title="Overview" />
+      <PollView of={answer}>
+        {(overview) => (
+          <>
+            <Alerts overview={overview} />
+            <GpuCard overview={overview} />
+          </>
+        )}
+      </PollView>
+      {isEmpty ? <Sample /> : <WorkSummary stats={stats} />}
+      <div class="columns">
+        <ClusterCard />
+        {!isEmpty && <ExpiringLeases />}
+      </div>
       <h2>Latest entries</h2>
       <LiveEntries type="" />
     </>
   );
-}
-
-interface NodeLine {
-  readonly id: string;
-  readonly role: string;
-  readonly link: string;
-}
-
-const NODE_COLUMNS: readonly Column<NodeLine>[] = [
-  { title: 'Node', cell: ({ id }) => id },
-  { title: 'Role', cell: ({ role }) => <Badge>{role}</Badge> },
-  { title: 'Seen from here', cell: ({ link }) => <Badge>{link}</Badge> },
-];
-
-function Nodes(): JSX.Element {
-  const answer = usePolling<RaftStatus>('/v1/raft');
-  return (
-    <PollView of={answer}>
-      {(agreement) => (
-        <>
-          <dl class="facts">
-            <Fact name="Leader">{agreement.leader_id ?? 'none: nothing can be decided'}</Fact>
-            <Fact name="Term">{formatCount(agreement.term)}</Fact>
-            <Fact name="Entries">{formatCount(agreement.applied_index)}</Fact>
-            <Fact name="Cluster">
-              <Badge>{HEALTH[agreement.cluster_health]}</Badge>
-            </Fact>
-          </dl>
-          <Table
-            label="Nodes"
-            columns={NODE_COLUMNS}
-            rows={nodesOf(agreement)}
-            keyOf={({ id }) => id}
-            empty="No nodes are known."
-          />
-        </>
-      )}
-    </PollView>
-  );
-}
-
-const HEALTH: Readonly<Record<RaftStatus['cluster_health'], string>> = {
-  disabled: 'single node',
-  healthy: 'healthy',
-  partial: 'partial',
-  unavailable: 'unavailable',
-};
-
-function nodesOf({ node_id: self, leader_id: leader, links, ...members }: RaftStatus): NodeLine[] {
-  const stateOf = new Map(links.map((link) => [link.node_id, link.state]));
-  const line = (id: string, role: string): NodeLine => ({
-    id,
-    role: id === leader ? 'leader' : role,
-    link: id === self ? 'this node' : (stateOf.get(id) ?? 'down'),
-  });
-  return [
-    ...members.voters.map(({ id }) => line(id, 'voter')),
-    ...members.learners.map(({ id }) => line(id, 'learner')),
-  ];
 }
 
 function Sample(): JSX.Element | null {
@@ -101,19 +73,28 @@ function Sample(): JSX.Element | null {
   );
 }
 
-const SHOWN = 5;
-/** The API's maximum page size. The API does not sort by lease expiry, so the view fetches a full page and sorts it. */
-const HELD_MAX = 1000;
+const QUEUES_SHOWN = 10;
 
-function QueueSummary(): JSX.Element {
-  const queues = usePolling<List<Queue>>('/v1/queues?limit=10');
+function WorkSummary({ stats }: { readonly stats: Stats | undefined }): JSX.Element {
+  const queues = usePolling<List<Queue>>(`/v1/queues?limit=${QUEUES_SHOWN}`);
   return (
     <>
-      <h2>Queues</h2>
-      <QueueCharts queue={ALL_QUEUES} />
-      <PollView of={queues}>
-        {({ items, cursor }) => (
-          <>
+      <ActivityCharts />
+      {stats && (
+        <dl class="facts totals">
+          {STATUS_GROUPS.map(({ title, statuses }) => (
+            <Fact key={title} name={title}>
+              <Count
+                of={countOf(stats, statuses)}
+                href={linkTo('work', '', { status: statuses.join() })}
+              />
+            </Fact>
+          ))}
+        </dl>
+      )}
+      <Card title="Queues" aside={<a href={linkTo('queues')}>All queues</a>}>
+        <PollView of={queues}>
+          {({ items }) => (
             <Table
               label="Queues"
               columns={QUEUE_COLUMNS}
@@ -121,14 +102,17 @@ function QueueSummary(): JSX.Element {
               keyOf={({ queue }) => queue}
               empty="There are no queues."
             />
-            {cursor !== null && <a href={linkTo('queues')}>All queues</a>}
-          </>
-        )}
-      </PollView>
-      <ExpiringLeases />
+          )}
+        </PollView>
+      </Card>
     </>
   );
 }
+
+const SHOWN = 5;
+/** The API's maximum page size. The API does not sort by lease expiry, so the view fetches a full page and sorts it. */
+const HELD_MAX = 1000;
+const LEASES_REFRESH_MS = 10_000;
 
 const LEASE_COLUMNS: readonly Column<Work>[] = [
   { title: 'Item', cell: ({ work_id: id }) => <WorkLink id={id} /> },
@@ -143,13 +127,11 @@ function secondsLeftOf({ expires_in: left }: Work): number {
 
 /** Lists the leases that expire next. Unless such a lease is extended, its item goes to another worker. */
 function ExpiringLeases(): JSX.Element {
-  const claimed = usePolling<List<Work>>(`/v1/work?status=claimed&limit=${HELD_MAX}`);
-  const running = usePolling<List<Work>>(`/v1/work?status=running&limit=${HELD_MAX}`);
-  const held = [claimed, running].flatMap(({ data }) => data?.items ?? []);
+  const path = `/v1/work?status=claimed,running&limit=${HELD_MAX}`;
+  const held = usePolling<List<Work>>(path, LEASES_REFRESH_MS).data?.items ?? [];
   const soonest = held.toSorted((one, other) => secondsLeftOf(one) - secondsLeftOf(other));
   return (
-    <>
-      <h2>Leases about to end</h2>
+    <Card title="Leases about to end">
       <Table
         label="Leases about to end"
         columns={LEASE_COLUMNS}
@@ -157,6 +139,6 @@ function ExpiringLeases(): JSX.Element {
         keyOf={({ work_id: id }) => id}
         empty="Nobody holds an item."
       />
-    </>
+    </Card>
   );
 }

@@ -1,30 +1,66 @@
 /** The queues view, which shows the depth and throughput of each queue, and lets operators pause and resume it. */
 import type { JSX } from 'preact';
-import type { Queue } from '../responses.ts';
+import { ActivityCharts } from '../activity.tsx';
 import { send } from '../api.ts';
-import { QueueCharts } from '../chart.tsx';
-import { ALL_QUEUES } from '../history.ts';
-import { usePolling } from '../hooks.ts';
-import { Action, PollView, Badge, type Column, Fact, PagedTable, Table } from '../components.tsx';
-import { linkTo, type Route } from '../route.ts';
-import { useHasRole } from '../session.tsx';
+import {
+  Action,
+  Badge,
+  type Column,
+  Count,
+  Fact,
+  Heading,
+  PagedTable,
+  PollView,
+  TextFilter,
+} from '../components.tsx';
 import { formatCount } from '../format.ts';
+import { usePolling } from '../hooks.ts';
+import type { Queue, Work } from '../responses.ts';
+import { linkTo, type Route, setQuery } from '../route.ts';
+import { useHasRole } from '../session.tsx';
+
+type Statuses = readonly Work['status'][];
+
+export const STATUS_GROUPS: readonly { readonly title: string; readonly statuses: Statuses }[] = [
+  { title: 'Waiting', statuses: ['scheduled', 'pending'] },
+  { title: 'Running', statuses: ['claimed', 'running'] },
+  { title: 'Completed', statuses: ['completed'] },
+  { title: 'Failed', statuses: ['failed', 'timeout', 'dead'] },
+];
+
+export function countOf({ by_status }: Pick<Queue, 'by_status'>, statuses: Statuses): number {
+  return statuses.reduce((sum, status) => sum + by_status[status], 0);
+}
+
+function ItemCount({
+  queue,
+  statuses,
+}: {
+  readonly queue: Queue;
+  readonly statuses: Statuses;
+}): JSX.Element {
+  const href = linkTo('work', '', { queue: queue.queue, status: statuses.join() });
+  return <Count of={countOf(queue, statuses)} href={href} />;
+}
 
 export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
-  { title: 'Queue', cell: ({ queue }) => <a href={linkTo('queues', queue)}>{queue}</a> },
-  { title: 'State', cell: (queue) => <Badge>{stateOf(queue)}</Badge> },
-  { title: 'Waiting', cell: ({ waiting }) => formatCount(waiting), isNumber: true },
   {
-    title: 'Held',
-    cell: ({ by_status: status }) => formatCount(status.claimed + status.running),
-    isNumber: true,
+    title: 'Queue',
+    cell: ({ queue }) => <a href={linkTo('queues', queue)}>{queue}</a>,
+    sortBy: ({ queue }) => queue,
   },
-  { title: 'Completed', cell: ({ totals }) => formatCount(totals.completed), isNumber: true },
   {
-    title: 'Failed',
-    cell: ({ totals }) => formatCount(totals.failed + totals.dead),
-    isNumber: true,
+    title: 'State',
+    kind: 'bare',
+    cell: (queue) => <Badge>{stateOf(queue)}</Badge>,
+    sortBy: stateOf,
   },
+  ...STATUS_GROUPS.map(({ title, statuses }): Column<Queue> => ({
+    title,
+    isNumber: true,
+    cell: (queue) => <ItemCount queue={queue} statuses={statuses} />,
+    sortBy: (queue) => countOf(queue, statuses),
+  })),
 ];
 
 /** Returns the state to display. `paused` takes precedence over the backpressure level. */
@@ -35,65 +71,69 @@ function stateOf({ paused, level }: Queue): string {
 
 export function QueuesView({ route }: { readonly route: Route }): JSX.Element {
   if (route.id !== '') return <OneQueue name={route.id} />;
+  const search = route.query.get('search') ?? '';
   return (
     <>
-      <h1>Queues</h1>
-      <QueueCharts queue={ALL_QUEUES} />
+      <Heading title="Queues" />
+      <ActivityCharts />
+      <div class="filters">
+        <TextFilter
+          label="Search"
+          value={search}
+          example="train"
+          onChange={(text) => setQuery({ search: text })}
+        />
+      </div>
       <PagedTable<Queue>
         label="Queues"
         path="/v1/queues"
+        search={search}
         columns={QUEUE_COLUMNS}
         keyOf={({ queue }) => queue}
-        empty="There are no queues yet. The first item that is added makes one."
+        empty={
+          search === ''
+            ? 'There are no queues yet. The first item that is added makes one.'
+            : 'No queue matches.'
+        }
       />
     </>
   );
 }
 
+const OF_ONE_QUEUE: typeof STATUS_GROUPS = [
+  { title: 'Scheduled', statuses: ['scheduled'] },
+  { title: 'Pending', statuses: ['pending'] },
+  ...STATUS_GROUPS.slice(1),
+  { title: 'Cancelled', statuses: ['cancelled'] },
+];
+
 function OneQueue({ name }: { readonly name: string }): JSX.Element {
-  const path = `/v1/queues/${encodeURIComponent(name)}`;
-  const answer = usePolling<Queue>(path);
+  const answer = usePolling<Queue>(`/v1/queues/~${encodeURIComponent(name)}`);
+  const { data } = answer;
   return (
     <>
-      <p>
-        <a href={linkTo('queues')}>All queues</a>
-      </p>
-      <h1>{name}</h1>
-      <QueueCharts queue={name} />
+      <Heading
+        title={name}
+        parent={['queues', 'Queues']}
+        status={data && <Badge>{stateOf(data)}</Badge>}
+      >
+        {data && <PauseOrResume queue={data} onDone={answer.reload} />}
+      </Heading>
       <PollView of={answer}>
         {(queue) => (
-          <>
-            <dl class="facts">
-              <Fact name="State">
-                <Badge>{stateOf(queue)}</Badge>
+          <dl class="facts totals">
+            {OF_ONE_QUEUE.map(({ title, statuses }) => (
+              <Fact key={title} name={title}>
+                <ItemCount queue={queue} statuses={statuses} />
               </Fact>
-              <Fact name="Waiting">{formatCount(queue.waiting)}</Fact>
-              <Fact name="Refuses new items at">{formatCount(queue.limits.hard)}</Fact>
-            </dl>
-            <PauseOrResume queue={queue} onDone={answer.reload} />
-            <h2>Items by status</h2>
-            <Table
-              label={`Items in ${name} by status`}
-              columns={statusColumns(name)}
-              rows={Object.entries(queue.by_status)}
-              keyOf={([status]) => status}
-              empty=""
-            />
-          </>
+            ))}
+            <Fact name="Full at">{formatCount(queue.limits.hard)}</Fact>
+          </dl>
         )}
       </PollView>
+      <ActivityCharts queue={name} />
     </>
   );
-}
-
-function statusColumns(queue: string): readonly Column<readonly [string, number]>[] {
-  return [
-    {
-      title: 'Status',
-      cell: ([status]) => <a href={linkTo('work', '', { queue, status })}>{status}</a>,
-    },
-    { title: 'Items', cell: ([, items]) => formatCount(items), isNumber: true },
-  ];
 }
 
 function PauseOrResume({
@@ -106,7 +146,7 @@ function PauseOrResume({
   if (!useHasRole('operator')) return null;
   const act = async (): Promise<void> => {
     const verb = paused ? 'resume' : 'pause';
-    await send('POST', `/v1/queues/${encodeURIComponent(queue)}/${verb}`, {});
+    await send('POST', `/v1/queues/~${encodeURIComponent(queue)}/${verb}`, {});
     onDone();
   };
   return <Action act={act}>{paused ? 'Resume' : 'Pause: give out no more items'}</Action>;
