@@ -128,15 +128,11 @@ test('a list searches, sorts, and changes exactly the selected or the matching i
 test('the slider shows the past, its address can be shared, and actions are off', async () => {
   const { url, post, fail, page, faults } = await started();
   const { index } = await post('/v1/work', { work_id: 'w1', max_attempts: 1 });
-  const added = Date.now();
-  await until('the slider has room', () => Date.now() > added + 4_000);
+  const second = Math.ceil(Date.now() / 1000);
+  await until('the slider has room', () => Date.now() > (second + 1) * 1000);
   await fail('w1', 'gpu-1', 'it failed later');
   await show(page, 'work/w1');
-  const slider = page.getByRole('slider', { name: 'Moment' });
-  await slider.evaluate((input: { value: string; dispatchEvent(event: Event): void }, time) => {
-    input.value = String(Math.ceil((time + 1_500 - Date.now()) / 1000));
-    input.dispatchEvent(new Event('input'));
-  }, added);
+  await page.getByRole('slider', { name: 'Moment' }).fill(String(second));
   await page.locator('.heading').getByText('pending').waitFor();
   await settle(page);
   expect(await page.locator('main').innerText()).not.toContain('failed later');

@@ -60,7 +60,8 @@ function progressIn(error: unknown): PastProgress {
 
 /** Reports whether the same read may succeed later. */
 export function isTransient(error: Error | undefined): boolean {
-  return error instanceof ApiProblem && [0, 429, 502, 503, 504].includes(error.status);
+  if (!(error instanceof ApiProblem) || error.body.code === 'past-unavailable') return false;
+  return [0, 429, 502, 503, 504].includes(error.status);
 }
 
 export interface PastReads {

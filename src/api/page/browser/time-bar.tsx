@@ -149,7 +149,7 @@ interface SliderProps {
   readonly onDrag: (time: number | undefined) => void;
 }
 
-/** The slider counts whole seconds before `to`. Its right end is the present. */
+/** The slider counts whole seconds since 1970. Its right end is the present. */
 function Slider({ from, to, time, onDrag }: SliderProps): JSX.Element {
   const drag = useRef<{ timer?: ReturnType<typeof setTimeout> | undefined; address: string }>({
     address: '',
@@ -160,9 +160,10 @@ function Slider({ from, to, time, onDrag }: SliderProps): JSX.Element {
     if (isPast()) location.replace(drag.current.address);
     else location.hash = drag.current.address;
   };
+  const max = Math.floor(to / SECOND_MS);
   const move = (seconds: number): void => {
-    const chosen = (Math.floor(to / SECOND_MS) + seconds) * SECOND_MS;
-    drag.current.address = linkAt(seconds === 0 ? {} : momentAt(chosen));
+    const chosen = seconds * SECOND_MS;
+    drag.current.address = linkAt(seconds >= max ? {} : momentAt(chosen));
     drag.current.timer ??= setTimeout(follow, FOLLOW_MS);
     onDrag(chosen);
   };
@@ -175,9 +176,9 @@ function Slider({ from, to, time, onDrag }: SliderProps): JSX.Element {
         type="range"
         aria-label="Moment"
         aria-valuetext={isPast() ? formatDateTime(time) : 'now'}
-        min={Math.min(-1, Math.ceil(from / SECOND_MS) - Math.floor(to / SECOND_MS))}
-        max={0}
-        value={Math.floor(time / SECOND_MS) - Math.floor(to / SECOND_MS)}
+        min={Math.min(max - 1, Math.ceil(from / SECOND_MS))}
+        max={max}
+        value={Math.floor(time / SECOND_MS)}
         onInput={({ currentTarget }) => move(currentTarget.valueAsNumber)}
       />
       <Scale from={from} to={to} />

@@ -18,13 +18,14 @@ interface SelectableProps {
 }
 
 export function SelectableTable({ table, source, onChanged }: SelectableProps): JSX.Element {
-  const [ids, setIds] = useState<readonly string[]>([]);
+  // An item stays selected when newer ones push it off the page.
+  const [chosen, choose] = useState<readonly Work[]>([]);
   const task = useTask(() => {
-    setIds([]);
+    choose([]);
     onChanged();
   });
   if (!useHasRole('worker')) return <Table {...table} />;
-  const selected = table.rows.filter(({ work_id }) => ids.includes(work_id));
+  const selected = chosen.map((item) => table.rows.find((row) => isSame(row, item)) ?? item);
   return (
     <>
       <div class="bulk">
@@ -33,35 +34,40 @@ export function SelectableTable({ table, source, onChanged }: SelectableProps): 
         ))}
         <TaskStatus task={task} />
       </div>
-      <Table {...table} columns={[selectColumn(table.rows, ids, setIds), ...table.columns]} />
+      <Table {...table} columns={[selectColumn(table.rows, selected, choose), ...table.columns]} />
     </>
   );
 }
 
+function isSame(one: Work, other: Work): boolean {
+  return one.work_id === other.work_id;
+}
+
+function without(items: readonly Work[], others: readonly Work[]): readonly Work[] {
+  return items.filter((item) => !others.some((other) => isSame(item, other)));
+}
+
 function selectColumn(
   rows: readonly Work[],
-  ids: readonly string[],
-  setIds: (ids: readonly string[]) => void,
+  selected: readonly Work[],
+  choose: (items: readonly Work[]) => void,
 ): Column<Work> {
-  const box = (label: string, own: readonly string[]): JSX.Element => (
+  const box = (label: string, own: readonly Work[]): JSX.Element => (
     <input
       type="checkbox"
       aria-label={label}
       disabled={isPast()}
-      checked={own.every((id) => ids.includes(id))}
+      checked={without(own, selected).length === 0}
       onChange={({ currentTarget: { checked } }) =>
-        setIds([...ids.filter((id) => !own.includes(id)), ...(checked ? own : [])])
+        choose([...without(selected, own), ...(checked ? own : [])])
       }
     />
   );
   return {
     title: 'Select',
     kind: 'select',
-    header: box(
-      'Select this page',
-      rows.map(({ work_id }) => work_id),
-    ),
-    cell: ({ work_id }) => box(`Select ${work_id}`, [work_id]),
+    header: box('Select this page', rows),
+    cell: (item) => box(`Select ${item.work_id}`, [item]),
   };
 }
 
