@@ -10,6 +10,8 @@ import type { NodeProcess } from '../../support/processes/node-process.ts';
 const IDS = ['aws-staging', 'lambda-a10', 'lambda-h100'];
 const HIGHEST = 'lambda-h100';
 const PATIENCE_MS = 120_000;
+/** The pause of each of six callers between two items. Every restart replays what they have written. */
+const PAUSE_MS = 750;
 const QUICK = { P2P_LEADER_LEASE: 1, P2P_HEARTBEAT_INTERVAL: 0.5, SWIM_PORT: 0 };
 
 interface Phase {
@@ -57,7 +59,7 @@ class Rollout {
     await this.cluster.isReady(id);
     await this.#loads.get(id)?.stop();
     const load = await Load.start(node.url, { ledger: this.ledger, http: 2, pipelined: 0 });
-    load.ease();
+    load.ease(PAUSE_MS);
     this.#loads.set(id, load);
   }
 

@@ -33,7 +33,7 @@ export class Load {
   #proposers: readonly Proposer[] = [];
   #callers: Promise<unknown> = Promise.resolve();
   #stopping = false;
-  #isEased = false;
+  #pauseMs = 0;
   #acknowledged = 0;
 
   private constructor(options: LoadOptions) {
@@ -67,8 +67,8 @@ export class Load {
   }
 
   /** From now on each caller pauses between two items: for a test that needs writes, but not a busy machine. */
-  ease(): void {
-    this.#isEased = true;
+  ease(pauseMs = EASED_MS): void {
+    this.#pauseMs = pauseMs;
   }
 
   /** Asks nothing new; resolves when every question has its answer, or a broken connection. */
@@ -81,7 +81,7 @@ export class Load {
 
   async #call(proposer: Proposer): Promise<void> {
     while (!this.#stopping && (await this.#life(proposer)))
-      if (this.#isEased) await pause(EASED_MS);
+      if (this.#pauseMs > 0) await pause(this.#pauseMs);
   }
 
   /** A caller who is refused comes again, though not at once: that would keep others from answering. */
