@@ -37,18 +37,26 @@ const TYPES = {
   files: ['program.ts'],
 };
 
+/** The installation that npm runs inside a clone inherits these settings too. */
+const NPM_ENV = {
+  ...process.env,
+  npm_config_prefer_offline: 'true',
+  npm_config_audit: 'false',
+  npm_config_fund: 'false',
+  npm_config_update_notifier: 'false',
+};
+
+/** Packs the build that all deep tests use. The installation from a clone tests the script that builds. */
 async function packed(): Promise<string> {
   const folder = await temporaryFolder();
-  const { stdout } = await execute('npm', ['pack', '--silent', '--pack-destination', folder], {
-    cwd: PROJECT,
-  });
+  const words = ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder];
+  const { stdout } = await execute('npm', words, { cwd: PROJECT, env: NPM_ENV });
   return join(folder, stdout.trim().split('\n').at(-1) ?? '');
 }
 
-async function cloned(): Promise<string> {
-  const folder = join(await temporaryFolder(), 'quorate');
-  await execute('git', ['clone', '--quiet', '--no-hardlinks', PROJECT, folder]);
-  return `git+file://${folder}`;
+/** npm makes the clone itself, so only committed files count. */
+function cloned(): Promise<string> {
+  return Promise.resolve(`git+file://${PROJECT}`);
 }
 
 test.each([
@@ -59,7 +67,7 @@ test.each([
   const folder = join(await temporaryFolder(), 'fleet');
   await mkdir(folder);
   await writeFile(join(folder, 'package.json'), JSON.stringify(MANIFEST));
-  await execute('npm', ['install', '--no-audit', '--no-fund', source], { cwd: folder });
+  await execute('npm', ['install', source], { cwd: folder, env: NPM_ENV });
 
   const command = join(folder, 'node_modules', '.bin', 'quorate');
   const { stdout: help } = await execute(command, ['--help']);
