@@ -1,0 +1,43 @@
+"""The client of Quorate.
+
+    import quorate
+
+    client = quorate.Client("http://10.0.0.1:8770,http://10.0.0.2:8770")
+    work_id = client.work.add(config={"steps": 100})
+    print(client.work.wait(work_id)["result"])
+
+`AsyncClient` has the same methods for asyncio. `quorate.types` has the types of the rows.
+"""
+
+from . import types
+from ._bulk import BulkOutcome
+from ._client import AsyncClient, Client
+from ._locks import AsyncLock, Lock
+from ._operations import VERSION
+from ._streams import AsyncStream, Stream
+from ._subscription import FollowedEntry
+from ._worker.context import WorkContext, WorkEvent
+from ._worker.workers import AsyncWorker, Worker
+from .errors import LockLost, QuorateError, WorkFailure, WorkStopped
+
+__version__ = VERSION
+
+__all__ = [
+    "AsyncClient",
+    "AsyncLock",
+    "AsyncStream",
+    "AsyncWorker",
+    "BulkOutcome",
+    "Client",
+    "FollowedEntry",
+    "Lock",
+    "LockLost",
+    "QuorateError",
+    "Stream",
+    "WorkContext",
+    "WorkEvent",
+    "WorkFailure",
+    "WorkStopped",
+    "Worker",
+    "types",
+]

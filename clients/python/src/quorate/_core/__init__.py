@@ -1,0 +1,1 @@
+"""The I/O thread, and the retries that make each write take effect once."""
