@@ -131,7 +131,7 @@ test('a worker under nohup goes on after SIGHUP, and its log is complete', async
   expect((await completed()).result).toEqual({ a: 1 });
   worker.kill('SIGTERM');
   expect(await exitOf(worker)).toBe(0);
-  expect(read('log')).toContain('99999\n100000\n{"a": 1}\nw1 completed\n');
+  expect(read('log')).toContain('99999\nw1 | 100000\nw1 | {"a": 1}\nw1 completed\n');
 });
 
 test('a worker whose name another machine has claims nothing until that machine leaves', async () => {
