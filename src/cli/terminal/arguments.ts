@@ -2,12 +2,16 @@
  * Parsers for the values of options and arguments, including JSON values. Error messages include an example of valid
  * input.
  */
+import { readFileSync } from 'node:fs';
 import { InvalidArgumentError } from 'commander';
 import type { z } from 'zod';
 import { isContainer, readJson } from '../../base/json.ts';
+import { describeSyntaxError } from '../../base/json-errors.ts';
 import { isBare, parseDuration, parseList, parseSize } from '../../base/quantities.ts';
 import { unquote } from '../../config/env-value.ts';
 import { parsePath } from '../../config/locations.ts';
+import { findUndecodableLine, textOf } from '../../config/text-file.ts';
+import { tryParseJson } from './text.ts';
 import { pointerTo } from '../../api/validation/pointer.ts';
 import { findLossyScalars, inexactNumbers } from '../../api/validation/lossy-scalars.ts';
 
@@ -100,7 +104,33 @@ export const parseNames = createParser('names, with commas between them', (text)
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-export const parseJsonObject = createParser(`a JSON object like '{"steps": 100}'`, (text) => {
+/** Parses a JSON object, or reads one from a file if the text is `@FILE`. */
+export function parseJsonObject(text: string): JsonObject {
+  const given = text.trim();
+  return readJsonObject(given.startsWith('@') ? readJsonFile(parseFileName(given.slice(1))) : text);
+}
+
+function readJsonFile(path: string): string {
+  const bytes = readFile(path);
+  const line = findUndecodableLine(bytes);
+  if (line !== undefined)
+    throw new InvalidArgumentError(`Line ${line} is not UTF-8; save the file in that encoding.`);
+  const text = textOf(bytes);
+  if (tryParseJson(text) !== undefined) return text;
+  throw new InvalidArgumentError(`In ${describeSyntaxError(text)}.`);
+}
+
+/** The path `-` stands for stdin. */
+function readFile(path: string): Buffer {
+  try {
+    return readFileSync(path === '-' ? 0 : path);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new InvalidArgumentError(`The file cannot be read: ${code}; check the path.`);
+  }
+}
+
+export const readJsonObject = createParser(`a JSON object like '{"steps": 100}'`, (text) => {
   const fault = findJsonError(text);
   if (fault !== undefined)
     throw new InvalidArgumentError(`${fault}. Write a JSON object like '{"steps": 100}'.`);
