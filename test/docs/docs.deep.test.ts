@@ -94,6 +94,7 @@ describe('pages for people who write programs', () => {
     await terminal.run(`
       alias quorate="node $PWD/dist/cli/main.js"
       export QUORATE_URL=http://127.0.0.1:8770
+      export PYTHONPATH=$PWD/clients/python/src PYTHONDONTWRITEBYTECODE=1
       mkdir ~/node_modules && ln -s "$PWD" ~/node_modules/quorate && cd`);
   });
   afterAll(async () => {
