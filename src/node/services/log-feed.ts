@@ -23,12 +23,9 @@ interface FeedParts {
 }
 
 /** Creates a feed for the search filters and for `consumers`. */
-export function createLogFeed(
-  { config, main, logger }: FeedParts,
-  consumers: readonly LogConsumer[],
-): LogFeed {
-  const files = new FilterFiles(filterDirectory(config.dataDir), fileSystem, SUBJECTS_VERSION);
-  const filters = new SubjectFilters(main.history, files);
+export function createLogFeed(parts: FeedParts, consumers: readonly LogConsumer[]): LogFeed {
+  const { main, logger } = parts;
+  const filters = createSubjectFilters(parts);
   main.history.filters = filters;
   return new LogFeed({
     history: main.history,
@@ -40,7 +37,15 @@ export function createLogFeed(
   });
 }
 
-export function createActivityRecorder({ config, main }: FeedParts): ActivityRecorder {
+export function createSubjectFilters({ config, main }: Omit<FeedParts, 'logger'>): SubjectFilters {
+  const files = new FilterFiles(filterDirectory(config.dataDir), fileSystem, SUBJECTS_VERSION);
+  return new SubjectFilters(main.history, files);
+}
+
+export function createActivityRecorder({
+  config,
+  main,
+}: Omit<FeedParts, 'logger'>): ActivityRecorder {
   const file = new ActivityFile(filterDirectory(config.dataDir), fileSystem, ACTIVITY_VERSION);
   return new ActivityRecorder(main, file, realClock);
 }

@@ -67,6 +67,7 @@ export async function prepare(directory: string, { entries, say }: Settings): Pr
     await mkdir(directory, { recursive: true });
     const words = [compiled('log/past-run'), join(directory, 'data'), String(entries)];
     const [ms, { stdout }] = await timed(() => run(process.execPath, words));
+    await run(process.execPath, [compiled('log/derive-run'), join(directory, 'data')]);
     await writeFile(note, stdout);
     say(`prepared ${entries} entries in ${Math.round(ms)} ms`);
   }
