@@ -69,7 +69,7 @@ class Bar implements Progress {
     this.#bar = new SingleBar(
       {
         stream: stderr,
-        format: `${work.what} {bar} {percentage} %  {value} of {total}  {rate}/s  {eta_formatted} left`,
+        format: `${work.what} {bar} {percentage} %  {value} of {total}  {rate}/s  {left} left`,
         hideCursor: true,
         clearOnComplete: true,
         formatValue: (value, _options, type) =>
@@ -84,8 +84,10 @@ class Bar implements Progress {
     const elapsed = performance.now() - this.#started;
     if (elapsed < SILENT_MS) return;
     const rate = formatNumber((done / elapsed) * 1000);
-    if (this.#shown) this.#bar.update(done, { rate });
-    else this.#bar.start(this.#work.to - this.#work.from, done, { rate });
+    // The library's own estimate starts at 0 s, and rounds 2:58 to "2m60s".
+    const left = done > 0 ? formatSeconds(((this.#work.to - index) * elapsed) / done) : '?';
+    if (this.#shown) this.#bar.update(done, { rate, left });
+    else this.#bar.start(this.#work.to - this.#work.from, done, { rate, left });
     this.#shown = true;
   }
 
