@@ -42,6 +42,19 @@ def test_waiters_get_the_lock_in_their_order_with_growing_tokens(client: Client,
     assert (first.is_held, client.locks.get(name)) == (False, None)
 
 
+def test_a_wait_whose_connection_broke_still_ends_with_the_holder(
+    relay: Relay, client: Client, name: str
+) -> None:
+    with client.lock(name) as first:
+        waiter = Client(relay.url).lock(name, wait_seconds=1)
+        waiting = in_background(lambda: refusal_of(waiter.__enter__))
+        until(lambda: waiters_of(client, name))
+        relay.cut()
+        relay.mend()
+        error = waiting.result(PATIENCE_SECONDS)
+    assert (error.code, error.problem.get("holder")) == ("already-claimed", first.owner)
+
+
 def test_a_lock_outlasts_its_lease_while_the_leader_is_frozen(
     cluster: Cluster, client: Client, name: str
 ) -> None:

@@ -15,7 +15,7 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
 
 from . import _operations as operations
-from ._core.exchange import Exchange, send
+from ._core.exchange import BUSY, Exchange, send
 from ._core.failures import is_transient
 from ._core.link import Link, link_of
 from ._core.renewal import Renewal, is_lost
@@ -33,8 +33,6 @@ RETRY_SECONDS = 0.5
 GRACE_SECONDS = 30.0
 #: The longest time for a release. If it fails, the lock ends with its lease.
 RELEASE_SECONDS = 30.0
-
-_BUSY = ("already-claimed", "conflict")
 
 
 @dataclass(frozen=True)
@@ -124,7 +122,7 @@ class _Hold:
             self._may_wait_at_node = False
             return
         was_granted = self.token > 0 and (is_lost(error) or is_transient(error))
-        if now() >= self._until or not (error.code in _BUSY or was_granted):
+        if now() >= self._until or not (error.code in BUSY or was_granted):
             raise error
 
     async def _keep(self) -> None:

@@ -37,6 +37,9 @@ PAST_SECONDS = 9 * 60.0
 ATTEMPT_SECONDS_MAX = 60.0
 REBUILD_PAUSE_SECONDS = 0.05
 
+#: Another owner holds the lock, or its delay runs.
+BUSY = ("already-claimed", "conflict")
+
 _PAST_PARAMETERS = ("at", "at_time", "from", "from_time")
 #: Every attempt would have been refused in the same way.
 _NEVER_APPLIED = ("validation-failed", "too-large")
@@ -254,7 +257,9 @@ class Exchange(Generic[T]):
     def _conclude(self, error: QuorateError) -> QuorateError:
         """Returns the error for the caller."""
         is_of_key = error.code == "idempotency-expired"
-        if (is_recorded(error) and not is_of_key) or error.code in _NEVER_APPLIED:
+        # The end of a wait for a lock writes no entry, but shows that no attempt was granted it.
+        is_outwaited = self.request.wait_seconds > 0 and error.code in BUSY
+        if (is_recorded(error) and not is_of_key) or error.code in _NEVER_APPLIED or is_outwaited:
             self.is_unknown = False
         if not self.is_unknown:
             return error
