@@ -137,14 +137,32 @@ async function round({ node, log, furthest, random, failures }: Stage): Promise<
   return { first, worst, cpu, same, back, forth, diff, quietWrite, busyWrite, rss };
 }
 
-async function replayMs(directory: string, settings: Settings): Promise<number> {
+/** Returns undefined for a long log, whose replay would take longer than all rounds. */
+async function replayMs(directory: string, settings: Settings): Promise<number | undefined> {
+  if (settings.entries > USUAL_ENTRIES) return undefined;
   const program = compiled('log/replay-run');
   await quiet(settings.force);
   const { stdout } = await run(process.execPath, [program, join(directory, 'data')]);
   return 1000 * (JSON.parse(stdout) as { seconds: number }).seconds;
 }
 
-function figuresOf(rounds: readonly Round[], replay: number, { entries }: Settings): Figure[] {
+function peerFigures(rounds: readonly Round[], replay: number | undefined): Figure[] {
+  if (replay === undefined) return [];
+  return [
+    { label: 'replay of the whole log', unit: 'ms', series: series([replay]) },
+    {
+      label: 'replay ÷ first read',
+      unit: '',
+      series: series(rounds.map(({ first }) => replay / first)),
+    },
+  ];
+}
+
+function figuresOf(
+  rounds: readonly Round[],
+  replay: number | undefined,
+  { entries }: Settings,
+): Figure[] {
   const of = (read: (round: Round) => number) => series(rounds.map(read));
   const times = Object.entries(FIGURES).map(([name, { label, ...bounds }]) => ({
     label,
@@ -155,8 +173,7 @@ function figuresOf(rounds: readonly Round[], replay: number, { entries }: Settin
   }));
   return [
     ...times,
-    { label: 'replay of the whole log', unit: 'ms', series: series([replay]) },
-    { label: 'replay ÷ first read', unit: '', series: of(({ first }) => replay / first) },
+    ...peerFigures(rounds, replay),
     { label: 'RSS of the view', unit: 'MiB', series: of(({ rss }) => rss) },
   ];
 }
