@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
+import { until } from '../../test/support/condition.ts';
 import { Night, type NightOptions } from './night.ts';
 import { allViews, photographOverview, photographViews } from './pictures.ts';
 import { sendReports } from './reports.ts';
@@ -42,7 +43,14 @@ function showProgress(share: number): void {
     process.stderr.write(`\rFilling: ${Math.round(share * 100)} %${share === 1 ? '\n' : ''}`);
 }
 
+/** A node that has just started reads its log for the charts. */
+async function hasCharts(url: string): Promise<boolean> {
+  const activity = (await (await fetch(`${url}/v1/activity`)).json()) as Record<string, unknown>;
+  return activity['is_catching_up'] === false && activity['known_since'] !== null;
+}
+
 async function takePictures({ url }: ShiftedNode): Promise<void> {
+  await until('the charts are ready', () => hasCharts(url));
   const { pictures, view = allViews(), readme } = options;
   if (readme !== undefined) await photographOverview(url, readme);
   if (pictures !== undefined)

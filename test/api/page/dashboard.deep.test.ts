@@ -20,6 +20,7 @@ const VIEWS = [
   'queues',
   'work',
   'nodes',
+  'timeline',
   'jobs',
   'measurements',
   'locks',

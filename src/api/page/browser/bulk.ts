@@ -15,7 +15,7 @@ const BATCH = 250;
 const FOUND_MAX = 1_000_000;
 
 function cancelOne(id: string): Promise<unknown> {
-  return send('POST', `/v1/work/${encodeURIComponent(id)}/cancel`, {}).catch((error: unknown) => {
+  return send('POST', `/v1/work/~${encodeURIComponent(id)}/cancel`, {}).catch((error: unknown) => {
     const { body, message } = error as ApiProblem;
     throw body.code === undefined
       ? error

@@ -57,7 +57,7 @@ function follow({ id, attempt }: Position, change: Change): () => void {
   const stop = startPolling(async () => {
     // A browser opens only six connections to a host, so hidden tabs must not hold any.
     if (document.hidden || Date.now() < retryAt) return;
-    const path = withQuery(`/v1/work/${encodeURIComponent(id)}/output`, query);
+    const path = withQuery(`/v1/work/~${encodeURIComponent(id)}/output`, query);
     await get<WorkOutput>(path, stopped.signal).then(take, fail);
   }, PAUSE_MS);
   return () => {

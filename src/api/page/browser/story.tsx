@@ -40,7 +40,7 @@ async function readSteps(get: Getter, { kind, id }: Subject, count: number): Pro
   };
   const until = isPast() ? shownTime() : undefined;
   const last = Number(readMoment().at ?? Infinity);
-  const path = withQuery(`/v1/why/${kind}/${encodeURIComponent(id)}`, { until });
+  const path = withQuery(`/v1/why/${kind}/~${encodeURIComponent(id)}`, { until });
   const { items, cursor } = await readRows<StoryStep>(getPage, path, count);
   // Several entries may have the same time.
   return {

@@ -30,13 +30,13 @@ import { StorySteps, type ToldStory, useStory } from '../story.tsx';
 import { CANCEL, durationOf, gistOf, isIn, RETRY } from '../work-facts.ts';
 import { Attempts } from './item-attempts.tsx';
 
+/** The tilde keeps an id such as `stats` or `..` from being taken for a part of the path. */
 function pathOf(id: string): string {
-  return `/v1/work/${encodeURIComponent(id)}`;
+  return `/v1/work/~${encodeURIComponent(id)}`;
 }
 
 export function ItemPage({ route: { id, query } }: { readonly route: Route }): JSX.Element {
-  // The tilde distinguishes an item named `stats` from the route `/v1/work/stats`.
-  const answer = usePolling<Work>(`/v1/work/~${encodeURIComponent(id)}`);
+  const answer = usePolling<Work>(pathOf(id));
   const story = useStory({ kind: 'work', id });
   const { data } = answer;
   useEffect(story.reload, [data?.changed_index]);

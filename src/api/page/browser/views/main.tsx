@@ -3,7 +3,6 @@ import '../style.css';
 import { type JSX, render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { urlOf } from '../api.ts';
-import { useSampling } from '../history.ts';
 import { isPast } from '../moment.ts';
 import { type Route, linkTo, useRoute } from '../route.ts';
 import { SessionProvider, UserMenu } from '../session.tsx';
@@ -16,6 +15,7 @@ import { MeasurementsView } from './measurements.tsx';
 import { NodesView } from './nodes.tsx';
 import { Overview } from './overview.tsx';
 import { QueuesView } from './queues.tsx';
+import { TimelineView } from './timeline.tsx';
 import { TrainingView } from './training.tsx';
 import { WebhooksView } from './webhooks.tsx';
 import { WorkView } from './work.tsx';
@@ -38,6 +38,7 @@ const GROUPS: Readonly<Record<string, readonly View[]>> = {
   ],
   Fleet: [
     { name: 'nodes', title: 'Machines', show: NodesView },
+    { name: 'timeline', title: 'Timeline', show: TimelineView },
     { name: 'assignments', title: 'Assignments', show: AssignmentsView },
     { name: 'locks', title: 'Locks', show: LocksView },
   ],
@@ -90,7 +91,6 @@ function Sidebar({ shown }: { readonly shown: View }): JSX.Element {
 
 /** The dashboard for a user with at least the reader role. */
 function Page(): JSX.Element {
-  useSampling();
   const route = useRoute();
   const view = VIEWS.find(({ name }) => name === route.view) ?? OVERVIEW;
   const Shown = view.show;

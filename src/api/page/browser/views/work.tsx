@@ -30,8 +30,6 @@ import { ItemPage, Progress } from './item.tsx';
 import { SelectableTable } from './work-selection.tsx';
 import './work.css';
 
-export { WorkLink };
-
 function detailOf({ progress, error }: Work): JSX.Element | null {
   if (progress !== undefined) return <Progress {...progress} />;
   if (!error) return null;
