@@ -98,7 +98,10 @@ async function waitForLock(...urls: readonly string[]): Promise<void> {
   await Promise.all(
     urls.map(async (url, place) => {
       const { locks } = connect(url);
-      await locks.release('door', await locks.acquire('door', { owner: `o${place}`, wait_seconds: 120 }));
+      await locks.release(
+        'door',
+        await locks.acquire('door', { owner: `o${place}`, wait_seconds: 120 }),
+      );
     }),
   );
 }

@@ -17,7 +17,15 @@ const PROJECT = join(import.meta.dirname, '../../..');
 const CACHE = join(PROJECT, 'node_modules', '.cache', 'quorate');
 const TSC = join(PROJECT, 'node_modules', '.bin', 'tsc');
 /** A release has passed its type check. The emitted code is the same without it. */
-const ONLY_JAVASCRIPT = ['--noCheck', '--declaration', 'false', '--incremental', 'false', '--tsBuildInfoFile', 'null'];
+const ONLY_JAVASCRIPT = [
+  '--noCheck',
+  '--declaration',
+  'false',
+  '--incremental',
+  'false',
+  '--tsBuildInfoFile',
+  'null',
+];
 
 const run = promisify(execFile);
 
