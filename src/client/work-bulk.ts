@@ -105,7 +105,7 @@ export async function changeAll(
   const statuses = statusesOf(action, selection);
   const listing = { ...options, limit: PAGE_SIZE, consistency: 'linearizable' } as const;
   const found = work.each({ ...filter, status: statuses, order: action.order }, listing);
-  const matched = await collect(found, onProgress);
+  const matched = await collect(found, onProgress).catch(explainOlderNode);
   const results: Result[] = [];
   if (!(await isApproved(matched, { dryRun, confirm }))) return outcomeOf(matched, results);
   for (const items of chunksOf(matched, BATCH_SIZE)) {
@@ -125,6 +125,15 @@ async function collect(
     if (matched.length % PAGE_SIZE === 0) onProgress({ matched: matched.length, done: undefined });
   }
   return matched;
+}
+
+function explainOlderNode(error: unknown): never {
+  const isOlder =
+    error instanceof QuorateError && error.faults.some(({ pointer }) => pointer === '/query/order');
+  if (!isOlder) throw error;
+  const detail =
+    'this node cannot change items in bulk; finish the upgrade, or name one item at a time';
+  throw new QuorateError({ code: 'upgrade-required', detail, cause: error });
 }
 
 async function isApproved(
