@@ -65,7 +65,7 @@ export async function waitForWork(
   { timeout }: WaitFlags,
   ids: readonly string[],
 ): Promise<Report> {
-  const display = new WaitDisplay(service);
+  const display = new WaitDisplay(service, new Set(ids).size);
   try {
     const data = await service.client.work.wait(ids, {
       signal: service.call.signal,
@@ -160,6 +160,7 @@ function summarize(items: readonly WaitedItem[]): string {
 /** Shows the counts, failures as soon as they happen, outages, and why nothing starts. */
 class WaitDisplay {
   readonly #service: Service;
+  readonly #count: number;
   readonly #items = new Map<string, WaitedItem>();
   readonly #line: StatusLine;
   readonly #ended = new AbortController();
@@ -170,7 +171,8 @@ class WaitDisplay {
   #isOut = false;
   #text: string | undefined = '';
 
-  constructor(service: Service) {
+  constructor(service: Service, count: number) {
+    this.#count = count;
     this.#service = service;
     this.#line = new StatusLine(service.screen, realClock, () => this.#refresh());
     // The explanation is a courtesy, so its failure does not end the wait.
@@ -202,7 +204,7 @@ class WaitDisplay {
 
   #refresh(): string {
     for (const item of this.#failures.splice(0)) this.#line.note(describe(item));
-    this.#text ??= headlineOf([...this.#items.values()]);
+    this.#text ??= headlineOf([...this.#items.values()], this.#count);
     return this.#isOut ? `no node answers; last seen: ${this.#text}` : this.#text;
   }
 
@@ -220,6 +222,8 @@ class WaitDisplay {
   }
 }
 
-function headlineOf(items: readonly WaitedItem[]): string {
+function headlineOf(items: readonly WaitedItem[], count: number): string {
+  if (items.length < count)
+    return `looked up ${formatNumber(items.length)} of ${formatCount(count, 'item')}`;
   return items.length === 1 ? describe(items[0] as WaitedItem) : summarize(items);
 }

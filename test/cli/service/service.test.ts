@@ -60,7 +60,7 @@ test('work fails, is cancelled and offered again', async () => {
   const [claimed] = await data<readonly Claimed[]>('work claim f1 --as n1');
   const failed = await ask(`work fail f1 ${claimed?.token} --delay 10m --error`, 'out\nof memory');
   expect(failed.out).toBe('f1 failed; it is scheduled now\n');
-  expect((await ask('work show f1')).out).toMatch(/^error +out\\nof memory$/m);
+  expect((await ask('work show f1')).out).toMatch(/^error +out\n +of memory$/m);
   expect((await ask('work cancel f1')).out).toBe('f1 is cancelled\n');
   expect((await ask('work retry f1 --not-on n1')).out).toBe('f1 is scheduled again\n');
   expect(await data('work show f1')).toMatchObject({ excluded_nodes: ['n1'] });
