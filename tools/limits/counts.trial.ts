@@ -112,8 +112,9 @@ test('10 000 ended browser sessions are remembered, and each ends after 12 hours
   const clock = new VirtualClock();
   let drawn = 0;
   const sessions = new Sessions({ key: Buffer.alloc(32), clock, nonce: () => String(drawn++) });
-  const cookies = times(10_001, () => sessions.begin(text(43), false));
-  for (const cookie of cookies) sessions.end(cookie, false);
+  const scope = { isSecure: false, path: '/' };
+  const cookies = times(10_001, () => sessions.begin(text(43), scope));
+  for (const cookie of cookies) sessions.end(cookie, scope);
   expect(cookies.filter((cookie) => sessions.markIn(cookie))).toEqual([cookies[0]]);
   await clock.advance(12 * 3_600_000);
   expect(sessions.markIn(cookies[0])).toBeUndefined();
