@@ -10,11 +10,14 @@ export const ROW_ATTEMPTS_MAX = 200;
 /** The newest marks of one machine, and the newest changes of leader, that are returned. */
 const ROW_MARKS_MAX = 100;
 
-/** Drops the steps before the first entry, and a last step that includes entries after the window. */
+/** A young log gets the short steps that its age allows, however long the window is. */
+function knownPart({ position }: Activity, { since, until }: TimeWindow): TimeWindow {
+  return { since: Math.max(since, position.since), until };
+}
+
+/** Drops a last step that includes entries after the window. */
 function visibleRows({ position }: Activity, { step, byName }: Steps, name: string, until: number) {
-  return (byName.get(name) ?? []).filter(
-    ({ at }) => at + step > position.since && (at + step <= until || position.at <= until),
-  );
+  return (byName.get(name) ?? []).filter(({ at }) => at + step <= until || position.at <= until);
 }
 
 export function readCounts(
@@ -32,7 +35,7 @@ export function readCounts(
     gpu_milli: running.reduce((sum, { kind }) => sum + kind.gpu_milli, 0),
   };
   const counts = queue === undefined ? activity.totals : activity.queues;
-  const steps = counts.read(window, new Map([[name, now]]), CHART_STEPS_MAX);
+  const steps = counts.read(knownPart(activity, window), new Map([[name, now]]), CHART_STEPS_MAX);
   return { step: steps.step, rows: visibleRows(activity, steps, name, window.until) };
 }
 
@@ -93,7 +96,11 @@ export class TimelineReader {
     const levels = new Map(
       crowded.map((name) => [name, { running: this.#running.get(name) ?? 0 }]),
     );
-    const steps = this.#activity.machines.read(this.#window, levels, TIMELINE_STEPS_MAX);
+    const steps = this.#activity.machines.read(
+      knownPart(this.#activity, this.#window),
+      levels,
+      TIMELINE_STEPS_MAX,
+    );
     return names.map((node_id) => ({
       node_id,
       attempts: levels.has(node_id) ? [] : this.#barsOf(node_id).toSorted(byStart),

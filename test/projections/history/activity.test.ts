@@ -97,7 +97,7 @@ describe('counts', () => {
   });
 
   test('are the same in sum for an hour, a day and a week', () => {
-    const world = new Recorded(['a']);
+    const world = new Recorded(['a']).pass(168 * HOUR);
     world
       .complete('a', world.addMany(3))
       .pass(20 * MINUTE)

@@ -18,16 +18,21 @@ const ENDED: readonly Line<ActivityStep>[] = [
   { label: 'failed', color: '--series-4', of: ({ failed }) => failed },
 ];
 
-/** A rate is taken over at least this time, so that a step that has just begun makes no spike. */
-const RATE_MS_MIN = 15_000;
+const MINUTE_MS = 60_000;
+/** Rates are averaged over this time, or over two steps, so that single items and a new step make no spikes. */
+const AVERAGED_MS = 2 * MINUTE_MS;
 
 /** Places each step at its end, in seconds, and turns its counts into rates per minute. */
 function samplesOf({ steps, step_ms, until, known_since }: ActivitySteps): readonly ActivityStep[] {
-  return steps.map((step) => {
+  const averaged = Math.max(2, AVERAGED_MS / step_ms);
+  return steps.map((step, place) => {
+    const recent = steps.slice(Math.max(0, place + 1 - averaged), place + 1);
+    const start = Math.max(step.at - (recent.length - 1) * step_ms, Number(known_since));
     const end = Math.min(step.at + step_ms, until);
-    const minutes = Math.max(end - Math.max(step.at, Number(known_since)), RATE_MS_MIN) / 60_000;
-    const [completed, failed] = [step.completed / minutes, step.failed / minutes];
-    return { ...step, at: end / 1000, completed, failed };
+    const minutes = Math.max(1, (end - start) / MINUTE_MS);
+    const rateOf = (count: 'completed' | 'failed'): number =>
+      recent.reduce((sum, one) => sum + one[count], 0) / minutes;
+    return { ...step, at: end / 1000, completed: rateOf('completed'), failed: rateOf('failed') };
   });
 }
 

@@ -26,6 +26,3 @@ export function useHistory<Answer>(
     get(withQuery(path, { until: isPast() ? shownTime() : undefined }));
   return useReads(path, read, REFRESH_MS);
 }
-
-/** Does nothing. The node keeps the history. */
-export function useSampling(): void {}

@@ -23,6 +23,8 @@ const TICK_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 240, 360, 720, 1440].map(
   (minutes) => minutes * MINUTE,
 );
 const TICKS_MAX = 7;
+/** The end of the axis has no tick, because its label would be cut. */
+const LABEL_SHARE = 0.12;
 
 /** Returns round times of the local day, and the time between them. */
 export function ticksOf({ since, until }: Window): {
@@ -32,6 +34,6 @@ export function ticksOf({ since, until }: Window): {
   const step = TICK_STEPS.find((one) => until - since <= TICKS_MAX * one) ?? 1440 * MINUTE;
   const offset = new Date(until).getTimezoneOffset() * MINUTE;
   const first = Math.ceil((since - offset) / step) * step + offset;
-  const length = Math.floor((until - first) / step) + 1;
+  const length = Math.floor((until - LABEL_SHARE * (until - since) - first) / step) + 1;
   return { step, times: Array.from({ length }, (_, place) => first + place * step) };
 }

@@ -45,7 +45,8 @@ export function AlertLine({ alert }: { readonly alert: Alert }): JSX.Element {
 
 function verdictOf({ alerts, alerts_not_shown }: Overview): readonly [tone: string, text: string] {
   const [first] = alerts;
-  if (first === undefined) return ['good', isPast() ? 'Nothing was wrong' : 'Nothing is wrong'];
+  if (first === undefined)
+    return ['good', isPast() ? 'The log records no problem' : 'Nothing is wrong'];
   return [TONES[first.severity], formatCounted(alerts.length + alerts_not_shown, 'problem')];
 }
 

@@ -57,7 +57,7 @@ function Details({ machine }: { readonly machine: FleetMachine }): JSX.Element {
       </dl>
       {load && (
         <dl class="facts">
-          {LOADS.map(([name, field]) => (
+          {LOADS.filter(([, field]) => typeof load[field] === 'number').map(([name, field]) => (
             <Fact key={name} name={`${name} in use`}>
               {loadCell(name, load[field])}
             </Fact>

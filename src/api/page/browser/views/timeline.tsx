@@ -30,9 +30,10 @@ const LEGEND = [
   ['mark mark-leader', 'new leader'],
 ] as const;
 
+const SHORTEST_MS = 60_000;
+
 /** A young log fills the width, instead of leaving most of the span empty. */
 function windowOf({ since, until, known_since }: Timeline): Window {
-  const SHORTEST_MS = 60_000;
   return { since: Math.min(Math.max(since, Number(known_since)), until - SHORTEST_MS), until };
 }
 
