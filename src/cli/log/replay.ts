@@ -12,6 +12,7 @@ import { formatColumns, formatNumber, formatSeconds } from '../terminal/layout.t
 import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
 import { storeFindings, withLog, type LogOptions } from './open-log.ts';
+import { formatJson } from '../terminal/text.ts';
 import { type Comparison, compareReplay } from './comparisons.ts';
 import { REPAIR_ADVICE } from './findings.ts';
 import type { LogSource } from './source.ts';
@@ -155,8 +156,8 @@ function differenceLines(stop: Extract<ReplayStop, { kind: 'difference' }>): rea
   const { index, entry, recorded, decided } = stop;
   return [
     `entry ${index} (${entry.type}) is the first that this build decides differently`,
-    `  recorded: ${JSON.stringify(recorded)}`,
-    `  decided:  ${JSON.stringify(decided)}`,
+    `  recorded: ${formatJson(recorded)}`,
+    `  decided:  ${formatJson(decided)}`,
     'either the recorded outcome was changed afterwards, or the build that wrote it had other rules',
   ];
 }
