@@ -28,6 +28,8 @@ const DETAILS: ReadonlyMap<string, (occurrence: Occurrence) => Fields> = new Map
       how: occurrence.entry.data['work_id'] === null ? 'by filter' : 'by id',
       ...batchOf(resultsOf(occurrence)),
     }),
+    // Workers send `late` with every result, in case the lease has ended. Only the fact shows whether it had.
+    work_completed: () => ({ late: false }),
     node_registered: ({ entry }) => Object(entry.data['worker']),
     node_state_changed: ({ entry, fact }) => ({
       observers: listIn(entry.data['events']).find(({ node_id }) => node_id === fact['node_id'])?.[

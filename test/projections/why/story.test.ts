@@ -95,6 +95,16 @@ describe('the words', () => {
       /failed with "\[\{token\}\]x{191}…"; it is not to be retried$/,
     );
   });
+
+  test.each([
+    [1_000, 'w was completed by n in attempt 1'],
+    [61_000, 'w was completed by n in attempt 1, after its lease had ended'],
+  ])('call a result late only if its lease had ended: after %i ms', async (ms, text) => {
+    const world = new FleetWorld([]).add('w');
+    const token = world.take('w', 'n');
+    world.pass(ms).do('complete_work', { work_id: 'w', token, late: true });
+    expect((await textsOf(world, 'work:w')).at(-1)).toBe(text);
+  });
 });
 
 describe('an item that outlives its first machine', () => {
