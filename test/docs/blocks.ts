@@ -7,6 +7,7 @@
  *  sh node-2         on that machine
  *  sh everywhere     on each of the first three
  *  sh serves         in a terminal of its own, which the next such block or the end of the page interrupts
+ *  sh beside         in yet another terminal, until the next `serves` block or the end of the page
  *  sh skipped        not run: the page gives a form to fill in, or a command that takes too long
  * ```
  */

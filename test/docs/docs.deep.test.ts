@@ -73,14 +73,22 @@ function runs(pages: readonly string[], run: (block: Block) => Promise<void>): v
 
 describe.each(IN_A_CLONE)('%s', (page) => {
   let shell: Shell;
+  let beside: Shell;
   beforeAll(async () => {
     shell = await clone(join(folder, page));
+    beside = shell.beside();
   });
-  afterAll(() => shell.interrupt());
+  afterAll(async () => {
+    await beside.interrupt();
+    await shell.interrupt();
+  });
 
-  runs([page], ({ where, script }) =>
-    where === 'serves' ? shell.serve(script) : shell.run(script),
-  );
+  runs([page], async ({ where, script }) => {
+    if (where === 'beside') return beside.serve(script);
+    if (where !== 'serves') return shell.run(script);
+    await beside.interrupt();
+    return shell.serve(script);
+  });
 });
 
 describe('pages for people who write programs', () => {
