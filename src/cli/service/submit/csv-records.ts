@@ -61,7 +61,7 @@ function parseRecords(text: string, delimiter: string, faults: Faults): readonly
   const records: CsvRecord[] = [];
   let line = 1;
   const take = (cells: string[], { lines }: { readonly lines: number }): null => {
-    if (cells.some(hasStrayQuote)) faults.add(line, UNCLOSED);
+    if (cells.some(hasStrayQuote)) faults.skipRow(line, UNCLOSED);
     else records.push({ line, cells: cells.map((cell) => cell.trim()) });
     line = lines + 1;
     return null;
@@ -70,9 +70,10 @@ function parseRecords(text: string, delimiter: string, faults: Faults): readonly
     parse(text, { ...LENIENT, delimiter, on_record: take });
   } catch (error) {
     if (!(error instanceof CsvError)) throw error;
-    faults.add(line, UNCLOSED);
+    faults.skipRow(line, UNCLOSED);
   }
-  return records.filter(({ cells }) => cells.some(Boolean));
+  // People also draw rules with dashes.
+  return records.filter(({ cells }) => cells.some((cell) => /[^-]/.test(cell)));
 }
 
 /** People type quotes into cells that are not quoted, such as JSON and shell commands. */

@@ -33,6 +33,7 @@ export function* readCsvRows(
   const table = splitTable(text, faults);
   const columns = columnsOf(table.header, faults);
   const spelling = spellingOf(table, columns, mark);
+  checkTotals(table, faults);
   const isAligned = alignmentCheck(table, faults);
   for (const { line, cells } of table.records.filter(isAligned)) {
     const given = columns.map(({ name, column, place }) => ({ name, column, given: cells[place] }));
@@ -48,6 +49,16 @@ function columnsOf({ line, cells }: CsvRecord, faults: Faults): readonly Placed[
     if (name !== '') faults.add(line, `column ${quote(name)}: ${describeUnknown(name)}`);
     return [];
   });
+}
+
+/** The sums below a sheet could pass for an item with the id `Total`. */
+function checkTotals({ records }: Table, faults: Faults): void {
+  for (const { line, cells } of records.slice(1).slice(-1))
+    if (/^(?:Total|TOTAL|Sum|SUM|Grand Total):?$/.test(String(cells[0])))
+      faults.add(
+        line,
+        'this looks like a row of totals; remove it, or write its first cell in lower case',
+      );
 }
 
 function spellingOf(
@@ -79,12 +90,15 @@ function alignmentCheck({ header, delimiter }: Table, faults: Faults) {
   return ({ line, cells }: CsvRecord): boolean => {
     const stray = cells.find(isStray);
     if (stray !== undefined)
-      faults.add(
+      faults.skipRow(
         line,
         `${quote(stray)} has no column; name its column, or put quotes around a cell that has ${quote(delimiter)} in it`,
       );
     else if (cells.length < width)
-      faults.add(line, `the row has ${cells.length} of ${width} cells; complete it, or remove it`);
+      faults.skipRow(
+        line,
+        `the row has ${cells.length} of ${width} cells; complete it, or remove it`,
+      );
     return stray === undefined && cells.length >= width;
   };
 }

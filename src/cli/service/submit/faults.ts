@@ -12,6 +12,7 @@ export class Faults {
   readonly file: string;
   readonly #named: { readonly line: number; readonly text: string }[] = [];
   #count = 0;
+  #hasUnreadRows = false;
 
   constructor(file: string) {
     this.file = escapeControls(file);
@@ -33,6 +34,17 @@ export class Faults {
   add(line: number, text: string): void {
     this.#count += 1;
     if (this.#named.length < NAMED_MAX) this.#named.push({ line, text });
+  }
+
+  /** Whether the file has rows whose ids are unknown. */
+  get hasUnreadRows(): boolean {
+    return this.#hasUnreadRows;
+  }
+
+  /** Adds a fault that keeps a whole row from being read. */
+  skipRow(line: number, text: string): void {
+    this.#hasUnreadRows = true;
+    this.add(line, text);
   }
 
   /** Runs a parser. If it throws an InvalidArgumentError, adds the fault and returns undefined. */

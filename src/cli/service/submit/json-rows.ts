@@ -17,13 +17,16 @@ interface Piece {
   readonly text: string;
 }
 
+/** A string cannot span lines, so such a line is never part of a value. */
+const COMMENT_LINES = /^[ \t]*(?:\/\/|#|```).*/gm;
+
 /** A title such as `[Sweep 7]` is no JSON. */
 export function isJson(text: string): boolean {
-  return /^\s*(?:(?:\/\/|#).*\s*)*(?:\{|\[\s*(?:[[\]{"/]|$))/.test(text);
+  return /^\s*(?:\{|\[\s*(?:[[\]{"]|$))/.test(text.replaceAll(COMMENT_LINES, ''));
 }
 
 export function* readJsonRows(text: string, faults: Faults): Generator<Row> {
-  for (const document of splitDocuments(text))
+  for (const document of splitDocuments(text.replaceAll(COMMENT_LINES, '')))
     for (const piece of splitItems(document)) yield* readObject(piece, faults);
 }
 
@@ -83,9 +86,9 @@ function readObject(piece: Piece, faults: Faults): readonly Row[] {
 }
 
 function addJsonFault({ line, text }: Piece, error: string, faults: Faults): void {
-  if (tryParseJson(text) !== undefined) return faults.add(line, error);
+  if (tryParseJson(text) !== undefined) return faults.skipRow(line, error);
   const [, within, cause] = /^line (\d+): (.*)$/s.exec(describeSyntaxError(text)) as string[];
-  faults.add(line + Number(within) - 1, String(cause));
+  faults.skipRow(line + Number(within) - 1, String(cause));
 }
 
 function cellsOf(line: number, object: object, faults: Faults): readonly Cell[] {

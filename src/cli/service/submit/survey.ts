@@ -45,10 +45,12 @@ function checkDependencies(
   const dependents = new Map<string, number>();
   const unmet = (item: FileItem): readonly string[] =>
     [...new Set(dependenciesOf(item))].filter((id) => states.get(id)?.verdict !== 'completed');
+  const isMissing = (id: string): boolean =>
+    !faults.hasUnreadRows && !states.has(id) && !lines.has(id);
   const check = ({ line }: FileItem, id: string): void => {
     const count = (dependents.get(id) ?? 0) + 1;
     dependents.set(id, count);
-    if (![states, lines].some((ids) => ids.has(id)))
+    if (isMissing(id))
       faults.add(
         line,
         `it waits for ${id}, which neither the file nor the service has; add it first`,
