@@ -20,7 +20,7 @@ const ORDER = `
   api/admin api/routes api/compat api/page api/server
   node/engines node/services node
   client api/page/browser api/page/browser/views
-  cli/terminal cli/log cli/backup cli/cluster cli/node cli/service cli/worker cli/lock cli
+  cli/terminal cli/log cli/backup cli/cluster cli/node cli/service/submit cli/service cli/worker cli/lock cli
 `
   .trim()
   .split(/\s+/)
