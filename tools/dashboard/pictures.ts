@@ -1,7 +1,14 @@
 /** Takes pictures of the dashboard in Chromium. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { changeLook, type Look, launchBrowser, show, visit } from '../../test/support/browser.ts';
+import {
+  changeLook,
+  type Look,
+  launchBrowser,
+  settle,
+  show,
+  visit,
+} from '../../test/support/browser.ts';
 import { DEAD_MACHINE } from './cast.ts';
 
 const LOOKS: Readonly<Record<string, Look>> = {
@@ -64,9 +71,12 @@ export async function photographViews(
 export async function photographOverview(url: string, path: string): Promise<void> {
   const browser = await launchBrowser();
   try {
-    const { page } = await visit(browser, url, { width: 1280, colorScheme: 'light' });
+    const { page } = await visit(browser, url);
+    await page.setViewportSize({ width: 1440, height: 1030 });
     await show(page, '');
-    await page.screenshot({ path });
+    await page.locator('canvas').first().waitFor();
+    await settle(page);
+    await page.screenshot({ path, clip: { x: 0, y: 0, width: 1440, height: 982 } });
   } finally {
     await browser.close();
   }

@@ -20,7 +20,7 @@ import {
   Time,
 } from '../components.tsx';
 import { linkTo, type Route, setQuery } from '../route.ts';
-import { formatCount, formatDateTime } from '../format.ts';
+import { formatCount } from '../format.ts';
 import { Story } from '../story.tsx';
 import { Measurements } from './measurements.tsx';
 
@@ -145,7 +145,9 @@ function Facts({ job }: { readonly job: Job }): JSX.Element {
       <Fact name="Datacenters">{job.target_dcs.join(', ') || 'not set'}</Fact>
       <Fact name="Completed">{formatCount(job.total_completed)}</Fact>
       <Fact name="Failed">{formatCount(job.total_failed)}</Fact>
-      <Fact name="Created">{formatDateTime(job.created_at)}</Fact>
+      <Fact name="Created">
+        <Time at={job.created_at} />
+      </Fact>
     </dl>
   );
 }
