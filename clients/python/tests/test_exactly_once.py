@@ -152,8 +152,9 @@ def test_a_cancelled_claim_gives_its_item_back(relay: Relay, client: Client, nam
 
 
 FORKING = """
-    import multiprocessing, os, sys, threading, quorate
+    import multiprocessing, os, sys, threading, warnings, quorate
 
+    warnings.filterwarnings("ignore", ".*multi-threaded")
     client, name = quorate.Client(), sys.argv[1]
 
     def write(client):

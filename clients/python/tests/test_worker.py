@@ -173,7 +173,9 @@ def test_a_result_on_disk_is_handed_in_by_the_next_worker(
 
 
 DRAINING = """
-    import multiprocessing, sys, time, quorate
+    import multiprocessing, sys, time, warnings, quorate
+
+    warnings.filterwarnings("ignore", ".*multi-threaded")
 
     def handle(item, context):
         if item["work_type"] == "quick":

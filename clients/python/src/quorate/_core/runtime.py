@@ -92,6 +92,10 @@ class Runtime:
     def finish(self) -> None:
         """Gives the clean-ups of interrupted calls a moment before the process ends."""
         until = time.monotonic() + EXIT_SECONDS
+        # The I/O thread may not have begun the clean-up that was asked for last.
+        has_caught_up = threading.Event()
+        self.soon(has_caught_up.set)
+        has_caught_up.wait(EXIT_SECONDS)
         while self._clean_ups and time.monotonic() < until:
             time.sleep(0.01)
 
