@@ -4136,6 +4136,7 @@ def list_fleet(
     condition: Optional[Literal["alive", "suspect", "dead", "left", "drained", "benched", "degraded", "overloaded"]] = None,
     alert: Optional[Literal["machines-dead", "machines-benched", "machines-disk"]] = None,
     gpu_model: Optional[str] = None,
+    gpus: Optional[Literal["in_use", "free", "unavailable"]] = None,
     prefix: Optional[str] = None,
     at: Optional[int] = None,
     at_time: Optional[Time] = None,
@@ -4153,6 +4154,7 @@ def list_fleet(
         condition: Only machines in this condition.
         alert: Only the machines that this alert counts.
         gpu_model: Only machines with exactly this GPU model.
+        gpus: Only machines with a GPU that is counted as this.
         prefix: Only machines whose names begin with this. Default: \"".
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
@@ -4162,7 +4164,7 @@ def list_fleet(
         "read",
         "GET",
         "/v1/fleet",
-        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "condition": condition, "alert": alert, "gpu_model": gpu_model, "prefix": prefix, "at": at, "at_time": at_time},
+        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "condition": condition, "alert": alert, "gpu_model": gpu_model, "gpus": gpus, "prefix": prefix, "at": at, "at_time": at_time},
         timeout=timeout,
     )
 
