@@ -1,8 +1,8 @@
 /**
- * Surveys the tables for the overview, in slices of about two milliseconds.
+ * Surveys the tables for the overview, in slices of a few milliseconds.
  *
  * Callers share a survey that is in progress. A survey that took long is also reused afterwards, so that open
- * dashboards cost a node about a twentieth of a core, however many there are.
+ * dashboards cost a node about a tenth of a core, however many there are.
  */
 import { yieldTurn } from '../../base/real-clock.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';

@@ -6,6 +6,7 @@ import type { Endpoint, RequestContext } from '../../../src/api/endpoint/endpoin
 import { readsPast } from '../../../src/api/endpoint/past.ts';
 import { PastReader } from '../../../src/api/past/past-reader.ts';
 import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
+import { runSurvey } from '../../../src/api/state/fleet-survey.ts';
 import { localView, REWIND_LIMITS, ViewHost } from '../../../src/api/server/view-host.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import { NOTHING_DUE } from '../../../src/projections/machine/projection.ts';
@@ -84,8 +85,8 @@ function anyRowFor(path: string): Readonly<Record<string, unknown>> {
   return rows[between(random, 0, rows.length - 1)] ?? {};
 }
 
-function questionFor(endpoint: Endpoint): Question {
-  const row = anyRowFor(endpoint.path);
+function questionFor(endpoint: Endpoint, alert_id: string | undefined): Question {
+  const row: Readonly<Record<string, unknown>> = { alert_id, ...anyRowFor(endpoint.path) };
   const value = (name: string): string => (row[name] ?? row['work_id'] ?? 'none') as string;
   const names = [...endpoint.path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name!);
   const params = Object.fromEntries(names.map((name) => [name, value(name)]));
@@ -111,9 +112,16 @@ async function answerTo({ endpoint, params, query }: Question, when: Fields = {}
   return JSON.stringify([reply.problem.status, reply.problem.detail]);
 }
 
+async function firstItemAlert(): Promise<string | undefined> {
+  const { machine } = running.group;
+  const input = { tables: machine.tables, moment: machine.readingAt(now), claims: [] };
+  return (await runSurvey(input)).itemAlerts[0]?.alert.alert_id;
+}
+
 async function record(when: Fields): Promise<Moment> {
   const answers: [Question, string][] = [];
-  for (const question of ROUTES.map(questionFor))
+  const alert_id = await firstItemAlert();
+  for (const question of ROUTES.map((route) => questionFor(route, alert_id)))
     answers.push([question, await answerTo(question)]);
   return { index: running.group.machine.position.index, when, answers };
 }
