@@ -93,5 +93,9 @@ async function run(directory: string): Promise<void> {
 
 if (options.dataDir === undefined) {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-dashboard-'));
-  await run(directory).finally(() => rm(directory, { recursive: true, force: true }));
+  try {
+    await run(directory);
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
 } else await run(options.dataDir);

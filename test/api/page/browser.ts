@@ -11,7 +11,16 @@ import {
   wrongWith,
 } from '../../support/browser.ts';
 
-export * from '../../support/browser.ts';
+export {
+  changeLook,
+  type Look,
+  LOOKS,
+  photograph,
+  settle,
+  show,
+  visit,
+  wrongWith,
+} from '../../support/browser.ts';
 
 export async function browser(): Promise<Browser> {
   const started = await launchBrowser();
