@@ -95,7 +95,10 @@ async function writeBackup(screen: Screen, path: string, { copy, check }: Backup
     });
     await rename(partial, path);
     await syncDirectory(dirname(path));
-    const others = data.groups === 1 ? '' : `, and ${formatNumber(data.groups - 1)} other groups`;
+    const others =
+      data.groups === 1
+        ? ''
+        : `, and ${formatNumber(data.groups - 1)} other ${data.groups === 2 ? 'group' : 'groups'}`;
     const line = `${path} holds main up to entry ${formatNumber(data.last)}${others}, and was verified`;
     return { exit: EXIT.fine, data: { file: path, ...data }, lines: [line] };
   } catch (error) {
