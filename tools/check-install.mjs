@@ -15,7 +15,7 @@ if (!hasTools && (isGlobal === 'true' || location === 'global')) {
   console.error(`npm cannot build a package while it installs it globally. Pack it first:
 
   npm pack git+URL
-  npm install --global ./quorate-${process.env.npm_package_version}.tgz
+  npm install --global --ignore-scripts ./quorate-${process.env.npm_package_version}.tgz
 
 In a clone, run \`npm ci\` and \`npm pack\` instead of the first command.`);
   process.exitCode = 1;
