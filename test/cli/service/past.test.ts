@@ -42,7 +42,9 @@ test('every command with --at reads only routes that have a past', async () => {
     const ids = (help.split('\n')[0]?.match(/<[^>]+>/g) ?? []).map(() => 'none');
     const { out, err } = await quorate([...words, ...ids, '--at', String(then)], env);
     expect(out, words.join(' ')).toContain(`As of entry ${then} of main, 20`);
-    expect(err, words.join(' ')).toMatch(ids.length === 0 ? /^$/ : /there is no/);
+    // A lock that nobody has used is free, not unknown.
+    const isUnknown = ids.length > 0 && words[0] !== 'locks';
+    expect(err, words.join(' ')).toMatch(isUnknown ? /there is no/ : /^$/);
   }
 });
 

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { SETTING_NAMES } from '../../src/config/settings.ts';
 import { STATUSES } from '../../src/projections/work-queue/work-table.ts';
 import { settingsPage } from '../../tools/settings-page.ts';
-import { PROJECT } from './blocks.ts';
+import { PROJECT } from '../docs/blocks.ts';
 
 function read(page: string): string {
   return readFileSync(join(PROJECT, 'docs', page), 'utf8');
