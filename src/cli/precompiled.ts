@@ -17,7 +17,7 @@ type Wrapper = (module: { exports?: Program }, require: NodeJS.Require, url: str
 
 /** The commands in the script. */
 export const EVERYDAY_COMMANDS: readonly string[] = `
-  work queues locks assignments why nodes jobs groups training webhooks diff
+  work queues lock locks assignments why nodes jobs groups training webhooks diff
   status raft voters upgrade --version -V`
   .trim()
   .split(/\s+/);
