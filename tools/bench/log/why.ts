@@ -101,7 +101,7 @@ async function fillQueue(client: Client): Promise<void> {
 function explainProbe(client: Client): Probe {
   const read = async (): Promise<boolean> =>
     (await client.work.explain(`e${ITEMS - 1}`))?.reasons[0]?.count === MACHINES;
-  return ['explain of the last of 100 000 items', undefined, read];
+  return ['explain, 100 000 items and 1 000 busy machines', undefined, read];
 }
 
 async function measure(directory: string, settings: Settings): Promise<Report> {
@@ -123,9 +123,7 @@ async function measure(directory: string, settings: Settings): Promise<Report> {
     await node.terminate();
   }
   const { number, name, title } = why;
-  const notes = [
-    `${log.index} entries, with the search filters built; explain sees ${MACHINES} busy machines`,
-  ];
+  const notes = [`${log.index} entries, with the search filters built`];
   return { number, name, title, figures, notes, failures: [...failures] };
 }
 
