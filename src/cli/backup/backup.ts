@@ -16,13 +16,13 @@ import { syncDirectory } from '../../log/store/directory.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import { readUint64 } from '../../log/format/integer.ts';
 import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
-import type { AuditSource } from '../../projections/history/audit-source.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { ConnectionFlags } from '../terminal/declare.ts';
 import { escapeControls } from '../terminal/text.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import { formatNumber } from '../terminal/layout.ts';
 import { openNode } from '../log/online.ts';
+import type { Records } from '../log/source.ts';
 import { parseResponse } from '../terminal/node-address.ts';
 import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
@@ -275,7 +275,7 @@ const NO_PARTS: AsyncIterable<Buffer> = {
 
 async function* entriesOf(
   { screen }: Pick<Service, 'screen'>,
-  evidence: AuditSource,
+  evidence: Records,
   after: number,
 ): AsyncGenerator<readonly AuditEntry[]> {
   const { group, last: to } = evidence;

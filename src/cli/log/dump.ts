@@ -6,14 +6,14 @@ import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import type { Format } from '../terminal/report.ts';
 import { formatJson } from '../terminal/text.ts';
-import { withLog, type LogOptions } from './open-log.ts';
+import { withRecords, type LogOptions } from './open-log.ts';
 import { type PrintedEntry, toPrintedEntry } from './entry-line.ts';
 import { formatRow } from './entry-table.ts';
 import { formatDamage } from './findings.ts';
 import { assertTimeOrder, isSearch, type SearchFlags, searchFlagsOf } from './search-options.ts';
 import { SearchProgress } from './search-progress.ts';
 import { narrowByTime, type Selection, selectEntries, timeFrom } from './selection.ts';
-import type { LogSource } from './source.ts';
+import type { LogSource, Records } from './source.ts';
 
 export interface DumpOptions extends LogOptions, Selection, SearchFlags {
   /** If true, prints the stored frames in hexadecimal instead of decoding them. */
@@ -23,7 +23,7 @@ export interface DumpOptions extends LogOptions, Selection, SearchFlags {
 
 export async function logDump(invocation: Invocation, options: DumpOptions): Promise<Exit> {
   assertTimeOrder(options);
-  return withLog(invocation, options, (source) =>
+  return withRecords(invocation, options, (source) =>
     new Dump(invocation.screen, options, source).run(),
   );
 }
@@ -34,12 +34,12 @@ const PAGE_ENTRIES = 1000;
 class Dump {
   readonly #screen: Screen;
   readonly #options: DumpOptions;
-  readonly #source: LogSource;
+  readonly #source: LogSource<Records>;
   readonly #rows: RowJoiner;
   readonly #progress: SearchProgress;
   #damaged = 0;
 
-  constructor(screen: Screen, options: DumpOptions, source: LogSource) {
+  constructor(screen: Screen, options: DumpOptions, source: LogSource<Records>) {
     this.#screen = screen;
     this.#options = options;
     this.#source = source;

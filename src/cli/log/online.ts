@@ -4,10 +4,9 @@
  */
 import type { ReadOptions } from '../../client/client.ts';
 import type { AuditRecord } from '../../log/format/audit-record.ts';
-import { projectionsOf } from '../../projections/registry.ts';
 import type { Service } from '../terminal/connection.ts';
 import { decodeRecords } from './recorded-bytes.ts';
-import type { LivePosition, LogSource } from './source.ts';
+import type { LivePosition, LogSource, Records } from './source.ts';
 
 /** Entries per request. This is the maximum that a node returns. */
 const PART_ENTRIES = 1_000;
@@ -20,13 +19,12 @@ export async function openNode(
   service: Service,
   group: string,
   consistency: ReadOptions['consistency'] = 'local',
-): Promise<LogSource & { readonly live: LivePosition }> {
+): Promise<LogSource<Records> & { readonly live: LivePosition }> {
   const { client, call } = service;
   const stats = await client.log.stats({ group }, { ...call, consistency });
   const { oldest: first, applied: last, digest, snapshots } = stats;
   const evidence = {
     group: { id: group, incarnation: 0 },
-    projections: projectionsOf(group),
     first,
     last,
     read: (from: number) => parts(service, group, { from, last }),

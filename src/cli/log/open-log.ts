@@ -1,18 +1,15 @@
 /**
  * Selects and opens the log that a command reads. The command line takes precedence over the environment, and the
- * default is `./data`.
+ * default is `./data`. Settings, LevelDB and the rules are loaded only if the command needs them.
  */
-import { fromEnvironment } from '../../config/sources.ts';
-import { path } from '../../config/values.ts';
 import type { StoreDefect } from '../../log/offline/archive.ts';
 import type { Finding } from '../../projections/history/audit-source.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { addressesIn, type ConnectionFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { withNode } from '../terminal/connection.ts';
-import { openDirectory } from './offline.ts';
 import { openNode } from './online.ts';
-import type { LogSource } from './source.ts';
+import type { LogSource, Records } from './source.ts';
 
 /** The options every `log` command has. */
 export interface LogOptions {
@@ -40,15 +37,21 @@ function locationsIn(
 }
 
 /** Returns the data directory that a node would use with this environment. */
-function directoryIn(env: NodeJS.ProcessEnv): string | undefined {
+async function directoryIn(env: NodeJS.ProcessEnv): Promise<string | undefined> {
+  if (!Object.keys(env).some((name) => name.includes('DATA_DIR'))) return undefined;
+  const { fromEnvironment } = await import('../../config/sources.ts');
+  const { path } = await import('../../config/values.ts');
   const text = fromEnvironment(env).said.get('DATA_DIR')?.text;
   return path.safeParse(text).data ?? text;
 }
 
 /** Returns the log's location. Command-line options take precedence over the environment. */
-function resolveLocation({ dataDir, url }: LogOptions, env: NodeJS.ProcessEnv): LogLocation {
+async function resolveLocation(
+  { dataDir, url }: LogOptions,
+  env: NodeJS.ProcessEnv,
+): Promise<LogLocation> {
   const said = locationsIn(dataDir, url);
-  const places = said.length > 0 ? said : locationsIn(directoryIn(env), addressesIn(env));
+  const places = said.length > 0 ? said : locationsIn(await directoryIn(env), addressesIn(env));
   const [place = { kind: 'directory', directory: DIRECTORY_DEFAULT }, other] = places;
   if (other === undefined) return place;
   throw new CommandError(
@@ -58,21 +61,37 @@ function resolveLocation({ dataDir, url }: LogOptions, env: NodeJS.ProcessEnv): 
 }
 
 /** Opens the selected log, passes it to `work`, and closes it even if `work` throws. */
-export function withLog<Result>(
+export async function withRecords<Result>(
   invocation: Invocation,
   options: LogOptions,
-  work: (source: LogSource) => Promise<Result>,
+  work: (source: LogSource<Records>) => Promise<Result>,
 ): Promise<Result> {
   const { group, token } = options;
-  const place = resolveLocation(options, invocation.env);
-  if (place.kind === 'directory') return useAndClose(openDirectory(place.directory, group), work);
+  const place = await resolveLocation(options, invocation.env);
+  if (place.kind === 'directory') {
+    const { openDirectory } = await import('./offline.ts');
+    return useAndClose(openDirectory(place.directory, group), work);
+  }
   const asking = { url: place.url, ...(token !== undefined && { token }) };
   return withNode(invocation, asking, (service) => useAndClose(openNode(service, group), work));
 }
 
-async function useAndClose<Result>(
-  opened: Promise<LogSource>,
+/** Like `withRecords`, with the rules of the log's group. */
+export async function withLog<Result>(
+  invocation: Invocation,
+  options: LogOptions,
   work: (source: LogSource) => Promise<Result>,
+): Promise<Result> {
+  const { projectionsOf } = await import('../../projections/registry.ts');
+  return withRecords(invocation, options, (source) => {
+    const projections = projectionsOf(source.evidence.group.id);
+    return work({ ...source, evidence: { ...source.evidence, projections } });
+  });
+}
+
+async function useAndClose<Result>(
+  opened: Promise<LogSource<Records>>,
+  work: (source: LogSource<Records>) => Promise<Result>,
 ): Promise<Result> {
   const source = await opened;
   try {

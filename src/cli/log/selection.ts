@@ -1,13 +1,13 @@
 /** Selects entries by index range, time, type, subject, actor and count. */
-import { TYPE_FILTER } from '../../api/validation/type-filter.ts';
 import { findFirst } from '../../base/binary-search.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import type { AuditRecord } from '../../log/format/audit-record.ts';
 import { timestampOf } from '../../log/format/frame.ts';
-import type { AuditSource, Progress } from '../../projections/history/audit-source.ts';
+import type { Progress } from '../../projections/history/audit-source.ts';
 import { createEntryMatcher } from '../../projections/history/entry-matcher.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { SearchFlags } from './search-options.ts';
+import type { Records } from './source.ts';
 
 export interface Selection extends Pick<SearchFlags, 'subject' | 'actor'> {
   readonly from: number;
@@ -19,12 +19,12 @@ export interface Selection extends Pick<SearchFlags, 'subject' | 'actor'> {
 
 /** Yields the selected entries in order. Damage records within the range are yielded regardless of the filters. */
 export async function* selectEntries(
-  evidence: AuditSource,
+  evidence: Records,
   selection: Selection,
   onProgress?: Progress,
 ): AsyncGenerator<AuditRecord> {
   const { from, to } = selection;
-  const isMeant = createFilter(selection);
+  const isMeant = await createFilter(selection);
   let left = selection.limit;
   for await (const records of evidence.read(Math.max(from, evidence.first))) {
     const meant = records.filter((seen) => seen.index <= to && isMeant(seen)).slice(0, left);
@@ -38,7 +38,7 @@ export async function* selectEntries(
 
 /** Returns the range that is left of `from` and `to` between two times. */
 export async function narrowByTime(
-  evidence: AuditSource,
+  evidence: Records,
   { from, to, since, until }: Selection & SearchFlags,
 ): Promise<Pick<Selection, 'from' | 'to'>> {
   const firstAfter = (time: number): Promise<number> =>
@@ -54,7 +54,7 @@ export async function narrowByTime(
 }
 
 /** Returns the timestamp of the first intact entry from `index` on. */
-export async function timeFrom(evidence: AuditSource, index: number): Promise<number> {
+export async function timeFrom(evidence: Records, index: number): Promise<number> {
   for await (const records of evidence.read(index)) {
     const entry = records.find((seen) => seen.kind === 'entry');
     if (entry !== undefined) return timestampOf(entry.frame);
@@ -62,20 +62,22 @@ export async function timeFrom(evidence: AuditSource, index: number): Promise<nu
   return Infinity;
 }
 
-function createFilter({
+async function createFilter({
   type,
   subject: subjects,
   actor,
-}: Selection): (seen: AuditRecord) => boolean {
-  const hasType = createTypeFilter(type);
+}: Selection): Promise<(seen: AuditRecord) => boolean> {
+  const hasType = await createTypeFilter(type);
   const matches = createEntryMatcher({ subjects, actor });
   return (seen) => seen.kind === 'damage' || (matches(seen) && hasType(seen.frame));
 }
 
 const ANYTHING = '*';
 
-function createTypeFilter(list: string): (frame: Buffer) => boolean {
+async function createTypeFilter(list: string): Promise<(frame: Buffer) => boolean> {
   if (list === ANYTHING) return () => true;
+  // The filter loads all rules, to check that each pattern matches a command.
+  const { TYPE_FILTER } = await import('../../api/validation/type-filter.ts');
   const filter = TYPE_FILTER.safeParse(list);
   if (!filter.success)
     throw new CommandError(EXIT.usage, `--type: ${filter.error.issues[0]?.message}`);

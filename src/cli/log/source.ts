@@ -6,11 +6,14 @@ import type { AuditSource } from '../../projections/history/audit-source.ts';
 import type { Service } from '../terminal/connection.ts';
 import type { StoreDefect } from '../../log/offline/archive.ts';
 
+/** The records of a log, without the rules that fold them. */
+export type Records = Omit<AuditSource, 'projections'>;
+
 /** A log, open for reading. */
-export interface LogSource {
+export interface LogSource<Evidence extends Records = AuditSource> {
   /** The directory or the node's address, for display. */
   readonly name: string;
-  readonly evidence: AuditSource;
+  readonly evidence: Evidence;
   /** Store errors that belong to no entry. Always empty for a running node, which does not expose them. */
   readonly storeFaults: readonly StoreDefect[];
   /** The index and digest that a running node reports. Undefined for a directory. */

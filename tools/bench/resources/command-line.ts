@@ -22,7 +22,16 @@ const RATIO_MAX = 3;
 const RUNS = 5;
 const TICK_MS = 10;
 
-const STARTS = ['work list', 'work add', 'locks list', 'nodes list', 'status', 'log checkpoint'];
+const STARTS = [
+  'work list',
+  'work add',
+  'locks list',
+  'nodes list',
+  'status',
+  'lock l -- true',
+  'log checkpoint',
+  'log dump',
+];
 const WHOLE = ['work add', 'work show w1', 'work list', 'status', 'log stat'];
 
 interface Case {
