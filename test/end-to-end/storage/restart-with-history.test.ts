@@ -32,6 +32,8 @@ const PAYLOAD = { http: 8, pipelined: 8, bytes: 4 * 1024 };
 interface Past {
   readonly directory: string;
   readonly ledger: Ledger;
+  /** The index of a snapshot that is more than two outcome pages old. */
+  readonly snapshot: number;
   /** When the node was last asked. */
   readonly standing: DigestAt;
 }
@@ -47,7 +49,7 @@ async function past(settings: Readonly<Record<string, string>> = SETTINGS): Prom
   await load.stop();
   const standing = await digestOf(node.url);
   await node.kill();
-  return { directory, ledger, standing };
+  return { directory, ledger, snapshot, standing };
 }
 
 async function snapshotOf(url: string): Promise<number | undefined> {
@@ -80,7 +82,9 @@ async function expectOnlyItsOwnAbove(url: string, index: number): Promise<void> 
 }
 
 test('I3: a node that starts from a snapshot and the log above it stands where it stood', async () => {
-  await expectToStandWhereItStood(await past());
+  const old = await past();
+  await removeLaterSnapshots(old);
+  await expectToStandWhereItStood(old);
 });
 
 test('I3: a node whose snapshots are gone replays its log, and stands where it stood', async () => {
@@ -91,6 +95,8 @@ test('I3: a node whose snapshots are gone replays its log, and stands where it s
 
 test('I3: outcome pages that a crash took are derived again, and say the same', async () => {
   const old = await past();
+  // A snapshot makes the pages below it durable, so a crash can take only those above the newest one.
+  await removeLaterSnapshots(old);
   await removePages(old.directory, old.standing.index);
   await expectToStandWhereItStood(old);
 });
@@ -150,6 +156,12 @@ async function snapshotFiles(directory: string): Promise<readonly string[]> {
 async function newestSnapshot(directory: string): Promise<number> {
   const files = await snapshotFiles(directory);
   return Math.max(0, ...files.map((file) => Number.parseInt(basename(file), 10)));
+}
+
+/** Removes the snapshots that the interval caused after the one that `past` waited for. */
+async function removeLaterSnapshots({ directory, snapshot }: Past): Promise<void> {
+  for (const file of await snapshotFiles(directory))
+    if (Number.parseInt(basename(file), 10) > snapshot) await rm(file);
 }
 
 /** The newest page and the one before, as if they had been in the page cache only. */
