@@ -23,6 +23,15 @@ export const FIRST = [
   'test/end-to-end/durability/kill-nine.test.ts',
   'test/end-to-end/node/short-path.test.ts',
   'test/openapi/document.deep.test.ts',
+  'test/tools/drill/drill.deep.test.ts',
+  'test/tools/campaign/campaign.deep.test.ts',
+  'test/api/past/same-as-then.deep.test.ts',
+  'test/tools/demo/demo.deep.test.ts',
+  'test/projections/main-projections.test.ts',
+  'test/tools/dashboard/dashboard.deep.test.ts',
+  'test/end-to-end/storage/directories.test.ts',
+  'test/end-to-end/cluster/cluster.test.ts',
+  'test/end-to-end/cluster/divergence.test.ts',
 ];
 
 /** Returns a text by which test files sort in the order in which they start. */
