@@ -41,6 +41,7 @@ const TOPICS: readonly Topic[] = [
     names: /^(RAFT_(TICK|HEARTBEAT|ELECTION|ENABLED)|CONSENSUS_|P2P_LEADER_|FALLBACK_)/,
     more: '[Timing](cluster.md#timing) and [Modes](modes.md)',
   },
+  { title: 'etcd', names: /^ETCD_/, more: '[etcd as the engine](etcd.md)' },
   {
     title: 'Machines',
     names: /^(P2P_HEARTBEAT_|PEER_TIMEOUT|LOAD_|MEMBERSHIP_)/,

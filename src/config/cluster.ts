@@ -1,8 +1,8 @@
 /**
  * Builds the cluster configuration of a node from its settings, and rejects inconsistent combinations.
  *
- * A node runs in cluster mode if PEERS, JOIN or RAFT_PORT is set. Otherwise it runs standalone. If any cluster address
- * is not a loopback address, nodes must authenticate with the cluster secret or a certificate.
+ * A node runs in cluster mode if PEERS, JOIN or RAFT_PORT is set, or the mode is etcd. Otherwise it runs standalone.
+ * If any cluster address is not a loopback address, nodes must authenticate with the cluster secret or a certificate.
  */
 import type { Milliseconds } from '../base/time.ts';
 import {
@@ -62,8 +62,8 @@ export function clusterOf(values: SettingValues): ClusterConfig | undefined {
   return isOfCluster(values) ? Object.freeze(membership(values)) : undefined;
 }
 
-function isOfCluster({ PEERS, JOIN, RAFT_PORT: port }: SettingValues): boolean {
-  return [PEERS, JOIN, port].some((said) => said !== undefined);
+function isOfCluster({ PEERS, JOIN, RAFT_PORT: port, CONSENSUS_MODE }: SettingValues): boolean {
+  return CONSENSUS_MODE === 'etcd' || [PEERS, JOIN, port].some((said) => said !== undefined);
 }
 
 function membership(values: SettingValues): ClusterConfig {

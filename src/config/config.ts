@@ -15,6 +15,7 @@ import {
 import { type ConfigFile, fromFile } from './config-file.ts';
 import { type ClusterConfig, checkClusterSettings, clusterOf } from './cluster.ts';
 import { type ConsensusConfig, consensusOf } from './consensus.ts';
+import { checkEtcdSettings, type EtcdConfig, etcdOf } from './etcd.ts';
 import { type HttpConfig, checkHttpSettings, httpOf } from './http.ts';
 import { type MembershipConfig, membershipOf } from './membership.ts';
 import {
@@ -68,6 +69,8 @@ export interface Config {
   /** The cluster configuration, or undefined for a standalone node. */
   readonly cluster: ClusterConfig | undefined;
   readonly consensus: ConsensusConfig;
+  /** Defined only in the mode etcd, in which `cluster` is defined too. */
+  readonly etcd: EtcdConfig | undefined;
   readonly membership: MembershipConfig;
   readonly training: Thresholds;
   readonly webhooks: WebhookConfig;
@@ -196,6 +199,7 @@ const CHECKS: readonly ((values: SettingValues) => readonly SettingError[])[] = 
   },
   checkHttpSettings,
   checkClusterSettings,
+  checkEtcdSettings,
 ];
 
 function workQueueOf(values: SettingValues): WorkQueueLimits | undefined {
@@ -242,6 +246,7 @@ function buildConfig(values: SettingValues, origins: readonly SettingOrigin[]): 
     stopTimeoutMs: values.STOP_TIMEOUT,
     cluster: clusterOf(values),
     consensus: consensusOf(values),
+    etcd: etcdOf(values),
     training: trainingOf(values),
     webhooks: webhooksOf(values),
     checkpointKey: values.CHECKPOINT_KEY,

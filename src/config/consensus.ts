@@ -3,24 +3,27 @@ import { setting } from './setting.ts';
 import { duration, flag, reader } from './values.ts';
 import type { Milliseconds } from '../base/time.ts';
 
+/** The modes in which Raft orders the entries. */
 export const CONSENSUS_MODES = ['raft', 'bully', 'hybrid'] as const;
 export type ConsensusMode = (typeof CONSENSUS_MODES)[number];
 
-const mode = reader(`one of ${CONSENSUS_MODES.join(', ')}`, (text) =>
-  CONSENSUS_MODES.find((each) => each === text.toLowerCase()),
+const ALL_MODES = [...CONSENSUS_MODES, 'etcd'] as const;
+
+const mode = reader(`one of ${ALL_MODES.join(', ')}`, (text) =>
+  ALL_MODES.find((each) => each === text.toLowerCase()),
 );
 
 export const CONSENSUS_SETTINGS = {
   CONSENSUS_MODE: setting({
     comment:
-      'Who leads: raft (the winner of an election), bully (the highest node id) or hybrid (raft, then bully); default: raft',
+      'Who leads: raft (the winner of an election), bully (the highest node id), hybrid (raft, then bully) or etcd (the holder of a lease in etcd, which also orders the entries); default: raft',
     example: 'bully',
     fallback: undefined,
     schema: mode.optional(),
     source: ['CONSENSUS_MODE'],
   }),
   RAFT_ENABLED: setting({
-    comment: 'If off, the mode is bully whatever CONSENSUS_MODE says; the log is still replicated',
+    comment: 'If off, the mode is bully unless CONSENSUS_MODE is etcd; the log is still replicated',
     example: 'off',
     fallback: 'on',
     schema: flag,
@@ -43,6 +46,7 @@ export const CONSENSUS_SETTINGS = {
   }),
 };
 
+/** How Raft chooses its leader. The mode etcd has `Config.etcd` instead, and leaves these at their defaults. */
 export interface ConsensusConfig {
   /** The mode in force. */
   readonly mode: ConsensusMode;
@@ -53,14 +57,19 @@ export interface ConsensusConfig {
 }
 
 interface ConsensusValues {
-  readonly CONSENSUS_MODE: ConsensusMode | undefined;
+  readonly CONSENSUS_MODE: (typeof ALL_MODES)[number] | undefined;
   readonly RAFT_ENABLED: boolean;
   readonly P2P_LEADER_LEASE: Milliseconds;
   readonly FALLBACK_AFTER: Milliseconds;
 }
 
+function chosenMode({ CONSENSUS_MODE, RAFT_ENABLED }: ConsensusValues): ConsensusMode | undefined {
+  if (CONSENSUS_MODE === 'etcd') return undefined;
+  return RAFT_ENABLED ? CONSENSUS_MODE : 'bully';
+}
+
 export function consensusOf(values: ConsensusValues): ConsensusConfig {
-  const chosen = values.RAFT_ENABLED ? values.CONSENSUS_MODE : 'bully';
+  const chosen = chosenMode(values);
   return Object.freeze({
     mode: chosen ?? 'raft',
     isChosen: chosen !== undefined,

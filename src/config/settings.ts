@@ -7,6 +7,7 @@
 import { hostname } from 'node:os';
 import { HTTP_SETTINGS } from './http-settings.ts';
 import { CONSENSUS_SETTINGS } from './consensus.ts';
+import { ETCD_SETTINGS } from './etcd.ts';
 import { MEMBERSHIP_SETTINGS } from './membership.ts';
 import { type Setting as Row, setting } from './setting.ts';
 import {
@@ -93,7 +94,7 @@ export const SETTINGS = {
     schema: addresses.optional(),
   }),
   RAFT_PORT: setting({
-    comment: 'Port for other nodes; default: 4321 with PEERS or JOIN, otherwise closed',
+    comment: 'Port for other nodes; default: 4321 with PEERS, JOIN or etcd, otherwise closed',
     example: '4321',
     fallback: undefined,
     schema: count(0, 65_535).optional(),
@@ -175,6 +176,7 @@ export const SETTINGS = {
     schema: shortDuration(30),
   }),
   ...CONSENSUS_SETTINGS,
+  ...ETCD_SETTINGS,
   ...MEMBERSHIP_SETTINGS,
   ...TRAINING_SETTINGS,
   ...WEBHOOK_SETTINGS,

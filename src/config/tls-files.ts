@@ -6,6 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import type { TlsFiles } from './cluster.ts';
+import type { EtcdTlsFiles } from './etcd.ts';
 import { textOf } from './text-file.ts';
 
 /** The PEM contents of the cluster TLS files, as passed to the transport. */
@@ -69,6 +70,48 @@ export async function readHttpTls({ key, cert }: HttpTlsFiles): Promise<HttpTls>
   checkKey(own, { setting: 'HTTP_TLS_KEY', file: key, text: texts.key });
   parseOrThrow('HTTP_TLS_CERT', cert, () => createSecureContext(texts));
   return { ...texts, names: namesIn(own) };
+}
+
+/** The PEM contents for connections to etcd. Without `ca`, the authorities of Node.js are trusted. */
+export type EtcdTls = Partial<TlsTexts>;
+
+/**
+ * Reads and validates the TLS files for etcd.
+ *
+ * @throws SettingFileError with the name of the invalid setting.
+ */
+export async function readEtcdTls(files: EtcdTlsFiles): Promise<EtcdTls> {
+  return { ...(await readEtcdAuthority(files)), ...(await readEtcdIdentity(files)) };
+}
+
+async function readEtcdAuthority({ ca }: EtcdTlsFiles): Promise<EtcdTls> {
+  if (ca === undefined) return {};
+  const text = await textIn('ETCD_TLS_CA', ca);
+  certificateIn('ETCD_TLS_CA', ca, text);
+  return { ca: text };
+}
+
+async function readEtcdIdentity({ key, cert }: EtcdTlsFiles): Promise<EtcdTls> {
+  if (key === undefined || cert === undefined) return {};
+  const texts = {
+    key: await textIn('ETCD_TLS_KEY', key),
+    cert: await textIn('ETCD_TLS_CERT', cert),
+  };
+  const own = certificateIn('ETCD_TLS_CERT', cert, texts.cert);
+  checkKey(own, { setting: 'ETCD_TLS_KEY', file: key, text: texts.key });
+  parseOrThrow('ETCD_TLS_CERT', cert, () => createSecureContext(texts));
+  return texts;
+}
+
+/**
+ * Reads the password for etcd. Line ends at the end of the file are not part of it, but spaces are.
+ *
+ * @throws SettingFileError if the file is unreadable or empty.
+ */
+export async function readEtcdPassword(file: string): Promise<string> {
+  const password = (await textIn('ETCD_PASSWORD_FILE', file)).replace(/[\r\n]+$/, '');
+  if (password !== '') return password;
+  throw unusableFileError('ETCD_PASSWORD_FILE', file, 'it is empty; write the password into it');
 }
 
 /** Extracts the DNS names from a subjectAltName such as `DNS:quorate.example, IP Address:10.0.0.1`. */
