@@ -1,8 +1,8 @@
 /**
- * The benchmarks, by name or all of them:
+ * The benchmarks, by name, or those that the docs publish:
  *
  *     npm run bench -- stream --rounds 5
- *     npm run bench -- --markdown all.md   all, and their tables for a page; docs/benchmarks.md says what they mean
+ *     npm run bench -- --markdown all.md   the published run; docs/benchmarks.md says what it means
  *
  * Ours and the peer run in alternating rounds on the same disk; load comes from processes of its own; a
  * node that served durable commands is killed and everything it acknowledged looked up.
@@ -29,6 +29,7 @@ import { memory } from './resources/memory.ts';
 import { Busy } from './harness/quiet.ts';
 import { past } from './log/past.ts';
 import { why } from './log/why.ts';
+import { PUBLISHED, type Sizes } from './published.ts';
 import { replay } from './log/replay.ts';
 import { restart } from './log/restart.ts';
 import { rollingRestart } from './consensus/rolling-restart.ts';
@@ -98,7 +99,7 @@ const program = new Command('bench')
   .description('Measures one node, and three, against the goals and against peers on this machine.')
   .argument(
     '[names...]',
-    `which: ${BENCHMARKS.map(({ name, number }) => `${name} (${number})`).join(', ')}`,
+    `which: ${BENCHMARKS.map(({ name, number }) => `${name} (${number})`).join(', ')}. Default: the run that the docs publish`,
   )
   .option('--rounds <n>', 'rounds of each', positive, 5)
   .option('--seconds <s>', 'how long a round measures', positive, 4)
@@ -136,13 +137,20 @@ const program = new Command('bench')
   .showHelpAfterError('(--help shows what there is)');
 
 function chosen(names: readonly string[]): readonly Benchmark[] {
-  if (names.length === 0) return BENCHMARKS;
+  if (names.length === 0) return chosen(Object.keys(PUBLISHED));
   return names.flatMap((name) => {
     const found = BENCHMARKS.filter(
       (one) => one.name === name || one.number === name.toUpperCase(),
     );
     return found.length > 0 ? found : program.error(`there is no benchmark ${name}`);
   });
+}
+
+/** Returns the sizes of the published run, except those that the command line sets. */
+function publishedSizes({ name }: Benchmark): Sizes {
+  if (program.args.length > 0) return {};
+  const sizes = Object.entries(PUBLISHED[name] ?? {});
+  return Object.fromEntries(sizes.filter(([key]) => program.getOptionValueSource(key) !== 'cli'));
 }
 
 function settingsOf(options: Options, { minutes = 30 }: Benchmark): Settings {
@@ -198,7 +206,8 @@ async function main(): Promise<void> {
   const reports: Report[] = [];
   for (const benchmark of chosen(program.args)) {
     console.error(`${benchmark.number} ${benchmark.title}`);
-    const report = await reportOf(benchmark, settingsOf(options, benchmark));
+    const settings = { ...settingsOf(options, benchmark), ...publishedSizes(benchmark) };
+    const report = await reportOf(benchmark, settings);
     console.log(plainReport(report));
     reports.push(report);
     await written(reports, facts, options);

@@ -1,0 +1,29 @@
+/**
+ * The run from which the docs take their figures. `npm run bench` without a name repeats it. The sizes keep the whole
+ * run short enough to be repeated for every release.
+ */
+import type { Settings } from './harness/benchmark.ts';
+
+export type Sizes = Partial<
+  Pick<Settings, 'rounds' | 'seconds' | 'jobs' | 'times' | 'millions' | 'command'>
+>;
+
+export const PUBLISHED: Readonly<Record<string, Sizes>> = {
+  'command-line': { rounds: 3 },
+  gossip: { rounds: 3 },
+  workers: { rounds: 3, jobs: 120_000 },
+  'workers-3': { rounds: 2, jobs: 80_000 },
+  adding: { rounds: 3 },
+  past: { rounds: 3 },
+  why: { rounds: 3 },
+  failover: { rounds: 3, times: 9 },
+  frozen: { rounds: 1, times: 6 },
+  transfer: { rounds: 1, times: 9 },
+  'pipelined-256': { rounds: 2 },
+  'one-in-flight': { rounds: 2 },
+  reads: { rounds: 2 },
+  'rolling-restart': { rounds: 1 },
+  voters: { rounds: 1, times: 3, seconds: 3 },
+  memory: { millions: 0.3 },
+  restart: { rounds: 1 },
+};
