@@ -14,9 +14,10 @@ const CONNECT_MS: Milliseconds = 10_000;
 const CONNECT_TIMEOUT = 'UND_ERR_CONNECT_TIMEOUT';
 /** An idle connection is closed before a node or a load balancer would close it. */
 const IDLE_MS: Milliseconds = 4_000;
+/** Keeps a connection open from one heartbeat to the next. A node closes it after 72 s, many load balancers after 60 s. */
+const HEARTBEAT_IDLE_MS: Milliseconds = 50_000;
 
 const PROXIES = readProxyChoice(process);
-const AGENTS = new Map<string, Agent>();
 
 /** The options that the client passes to `fetch`. */
 interface Sending {
@@ -26,21 +27,38 @@ interface Sending {
   readonly signal?: AbortSignal;
 }
 
-/** Sends a request, and reads the whole response. A request that needs a proxy is left to the client's own `fetch`. */
-export const fetchDirectly: typeof fetch = async (input, init) => {
-  const url = new URL(input);
-  if (PROXIES?.(url) !== undefined) return realEnvironment.fetch(input, init);
-  const sending = { ...init } as Sending;
-  return send(url, sending).catch((error: unknown) => {
-    sending.signal?.throwIfAborted();
-    throw error;
-  });
-};
+/** The open connections, by protocol, and how long each may stay idle. */
+interface Pool {
+  readonly agents: Map<string, Agent>;
+  readonly idleMs: Milliseconds;
+}
 
-async function send(url: URL, { body = '', headers, ...options }: Sending): Promise<Response> {
+export const fetchDirectly = createFetch(IDLE_MS);
+/** For agents and workers, which send a request every few seconds for as long as they run. */
+export const fetchForHeartbeats = createFetch(HEARTBEAT_IDLE_MS);
+
+/** The result reads whole responses. It leaves a request that needs a proxy to the client's own `fetch`. */
+function createFetch(idleMs: Milliseconds): typeof fetch {
+  const pool: Pool = { agents: new Map(), idleMs };
+  return async (input, init) => {
+    const url = new URL(input);
+    if (PROXIES?.(url) !== undefined) return realEnvironment.fetch(input, init);
+    const sending = { ...init } as Sending;
+    return send(url, sending, pool).catch((error: unknown) => {
+      sending.signal?.throwIfAborted();
+      throw error;
+    });
+  };
+}
+
+async function send(
+  url: URL,
+  { body = '', headers, ...options }: Sending,
+  pool: Pool,
+): Promise<Response> {
   // Node sends the body of a DELETE without a length unless it is given.
   const length = body === '' ? {} : { 'content-length': Buffer.byteLength(body) };
-  const { request, agent } = protocolOf(url);
+  const { request, agent } = protocolOf(url, pool);
   const sent = request(url, { ...options, agent, headers: { ...headers, ...length } });
   // An error after the response has begun also fails the reading of its body.
   sent.on('error', () => undefined).once('socket', (socket) => limitConnecting(sent, socket));
@@ -52,11 +70,11 @@ async function send(url: URL, { body = '', headers, ...options }: Sending): Prom
 }
 
 /** The global agents are not used, because newer Node versions let them choose a proxy by other rules. */
-function protocolOf(url: URL) {
+function protocolOf(url: URL, { agents, idleMs }: Pool) {
   const name = isSecure(url) ? 'node:https' : 'node:http';
   const protocol = process.getBuiltinModule(name) as typeof import('node:http');
-  const agent = AGENTS.get(name) ?? new protocol.Agent({ keepAlive: true, timeout: IDLE_MS });
-  AGENTS.set(name, agent);
+  const agent = agents.get(name) ?? new protocol.Agent({ keepAlive: true, timeout: idleMs });
+  agents.set(name, agent);
   return { request: protocol.request, agent };
 }
 
