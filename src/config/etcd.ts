@@ -8,7 +8,7 @@ import { bytes, duration, list, parseHost, path, reader } from './values.ts';
 const CLIENT_PORT = 2379;
 const ENDPOINTS_MAX = 32;
 
-interface Endpoint {
+export interface Endpoint {
   /** `host:port`, with an IPv6 address in brackets. */
   readonly address: string;
   /** `http`, `https`, or '' if the endpoint was written without a scheme. */
