@@ -20,6 +20,7 @@ import { readDamageMark } from '../../log/recovery/quarantine.ts';
 import { type LogErrorCode, toLogError, LogError } from '../../log/format/log-error.ts';
 import type { Node, NodeEnd } from '../../node/node.ts';
 import { startWithRepair } from '../../node/self-repair.ts';
+import { EtcdError } from '../../protocols/etcd/etcd-store.ts';
 import { type ConfigOptions, readConfig, formatConfigErrors } from './config.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import { boundHeapGrowth } from './v8-tuning.ts';
@@ -91,8 +92,13 @@ async function startOrThrow(config: Config, logger: Logger): Promise<Node> {
   try {
     return await startWithRepair(config, logger);
   } catch (error) {
-    throw startError(error, config);
+    throw error instanceof EtcdError ? etcdError(error) : startError(error, config);
   }
+}
+
+/** A service manager restarts the node after any exit code but that of a wrong configuration. */
+function etcdError({ kind, message }: EtcdError): CommandError {
+  return new CommandError(kind === 'denied' ? EXIT.configuration : EXIT.unreachable, message);
 }
 
 const EXIT_BY_LOG_ERROR: Readonly<Record<LogErrorCode, Exit>> = {
