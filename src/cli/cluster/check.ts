@@ -27,7 +27,7 @@ const STATUS = z.object({
 });
 type Status = z.output<typeof STATUS>;
 
-interface CheckResult {
+export interface CheckResult {
   readonly check: string;
   readonly ok: boolean;
   readonly detail: string;
@@ -92,14 +92,14 @@ export function checkFleet(invocation: Invocation, options: CheckOptions): Promi
     for await (const node of client.nodes.each({}, { ...call, limit: 1000, consistency: 'local' }))
       nodes.push(node);
     const alive = nodes.filter(({ state }) => state === 'alive');
-    return reportOf(
+    return reportOfChecks(
       screen,
       CHECKS.map((check) => check({ status, nodes, alive }, options)),
     );
   });
 }
 
-function reportOf(screen: Screen, rows: readonly CheckResult[]): Report {
+export function reportOfChecks(screen: Screen, rows: readonly CheckResult[]): Report {
   const lines = rows.map(({ check, ok, detail }) => [
     ok ? screen.paint('green', '✓') : screen.paint('red', '✗'),
     check,

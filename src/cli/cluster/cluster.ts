@@ -6,6 +6,7 @@ import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns } from '../terminal/layout.ts';
 import { type Report, printReport } from '../terminal/report.ts';
 import { LocalCluster, type NodePlan } from './local-cluster.ts';
+import { LocalEtcd } from './local-etcd.ts';
 import type { LocalNode, NodeExit } from './local-node.ts';
 import { ensureLocalSecret } from './local-secret.ts';
 import { allocatePorts } from './ports.ts';
@@ -17,18 +18,43 @@ export interface ClusterOptions {
   /** The HTTP port of the first node. The other nodes use the following ports. 0 selects free ports. */
   readonly port: number;
   readonly raftPort: number;
+  readonly etcd?: boolean;
 }
 
 export async function runCluster(
-  { screen, env }: Invocation,
+  invocation: Invocation,
   options: ClusterOptions & OutputFlags,
 ): Promise<Exit> {
-  const local = LocalCluster.launch(screen, await planNodes(options, env));
+  const plans = await planNodes(options, invocation.env);
+  if (options.etcd !== true) return runNodes(invocation, plans, options);
+  const taken = plans.flatMap(({ port, raftPort }) => [port, raftPort]);
+  const etcd = await LocalEtcd.launch(invocation, resolve(options.dir), taken);
+  try {
+    const onEtcd = plans.map((plan) => withEtcd(plan, etcd.endpoint));
+    return await runNodes(invocation, onEtcd, options, etcd);
+  } finally {
+    await etcd.stop();
+  }
+}
+
+/** Drops the settings for another etcd, such as its certificates. */
+function withEtcd(plan: NodePlan, etcd: string): NodePlan {
+  const kept = Object.entries(plan.env).filter(([name]) => !name.startsWith('QUORATE_ETCD_'));
+  return { ...plan, etcd, env: Object.fromEntries(kept) };
+}
+
+async function runNodes(
+  { screen, env }: Invocation,
+  plans: readonly NodePlan[],
+  options: OutputFlags,
+  etcd?: LocalEtcd,
+): Promise<Exit> {
+  const local = LocalCluster.launch(screen, plans);
   const leaveReader = screen.ignoreClosedStdout();
   const release = stopOnSignals(local);
   try {
     if (await local.ready())
-      printReport(screen, await overview({ screen, env }, local.nodes), options.output);
+      printReport(screen, await overview({ screen, env }, local.nodes, etcd), options.output);
     await local.ended;
     return exitOf(await local.stop());
   } finally {
@@ -96,9 +122,17 @@ interface Row {
   readonly pid: number | undefined;
 }
 
-async function overview(invocation: Invocation, nodes: readonly LocalNode[]): Promise<Report> {
+async function overview(
+  invocation: Invocation,
+  nodes: readonly LocalNode[],
+  etcd: LocalEtcd | undefined,
+): Promise<Report> {
   const rows = await Promise.all(nodes.map(rowOf));
-  return { exit: EXIT.fine, data: { nodes: rows }, rows, lines: linesOf(invocation, rows) };
+  const report = { exit: EXIT.fine, data: { nodes: rows }, rows, lines: linesOf(invocation, rows) };
+  if (etcd === undefined) return report;
+  const { endpoint, pid } = etcd;
+  const lines = ['', `etcd runs at ${endpoint}, with the PID ${pid}.`, ...report.lines];
+  return { ...report, data: { nodes: rows, etcd: { endpoint, pid } }, lines };
 }
 
 async function rowOf(node: LocalNode): Promise<Row> {

@@ -50,10 +50,15 @@ function addCluster(program: Command, invocation: Invocation, ends: ExitCallback
     )
     .option('--port <port>', 'HTTP port of the first node; 0 lets the system choose', port, 8770)
     .option('--raft-port <port>', 'the same for connections between nodes', port, 4321)
+    .option('--etcd', 'also run an etcd, and use it instead of Raft; needs the program etcd')
     .addOption(outputOption())
     .addHelpText(
       'after',
-      formatExamples('quorate cluster', 'quorate cluster --nodes 5 --dir /tmp/five --port 9000'),
+      formatExamples(
+        'quorate cluster',
+        'quorate cluster --nodes 5 --dir /tmp/five --port 9000',
+        'quorate cluster --etcd --dir /tmp/on-etcd',
+      ),
     )
     .action((options: ClusterFlags) =>
       ends(loadAndRunCluster(invocation, { ...options, nodes: Number(options.nodes) })),

@@ -31,6 +31,8 @@ export interface LocalNodeOptions {
   readonly raftPort: number;
   /** The peer list in the format of `PEERS`. The node ignores its own entry. */
   readonly peers: string;
+  /** The address of the local etcd, if it orders the entries. */
+  readonly etcd?: string | undefined;
   readonly env: NodeJS.ProcessEnv;
   /** The file with the generated cluster secret, which is in `env` but not in the user's settings. */
   readonly secretFile?: string | undefined;
@@ -141,13 +143,21 @@ function secretArgs({ secretFile }: LocalNodeOptions): readonly string[] {
     : [`QUORATE_CLUSTER_SECRET="$(cat ${shellQuote(secretFile)})"`];
 }
 
-function startArgs({ id, directory, port, raftPort, peers }: LocalNodeOptions): readonly string[] {
+function startArgs({
+  id,
+  directory,
+  port,
+  raftPort,
+  peers,
+  etcd,
+}: LocalNodeOptions): readonly string[] {
   const flags = {
     'node-id': id,
     'data-dir': directory,
     'p2p-port': port,
     'raft-port': raftPort,
     peers,
+    ...(etcd === undefined ? {} : { 'consensus-mode': 'etcd', 'etcd-endpoints': etcd }),
   };
   return [
     'start',

@@ -64,6 +64,26 @@ export function addConfig(program: Command, invocation: Invocation, ends: ExitCa
     );
 }
 
+export function addEtcd(program: Command, invocation: Invocation, ends: ExitCallback): void {
+  const etcd = program.command('etcd').description('check the etcd of the mode etcd');
+  withSomeSettings(etcd.command('check'), (name) => name.startsWith('ETCD_'))
+    .description('try members, rights, request size, alarms and space with the settings of a node')
+    .addOption(outputOption())
+    .addHelpText(
+      'after',
+      formatExamples(
+        'quorate etcd check --config /etc/quorate/quorate.json',
+        'quorate etcd check --etcd-endpoints https://etcd-1:2379 --etcd-tls-ca ca.crt',
+      ),
+    )
+    .action(async (options: SettingOptions & OutputFlags) => {
+      const { checkEtcd } = await import('./etcd-check.ts');
+      return ends(
+        awaitAndPrint(invocation, options, checkEtcd(invocation, configOptions(options))),
+      );
+    });
+}
+
 /** Returns the settings of a command line such as `quorate start --port 8771`, or undefined for any other command. */
 export function settingsAmong(words: readonly string[]): ConfigOptions | undefined {
   const at = words.indexOf('start');
@@ -77,16 +97,22 @@ export function settingsAmong(words: readonly string[]): ConfigOptions | undefin
 /** Flag values by commander's option name, such as `p2pPort`. A switch without a value is `true`. */
 type SettingOptions = Readonly<Record<string, string | true>> & { readonly config?: string };
 
-function withSettings(command: Command): Command {
+/** Adds `--config`, and a flag for each setting that `isWanted` accepts. */
+function withSomeSettings(command: Command, isWanted: (name: SettingName) => boolean): Command {
   command.option(
     '--config <file>',
     'file of settings: a JSON object such as { "p2p_port": 8770 }, or lines such as P2P_PORT=8770',
   );
-  for (const { flag, value, takesList, description } of SETTING_FLAGS) {
+  const wanted = SETTING_FLAGS.filter(({ name }) => isWanted(name));
+  for (const { flag, value, takesList, description } of wanted) {
     const option = new Option(`${flag} ${value}`, description);
     command.addOption(takesList ? option.argParser(joinValues) : option);
   }
-  return command.addOption(
+  return command;
+}
+
+function withSettings(command: Command): Command {
+  return withSomeSettings(command, () => true).addOption(
     new Option('--port <value>', 'the same as --p2p-port').conflicts('p2pPort'),
   );
 }

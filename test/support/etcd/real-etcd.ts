@@ -1,0 +1,156 @@
+/** A real etcd on loopback ports, which ends with its test. The programs `etcd` and `etcdctl` come from PATH. */
+import { execFile } from 'node:child_process';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { onTestFinished } from 'vitest';
+import { until } from '../condition.ts';
+import { ChildUnderTest } from '../faults/processes.ts';
+import { memoryFolder } from '../folder.ts';
+import { freePorts } from '../processes/free-ports.ts';
+
+export interface EtcdOptions {
+  readonly members?: number;
+  /** Further flags of each member. */
+  readonly flags?: readonly string[];
+  /** PEM files. With them, clients need TLS and a certificate. `etcdctl` uses the certificate of the server. */
+  readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string };
+}
+
+export interface EtcdMember {
+  readonly port: number;
+  /** `host:port` for clients. */
+  readonly endpoint: string;
+  readonly process: ChildUnderTest;
+  /** The flags that `etcd` and `etcdctl snapshot restore` share. */
+  readonly identity: readonly string[];
+  readonly directory: string;
+}
+
+interface EndpointStatus {
+  readonly Status: {
+    readonly header: { readonly member_id: number; readonly revision: number };
+    readonly leader?: number;
+  };
+}
+
+/** Elections take half of the default time. The shortest lease is then 1 s. */
+const TIMING = ['--heartbeat-interval=50', '--election-timeout=500'];
+
+export class RealEtcd {
+  readonly members: readonly EtcdMember[];
+  readonly #folder: string;
+  readonly #options: EtcdOptions;
+
+  private constructor(folder: string, ports: readonly number[], options: EtcdOptions) {
+    this.#folder = folder;
+    this.#options = options;
+    const peers = ports.slice(ports.length / 2).map((port) => `http://127.0.0.1:${port}`);
+    this.members = peers.map((_, at) => this.#plan(at, ports[at]!, peers));
+  }
+
+  static async start(options: EtcdOptions = {}): Promise<RealEtcd> {
+    const ports = await freePorts(2 * (options.members ?? 1));
+    const etcd = new RealEtcd(await memoryFolder(), ports, options);
+    onTestFinished(() => etcd.kill());
+    await etcd.resume();
+    return etcd;
+  }
+
+  /** The value for ETCD_ENDPOINTS. */
+  get endpoints(): string {
+    return this.members.map(({ endpoint }) => endpoint).join(',');
+  }
+
+  /** Starts the members that do not run, and waits for a leader. */
+  async resume(): Promise<void> {
+    const stopped = this.members.filter(({ process }) => !process.isRunning);
+    await Promise.all(stopped.map(({ process }) => process.start()));
+    await this.leader();
+  }
+
+  async kill(): Promise<void> {
+    await Promise.all(this.members.map(({ process }) => process.kill()));
+  }
+
+  /** Runs `etcdctl` against the members that run, and returns its output. */
+  ctl(...words: readonly string[]): Promise<string> {
+    const running = this.members.filter(({ process }) => process.isRunning);
+    return this.#ctlAt(running, words);
+  }
+
+  leader(): Promise<EtcdMember> {
+    return until('etcd has a leader', async () => {
+      const all = await Promise.all(this.members.map((member) => this.#statusOf(member)));
+      return this.members[all.findIndex((one) => one && one.leader === one.header.member_id)];
+    });
+  }
+
+  /** Discards all revisions but the newest. */
+  async compact(): Promise<void> {
+    const status = await this.#statusOf(await this.leader());
+    await this.ctl('compact', '--physical', String(status!.header.revision));
+  }
+
+  /** Returns the file of a new snapshot. */
+  async snapshot(): Promise<string> {
+    const file = join(this.#folder, 'snapshot.db');
+    await this.#ctlAt([await this.leader()], ['snapshot', 'save', file]);
+    return file;
+  }
+
+  /** Replaces the data of all members with a snapshot, or with nothing. */
+  async restore(snapshot: string | undefined): Promise<void> {
+    await this.kill();
+    for (const { directory, identity } of this.members) {
+      await rm(directory, { recursive: true });
+      if (snapshot !== undefined) await restoreInto(snapshot, identity);
+    }
+    await this.resume();
+  }
+
+  #plan(at: number, port: number, peers: readonly string[]): EtcdMember {
+    const { tls, flags = [] } = this.#options;
+    const directory = join(this.#folder, `etcd-${at}`);
+    const identity = [
+      `--name=etcd-${at}`,
+      `--data-dir=${directory}`,
+      `--initial-advertise-peer-urls=${peers[at]}`,
+      `--initial-cluster=${peers.map((url, place) => `etcd-${place}=${url}`).join(',')}`,
+    ];
+    const url = `${tls ? 'https' : 'http'}://127.0.0.1:${port}`;
+    const listen = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
+    const secure = tls
+      ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`, `--trusted-ca-file=${tls.ca}`]
+      : [];
+    const words = [...identity, ...listen, `--listen-peer-urls=${peers[at]}`, ...secure, ...TIMING];
+    const launch = { program: 'etcd', words: [...words, ...flags], outputFile: `${directory}.log` };
+    const process = new ChildUnderTest(launch);
+    return { port, endpoint: `127.0.0.1:${port}`, process, identity, directory };
+  }
+
+  async #statusOf(member: EtcdMember): Promise<EndpointStatus['Status'] | undefined> {
+    if (!member.process.isRunning) return undefined;
+    const words = ['endpoint', 'status', '--write-out=json', '--command-timeout=1s'];
+    const text = await this.#ctlAt([member], words).catch(() => '[]');
+    return (JSON.parse(text) as readonly EndpointStatus[])[0]?.Status;
+  }
+
+  #ctlAt(members: readonly EtcdMember[], words: readonly string[]): Promise<string> {
+    const { tls } = this.#options;
+    const secure = tls ? [`--cacert=${tls.ca}`, `--cert=${tls.cert}`, `--key=${tls.key}`] : [];
+    const endpoints = `--endpoints=${members.map(({ endpoint }) => endpoint).join(',')}`;
+    return run('etcdctl', [endpoints, ...secure, ...words]);
+  }
+}
+
+/** Since etcd 3.6, only `etcdutl` restores. etcd 3.4 has no such program. */
+function restoreInto(snapshot: string, identity: readonly string[]): Promise<string> {
+  const words = ['snapshot', 'restore', snapshot, ...identity];
+  return run('etcdutl', words).catch(() => run('etcdctl', words));
+}
+
+async function run(program: string, words: readonly string[]): Promise<string> {
+  const env = { PATH: process.env['PATH'] };
+  return (await promisify(execFile)(program, words, { env, timeout: 60_000 })).stdout;
+}
