@@ -47,6 +47,7 @@ const FAMILIES: readonly Family[] = [
     ['backup', 'restore', 'recover', 'forget'],
     async () => (await import('./backup/commands.ts')).addBackupCommands,
   ],
+  [['etcd'], async () => (await import('./node/commands.ts')).addEtcd],
   [['probe'], async () => (await import('./node/commands.ts')).addProbe],
   [['config'], async () => (await import('./node/commands.ts')).addConfig],
 ];
