@@ -9,7 +9,7 @@ import { Group, type GroupOptions } from '../protocols/group/group.ts';
 import { Groups, HOSTING_TIMES } from '../protocols/hosting/groups.ts';
 import { NO_DIRECTORY } from '../protocols/hosting/hosted-group.ts';
 import { NodeMemory } from '../protocols/group/node-memory.ts';
-import type { ClusterRuntime } from './engines/raft.ts';
+import type { ClusterRuntime } from './engines/cluster-runtime.ts';
 import type { Emitter } from '../base/emitter.ts';
 import { HeapGauge, realHeap, stateShare } from './heap-gauge.ts';
 import type { NewHistories } from './new-histories.ts';

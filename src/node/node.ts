@@ -22,7 +22,7 @@ import type { ServedNode } from '../api/state/served-node.ts';
 import { type ClientAccess, openClientAccess } from './services/client-access.ts';
 import { createCheckpoints } from './services/checkpoints.ts';
 import type { Checkpoints } from '../protocols/checkpoints/checkpoints.ts';
-import { ClusterRuntime } from './engines/raft.ts';
+import { ClusterRuntime } from './engines/cluster-runtime.ts';
 import { assertNoConflict } from './engines/conflict-marker.ts';
 import type { Config } from '../config/config.ts';
 import { Emitter } from '../base/emitter.ts';

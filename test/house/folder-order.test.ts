@@ -12,8 +12,8 @@ const ORDER = `
   projections/tables projections/machine projections/placement projections/nodes projections/work-queue
   projections/locks projections/assignments projections/jobs projections/dc-jobs projections/stats
   projections/webhooks projections/training projections/groups projections projections/history projections/why
-  protocols protocols/transport protocols/membership protocols/catch-up protocols/solo protocols/raft/core
-  protocols/raft protocols/group protocols/hosting protocols/swim/core protocols/swim protocols/fleet
+  protocols protocols/transport protocols/membership protocols/catch-up protocols/replica protocols/solo protocols/raft/core
+  protocols/raft protocols/etcd protocols/group protocols/hosting protocols/swim/core protocols/swim protocols/fleet
   protocols/upgrade protocols/webhooks protocols/checkpoints
   config
   api/wire api/responses api/past api/state api/validation api/access api/metrics api/endpoint api/stream api/openapi

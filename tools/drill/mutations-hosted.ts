@@ -20,7 +20,7 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B33'],
     patches: [
       {
-        file: 'protocols/raft/applier.ts',
+        file: 'protocols/replica/applier.ts',
         find: 'log.read(group, this.#applied + 1, {',
         replace: 'log.read(group, Math.max(1, this.#applied), {',
       },
@@ -32,7 +32,7 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B33'],
     patches: [
       {
-        file: 'protocols/raft/applier.ts',
+        file: 'protocols/replica/applier.ts',
         find: 'log.read(group, this.#applied + 1, {',
         replace: 'log.read(group, this.#applied + 2, {',
       },
@@ -44,7 +44,7 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B75'],
     patches: [
       {
-        file: 'protocols/raft/applier.ts',
+        file: 'protocols/replica/applier.ts',
         find: '    this.#applied = options.applied;\n',
         replace: '    this.#applied = Math.max(0, options.applied - 1);\n',
       },
@@ -69,12 +69,12 @@ export const HOST_MUTATIONS: readonly Mutation[] = [
     bugs: ['B50'],
     patches: [
       {
-        file: 'protocols/raft/applier.ts',
+        file: 'protocols/replica/applier.ts',
         find: '    this.#committed = Math.max(this.#committed, index);\n    this.#options.onApplied(index);',
         replace: '    this.#committed = Math.max(this.#committed, index);',
       },
     ],
-    tests: ['test/protocols/raft/applier.test.ts'],
+    tests: ['test/protocols/replica/applier.test.ts'],
   },
   {
     name: 'log-during-a-snapshot-is-not-counted',

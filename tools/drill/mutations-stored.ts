@@ -44,7 +44,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
         replace: '    return digest.length > 0;',
       },
     ],
-    tests: ['test/protocols/raft/snapshot-receiver.test.ts'],
+    tests: ['test/protocols/replica/snapshot-receiver.test.ts'],
   },
   {
     name: 'snapshots-are-not-checked-when-read',
@@ -145,7 +145,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
         replace: 'await this.#complete(FINISHED, own);',
       },
     ],
-    tests: ['test/protocols/raft/snapshot-receiver.test.ts'],
+    tests: ['test/protocols/replica/snapshot-receiver.test.ts'],
   },
   {
     name: 'half-written-snapshots-stay',

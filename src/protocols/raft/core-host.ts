@@ -18,7 +18,7 @@ import { type Members, type MembersAt, NO_MEMBERS } from '../../log/format/membe
 import type { Clock } from '../../base/time.ts';
 import type { StopReason, EngineSink } from '../engine.ts';
 import type { LogTime } from '../log-time.ts';
-import { Applier } from './applier.ts';
+import { Applier } from '../replica/applier.ts';
 import type { RaftCore } from './core/core.ts';
 import type { Effects, Fetch, Input, RequestResult, Trace, Write } from './core/input.ts';
 import type { CoreStatus } from './core/status.ts';

@@ -36,16 +36,16 @@ import type { Bounds, ElectionOrder, Input, Role, Timing, Trace } from './core/i
 import type { Message } from './core/messages.ts';
 import type { CoreStatus } from './core/status.ts';
 import type { Exchange } from './exchange.ts';
-import { Forwarder } from './forwarder.ts';
+import { Forwarder } from '../replica/forwarder.ts';
 import { createFrameMaker } from './frames.ts';
-import { MembershipChanges } from './membership-changes.ts';
+import { MembershipChanges } from '../replica/membership-changes.ts';
 import { handlerOf, type RequestHandler } from '../transport/router.ts';
-import { PeerHistory } from './peer-history.ts';
+import { PeerHistory } from '../replica/peer-history.ts';
 import { LeaderContact, leadershipAge, createPeerFormatter } from './leader-contact.ts';
 import { lastStamp, readRestoredState } from './restore.ts';
 import { toProposalResult, toReadPoint, refuseNow, PendingRequests } from './pending-requests.ts';
-import { SnapshotReceiver } from './snapshot-receiver.ts';
-import { SnapshotSender } from './snapshot-sender.ts';
+import { SnapshotReceiver } from '../replica/snapshot-receiver.ts';
+import { SnapshotSender } from '../replica/snapshot-sender.ts';
 
 export interface RaftOptions {
   readonly log: Log;

@@ -8,7 +8,7 @@ import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
 import type { ProposalResponse } from '../../../src/protocols/group/proposal-response.ts';
 import { Group } from '../../../src/protocols/group/group.ts';
 import { Groups, type HostingTimes } from '../../../src/protocols/hosting/groups.ts';
-import { startFoundedEngine } from '../../../src/protocols/raft/founded-engine.ts';
+import { startFoundedEngine } from '../../../src/protocols/replica/founded-engine.ts';
 import { requestRejoin } from '../../../src/protocols/membership/rejoin.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
 import { until } from '../condition.ts';

@@ -15,7 +15,7 @@ import { Groups, type HostingTimes } from '../../../../src/protocols/hosting/gro
 import { Loop } from '../../../../src/base/loop.ts';
 import type { Bounds, Timing, Trace } from '../../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../../src/protocols/raft/exchange.ts';
-import { startFoundedEngine } from '../../../../src/protocols/raft/founded-engine.ts';
+import { startFoundedEngine } from '../../../../src/protocols/replica/founded-engine.ts';
 import { requestRejoin } from '../../../../src/protocols/membership/rejoin.ts';
 import { ClusterJoiner } from '../../../../src/protocols/membership/cluster-joiner.ts';
 import { LeaderPreference } from '../../../../src/protocols/raft/leader-preference.ts';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
 import type { Input } from '../../../src/protocols/raft/core/input.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
-import { SnapshotReceiver } from '../../../src/protocols/raft/snapshot-receiver.ts';
+import { SnapshotReceiver } from '../../../src/protocols/replica/snapshot-receiver.ts';
 import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const LEADER = { nodeId: 'n2', storeId: 's2', clusterId: 'c' };

@@ -3,7 +3,7 @@ import type { MembersAt } from '../../../src/log/format/members.ts';
 import {
   MembershipChanges,
   type MembershipChangesOptions,
-} from '../../../src/protocols/raft/membership-changes.ts';
+} from '../../../src/protocols/replica/membership-changes.ts';
 
 const WANTED = { voters: [], learners: [] };
 

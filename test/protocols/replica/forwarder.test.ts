@@ -1,7 +1,7 @@
 /** What only the leader can do, asked for over a link. */
 import { expect, test } from 'vitest';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { Forwarder } from '../../../src/protocols/raft/forwarder.ts';
+import { Forwarder } from '../../../src/protocols/replica/forwarder.ts';
 import { yieldTurn, realClock } from '../../../src/base/real-clock.ts';
 import { LocalNetworks } from '../../support/protocols/local-network.ts';
 

@@ -6,7 +6,7 @@ import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import type { SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
 import type { Input } from '../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { SnapshotSender } from '../../../src/protocols/raft/snapshot-sender.ts';
+import { SnapshotSender } from '../../../src/protocols/replica/snapshot-sender.ts';
 import {
   LinkLost,
   type Network,

@@ -7,9 +7,9 @@ import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import type { SnapshotWriter } from '../../log/snapshots/snapshot-file.ts';
 import type { PeerIdentity } from '../transport/network.ts';
-import type { Input } from './core/input.ts';
-import type { SnapshotMetadata } from './core/messages.ts';
-import type { CoreStatus } from './core/status.ts';
+import type { Input } from '../raft/core/input.ts';
+import type { SnapshotMetadata } from '../raft/core/messages.ts';
+import type { CoreStatus } from '../raft/core/status.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { RequestHandler } from '../transport/router.ts';
 

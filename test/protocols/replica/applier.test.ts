@@ -5,7 +5,7 @@ import { groupKeys, keyWithNumber } from '../../../src/log/store/keys.ts';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { LogTime } from '../../../src/protocols/log-time.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
-import { Applier } from '../../../src/protocols/raft/applier.ts';
+import { Applier } from '../../../src/protocols/replica/applier.ts';
 import { yieldTurn, realClock } from '../../../src/base/real-clock.ts';
 import { until, within } from '../../support/condition.ts';
 import {

@@ -30,7 +30,7 @@ import type { Loop, LoopStatus } from '../../base/loop.ts';
 import { BOUNDS, GROUP_BOUNDS, QUIESCING_TIMING, timingOf } from '../../protocols/raft/timing.ts';
 import type { Trace } from '../../protocols/raft/core/input.ts';
 import type { Exchange } from '../../protocols/raft/exchange.ts';
-import { startFoundedEngine } from '../../protocols/raft/founded-engine.ts';
+import { startFoundedEngine } from '../../protocols/replica/founded-engine.ts';
 import type { ClusterJoiner } from '../../protocols/membership/cluster-joiner.ts';
 import { type Check, createCheckLoop } from '../../protocols/membership/checks.ts';
 import { type Intake, LeaderIntake } from '../../protocols/membership/leader-intake.ts';

@@ -5,7 +5,7 @@
  */
 import { includesMember, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
 import { JoinHandler, REJOIN_TOPIC, checkGroupMember } from '../membership/join-handler.ts';
-import { RaftEngine, type RaftOptions } from './raft-engine.ts';
+import { RaftEngine, type RaftOptions } from '../raft/raft-engine.ts';
 
 export interface FoundedEngineOptions extends RaftOptions {
   /**

@@ -5,7 +5,7 @@
  */
 import type { HistoryStatus } from '../engine.ts';
 import { Backfiller, type BackfillerOptions } from '../catch-up/backfill.ts';
-import type { CoreHost } from './core-host.ts';
+import type { CoreHost } from '../raft/core-host.ts';
 import type { RequestHandler } from '../transport/router.ts';
 import { HELD_TOPIC, HistoryHolders } from '../membership/history-holders.ts';
 import { HISTORY_TOPIC, serveHistory } from '../catch-up/backfill-server.ts';

@@ -20,7 +20,7 @@ import {
   type EngineRefusal,
   type ProposalResult,
 } from '../engine.ts';
-import type { WantedMembers } from './core/input.ts';
+import type { WantedMembers } from '../raft/core/input.ts';
 import { BadMessage, type Fields } from '../transport/fields.ts';
 import { NotSent } from '../transport/network.ts';
 import { type RequestHandler, type Router, UNKNOWN_GROUP } from '../transport/router.ts';

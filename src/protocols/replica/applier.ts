@@ -14,7 +14,7 @@ import type { Log } from '../../log/log.ts';
 import { splitFrames } from '../../log/format/frame.ts';
 import type { EngineSink } from '../engine.ts';
 import type { LogTime } from '../log-time.ts';
-import type { Entry } from './core/entry.ts';
+import type { Entry } from '../raft/core/entry.ts';
 
 /**
  * Maximum entries delivered before yielding to the event loop. A batch takes a few milliseconds, which is less than a

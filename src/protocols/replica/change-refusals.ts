@@ -1,7 +1,7 @@
 /** The codes and messages for rejected membership changes and leadership transfers. */
 import { type ChangeRefusal, type ConfigurationChange, VOTERS_MAX } from '../engine.ts';
-import type { Refusal } from './core/input.ts';
-import type { Settlement } from './pending-requests.ts';
+import type { Refusal } from '../raft/core/input.ts';
+import type { Settlement } from '../raft/pending-requests.ts';
 
 interface RefusalText {
   readonly code: ChangeRefusal;

@@ -21,10 +21,10 @@ import {
   type StopReason,
 } from '../engine.ts';
 import { toChangeResult, refuseChange } from './change-refusals.ts';
-import type { Timing, WantedMembers } from './core/input.ts';
-import type { CoreHost } from './core-host.ts';
+import type { Timing, WantedMembers } from '../raft/core/input.ts';
+import type { CoreHost } from '../raft/core-host.ts';
 import type { Forwarder } from './forwarder.ts';
-import type { PendingRequests } from './pending-requests.ts';
+import type { PendingRequests } from '../raft/pending-requests.ts';
 
 export interface MembershipChangesOptions {
   readonly nodeId: string;
