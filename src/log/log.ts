@@ -43,6 +43,7 @@ import {
   type Identity,
   identityValue,
   withAccepted,
+  withEtcdMark,
 } from './store/identity.ts';
 import { IDENTITY_KEY, keyWithNumber, numberedRange } from './store/keys.ts';
 import { withDefaults, type LogOptions } from './log-options.ts';
@@ -156,6 +157,11 @@ export class Log {
   /** Records that the cluster has accepted this store's join request. */
   markAccepted(): Promise<void> {
     return this.#updateIdentity(withAccepted);
+  }
+
+  /** Records that etcd orders the entries of this store. */
+  markEtcd(): Promise<void> {
+    return this.#updateIdentity(withEtcdMark);
   }
 
   /** Records that this store has finished joining. */

@@ -22,7 +22,8 @@ import type { ServedNode } from '../api/state/served-node.ts';
 import { type ClientAccess, openClientAccess } from './services/client-access.ts';
 import { createCheckpoints } from './services/checkpoints.ts';
 import type { Checkpoints } from '../protocols/checkpoints/checkpoints.ts';
-import { ClusterRuntime } from './engines/cluster-runtime.ts';
+import { openCluster } from './engines/choose.ts';
+import type { ClusterRuntime } from './engines/cluster-runtime.ts';
 import { assertNoConflict } from './engines/conflict-marker.ts';
 import type { Config } from '../config/config.ts';
 import { Emitter } from '../base/emitter.ts';
@@ -38,7 +39,7 @@ import type { Group } from '../protocols/group/group.ts';
 import type { Groups } from '../protocols/hosting/groups.ts';
 import type { Loop } from '../base/loop.ts';
 import { NewHistories } from './new-histories.ts';
-import { hostGroups, type MainParts, openMain, putQueueLimits } from './node-groups.ts';
+import { hostGroups, openMain, putQueueLimits } from './node-groups.ts';
 import { createPastReader } from './services/past.ts';
 import { realClock } from '../base/real-clock.ts';
 import { createThresholdsLoop } from './services/training-thresholds.ts';
@@ -128,7 +129,8 @@ export class Node {
     const clients = await openClientAccess(config, logger).catch(closeOnError(log));
     const histories = await NewHistories.examine({ config, logger, log });
     const parts = { config, logger, log, faults, histories };
-    const cluster = await openCluster(parts).catch(closeOnError(log, clients));
+    const onFault = (fault: Error): void => faults.emit(fault);
+    const cluster = await openCluster({ ...parts, checks: [histories], onFault }).catch(closeOnError(log, clients));
     try {
       const main = await openMain({ ...parts, cluster });
       const groups = hostGroups({ ...parts, cluster }, main);
@@ -278,7 +280,7 @@ export class Node {
       survey: new SharedSurvey(realClock),
       peering: cluster,
       rpc: cluster?.groupDirectory,
-      sections: { set_aside: () => listQuarantined(this.#parts.config.dataDir) },
+      sections: { set_aside: () => listQuarantined(this.#parts.config.dataDir), ...cluster?.engines.sections },
       get isStopping(): boolean {
         return isStopping();
       },
@@ -338,12 +340,4 @@ function closeOnError(log: Log, clients?: ClientAccess): (fault: unknown) => Pro
     await log.close();
     throw fault;
   };
-}
-
-async function openCluster(parts: MainParts): Promise<ClusterRuntime | undefined> {
-  const { config, logger, log, faults, histories } = parts;
-  const { cluster } = config;
-  if (cluster === undefined) return undefined;
-  const onFault = (fault: Error): void => faults.emit(fault);
-  return ClusterRuntime.start({ config, cluster, logger, log, checks: [histories], onFault });
 }

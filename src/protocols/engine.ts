@@ -1,5 +1,5 @@
 /**
- * The interface between a group and its consensus engine: solo, raft, bully or etcd.
+ * The interface between a group and its consensus engine: solo, raft or etcd.
  *
  * ```
  *   propose(frame) ──▶ [ engine ] ──▶ sink.committed(frames)   in order, once, durable on a quorum
@@ -92,6 +92,8 @@ export interface ElectionReport {
 
 /** Maximum number of voters. Each voter costs the leader one more copy of every entry. */
 export const VOTERS_MAX = 11;
+/** Maximum number of learners. Each one receives the full stream of entries. */
+export const LEARNERS_MAX = 16;
 /** Builds before rules version 3 refuse every change of a group with more voters than this. */
 export const FORMER_VOTERS_MAX = 7;
 export const RULES_OF_VOTERS_MAX = 3;
@@ -101,6 +103,21 @@ export interface Configuration {
   readonly learners: readonly string[];
   /** The operator who asks for the change. The entry names the engine if there is none. */
   readonly actor?: string | undefined;
+}
+
+/** The members that a change asks for, with their stores. */
+export interface WantedMembers {
+  readonly voters: readonly Member[];
+  readonly learners: readonly Member[];
+  /** The operator who asked for the change, if any. */
+  readonly actor?: string | undefined;
+}
+
+/** Reports whether the members are within the limits, and name each node once. */
+export function areValidMembers({ voters, learners }: WantedMembers): boolean {
+  const ids = new Set([...voters, ...learners].map(({ id }) => id));
+  if (ids.size !== voters.length + learners.length) return false;
+  return voters.length > 0 && voters.length <= VOTERS_MAX && learners.length <= LEARNERS_MAX;
 }
 
 /** Reasons for rejecting a membership change or a leadership transfer. After `unknown`, it may have taken effect. */
@@ -182,6 +199,11 @@ export interface Engine {
   wallClock(): Milliseconds;
   /** Reports whether no work is in progress or scheduled, so that the group can be unloaded. */
   isQuiet(): boolean;
+  /**
+   * The newest index that a majority of the voters has on disk. Undefined if that holds for every committed entry. A
+   * group must not end before its last entry is there.
+   */
+  readonly storedIndex?: number;
   /** Rejects new requests, settles pending ones, and releases all resources. Idempotent. */
   stop(why?: StopReason): Promise<void>;
 }

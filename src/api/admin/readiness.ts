@@ -70,6 +70,7 @@ const SPACE_CHECKS: readonly Reason[] = [
     log.usage().disk_level === 'reject'
       ? 'its disk is fuller than DISK_REJECT allows; free space, or set LOG_RETENTION'
       : undefined,
+  ({ peering }) => peering?.lackOfSpace(),
   (_, { isDiskFull }) =>
     isDiskFull
       ? 'the disk of its leader is fuller than DISK_REJECT allows; free space there, or set LOG_RETENTION'

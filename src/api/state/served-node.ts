@@ -59,6 +59,8 @@ export interface Peering {
   readonly preference: LeaderPreferenceStatus;
   /** Queries whether the leader of `main` accepts commands. Resolves to undefined if no leader responds. */
   leaderIntake(): Promise<Intake | undefined>;
+  /** Returns why the engine refuses new work although the disk has room, or undefined if it does not. */
+  lackOfSpace(): string | undefined;
   /** Accepts a peer connection over a websocket. Undefined if such connections are disabled. */
   readonly accept: ((websocket: Websocket, remoteAddress: string) => void) | undefined;
 }

@@ -132,7 +132,7 @@ async function rebuildStore(
     // The cluster does not know the new store id, so the node must join again. The identity is written last, so that an
     // interrupted repair leaves a store with entries but no identity, which a node refuses to open.
     const claim = { ...old, isNewCluster: false, drawId, now };
-    const identity = await createIdentity(store, claim);
+    const identity = await createIdentity(store, { ...claim, engine: old.engine });
     return { identity, files, newest_left_out: gone, ...salvaged, snapshots_left_out: left };
   });
   // LevelDB does not finish the table that it is writing when it closes, and the source of that table may not be

@@ -4,7 +4,8 @@
  *
  * ```
  * key    n
- * value  [4: crc32 of key ‖ rest][JSON {clusterId, nodeId, storeId, formatVersion, createdAt, isJoining?, isTaken?}]
+ * value  [4: crc32 of key ‖ rest][JSON {clusterId, nodeId, storeId, formatVersion, createdAt, isJoining?, isTaken?,
+ *                                       engine?}]
  * ```
  *
  * Group members, votes and responses identify both a node and its store. A node that lost its disk has a new store, so
@@ -19,9 +20,15 @@ import type { Milliseconds } from '../../base/time.ts';
 
 /**
  * The format version of new stores. Format 1 writes keys to LevelDB unchanged, and format 2 interleaves them
- * (`interleaving.ts`). An existing store never changes its format.
+ * (`interleaving.ts`). An existing store never changes the layout of its keys.
  */
 export const FORMAT_VERSION = 2;
+
+/**
+ * The format of a store of a cluster on etcd. Its keys are those of format 2. The number keeps out the builds that
+ * would run Raft on it.
+ */
+const ETCD_FORMAT = 3;
 
 /** The cluster id of a store that has not yet founded or joined a cluster. */
 export const NO_CLUSTER = '';
@@ -36,6 +43,8 @@ export interface Identity {
   readonly isJoining?: boolean;
   /** True once the cluster has accepted the store's join request. If such a store is not a member, it was removed. */
   readonly isTaken?: boolean;
+  /** Set if etcd orders the entries of this store. No other engine may then append to it. */
+  readonly engine?: 'etcd';
 }
 
 /** The identity that a node expects of its store, and the inputs for creating a new identity. */
@@ -45,6 +54,8 @@ export interface IdentityClaim {
   readonly clusterId: string | undefined;
   /** Whether an empty store founds a new cluster. If false, the store has no cluster until it joins one. */
   readonly isNewCluster?: boolean | undefined;
+  /** The engine of the store that a new store continues. */
+  readonly engine?: Identity['engine'];
   readonly drawId: () => string;
   readonly now: Milliseconds;
 }
@@ -59,7 +70,7 @@ export async function readIdentity(store: Store): Promise<Identity | undefined> 
   const payload = readCheckedValue(IDENTITY_KEY, value);
   if (payload === undefined) throw damageError('the identity of the store is damaged');
   const identity = JSON.parse(payload.toString()) as Identity;
-  assertReadable(identity.formatVersion);
+  assertReadable(identity);
   return identity;
 }
 
@@ -73,8 +84,9 @@ export async function createIdentity(store: Store, claim: IdentityClaim): Promis
     createdAt: claim.now,
     ...(claim.isNewCluster === false ? { isJoining: true } : {}),
   };
-  await writeIdentity(store, identity);
-  return identity;
+  const marked = claim.engine === 'etcd' ? withEtcdMark(identity) : identity;
+  await writeIdentity(store, marked);
+  return marked;
 }
 
 function newCluster({ isNewCluster, drawId }: IdentityClaim): string {
@@ -95,6 +107,12 @@ export function withCluster(identity: Identity, clusterId: string): Identity {
   if (identity.clusterId !== NO_CLUSTER)
     throw foreignStoreError('cluster', identity.clusterId, clusterId);
   return { ...identity, clusterId };
+}
+
+/** Returns the identity of a store on etcd. The store must have format 2, unless it is already marked. */
+export function withEtcdMark(identity: Identity): Identity {
+  if (identity.engine === 'etcd') return identity;
+  return { ...identity, engine: 'etcd', formatVersion: ETCD_FORMAT };
 }
 
 /** Returns the identity with `isJoining` cleared. */
@@ -125,8 +143,8 @@ function acceptsCluster(identity: Identity, clusterId: string): boolean {
   return [clusterId, NO_CLUSTER].includes(identity.clusterId);
 }
 
-function assertReadable(format: number): void {
-  if (format <= FORMAT_VERSION) return;
+function assertReadable({ formatVersion: format, engine }: Identity): void {
+  if (format <= FORMAT_VERSION || (format === ETCD_FORMAT && engine === 'etcd')) return;
   throw new LogError(
     'newer-format',
     `the store has format ${format}, this build reads up to ${FORMAT_VERSION}; start a newer build`,

@@ -2,10 +2,10 @@
 import type { Logger } from 'pino';
 import type { ClusterConfig } from '../../config/cluster.ts';
 import { readTls } from '../../config/tls-files.ts';
-import { Exchange } from '../../protocols/raft/exchange.ts';
+import { Router, type RouterOptions } from '../../protocols/transport/router.ts';
 import type { TlsSource } from '../../protocols/transport/certificates.ts';
 import { TcpNetwork } from '../../protocols/transport/tcp-network.ts';
-import { yieldTurn, realClock } from '../../base/real-clock.ts';
+import { realClock } from '../../base/real-clock.ts';
 import { WebSocket } from 'ws';
 import type { Route } from '../../protocols/transport/host-resolver.ts';
 import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
@@ -21,20 +21,21 @@ export interface ClusterNetworkOptions {
 }
 
 export interface ClusterNetwork {
-  readonly exchange: Exchange;
+  readonly exchange: Router;
   readonly network: TcpNetwork;
 }
 
+/** Returns the options of a router that logs what it does not understand. */
+export function routerOptions(logger: Logger): RouterOptions {
+  return { onNoise: (from, error) => logger.warn({ from, err: error }, 'peer_not_understood') };
+}
+
 /** @throws TlsFileError, or a listen error if the port is in use or the address is not local. */
-export async function startNetwork(options: ClusterNetworkOptions): Promise<ClusterNetwork> {
-  const { nodeId, cluster, logger } = options;
-  const exchange = new Exchange({
-    nodeId,
-    clock: realClock,
-    yieldTurn,
-    tick: cluster.tickMs,
-    onNoise: (from, error) => logger.warn({ from, err: error }, 'peer_not_understood'),
-  });
+export async function startNetwork(
+  options: ClusterNetworkOptions,
+  exchange = new Router(routerOptions(options.logger)),
+): Promise<ClusterNetwork> {
+  const { cluster, logger } = options;
   const network = await TcpNetwork.start({
     ...options,
     secret: cluster.secret,

@@ -1,5 +1,5 @@
 /**
- * The cluster-facing parts of a node: the peer network, the Raft engines, the membership of `main`, and joining. A
+ * The cluster-facing parts of a node: the peer network, the engines, the membership of `main`, and joining. A
  * standalone node has none of them.
  *
  * ```
@@ -8,38 +8,33 @@
  *     └── peers to dial ◀──────┴─▶ joining (founds a cluster, or requests to join one)
  * ```
  */
-import type { Logger } from 'pino';
 import { KnownPeers } from './known-peers.ts';
 import { createJoining } from './joining.ts';
 import { SecondClusterGuard } from './second-cluster-guard.ts';
 import { startNetwork } from './cluster-network.ts';
-import { type ClusterConfig, contactsOf } from '../../config/cluster.ts';
-import type { Config } from '../../config/config.ts';
+import { contactsOf } from '../../config/cluster.ts';
+import type { EngineAssembly, EngineParts, Engines } from './engines.ts';
 import type { GroupId } from '../../log/format/group.ts';
-import type { Log } from '../../log/log.ts';
 import { type Member, type Members, type MembersAt, NO_MEMBERS } from '../../log/format/members.ts';
 import { Group } from '../../protocols/group/group.ts';
 import type {
   ClockReport,
   ElectionReport,
   Engine,
+  MemberEngine,
   Removal,
   StartEngine,
 } from '../../protocols/engine.ts';
 import type { Loop, LoopStatus } from '../../base/loop.ts';
-import { BOUNDS, GROUP_BOUNDS, QUIESCING_TIMING, timingOf } from '../../protocols/raft/timing.ts';
-import type { Trace } from '../../protocols/raft/core/input.ts';
-import type { Exchange } from '../../protocols/raft/exchange.ts';
 import { startFoundedEngine } from '../../protocols/replica/founded-engine.ts';
 import type { ClusterJoiner } from '../../protocols/membership/cluster-joiner.ts';
 import { type Check, createCheckLoop } from '../../protocols/membership/checks.ts';
 import { type Intake, LeaderIntake } from '../../protocols/membership/leader-intake.ts';
-import { LeaderPreference } from '../../protocols/raft/leader-preference.ts';
+import { withinEngine } from '../../protocols/membership/same-engine.ts';
 import { LeaderReason } from '../../protocols/membership/leader-reason.ts';
 import { PeerClocks } from '../../protocols/membership/peer-clocks.ts';
-import { RaftEngine } from '../../protocols/raft/raft-engine.ts';
 import { requestRejoin } from '../../protocols/membership/rejoin.ts';
-import { readHardState } from '../../protocols/raft/restore.ts';
+import { readHardState } from '../../protocols/replica/stored-state.ts';
 import { RemovalCheck } from '../../protocols/membership/removal-check.ts';
 import { ClockSkewHandover } from '../../protocols/membership/clock-skew-handover.ts';
 import { AddressDiscovery } from '../../protocols/membership/address-discovery.ts';
@@ -47,39 +42,23 @@ import { AddressUpdate } from '../../protocols/membership/address-update.ts';
 import { formatEndpoint } from '../../protocols/transport/address.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { TcpNetwork } from '../../protocols/transport/tcp-network.ts';
-import type { GroupDirectory, NodeRpc } from '../../protocols/transport/router.ts';
+import type { GroupDirectory, NodeRpc, Router } from '../../protocols/transport/router.ts';
 import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
 import { type Upgrade, createClusterUpgrade } from '../../protocols/upgrade/upgrade.ts';
 import { type VoterConfig, compareVoters } from '../../protocols/membership/voter-list.ts';
-import { yieldTurn, realClock } from '../../base/real-clock.ts';
+import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 
 const MAIN = { id: 'main', incarnation: 0 } as const;
 
-/**
- * The log level of each Raft trace. Commits are logged at debug level, because the replicated log already records them.
- */
-const LEVELS: Readonly<Record<Trace['kind'], 'debug' | 'info' | 'warn'>> = {
-  became: 'info',
-  commit: 'debug',
-  configuration: 'info',
-  refused_vote: 'info',
-  lost_entries: 'warn',
-};
-
-export interface ClusterRuntimeOptions {
-  readonly config: Config;
-  readonly cluster: ClusterConfig;
-  readonly logger: Logger;
-  readonly log: Log;
+export interface ClusterRuntimeOptions extends EngineParts {
   /** Additional checks to run periodically. */
   readonly checks: readonly Check[];
-  readonly onFault: (fault: Error) => void;
 }
 
 export class ClusterRuntime {
   readonly #options: ClusterRuntimeOptions;
-  readonly #exchange: Exchange;
+  readonly #exchange: Router;
   readonly #network: TcpNetwork;
   /** The clock that timestamps entries, checked against the clocks of peers. */
   readonly #clocks: PeerClocks;
@@ -87,17 +66,18 @@ export class ClusterRuntime {
   readonly #removalCheck: RemovalCheck;
   readonly #leaderReason: LeaderReason;
   readonly #leaderIntake: LeaderIntake;
-  readonly preference: LeaderPreference;
+  readonly engines: Engines;
   readonly #discovery: AddressDiscovery;
   /** Tracks the rules versions that the nodes support, and activates the next version. */
   readonly upgrade: Upgrade;
   /** The loop that runs the periodic checks, most of which exchange state with peers. */
   readonly #checks: Loop;
-  #engine: RaftEngine | undefined;
+  #engine: MemberEngine | undefined;
   #main: Group | undefined;
   #joining: ClusterJoiner | undefined;
 
-  private constructor(options: ClusterRuntimeOptions, exchange: Exchange, network: TcpNetwork) {
+  private constructor(options: ClusterRuntimeOptions, assembly: EngineAssembly, network: TcpNetwork) {
+    const exchange = assembly.router;
     this.#options = options;
     this.#exchange = exchange;
     this.#network = network;
@@ -132,7 +112,12 @@ export class ClusterRuntime {
         isDiskFull: options.log.usage().disk_level === 'reject',
       }),
     });
-    this.preference = this.#createPreference();
+    this.engines = assembly.assemble({
+      clocks: this.#clocks,
+      main: () => this.#main,
+      onMembers: (members) => this.#connect(members),
+      onLeading: () => void this.upgrade.begin(),
+    });
     const checks = [this.#removalCheck, this.#leaderReason, ...this.#backgroundChecks()];
     this.#checks = createCheckLoop([...checks, this.upgrade, ...options.checks], realClock);
   }
@@ -141,37 +126,22 @@ export class ClusterRuntime {
    * Starts listening for peers.
    * @throws TlsFileError, or a listen error if the port is in use or the address is not local.
    */
-  static async start(options: ClusterRuntimeOptions): Promise<ClusterRuntime> {
+  static async start(options: ClusterRuntimeOptions, assembly: EngineAssembly): Promise<ClusterRuntime> {
     const { config, cluster, log, logger } = options;
-    const { exchange, network } = await startNetwork({
+    const { network } = await startNetwork({
       nodeId: config.nodeId,
       storeId: log.identity.storeId,
       clusterId: () => log.identity.clusterId || undefined,
       cluster,
       listen: { host: cluster.host, port: cluster.port },
       logger,
-    });
-    return new ClusterRuntime(options, exchange, network);
+    }, assembly.router);
+    return new ClusterRuntime(options, assembly, network);
   }
 
-  /** Starts the Raft engine of `main`. */
+  /** Starts the engine of `main`. */
   readonly startEngine: StartEngine = async (start): Promise<Engine> => {
-    const { config, cluster, log, logger, onFault } = this.#options;
-    const engine = await RaftEngine.start({
-      ...start,
-      yieldTurn,
-      log,
-      nodeId: config.nodeId,
-      clock: this.#clocks,
-      random: () => this.#clocks.electionJitter(Math.random()),
-      timing: timingOf(cluster),
-      bounds: BOUNDS,
-      order: this.preference.order,
-      exchange: this.#exchange,
-      onTrace: (trace) => this.#onMainTrace(trace),
-      onError: (error) => logger.warn({ group: start.group.id, err: error }, 'raft'),
-      onFault,
-    });
+    const engine = await this.engines.startMain(start);
     this.#engine = engine;
     // A group is the sink of its own engine.
     if (start.sink instanceof Group) this.#main = start.sink;
@@ -184,24 +154,10 @@ export class ClusterRuntime {
    * `main`.
    */
   startGroupEngine(voters: readonly Member[]): StartEngine {
-    const { config, cluster, log, logger, onFault } = this.#options;
-    return (start) =>
-      startFoundedEngine({
-        ...start,
-        yieldTurn,
-        log,
-        nodeId: config.nodeId,
-        clock: this.#clocks,
-        random: () => this.#clocks.electionJitter(Math.random()),
-        timing: { ...timingOf(cluster), ...QUIESCING_TIMING },
-        bounds: GROUP_BOUNDS,
-        exchange: this.#exchange,
-        voters,
-        membersOfMain: () => this.#engineOfMain.members(),
-        onTrace: (trace) => this.#onGroupTrace(start.group, trace),
-        onError: (error) => logger.warn({ group: start.group.id, err: error }, 'raft'),
-        onFault,
-      });
+    const { config, log } = this.#options;
+    const membersOfMain = (): Members => this.#engineOfMain.members();
+    const options = { log, nodeId: config.nodeId, voters, membersOfMain };
+    return (start) => startFoundedEngine(options, () => this.engines.startGroup(start));
   }
 
   /** Requests to rejoin a group whose log this node has lost. */
@@ -223,10 +179,13 @@ export class ClusterRuntime {
       ...this.#options,
       self: this.#self(),
       engine: this.#engineOfMain,
-      exchange: this.#exchange,
+      exchange: withinEngine(this.#exchange, this.#engineOfMain.status().engine, (error) =>
+        this.#options.logger.warn({ err: error }, 'peer_runs_other_engine'),
+      ),
       links: () => this.links(),
       seeds: () => this.#network.seeds(),
     });
+    this.engines.start();
     this.#joining.start();
     this.#clocks.start();
     this.#checks.start();
@@ -250,12 +209,20 @@ export class ClusterRuntime {
 
   loops(): readonly LoopStatus[] {
     if (this.#joining === undefined) return [];
-    return [this.#joining, this.#clocks, this.#checks].map((loop) => loop.status());
+    return [this.#joining, this.#clocks, this.#checks, ...this.engines.loops].map((loop) => loop.status());
   }
 
   /** The removal of this node from the cluster, or undefined if none has been detected. */
   get removal(): Removal | undefined {
     return this.#removalCheck.removal;
+  }
+
+  get preference(): Engines['preference'] {
+    return this.engines.preference;
+  }
+
+  lackOfSpace(): string | undefined {
+    return this.engines.lackOfSpace();
   }
 
   get lastElection(): ElectionReport | null {
@@ -283,10 +250,11 @@ export class ClusterRuntime {
     await this.#joining?.stop();
     await this.#clocks.stop();
     await this.#checks.stop();
+    await this.engines.stop();
     await this.#network.stop();
   }
 
-  get #engineOfMain(): RaftEngine {
+  get #engineOfMain(): MemberEngine {
     if (this.#engine === undefined) throw new Error('the engine of main has not started');
     return this.#engine;
   }
@@ -316,7 +284,7 @@ export class ClusterRuntime {
   #backgroundChecks(): readonly Check[] {
     const { config, logger } = this.#options;
     const exchange = this.#exchange;
-    const engine = (): RaftEngine => this.#engineOfMain;
+    const engine = (): MemberEngine => this.#engineOfMain;
     return [
       new ClockSkewHandover({
         engine,
@@ -324,7 +292,7 @@ export class ClusterRuntime {
         clock: realClock,
         onHandOver: (to) => logger.warn({ to }, 'handing_over_for_wrong_clock'),
       }),
-      this.preference,
+      ...this.engines.checks,
       this.#discovery,
       new AddressUpdate({ exchange, engine, self: () => this.#self() }),
       new KnownPeers({
@@ -336,21 +304,7 @@ export class ClusterRuntime {
     ];
   }
 
-  #createPreference(): LeaderPreference {
-    const { config, log, logger } = this.#options;
-    return new LeaderPreference({
-      ...config.consensus,
-      nodeId: config.nodeId,
-      clock: this.#clocks,
-      exchange: this.#exchange,
-      engine: () => this.#engineOfMain,
-      tables: () => this.#main?.machine.tables,
-      isDiskFull: () => log.usage().disk_level === 'reject',
-      onHandOver: (to, why) => logger.info({ to, why }, 'handing_over_by_preference'),
-    });
-  }
-
-  #discoveryWith(exchange: Exchange): AddressDiscovery {
+  #discoveryWith(exchange: Router): AddressDiscovery {
     return new AddressDiscovery({
       exchange,
       clock: realClock,
@@ -362,7 +316,7 @@ export class ClusterRuntime {
     });
   }
 
-  #removalCheckWith(exchange: Exchange): RemovalCheck {
+  #removalCheckWith(exchange: Router): RemovalCheck {
     const { config, cluster, log, logger } = this.#options;
     return new RemovalCheck({
       contacts: contactsOf(cluster),
@@ -386,21 +340,6 @@ export class ClusterRuntime {
     const own = formatEndpoint(cluster.advertiseHost, this.#network.port);
     const addresses = cluster.advertised.length > 0 ? cluster.advertised : [own];
     return { id: config.nodeId, store: log.identity.storeId, addresses };
-  }
-
-  /**
-   * Logs a trace of a group other than `main`. There may be thousands of groups, so everything except warnings is
-   * logged at debug level.
-   */
-  #onGroupTrace({ id: group }: GroupId, trace: Trace): void {
-    const level = LEVELS[trace.kind] === 'warn' ? 'warn' : 'debug';
-    this.#options.logger[level]({ group, ...trace }, `raft_${trace.kind}`);
-  }
-
-  #onMainTrace(trace: Trace): void {
-    this.#options.logger[LEVELS[trace.kind]](trace, `raft_${trace.kind}`);
-    if (trace.kind === 'configuration') this.#connect(trace.configuration);
-    if (trace.kind === 'became' && trace.role === 'leader') void this.upgrade.begin();
   }
 
   /** Connects to all members and all configured peers. */

@@ -137,6 +137,11 @@ export class Group implements EngineSink {
     return this.#engine?.isLeader ?? false;
   }
 
+  /** Reports whether a majority of the voters has an applied entry on disk. */
+  isStored(index: number): boolean {
+    return index <= (this.#running().storedIndex ?? index);
+  }
+
   get isReadOnly(): boolean {
     return this.#options.isReadOnly === true;
   }

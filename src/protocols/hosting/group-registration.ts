@@ -130,9 +130,14 @@ export class GroupRegistration {
 
   async #proposeSeal(group: Group): Promise<void> {
     const seal = sealOf(group.machine.tables);
-    const { id, incarnation } = group.id;
-    if (seal === undefined || liveGroup(this.#tables, id) === undefined) return;
+    if (seal === undefined || liveGroup(this.#tables, group.id.id) === undefined) return;
     const { sealed_index: index } = seal;
+    // The engines stop when `main` records the seal, and the log is then copied from disks alone.
+    if (group.isStored(index)) await this.#proposeSealAt(group, index);
+  }
+
+  async #proposeSealAt(group: Group, index: number): Promise<void> {
+    const { id, incarnation } = group.id;
     const root = await group.history.digestAt(index);
     const sealed = { group: id, incarnation, index, root };
     const rules = Math.max(rulesInForce(this.#tables), rulesInForce(group.machine.tables));

@@ -24,7 +24,7 @@ import type { Effects, Fetch, Input, RequestResult, Trace, Write } from './core/
 import type { CoreStatus } from './core/status.ts';
 import type { Exchange } from './exchange.ts';
 import { EntryFetcher } from './entry-fetcher.ts';
-import { readHardState } from './restore.ts';
+import { readHardState } from '../replica/stored-state.ts';
 import { TickHealth, type TickReport } from './tick-health.ts';
 import { Persister } from './persister.ts';
 

@@ -5,7 +5,8 @@
  * This class has no limit of its own, because requests are limited where they are accepted. `end` settles all remaining
  * requests.
  */
-import type { EngineRefusal, ProposalResult, ReadPoint } from '../engine.ts';
+import { CHANGE_IN_DOUBT, refuseChange } from '../replica/change-refusals.ts';
+import type { ConfigurationChange, EngineRefusal, ProposalResult, ReadPoint } from '../engine.ts';
 import type { Refusal, RequestResult } from './core/input.ts';
 import { Waiters } from '../../base/waiters.ts';
 
@@ -157,6 +158,12 @@ export function toProposalResult(settlement: Settlement): ProposalResult {
     return { kind: 'committed', index: settlement.index, term: settlement.term };
   const { code, leader_id } = settlement;
   return leader_id === undefined ? { kind: 'refused', code } : { kind: 'refused', code, leader_id };
+}
+
+/** Converts the settlement of a membership change or leadership transfer to the engine's result type. */
+export function toChangeResult(settlement: Settlement): ConfigurationChange {
+  if (settlement.kind === 'applied') return { kind: 'changed', index: settlement.index };
+  return settlement.kind === 'refused' ? refuseChange(settlement.reason) : CHANGE_IN_DOUBT;
 }
 
 export function toReadPoint(settlement: Settlement): ReadPoint {

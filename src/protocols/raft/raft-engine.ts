@@ -43,8 +43,8 @@ import { handlerOf, type RequestHandler } from '../transport/router.ts';
 import { PeerHistory } from '../replica/peer-history.ts';
 import { LeaderContact, leadershipAge, createPeerFormatter } from './leader-contact.ts';
 import { lastStamp, readRestoredState } from './restore.ts';
-import { toProposalResult, toReadPoint, refuseNow, PendingRequests } from './pending-requests.ts';
-import { SnapshotReceiver } from '../replica/snapshot-receiver.ts';
+import { toChangeResult, toProposalResult, toReadPoint, refuseNow, PendingRequests } from './pending-requests.ts';
+import { type ReceivedSnapshot, SnapshotReceiver } from '../replica/snapshot-receiver.ts';
 import { SnapshotSender } from '../replica/snapshot-sender.ts';
 
 export interface RaftOptions {
@@ -120,18 +120,18 @@ export class RaftEngine implements MemberEngine {
       onTrace: (trace) => this.#onTrace(trace),
       onInstalled: () => this.#history.fetchMissing(),
     });
-    this.membershipChanges = new MembershipChanges({
-      ...options,
-      host: this.#host,
-      pending: this.#pending,
-      forwarding: () => this.#forwarding,
-      members: () => this.members(),
-      objectionTo: (leaving, staying) => this.#history.objectionTo(leaving, staying),
+    this.membershipChanges = this.#createMembershipChanges();
+    const parts = { ...options, host: this.#host };
+    this.#receiving = new SnapshotReceiver({ ...parts, onReceived: (got) => this.#install(got) });
+    this.#sending = new SnapshotSender({
+      ...parts,
+      onSent: (result) => this.#host.step({ kind: 'snapshot_sent', ...result }),
     });
-    const step = (input: Input): void => this.#host.step(input);
-    this.#receiving = new SnapshotReceiver({ ...options, step, host: this.#host });
-    this.#sending = new SnapshotSender({ ...options, step, host: this.#host });
-    this.#history = new PeerHistory({ ...options, host: this.#host, peers: () => this.#others() });
+    this.#history = new PeerHistory({
+      ...parts,
+      peers: () => this.#others(),
+      silenceOf: (id) => this.silenceOf(id),
+    });
     this.#forwarding = new Forwarder({
       ...options,
       propose: (frame, traffic) => this.#proposeHere(frame, traffic),
@@ -139,9 +139,34 @@ export class RaftEngine implements MemberEngine {
       transfer: (to, why) => this.membershipChanges.transferHere(to, why),
       digestAt: (index) => this.#digestHere(index),
     });
-    const parts = [this.#forwarding, this.#history, this.#receiving];
-    this.#topics = new Map(parts.flatMap(({ topics }) => Object.entries(topics)));
+    const served = [this.#forwarding, this.#history, this.#receiving];
+    this.#topics = new Map(served.flatMap(({ topics }) => Object.entries(topics)));
     this.#leave = this.#join();
+  }
+
+  #createMembershipChanges(): MembershipChanges {
+    return new MembershipChanges({
+      ...this.#options,
+      host: this.#host,
+      handOverMs: this.#options.timing.election.most,
+      commitChange: (wanted) => this.#requestChange((id) => ({ kind: 'change', id, wanted })),
+      commitTransfer: (to, why) =>
+        this.#requestChange((id) => ({ kind: 'transfer', id, to, ...(why === undefined ? {} : { why }) })),
+      forwarding: () => this.#forwarding,
+      members: () => this.members(),
+      objectionTo: (leaving, staying) => this.#history.objectionTo(leaving, staying),
+    });
+  }
+
+  #requestChange(input: (id: number) => Input): Promise<ConfigurationChange> {
+    const { id, settled } = this.#pending.register(toChangeResult);
+    this.#host.step(input(id));
+    return settled;
+  }
+
+  #install({ from, term, snapshot }: ReceivedSnapshot): void {
+    const link = { from: from.nodeId, store: from.storeId, to: this.#options.nodeId, term };
+    this.#host.step({ kind: 'message', message: { ...link, kind: 'install_snapshot', snapshot } });
   }
 
   /**

@@ -6,9 +6,9 @@
  */
 import { timestampOf, termOf } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
-import type { HardState } from '../../log/store/hard-state.ts';
 import type { Log } from '../../log/log.ts';
 import type { Milliseconds } from '../../base/time.ts';
+import { readHardState } from '../replica/stored-state.ts';
 import type { EntryId } from './core/entry.ts';
 import type { RestoredState } from './core/input.ts';
 
@@ -17,19 +17,6 @@ import type { RestoredState } from './core/input.ts';
  * treated as compacted, so a follower that far behind gets a snapshot.
  */
 const TERMS_MAX = 256;
-
-const NEW_MEMBER: HardState = { term: 0, vote: '', commit: 0, members: [] };
-
-/**
- * Reads the hard state, and drops the configurations whose entries are not in the log. A configuration can be written
- * to the hard state one batch before its entry, so a crash between the two leaves it without an entry. The first
- * configuration is committed, and is always kept.
- */
-export function readHardState(log: Log, group: GroupId): HardState {
-  const hard = log.hardState(group) ?? NEW_MEMBER;
-  const { last } = log.bounds(group);
-  return { ...hard, members: hard.members.filter(({ index }, at) => at === 0 || index <= last) };
-}
 
 /** @param applied the index that the state machine has already applied from a snapshot and the log */
 export async function readRestoredState(

@@ -14,7 +14,6 @@ import type { Log } from '../../log/log.ts';
 import { splitFrames } from '../../log/format/frame.ts';
 import type { EngineSink } from '../engine.ts';
 import type { LogTime } from '../log-time.ts';
-import type { Entry } from '../raft/core/entry.ts';
 
 /**
  * Maximum entries delivered before yielding to the event loop. A batch takes a few milliseconds, which is less than a
@@ -29,8 +28,8 @@ export interface ApplierOptions {
   /** Log time, which is advanced when a snapshot is installed. Entries advance it earlier, when they are written. */
   readonly time: LogTime;
   readonly applied: number;
-  /** Returns an entry if the core has it in memory. */
-  readonly entry: (index: number) => Entry | undefined;
+  /** Returns an entry if the engine has it in memory. */
+  readonly entry: (index: number) => { readonly frame: Uint8Array } | undefined;
   /** Called after the sink has received all entries up to `index`. */
   readonly onApplied: (index: number) => void;
   readonly onFault: (fault: Error) => void;

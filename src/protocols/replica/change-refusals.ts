@@ -1,14 +1,12 @@
 /** The codes and messages for rejected membership changes and leadership transfers. */
-import { type ChangeRefusal, type ConfigurationChange, VOTERS_MAX } from '../engine.ts';
-import type { Refusal } from '../raft/core/input.ts';
-import type { Settlement } from '../raft/pending-requests.ts';
+import { type ChangeRefusal, type ConfigurationChange, LEARNERS_MAX, VOTERS_MAX } from '../engine.ts';
 
 interface RefusalText {
   readonly code: ChangeRefusal;
   readonly reason: string;
 }
 
-const REFUSAL_TEXTS: Readonly<Record<Refusal, RefusalText>> = {
+const REFUSAL_TEXTS = {
   not_leader: { code: 'no-leader', reason: 'the leader has changed; try again' },
   no_leader: { code: 'no-leader', reason: 'there is no leader at the moment; try again' },
   transferring: {
@@ -29,7 +27,7 @@ const REFUSAL_TEXTS: Readonly<Record<Refusal, RefusalText>> = {
   },
   invalid_members: {
     code: 'invalid',
-    reason: `a group has 1 to ${VOTERS_MAX} voters and up to 16 learners, and names each of them once`,
+    reason: `a group has 1 to ${VOTERS_MAX} voters and up to ${LEARNERS_MAX} learners, and names each of them once`,
   },
   unknown_member: {
     code: 'unknown-member',
@@ -40,22 +38,16 @@ const REFUSAL_TEXTS: Readonly<Record<Refusal, RefusalText>> = {
     reason:
       'a new voter must be a learner that answers and has almost all entries; start it, and wait until it has caught up',
   },
-};
+} as const satisfies Readonly<Record<string, RefusalText>>;
 
-const IN_DOUBT: RefusalText = {
+/** The result of a change that may or may not have taken effect. */
+export const CHANGE_IN_DOUBT: ConfigurationChange = {
+  kind: 'refused',
   code: 'unknown',
   reason: 'it may have been done; check GET /v1/raft before you repeat it',
 };
 
-export function refuseChange(reason: Refusal): ConfigurationChange {
+export function refuseChange(reason: keyof typeof REFUSAL_TEXTS): ConfigurationChange {
   return { kind: 'refused', ...REFUSAL_TEXTS[reason] };
 }
 
-/** Converts the settlement of a membership change or leadership transfer to the engine's result type. */
-export function toChangeResult(settlement: Settlement): ConfigurationChange {
-  if (settlement.kind === 'applied') return { kind: 'changed', index: settlement.index };
-  return {
-    kind: 'refused',
-    ...(settlement.kind === 'refused' ? REFUSAL_TEXTS[settlement.reason] : IN_DOUBT),
-  };
-}

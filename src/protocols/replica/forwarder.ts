@@ -19,8 +19,8 @@ import {
   type ConfigurationChange,
   type EngineRefusal,
   type ProposalResult,
+  type WantedMembers,
 } from '../engine.ts';
-import type { WantedMembers } from '../raft/core/input.ts';
 import { BadMessage, type Fields } from '../transport/fields.ts';
 import { NotSent } from '../transport/network.ts';
 import { type RequestHandler, type Router, UNKNOWN_GROUP } from '../transport/router.ts';

@@ -5,9 +5,18 @@
  */
 import { includesMember, type Member, type Members, NO_MEMBERS } from '../../log/format/members.ts';
 import { JoinHandler, REJOIN_TOPIC, checkGroupMember } from '../membership/join-handler.ts';
-import { RaftEngine, type RaftOptions } from '../raft/raft-engine.ts';
+import type { Log } from '../../log/log.ts';
+import type { MemberEngine } from '../engine.ts';
+import type { RequestHandler } from '../transport/router.ts';
 
-export interface FoundedEngineOptions extends RaftOptions {
+export interface GroupEngine extends MemberEngine {
+  /** Registers the handler for requests on a topic from other nodes. */
+  answer(topic: string, handler: RequestHandler): void;
+}
+
+export interface FoundedEngineOptions {
+  readonly log: Log;
+  readonly nodeId: string;
   /**
    * The initial members, used by a store that has no configuration for the group yet. The group keeps these node ids.
    */
@@ -16,9 +25,12 @@ export interface FoundedEngineOptions extends RaftOptions {
   readonly membersOfMain: () => Members;
 }
 
-export async function startFoundedEngine(options: FoundedEngineOptions): Promise<RaftEngine> {
+export async function startFoundedEngine<Options extends FoundedEngineOptions>(
+  options: Options,
+  start: (options: Options) => Promise<GroupEngine>,
+): Promise<GroupEngine> {
   const { log, voters, membersOfMain } = options;
-  const engine = await RaftEngine.start(options);
+  const engine = await start(options);
   // A restored group has one member until the other nodes recorded in `main` return with their new stores.
   const belonging = new Set(voters.map(({ id }) => id));
   const admitting = new JoinHandler({
@@ -31,7 +43,7 @@ export async function startFoundedEngine(options: FoundedEngineOptions): Promise
   return engine;
 }
 
-function isFounder(engine: RaftEngine, { nodeId: id, log, voters }: FoundedEngineOptions): boolean {
+function isFounder(engine: GroupEngine, { nodeId: id, log, voters }: FoundedEngineOptions): boolean {
   const self = { id, store: log.identity.storeId, addresses: [] };
   return engine.members() === NO_MEMBERS && includesMember(voters, self);
 }

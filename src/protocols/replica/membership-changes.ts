@@ -4,12 +4,13 @@
  *
  * An operator can name only existing members, so a misspelled id cannot make the quorum harder to reach.
  */
-import type { Clock } from '../../base/time.ts';
+import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import {
   includesMember,
   type Member,
   type Members,
+  type MembersAt,
   membersById,
   pickMembers,
 } from '../../log/format/members.ts';
@@ -19,17 +20,18 @@ import {
   FORMER_VOTERS_MAX,
   RULES_OF_VOTERS_MAX,
   type StopReason,
+  type WantedMembers,
 } from '../engine.ts';
-import { toChangeResult, refuseChange } from './change-refusals.ts';
-import type { Timing, WantedMembers } from '../raft/core/input.ts';
-import type { CoreHost } from '../raft/core-host.ts';
+import { refuseChange } from './change-refusals.ts';
 import type { Forwarder } from './forwarder.ts';
-import type { PendingRequests } from '../raft/pending-requests.ts';
 
 export interface MembershipChangesOptions {
   readonly nodeId: string;
-  readonly host: CoreHost;
-  readonly pending: PendingRequests;
+  /** The leader, and the configurations in the log, oldest first. */
+  readonly host: { readonly leader: string | undefined; readonly members: readonly MembersAt[] };
+  /** This callback and the next make the change on this node. They refuse it if this node does not lead. */
+  readonly commitChange: (wanted: WantedMembers) => Promise<ConfigurationChange>;
+  readonly commitTransfer: (to: string | undefined, why?: string) => Promise<ConfigurationChange>;
   readonly forwarding: () => Forwarder;
   readonly members: () => Members;
   readonly clock: Clock;
@@ -41,8 +43,8 @@ export interface MembershipChangesOptions {
     leaving: readonly string[],
     staying: readonly string[],
   ) => Promise<string | undefined>;
-  /** A stopping leader waits for a successor for at most the maximum election timeout. */
-  readonly timing: Pick<Timing, 'election'>;
+  /** How long a stopping leader waits for a successor. */
+  readonly handOverMs: Milliseconds;
 }
 
 const NEEDS_UPGRADE: ConfigurationChange = {
@@ -134,21 +136,13 @@ export class MembershipChanges {
   }
 
   async changeHere(wanted: WantedMembers): Promise<ConfigurationChange> {
-    const { host, pending } = this.#options;
     if (this.#needsUpgrade(wanted)) return NEEDS_UPGRADE;
-    const refused = await this.#refusalOf(wanted);
-    if (refused !== undefined) return refused;
-    const { id, settled } = pending.register(toChangeResult);
-    host.step({ kind: 'change', id, wanted });
-    return settled;
+    return (await this.#refusalOf(wanted)) ?? this.#options.commitChange(wanted);
   }
 
   /** @param why the reason that is sent to the next leader. Default: "it was asked to". */
   transferHere(to: string | undefined, why?: string): Promise<ConfigurationChange> {
-    const { host, pending } = this.#options;
-    const { id, settled } = pending.register(toChangeResult);
-    host.step({ kind: 'transfer', id, to, ...(why === undefined ? {} : { why }) });
-    return settled;
+    return this.#options.commitTransfer(to, why);
   }
 
   /** Reports whether this node is shutting down as the leader of other voters. */
@@ -159,10 +153,10 @@ export class MembershipChanges {
 
   /** Transfers leadership before a planned stop, so that the followers do not have to detect a failure. */
   async handOver(): Promise<void> {
-    const { clock, timing } = this.#options;
+    const { clock, handOverMs } = this.#options;
     let cancel: () => void = () => undefined;
     const enough = new Promise<void>((resolve) => {
-      cancel = clock.after(timing.election.most, resolve);
+      cancel = clock.after(handOverMs, resolve);
     });
     await Promise.race([this.transferHere(undefined, 'it stops'), enough]);
     cancel();

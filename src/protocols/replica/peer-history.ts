@@ -5,7 +5,7 @@
  */
 import type { HistoryStatus } from '../engine.ts';
 import { Backfiller, type BackfillerOptions } from '../catch-up/backfill.ts';
-import type { CoreHost } from '../raft/core-host.ts';
+import type { Milliseconds } from '../../base/time.ts';
 import type { RequestHandler } from '../transport/router.ts';
 import { HELD_TOPIC, HistoryHolders } from '../membership/history-holders.ts';
 import { HISTORY_TOPIC, serveHistory } from '../catch-up/backfill-server.ts';
@@ -13,7 +13,8 @@ import { PAGE_TOPIC, servePageSlice } from '../catch-up/long-page.ts';
 
 export interface PeerHistoryOptions extends BackfillerOptions {
   readonly nodeId: string;
-  readonly host: Pick<CoreHost, 'isInstalling' | 'status'>;
+  /** Returns the time since a peer last responded to this leader, or undefined if that is unknown. */
+  readonly silenceOf: (id: string) => Milliseconds | undefined;
 }
 
 export class PeerHistory {
@@ -29,7 +30,6 @@ export class PeerHistory {
       status: () => this.status(),
       last: () => options.log.bounds(options.group).last,
       newestSnapshot: () => this.#newestSnapshot(),
-      silenceOf: (id) => options.host.status().peers.find((peer) => peer.id === id)?.last_contact,
     });
   }
 

@@ -1,25 +1,31 @@
 /**
  * Receives a snapshot from the leader. `snapshot-sender.ts` describes the protocol. The snapshot is written as it
- * arrives, verified against the offered digest, and held until the core installs it. It is removed if the core does not
+ * arrives, verified against the offered digest, and held until the engine installs it. It is removed if the engine does not
  * install it. An interrupted transfer resumes at its offset, unless the process has restarted.
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import type { SnapshotWriter } from '../../log/snapshots/snapshot-file.ts';
 import type { PeerIdentity } from '../transport/network.ts';
-import type { Input } from '../raft/core/input.ts';
-import type { SnapshotMetadata } from '../raft/core/messages.ts';
-import type { CoreStatus } from '../raft/core/status.ts';
+import type { Members } from '../../log/format/members.ts';
+import type { Position } from '../../log/store/floor.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { RequestHandler } from '../transport/router.ts';
+
+export interface ReceivedSnapshot {
+  readonly from: PeerIdentity;
+  /** The sender's term. */
+  readonly term: number;
+  readonly snapshot: Position & { readonly configuration: Members };
+}
 
 export interface SnapshotReceiverOptions {
   readonly log: Log;
   readonly group: GroupId;
-  readonly nodeId: string;
-  readonly step: (input: Input) => void;
-  /** `floor` shows which snapshot the core installed last. A snapshot at or below `commit` is not needed. */
-  readonly host: { status(): Pick<CoreStatus, 'floor' | 'commit'> };
+  /** Called with a complete snapshot. If the engine installs it, `floor` must show that when the call returns. */
+  readonly onReceived: (received: ReceivedSnapshot) => void;
+  /** `floor` shows which snapshot the engine installed last. A snapshot at or below `commit` is not needed. */
+  readonly host: { status(): { readonly floor: Position; readonly commit: number } };
 }
 
 /** The snapshot being received. There is at most one, because a follower has one leader. */
@@ -54,7 +60,7 @@ export class SnapshotReceiver {
     return this.#exclusively(() => this.#begin(offer));
   }
 
-  /** Receives the content of a snapshot, and passes the snapshot to the core once it is complete. */
+  /** Receives the content of a snapshot, and passes the snapshot to the engine once it is complete. */
   receive(
     from: PeerIdentity,
     header: Fields,
@@ -94,19 +100,17 @@ export class SnapshotReceiver {
   ): Promise<readonly unknown[]> {
     const [term, offset] = [header.uint(), header.uint()];
     const place = { term: header.uint(), index: header.uint() };
-    const snapshot: SnapshotMetadata = { ...place, configuration: header.members() };
+    const snapshot = { ...place, configuration: header.members() };
     const incoming = this.#incoming;
     if (incoming === undefined || !fits(incoming, place.index, offset)) return AGAIN;
     if (!(await this.#take(incoming, chunks))) return AGAIN;
-    const link = { from: from.nodeId, store: from.storeId, to: this.#options.nodeId, term };
-    const message = { ...link, kind: 'install_snapshot', snapshot } as const;
-    this.#options.step({ kind: 'message', message });
+    this.#options.onReceived({ from, term, snapshot });
     await this.#dropUnlessInstalled(snapshot.index);
     return ['taken'];
   }
 
   /**
-   * Removes the held snapshot unless the core installed it. The core does not install a snapshot whose entries it
+   * Removes the held snapshot unless the engine installed it. The engine does not install a snapshot whose entries it
    * already has, or one from a leader of an earlier term.
    */
   async #dropUnlessInstalled(index: number): Promise<void> {

@@ -8,7 +8,7 @@
  *    │── request: snapshot_offer, index, sha ───────────▶│  starts a transfer, or resumes the current one
  *    │◀───────────────────── ["from", offset] ───────────│
  *    │── separate connection: header, chunks ───────────▶│  written, sha verified, held
- *    │◀───────────────────── ["taken"] ──────────────────│──▶ its core: install_snapshot
+ *    │◀───────────────────── ["taken"] ──────────────────│──▶ its engine installs it
  *
  *  header  [group, incarnation, leader's term, offset, term, index, members]
  * ```
@@ -20,7 +20,6 @@ import { isDamage, type LogError } from '../../log/format/log-error.ts';
 import type { SnapshotReader, SnapshotStore } from '../../log/snapshots/snapshot-file.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { readManifest, type SnapshotManifest } from '../../projections/machine/snapshot.ts';
-import type { Input } from '../raft/core/input.ts';
 import { DialFailed } from '../transport/network.ts';
 import { OFFER_TOPIC } from './snapshot-receiver.ts';
 import { isMembers, isUint } from '../transport/fields.ts';
@@ -43,8 +42,16 @@ export interface SnapshotSenderOptions {
   readonly clock: Clock;
   readonly takeSnapshot: () => Promise<number>;
   readonly host: { status(): { readonly term: number } };
-  readonly step: (input: Input) => void;
+  /** Called when an attempt has ended. A failure is reported after a pause, so the engine may retry at once. */
+  readonly onSent: (result: SnapshotSent) => void;
   readonly onError: (error: unknown) => void;
+}
+
+export interface SnapshotSent {
+  readonly peer: string;
+  /** The index of the snapshot, or 0 after a failure. */
+  readonly index: number;
+  readonly ok: boolean;
 }
 
 interface Wanted {
@@ -80,7 +87,7 @@ export class SnapshotSender {
   }
 
   /**
-   * Sends a snapshot at index `atLeast` or later, and reports the result to the core. The core retries if necessary.
+   * Sends a snapshot at index `atLeast` or later, and reports the result to the engine, which retries if necessary.
    */
   send(peer: string, atLeast: number): void {
     if (this.#stopped || this.#peers.has(peer)) return;
@@ -116,7 +123,7 @@ export class SnapshotSender {
 
   #sent(peer: string, index: number): void {
     this.#peers.delete(peer);
-    this.#options.step({ kind: 'snapshot_sent', peer, index, ok: true });
+    this.#options.onSent({ peer, index, ok: true });
   }
 
   #retryLater(peer: string): void {
@@ -124,7 +131,7 @@ export class SnapshotSender {
     const again = (): void => {
       this.#resting.delete(peer);
       this.#peers.delete(peer);
-      this.#options.step({ kind: 'snapshot_sent', peer, index: 0, ok: false });
+      this.#options.onSent({ peer, index: 0, ok: false });
     };
     this.#resting.set(peer, this.#options.clock.after(RETRY_MS, again));
   }

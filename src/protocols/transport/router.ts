@@ -68,7 +68,7 @@ export interface RouterOptions {
   readonly onNoise: (from: string, error: Error) => void;
 }
 
-export abstract class Router<Message = unknown> implements NetworkEvents {
+export class Router<Message = unknown> implements NetworkEvents {
   readonly #onNoise: RouterOptions['onNoise'];
   readonly #handlers = new Map<string, RequestHandler>();
   /** One participant for each group on this node. */
@@ -151,7 +151,8 @@ export abstract class Router<Message = unknown> implements NetworkEvents {
     return Fields.of(asBuffer(await this.network.transfer(to, header, chunks)));
   }
 
-  abstract message(from: PeerIdentity, bytes: Buffer): void;
+  /** Drops a one-way message. An engine that uses such messages overrides this. */
+  message(_from: PeerIdentity, _bytes: Buffer): void {}
 
   async request(from: PeerIdentity, bytes: Buffer): Promise<Uint8Array> {
     try {

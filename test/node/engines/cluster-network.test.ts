@@ -3,7 +3,8 @@ import { performance } from 'node:perf_hooks';
 import { setImmediate as turn, setTimeout as rest } from 'node:timers/promises';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
-import { startNetwork } from '../../../src/node/engines/cluster-network.ts';
+import type { EngineParts } from '../../../src/node/engines/engines.ts';
+import { assembleRaft } from '../../../src/node/engines/raft.ts';
 import { timingOf } from '../../../src/protocols/raft/timing.ts';
 import type { ClusterConfig } from '../../../src/config/cluster.ts';
 import { loadConfig } from '../../../src/config/config.ts';
@@ -23,15 +24,8 @@ function clusterOf(flags: Readonly<Record<string, string>>): ClusterConfig {
 
 test('all that is due between two ticks is woken at once, as far apart as RAFT_TICK says they are', async () => {
   const cluster = clusterOf({ RAFT_TICK: '1s', RAFT_HEARTBEAT: '1s', RAFT_ELECTION: '3s' });
-  const { exchange, network } = await startNetwork({
-    nodeId: 'n1',
-    storeId: 's1',
-    clusterId: () => undefined,
-    cluster,
-    listen: { host: '127.0.0.1', port: 0 },
-    logger: pino({ level: 'silent' }),
-  });
-  onTestFinished(() => network.stop());
+  const parts = { config: { nodeId: 'n1' }, cluster, logger: pino({ level: 'silent' }) };
+  const { router: exchange } = assembleRaft(parts as unknown as EngineParts);
   // Early enough in a tick that what follows is within it.
   while (performance.now() % TICK_MS > TICK_MS / 4) await rest(10);
   const heard: string[] = [];

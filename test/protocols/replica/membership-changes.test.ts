@@ -11,15 +11,16 @@ test('what another node wants is done with the stores that the leader knows, not
   const [lost, present] = ['old', 'new'].map((store) => ({ id: 'b', store, addresses: [] }));
   const steps: unknown[] = [];
   const governing = new MembershipChanges({
-    host: { members: [], step: (input: unknown) => steps.push(input) },
-    pending: {
-      register: () => ({ id: 1, settled: Promise.resolve({ kind: 'changed', index: 9 }) }),
+    host: { members: [] },
+    commitChange: (wanted: unknown) => {
+      steps.push(wanted);
+      return Promise.resolve({ kind: 'changed', index: 9 });
     },
     members: () => ({ voters: [present], outgoing: [], learners: [] }),
     objectionTo: () => Promise.resolve(undefined),
   } as unknown as MembershipChangesOptions);
   await governing.changeFor({ voters: [lost!], learners: [] });
-  expect(steps).toEqual([{ kind: 'change', id: 1, wanted: { voters: [present], learners: [] } }]);
+  expect(steps).toEqual([{ voters: [present], learners: [] }]);
   const stranger = { id: 'z', store: 'z', addresses: [] };
   expect(await governing.changeFor({ voters: [present!], learners: [stranger] })).toMatchObject({
     code: 'unknown-member',
@@ -31,9 +32,10 @@ test('a change that was worked out before another one came does not undo it', as
   const steps: unknown[] = [];
   let answer: (objection: string | undefined) => void = () => undefined;
   const governing = new MembershipChanges({
-    host: { members, step: (input: unknown) => steps.push(input) },
-    pending: {
-      register: () => ({ id: 1, settled: Promise.resolve({ kind: 'changed', index: 9 }) }),
+    host: { members },
+    commitChange: (wanted: unknown) => {
+      steps.push(wanted);
+      return Promise.resolve({ kind: 'changed', index: 9 });
     },
     members: () => ({ voters: [], outgoing: [], learners: [] }),
     objectionTo: () =>

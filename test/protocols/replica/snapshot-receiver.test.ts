@@ -2,9 +2,8 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
-import type { Input } from '../../../src/protocols/raft/core/input.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
-import { SnapshotReceiver } from '../../../src/protocols/replica/snapshot-receiver.ts';
+import { type ReceivedSnapshot, SnapshotReceiver } from '../../../src/protocols/replica/snapshot-receiver.ts';
 import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const LEADER = { nodeId: 'n2', storeId: 's2', clusterId: 'c' };
@@ -34,18 +33,17 @@ interface Received {
   readonly verdict: unknown;
   readonly kept: readonly string[];
   /** What the core was told. */
-  readonly told: readonly Input[];
+  readonly told: readonly ReceivedSnapshot[];
 }
 
 /** Sends a whole snapshot to a node whose core's log begins after `floor` once it was told of it. */
 async function received(floor: number, { content = CONTENT, commit = 0 } = {}): Promise<Received> {
   const directory = await temporaryDirectory();
-  const told: Input[] = [];
+  const told: ReceivedSnapshot[] = [];
   const receiving = new SnapshotReceiver({
     log: await openedLog(directory),
     group: MAIN,
-    nodeId: 'n1',
-    step: (input) => told.push(input),
+    onReceived: (input) => told.push(input),
     host: { status: () => ({ floor: { term: 2, index: told.length === 0 ? 0 : floor }, commit }) },
   });
   expect(await receiving.handleOffer(fields([INDEX, await digestOfOurs()]))).toEqual(['from', 0]);
@@ -75,8 +73,7 @@ async function receiver(): Promise<Receiver> {
   const receiving = new SnapshotReceiver({
     log: await openedLog(directory),
     group: MAIN,
-    nodeId: 'n1',
-    step: () => undefined,
+    onReceived: () => undefined,
     host: { status: () => ({ floor: { term: 2, index: INDEX }, commit: 0 }) },
   });
   const files = async (): Promise<readonly string[]> =>

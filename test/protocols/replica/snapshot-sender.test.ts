@@ -4,9 +4,8 @@ import { packr } from '../../../src/log/format/command.ts';
 import { fileSystem, type Files } from '../../../src/log/store/files.ts';
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import type { SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
-import type { Input } from '../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { SnapshotSender } from '../../../src/protocols/replica/snapshot-sender.ts';
+import { SnapshotSender, type SnapshotSent } from '../../../src/protocols/replica/snapshot-sender.ts';
 import {
   LinkLost,
   type Network,
@@ -21,7 +20,7 @@ import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 /** A leader that has no snapshot and cannot take one. */
 async function failing() {
   const clock = new VirtualClock();
-  const told: Input[] = [];
+  const told: SnapshotSent[] = [];
   const errors: unknown[] = [];
   const sending = new SnapshotSender({
     log: await openedLog(await temporaryDirectory()),
@@ -30,7 +29,7 @@ async function failing() {
     clock,
     takeSnapshot: () => Promise.reject(new Error('no room')),
     host: { status: () => ({ term: 1 }) },
-    step: (input) => told.push(input),
+    onSent: (input) => told.push(input),
     onError: (error) => errors.push(error),
   });
   sending.send('n2', 40);
@@ -44,7 +43,7 @@ test('a snapshot that did not arrive is tried again after a second, not with eve
   sending.send('n2', 40);
   expect(told).toEqual([]);
   await clock.advance(1);
-  expect(told).toEqual([{ kind: 'snapshot_sent', peer: 'n2', index: 0, ok: false }]);
+  expect(told).toEqual([{ peer: 'n2', index: 0, ok: false }]);
   sending.send('n2', 40);
   await until('it was tried again', () => errors.length === 2);
   sending.stop();
@@ -76,7 +75,7 @@ async function refused(
     clock,
     takeSnapshot: () => take(snapshots),
     host: { status: () => ({ term: 1 }) },
-    step: () => undefined,
+    onSent: () => undefined,
     onError: (error) => errors.push(String(error)),
   });
   /** Sends once, as with a heartbeat. */

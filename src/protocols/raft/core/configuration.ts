@@ -9,9 +9,9 @@
  *
  * Ongaro & Ousterhout 2014, §6 (joint consensus).
  */
-import { VOTERS_MAX } from '../../engine.ts';
+import { areValidMembers, LEARNERS_MAX, VOTERS_MAX } from '../../engine.ts';
 
-export { VOTERS_MAX };
+export { LEARNERS_MAX, VOTERS_MAX };
 
 export interface Member {
   readonly id: string;
@@ -28,9 +28,6 @@ export interface Configuration {
   /** Members that receive entries but do not vote. */
   readonly learners: readonly Member[];
 }
-
-/** Maximum number of learners. The leader sends the full stream of entries to each one. */
-export const LEARNERS_MAX = 16;
 
 /** The configuration of a core that has not learned the members yet. */
 export const EMPTY_CONFIGURATION: Configuration = { voters: [], outgoing: [], learners: [] };
@@ -100,9 +97,7 @@ export function finalConfiguration({ voters, learners }: Configuration): Configu
 
 /** Reports whether there are 1 to 11 voters, at most 16 learners, and no duplicate ids. */
 export function isValid({ voters, learners }: Pick<Configuration, 'voters' | 'learners'>): boolean {
-  const ids = new Set([...voters, ...learners].map(({ id }) => id));
-  if (ids.size !== voters.length + learners.length) return false;
-  return voters.length > 0 && voters.length <= VOTERS_MAX && learners.length <= LEARNERS_MAX;
+  return areValidMembers({ voters, learners });
 }
 
 function names(members: readonly Member[], { id, store }: Identity): boolean {

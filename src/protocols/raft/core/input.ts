@@ -1,4 +1,5 @@
 /** The inputs of a core and the effects that it returns to its host. All are plain data. */
+import type { WantedMembers } from '../../engine.ts';
 import type { Configuration, Member } from './configuration.ts';
 import type { Entry, FrameMaker, EntryId } from './entry.ts';
 import type { Message, SnapshotMetadata } from './messages.ts';
@@ -50,6 +51,8 @@ export type Input =
   /** The timer for `next_wake` fired. */
   | { readonly kind: 'wake' };
 
+export type { WantedMembers };
+
 export interface Proposal {
   readonly id: number;
   readonly frame: Uint8Array;
@@ -58,13 +61,6 @@ export interface Proposal {
    * `uncommitted_bytes`.
    */
   readonly isControl: boolean;
-}
-
-export interface WantedMembers {
-  readonly voters: readonly Member[];
-  readonly learners: readonly Member[];
-  /** The operator who asked for the change, if any. */
-  readonly actor?: string | undefined;
 }
 
 /** The result of a proposal, membership change, read or transfer. Each id gets exactly one. */
