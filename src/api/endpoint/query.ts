@@ -82,8 +82,32 @@ export function query<
     prepareRead(reader, { serving, incoming }, (asked, position) =>
       withPositionHeaders(position(), reader.reply(asked)),
     );
+  return queryOf(endpointOf(spec, reader), fresh);
+}
+
+/**
+ * Like `query`, for a read that first fetches something from another node. Its handler resolves to a function that builds
+ * the reply from the state at the time it is called.
+ */
+export function fetchingQuery<
+  const Params extends Shape = Record<string, z.ZodNever>,
+  const Fields extends Shape = Record<string, z.ZodNever>,
+>(spec: QuerySpec<Params, Fields, Promise<() => Reply>>): Query {
+  const reader = readerOf(spec);
+  const fresh: Fresh = async (serving, incoming) => {
+    const start = await prepareRead(reader, { serving, incoming }, async (asked, position) => {
+      const build = await reader.reply(asked);
+      return () => withPositionHeaders(position(), build());
+    });
+    const answer = await start();
+    return typeof answer === 'function' ? answer : () => answer;
+  };
+  return queryOf(endpointOf(spec, reader), fresh);
+}
+
+function queryOf(endpoint: Omit<Endpoint, 'reply'>, fresh: Fresh): Query {
   return {
-    ...endpointOf(spec, reader),
+    ...endpoint,
     reply: async (serving, incoming) => (await fresh(serving, incoming))(),
     fresh,
   };

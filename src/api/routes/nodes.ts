@@ -3,17 +3,16 @@ import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { WORK } from '../../projections/work-queue/work-table.ts';
-import type { Page } from '../../projections/tables/page.ts';
+import type { Page, PageRequest } from '../../projections/tables/page.ts';
 import { listNodes, type NodeView, nodeView } from '../../projections/nodes/node-queries.ts';
 import { NODE_LEVELS, NODE_STATES } from '../../projections/nodes/node-table.ts';
-import type { Fleet } from '../../protocols/fleet/fleet.ts';
 import { type Load, LOAD, loadScore } from '../../protocols/fleet/report.ts';
 import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { HEARTBEAT } from './heartbeat.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { HISTORY_QUERY, NodeHistory, nodeHistory } from './node-history.ts';
-import { longQuery, query, resourceOr404 } from '../endpoint/query.ts';
+import { fetchingQuery, longQuery, query, resourceOr404 } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
 
 const STATE = z
@@ -74,7 +73,7 @@ export interface ListedNode extends NodeView {
 
 const ListedNode = FleetNode.extend({
   load: LOAD.nullable().describe(
-    'Its load in the last heartbeat. Only the leader knows it: null at other nodes, and for a node that is silent.',
+    'Its load in the last heartbeat. Null if it is silent, if no leader answers, and in the past.',
   ),
   load_score: z
     .number()
@@ -85,43 +84,42 @@ const ListedNode = FleetNode.extend({
   held: COUNT.describe('The items that it holds.'),
 }).meta({ id: 'ListedFleetNode', description: 'A node of the fleet, with its load.' });
 
-function loadFields(
-  load: Load | undefined,
-  node: NodeView,
-): Pick<ListedNode, 'load' | 'load_score'> {
-  if (load === undefined) return { load: null, load_score: null };
+function loadFields(load: Load | null, node: NodeView): Pick<ListedNode, 'load' | 'load_score'> {
+  if (load === null) return { load: null, load_score: null };
   return { load, load_score: Math.round(10 * loadScore(load, node)) / 10 };
 }
 
 function withLoads(
-  fleet: Pick<Fleet, 'loadOf'>,
+  loads: ReadonlyMap<string, Load | null>,
   tables: ReadonlyTables,
   page: Page<NodeView>,
 ): Page<ListedNode> {
   const rows = page.rows.map((row) => ({
     ...row,
-    ...loadFields(fleet.loadOf(row.node_id), row),
+    ...loadFields(loads.get(row.node_id) ?? null, row),
     held: [...tables.of(WORK).select('by_holder', [row.node_id])].length,
   }));
   return { ...page, rows };
 }
 
 export const NODES: readonly Endpoint[] = [
-  query({
+  fetchingQuery({
     path: '/v1/nodes',
     operation: 'listNodes',
     summary: 'List the nodes of the fleet.',
     response: pageOf(ListedNode).meta({ id: 'FleetNodePage', description: 'A page of nodes.' }),
     query: { ...LIST, state: STATE.optional() },
     consistency: 'local',
-    reply: ({ serving, group, query: { state, ...asked } }) =>
-      list(asked, (page) =>
-        withLoads(
-          serving.node.fleet,
-          group.machine.tables,
-          listNodes(group.machine.tables, { ...page, state }),
-        ),
-      ),
+    reply: async ({ serving, group, query: { state, ...asked } }) => {
+      const read = (page: PageRequest) => listNodes(group.machine.tables, { ...page, state });
+      const names = read({ limit: asked.limit, after: asked.cursor }).rows.map(
+        (row) => row.node_id,
+      );
+      const { peers, fleet } = serving.node;
+      const found = (await peers?.loadsOf(names)) ?? names.map((name) => fleet.loadOf(name));
+      const loads = new Map(names.map((name, place) => [name, found[place] ?? null]));
+      return () => list(asked, (page) => withLoads(loads, group.machine.tables, read(page)));
+    },
   }),
   query({
     path: '/v1/nodes/{node_id}',

@@ -98,7 +98,7 @@ function listNodes(service: Service, options: NodeListFlags): Promise<Report> {
   });
 }
 
-/** Formats the CPU and memory load from the last heartbeat. Only the leader has these figures. */
+/** Formats the CPU and memory load from the last heartbeat. */
 function loadOf({ load }: ListedNode): readonly [cpu: string, memory: string] {
   return [formatPercent(load?.cpu_percent), formatPercent(load?.memory_percent)];
 }

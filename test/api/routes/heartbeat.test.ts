@@ -84,8 +84,7 @@ test('any node of a cluster takes a report, and carries it to the leader', async
     body: { node_id: 'gpu-1', is_drained: false },
   });
   expect((await follower!.ask('/v1/nodes/gpu-2/heartbeat', {})).status).toBe(404);
-  // Only the leader knows loads.
+  // The follower fetches the load from the leader.
   const loads = await Promise.all(nodes.map((each) => loadSeenBy(each)));
-  expect(loads.filter((load) => load === null)).toHaveLength(1);
-  expect(loads).toContainEqual(expect.objectContaining({ cpu_percent: 0 }));
+  expect(loads).toMatchObject([{ cpu_percent: 0 }, { cpu_percent: 0 }]);
 });
