@@ -6,6 +6,9 @@ import type {
   Overview,
   Timeline,
 } from '../api/responses/overview.ts';
+import type { WorkSort } from '../api/state/work-sort.ts';
+import type { WorkView } from '../projections/work-queue/queries.ts';
+import type { WorkSearch } from '../projections/work-queue/work-search.ts';
 import { type Calls, type ListOptions, path, type ReadOptions } from './calls.ts';
 import { checkOptions } from './checks.ts';
 import type { Page } from './types.ts';
@@ -18,6 +21,12 @@ export interface FleetFilter {
   readonly gpu_model?: string | undefined;
   readonly gpus?: 'in_use' | 'free' | 'unavailable' | undefined;
   readonly prefix?: string | undefined;
+}
+
+export interface SortedWorkFilter extends Omit<WorkSearch, 'statuses' | 'order'> {
+  readonly sort: WorkSort;
+  /** Statuses or their groups, with commas between them. */
+  readonly status?: string | undefined;
 }
 
 /** By default, the hour before now. A duration in `since` counts back from `until`. */
@@ -43,6 +52,11 @@ export class OverviewCalls {
   items(alert_id: string, options: ListOptions = {}): Promise<AlertItems> {
     const { limit, cursor } = options;
     return this.#calls.read(path`/v1/overview/alerts/${alert_id}`, options, { limit, cursor });
+  }
+
+  /** Returns a page of items, sorted by a column, such as `-duration`. The node reads all matching items for it. */
+  work(which: SortedWorkFilter, options?: ListOptions): Promise<Page<WorkView>> {
+    return this.#calls.page('/v1/overview/work', { ...which }, options);
   }
 
   /** Returns a page of machines, with their GPUs, their items and their load. */

@@ -1,6 +1,6 @@
 /** Client methods for webhooks. Each method sends one command or one read. */
 import type { z } from 'zod';
-import type { WebhookView } from '../projections/webhooks/webhook-queries.ts';
+import type { WaitingEvent, WebhookView } from '../projections/webhooks/webhook-queries.ts';
 import type { NEW_WEBHOOK } from '../projections/webhooks/webhooks.ts';
 import {
   type Calls,
@@ -43,6 +43,11 @@ export class WebhookCalls {
   /** Returns the webhook, or undefined if it does not exist. */
   get(id: string, options?: ReadOptions): Promise<Webhook | undefined> {
     return this.#calls.find(path`/v1/webhooks/${id}`, options);
+  }
+
+  /** Yields the events that wait for delivery, oldest first. */
+  events(id: string, options?: ListOptions): AsyncGenerator<WaitingEvent> {
+    return this.#calls.each(path`/v1/webhooks/${id}/events`, {}, options);
   }
 
   each(options?: ListOptions): AsyncGenerator<Webhook> {

@@ -68,6 +68,17 @@ async function served(changes: Partial<WebhookConfig> = {}) {
   };
 }
 
+test('the backlog is listed in the order of delivery, without what was skipped', async () => {
+  const { client, hook } = await served();
+  const receiver = await Receiver.up();
+  receiver.behaviour = silent;
+  await hook('h', receiver, 4);
+  await client.webhooks.skip('h', 1);
+  const waiting = [];
+  for await (const event of client.webhooks.events('h', { limit: 2 })) waiting.push(event);
+  expect(waiting).toMatchObject([2, 3, 4].map((sequence) => ({ sequence, type: 'test' })));
+});
+
 test('Slack gets at most one message a second, also from two webhooks with one URL', async () => {
   const { client, drains } = await served();
   const receiver = await Receiver.up();

@@ -179,7 +179,20 @@ export class Night {
     await assignments.assign({ job_id: 'replay-buffer', node_id: 'cpu-01' });
     await jobs.set('load-test-7', { target_dcs: ['east', 'west'] });
     await jobs.manage({ job_id: 'load-test-7', dc_id: 'east' }, { manager_id: 'cpu-03' });
+    const result = {
+      total_completed: 48_210,
+      total_failed: 17,
+      rate_milli: 803_500,
+      elapsed_ms: MINUTE_MS,
+    };
+    await this.#client.propose('set_dc_result', {
+      job_id: 'load-test-7',
+      dc_id: 'west',
+      status: 'completed',
+      ...result,
+    });
     await training.configure('hex8_2p', {});
+    await training.report('hex8_2p', { games: 640 });
   }
 
   async #work(machine: Machine): Promise<void> {

@@ -17,6 +17,8 @@ const LOOKS: Readonly<Record<string, Look>> = {
   phone: { width: 375, colorScheme: 'light' },
 };
 
+const PAST_MS = 60_000;
+
 export function allViews(): readonly string[] {
   return [
     '',
@@ -43,7 +45,12 @@ export function allViews(): readonly string[] {
   ];
 }
 
-/** Saves a picture of each view in each look. Returns the errors that the browser reported. */
+function inThePast(view: string): string {
+  if (view.includes('at_time=')) return view;
+  return `${view}${view.includes('?') ? '&' : '?'}at_time=${Date.now() - PAST_MS}`;
+}
+
+/** Saves a picture of each view in each look, and in the past. Returns the errors that the browser reported. */
 export async function photographViews(
   url: string,
   views: readonly string[],
@@ -54,12 +61,18 @@ export async function photographViews(
   try {
     const { page, faults } = await visit(browser, url);
     for (const view of views) {
+      const stem = join(
+        directory,
+        view.replaceAll(/\d{13}/g, '').replaceAll(/\W/g, '-') || 'overview',
+      );
       await show(page, view);
       for (const [name, look] of Object.entries(LOOKS)) {
         await changeLook(page, look);
-        const file = `${view.replaceAll(/\d{13}/g, '').replaceAll(/\W/g, '-') || 'overview'}.${name}.png`;
-        await page.screenshot({ path: join(directory, file) });
+        await page.screenshot({ path: `${stem}.${name}.png` });
       }
+      await changeLook(page, LOOKS['light'] as Look);
+      await show(page, inThePast(view));
+      await page.screenshot({ path: `${stem}.past.png` });
     }
     return faults;
   } finally {

@@ -43,6 +43,7 @@ const ALSO_TABLES: ReadonlySet<string> = new Set([
   '/v1/nodes/{node_id}/history',
   '/v1/overview',
   '/v1/overview/alerts/{alert_id}',
+  '/v1/overview/work',
   '/api/jobs',
   '/api/jobs/{job_id}',
   '/dispatch/stats',

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
-import type { Page, PageRequest } from '../../projections/tables/page.ts';
+import type { PageRequest } from '../../projections/tables/page.ts';
 import { byUrgency } from '../../projections/why/alert.ts';
 import { clusterAlerts, recordedHealth } from '../../projections/why/cluster-alerts.ts';
 import {
@@ -20,16 +20,20 @@ import {
   placeItems,
   useOfGpus,
 } from '../../projections/why/fleet-view.ts';
-import type { AlertItem } from '../../projections/why/item-groups.ts';
 import { workView } from '../../projections/work-queue/queries.ts';
+import { WORK, type WorkRow } from '../../projections/work-queue/work-table.ts';
 import type { Load } from '../../protocols/fleet/report.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { pageAfter, withFields } from '../endpoint/computed-list.ts';
-import { type Endpoint, ok, type RequestContext } from '../endpoint/endpoint.ts';
+import { type Endpoint, ok, type Reply, type RequestContext } from '../endpoint/endpoint.ts';
 import { list, LIST } from '../endpoint/list.ts';
-import { longQuery, notFound, now } from '../endpoint/query.ts';
+import { longQuery, notFound, now, type ReadRequest } from '../endpoint/query.ts';
+import { WorkPage } from '../responses/work.ts';
+import { withProgress } from '../state/live-work.ts';
 import { AlertItems, type FleetMachine, FleetPage, Overview } from '../responses/overview.ts';
 import { runSurvey, type Survey } from '../state/fleet-survey.ts';
+import { listedSlices, matchingSlices, sortWork, WORK_SORTS } from '../state/work-sort.ts';
+import { WORK_FILTERS } from './work-list.ts';
 
 const ALERTS_MAX = 50;
 
@@ -67,11 +71,42 @@ const OVERVIEW = longQuery({
   },
 });
 
-function itemPage(group: Group, items: readonly AlertItem[], page: PageRequest): Page<object> {
-  const { rows, next } = pageAfter(items, ({ arrival }) => arrival, page);
-  const { tables } = group.machine;
-  return { rows: rows.flatMap(({ work_id }) => workView(tables, now(group), work_id) ?? []), next };
+const SORTED = {
+  ...LIST,
+  sort: z
+    .enum(WORK_SORTS)
+    .default('added')
+    .describe(
+      'The column to sort by; a leading `-` reverses it. Items without a value come last, and equal ones oldest first. `duration` is that of the newest attempt.',
+    ),
+};
+
+async function sortedList(
+  slices: Iterable<readonly WorkRow[]>,
+  { serving, group, query, incoming }: Omit<ReadRequest<never, typeof SORTED>, 'params'>,
+): Promise<Reply> {
+  const { sort, limit, cursor: after } = query;
+  const signal = incoming.gone();
+  const cut = await sortWork(slices, { sort, limit, after, now: now(group).now, signal });
+  return list(query, (page) => {
+    const { rows, next } = cut(page.limit);
+    const views = rows.flatMap((id) => workView(group.machine.tables, now(group), id) ?? []);
+    return { rows: views.map((view) => withProgress(serving, view)), next };
+  });
 }
+
+const SORTED_WORK = longQuery({
+  path: '/v1/overview/work',
+  operation: 'listSortedWork',
+  summary: 'List items of work, sorted by a column. Each page reads all items that match.',
+  response: WorkPage,
+  query: { ...SORTED, ...WORK_FILTERS },
+  consistency: 'local',
+  reply: (asked) => {
+    const search = { ...asked.query, statuses: asked.query.status };
+    return sortedList(matchingSlices(asked.group.machine.tables.of(WORK), search), asked);
+  },
+});
 
 const ALERT_ITEMS = longQuery({
   path: '/v1/overview/alerts/{alert_id}',
@@ -79,10 +114,11 @@ const ALERT_ITEMS = longQuery({
   summary: 'List the items that an alert counts.',
   response: AlertItems,
   params: { alert_id: z.string().max(255).describe('The `alert_id` of an alert about items.') },
-  query: LIST,
+  query: SORTED,
   consistency: 'local',
   problems: ['not-found'],
-  reply: async ({ serving, group, params: { alert_id }, query }) => {
+  reply: async ({ params: { alert_id }, ...asked }) => {
+    const { serving, group } = asked;
     const { itemAlerts } = await surveyOf(serving, group);
     const found = itemAlerts.find(({ alert }) => alert.alert_id === alert_id);
     if (found === undefined)
@@ -90,8 +126,7 @@ const ALERT_ITEMS = longQuery({
         'such alert about items',
         'it may be over; GET /v1/overview lists the alerts',
       );
-    const items = found.items.toSorted((one, other) => one.arrival - other.arrival);
-    const page = list(query, (request) => itemPage(group, items, request));
+    const page = await sortedList(listedSlices(group.machine.tables.of(WORK), found.items), asked);
     return withFields(page, { alert: found.alert });
   },
 });
@@ -122,6 +157,10 @@ function describeMachine(tables: ReadonlyTables, row: NodeRow, load?: Load | nul
   };
 }
 
+function modelOf({ gpu_model, gpu_count }: NodeRow): string | null {
+  return gpu_model ?? (gpu_count > 0 ? 'unnamed' : null);
+}
+
 const FLEET = longQuery({
   path: '/v1/fleet',
   operation: 'listFleet',
@@ -135,7 +174,7 @@ const FLEET = longQuery({
       .string()
       .max(255)
       .optional()
-      .describe('Only machines with exactly this GPU model.'),
+      .describe('Only machines with exactly this GPU model; `unnamed` for GPUs without one.'),
     gpus: z.enum(GPU_USES).optional().describe('Only machines with a GPU that is counted as this.'),
     prefix: z.string().max(255).default('').describe('Only machines whose names begin with this.'),
   },
@@ -146,7 +185,7 @@ const FLEET = longQuery({
       .filter((row) => isMachine(row) && row.node_id.startsWith(prefix))
       .filter((row) => condition === undefined || conditionOf(row) === condition)
       .filter((row) => alert === undefined || raisesAlert(row, alert))
-      .filter((row) => gpu_model === undefined || row.gpu_model === gpu_model)
+      .filter((row) => gpu_model === undefined || modelOf(row) === gpu_model)
       .filter(
         (row) => gpus === undefined || useOfGpus(row, placeItems(machine.tables, row))[gpus] > 0,
       );
@@ -160,4 +199,4 @@ const FLEET = longQuery({
   },
 });
 
-export const OVERVIEW_ENDPOINTS: readonly Endpoint[] = [OVERVIEW, ALERT_ITEMS, FLEET];
+export const OVERVIEW_ENDPOINTS: readonly Endpoint[] = [OVERVIEW, ALERT_ITEMS, SORTED_WORK, FLEET];

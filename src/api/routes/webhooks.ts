@@ -1,7 +1,12 @@
 /** HTTP endpoints for webhooks. Responses never include a secret, and include only the origin of a URL. */
 import { z } from 'zod';
 import { EVENT_TYPES } from '../../projections/webhooks/events.ts';
-import { listWebhooks, webhookView } from '../../projections/webhooks/webhook-queries.ts';
+import { WEBHOOKS as WEBHOOK_TABLE } from '../../projections/webhooks/outbox.ts';
+import {
+  listWaitingEvents,
+  listWebhooks,
+  webhookView,
+} from '../../projections/webhooks/webhook-queries.ts';
 import { NEW_WEBHOOK, PUT_WEBHOOK } from '../../projections/webhooks/webhooks.ts';
 import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
@@ -30,6 +35,16 @@ const Webhook = z
   })
   .meta({ id: 'Webhook', description: 'A receiver of events, and how far it has got them.' });
 
+const WaitingEvent = z
+  .object({
+    sequence: COUNT.describe('Its number among the events of this webhook.'),
+    type: z.enum([...EVENT_TYPES, 'test']).describe('The type of the event.'),
+    data: z.record(z.string(), z.unknown()).describe('The fields that the receiver gets.'),
+    index: INDEX.describe('The entry that caused it.'),
+    at: TIME.describe('The time of that entry.'),
+  })
+  .meta({ id: 'WaitingEvent', description: 'An event that is not delivered yet.' });
+
 const path = '/v1/webhooks/{id}';
 
 const ENDPOINTS: readonly Endpoint[] = [
@@ -57,6 +72,24 @@ const ENDPOINTS: readonly Endpoint[] = [
       return view === undefined
         ? notFound(`webhook ${id}`)
         : ok(view, { etag: `"${view.changed_index}"` });
+    },
+  }),
+  query({
+    path: `${path}/events`,
+    operation: 'listWaitingEvents',
+    summary: 'List the events that wait for delivery, oldest first.',
+    response: pageOf(WaitingEvent).meta({
+      id: 'WaitingEventPage',
+      description: 'A page of events.',
+    }),
+    params: { id: NEW_WEBHOOK.shape.id },
+    query: LIST,
+    consistency: 'local',
+    problems: ['not-found'],
+    reply: ({ group: { machine }, params: { id }, query: asked }) => {
+      const row = machine.tables.of(WEBHOOK_TABLE).get(id);
+      if (row === undefined) return notFound(`webhook ${id}`);
+      return list(asked, (page) => listWaitingEvents(machine.tables, row, page));
     },
   }),
   {

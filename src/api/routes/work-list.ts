@@ -31,6 +31,29 @@ const STATUS_LIST = z
     return z.NEVER;
   });
 
+export const WORK_FILTERS = {
+  status: STATUS_LIST.optional().describe(
+    'Only items in these statuses, with commas between them. Groups: `waiting` (scheduled, pending), `held` (claimed, running), `ended`, `failures` (failed, timeout, dead). `claimed` also finds running items whose holder has not called `start`.',
+  ),
+  queue: IDENTIFIER.optional().describe('Only items of this queue.'),
+  holder: IDENTIFIER.optional(),
+  claimed_by: IDENTIFIER.optional().describe(
+    'Only items that this machine holds, or held when they ended.',
+  ),
+  work_type: LABEL.optional().describe('Only items of this type.'),
+  prefix: IDENTIFIER.optional().describe('Only items whose id begins with this text.'),
+  search: z
+    .string()
+    .max(256)
+    .optional()
+    .describe('Only items whose id, type or error contains this text, in any letter case.'),
+  error: z
+    .string()
+    .max(1024)
+    .optional()
+    .describe('Only items whose error contains exactly this text.'),
+};
+
 export const LIST_WORK = query({
   path: '/v1/work',
   operation: 'listWork',
@@ -38,26 +61,7 @@ export const LIST_WORK = query({
   response: WorkPage,
   query: {
     ...LIST,
-    status: STATUS_LIST.optional().describe(
-      'Only items in these statuses, with commas between them. Groups: `waiting` (scheduled, pending), `held` (claimed, running), `ended`, `failures` (failed, timeout, dead). `claimed` also finds running items whose holder has not called `start`.',
-    ),
-    queue: IDENTIFIER.optional().describe('Only items of this queue.'),
-    holder: IDENTIFIER.optional(),
-    claimed_by: IDENTIFIER.optional().describe(
-      'Only items that this machine holds, or held when they ended.',
-    ),
-    work_type: LABEL.optional().describe('Only items of this type.'),
-    prefix: IDENTIFIER.optional().describe('Only items whose id begins with this text.'),
-    search: z
-      .string()
-      .max(256)
-      .optional()
-      .describe('Only items whose id, type or error contains this text, in any letter case.'),
-    error: z
-      .string()
-      .max(1024)
-      .optional()
-      .describe('Only items whose error contains exactly this text.'),
+    ...WORK_FILTERS,
     order: z
       .enum(WORK_ORDERS)
       .default('queue')

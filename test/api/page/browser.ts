@@ -1,6 +1,6 @@
-/** A browser that ends with the test, and the checks that every view must pass. */
+/** A browser whose pages end with the test, and the checks that every view must pass. */
 import type { Browser } from 'playwright-core';
-import { expect, onTestFinished } from 'vitest';
+import { afterAll, expect, onTestFinished } from 'vitest';
 import {
   changeLook,
   launchBrowser,
@@ -22,9 +22,19 @@ export {
   wrongWith,
 } from '../../support/browser.ts';
 
+/** The tests of a file share the process. Each visit has its own cookies and cache. */
+let launched: Promise<Browser> | undefined;
+
+afterAll(async () => {
+  await (await launched)?.close();
+  launched = undefined;
+});
+
 export async function browser(): Promise<Browser> {
-  const started = await launchBrowser();
-  onTestFinished(() => started.close());
+  const started = await (launched ??= launchBrowser());
+  onTestFinished(async () => {
+    await Promise.all(started.contexts().map((context) => context.close()));
+  });
   return started;
 }
 

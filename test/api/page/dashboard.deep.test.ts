@@ -109,6 +109,9 @@ test('every row can be reached, text of users stays text, and items can be cance
     await show(page, view);
     expect(await page.locator('tbody tr').count(), view).toBe(1);
   }
+  await show(page, 'webhooks');
+  await page.locator('td[data-title=Waiting] a').click();
+  await page.getByRole('table', { name: 'Waiting events' }).getByText('work_dead').waitFor();
   await show(page, 'work');
   const seen = new Set<string>();
   const next = page.getByRole('button', { name: 'Next' });

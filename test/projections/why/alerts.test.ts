@@ -140,6 +140,42 @@ test('errors are grouped by their cause, whatever sizes, paths and ids they name
   expect(await fleet.pass(24 * 3_600_000).alerts()).toEqual([]);
 });
 
+test('an error that recurs in attempts that are retried raises an alert until the items complete', async () => {
+  const fleet = new Fleet(['idle']).add(['one', 'two', 'once', 'cancelled']);
+  fleet.fail('a', ['one', 'two'], { error: outOfMemory('2'), delay_seconds: 0 });
+  fleet.fail('a', ['once'], { error: 'a rare error', delay_seconds: 0 });
+  fleet.take('cancelled', 'b');
+  fleet.do('cancel_work', { work_id: 'cancelled', reason: outOfMemory('3') });
+  fleet.take('two', 'b');
+  const [alert, ...others] = await fleet.alerts();
+  expect(others).toEqual([]);
+  expect(alert).toMatchObject({
+    summary: '2 items failed with the same error, and are tried again',
+    ids: ['one', 'two'],
+  });
+  expect(alert).not.toHaveProperty('at');
+  expect(await fleet.kill('three', outOfMemory('4')).complete('c', ['one']).alerts()).toMatchObject(
+    [
+      {
+        alert_id: alert?.alert_id,
+        summary: '2 items failed with the same error, and 1 is tried again',
+        ids: ['three', 'two'],
+      },
+    ],
+  );
+});
+
+test('one item that fails again and again raises an alert from its third failure', async () => {
+  const fleet = new Fleet(['idle']).add('loop', { max_attempts: 100 });
+  const fail = (machine: string) =>
+    fleet.fail(machine, ['loop'], { error: 'no', delay_seconds: 0 });
+  fail('a');
+  expect(await fail('b').alerts()).toEqual([]);
+  expect(await fail('c').alerts()).toMatchObject([
+    { kind: 'error-repeated', summary: 'loop failed 3 times, and is tried again' },
+  ]);
+});
+
 test('dead and benched machines raise alerts until they are drained, and so does a full queue', () => {
   const fleet = new Fleet(['a', 'b', 'c', 'gone']).observe('gone', 'dead');
   const ids = fleet.addMany(5);

@@ -29,4 +29,6 @@ test('with 50 machines and 100 000 items each view is well, and one item is foun
   // The matches are the oldest rows, behind many pages of the API that have none.
   await show(page, 'work?search=finetune-1&sort=-added');
   expect(await page.locator('td[data-title=Item]').last().innerText()).toBe('finetune-1');
+  await show(page, 'work?sort=-item');
+  expect(await page.locator('td[data-title=Item]').first().innerText()).toBe('sweep-99999');
 });

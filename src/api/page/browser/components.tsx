@@ -10,7 +10,7 @@ export { type Column, Table } from './table.tsx';
 export { PagedTable } from './paged-table.tsx';
 export { ErrorMessage, PollView } from './poll-view.tsx';
 
-interface HeadingProps {
+export interface HeadingProps {
   readonly title: string;
   /** The view that lists this object, as its name and title. */
   readonly parent?: readonly [view: string, title: string];
@@ -37,7 +37,7 @@ export function Heading({ title, parent, status, children }: HeadingProps): JSX.
 }
 
 interface CardProps {
-  readonly title: string;
+  readonly title: ComponentChildren;
   /** Links or controls, at the right end of the title. */
   readonly aside?: ComponentChildren;
   readonly children: ComponentChildren;

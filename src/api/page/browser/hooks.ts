@@ -16,6 +16,9 @@ export interface PollResult<Answer> {
 
 export const REFRESH_MS = 2_000;
 
+/** The milliseconds between two reads. A function gets the duration of the last read, and must not be created anew. */
+type Pause = number | ((took: number) => number);
+
 /** Reads a path of the API. A read of tables answers for the moment that the page shows. */
 export type Getter = <Answer>(path: string) => Promise<Answer>;
 
@@ -42,7 +45,7 @@ export function usePresent<Answer>(path: string, every = REFRESH_MS): PollResult
 export function useReads<Answer>(
   key: string,
   read: (get: Getter) => Promise<Answer>,
-  every = REFRESH_MS,
+  every: Pause = REFRESH_MS,
 ): PollResult<Answer> {
   const moment = readMoment();
   const load = (signal: AbortSignal): Promise<Answer> =>
@@ -53,7 +56,7 @@ export function useReads<Answer>(
 interface Load<Answer> {
   readonly key: string;
   readonly moment: Moment;
-  readonly every: number;
+  readonly every: Pause;
   readonly load: (signal: AbortSignal) => Promise<Answer>;
 }
 
@@ -120,12 +123,14 @@ function keptOf<Answer>(
 }
 
 /** Runs `work` immediately, and again `every` ms after each run ends. Returns a function that stops the loop. */
-export function startPolling(work: () => Promise<void>, every: number): () => void {
+export function startPolling(work: () => Promise<void>, every: Pause): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isStopped = false;
   const run = async (): Promise<void> => {
+    const start = performance.now();
     await work();
-    if (!isStopped) timer = setTimeout(() => void run(), every);
+    const pause = typeof every === 'number' ? every : every(performance.now() - start);
+    if (!isStopped) timer = setTimeout(() => void run(), pause);
   };
   void run();
   return () => {

@@ -1,21 +1,29 @@
 /**
  * A list of any length. In the API's order it is read page by page, so that every row is reachable. To search or to
- * sort by something else, the browser reads up to `LOADED_MAX` rows, and says so if there are more.
+ * sort in an order that the API lacks, the browser reads all pages and keeps the rows that come first.
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { compareValues, type SortValue } from '../../../base/sort-values.ts';
 import { withQuery } from './api.ts';
+import { type Arrangement, findFirst } from './find-first.ts';
 import { formatCount } from './format.ts';
 import { REFRESH_MS, useReads } from './hooks.ts';
 import { PollView } from './poll-view.tsx';
-import type { List } from './responses.ts';
 import { linkWith, readRoute } from './route.ts';
-import { readRows, searchRows, sortRows } from './rows.ts';
+import { LIMIT_MAX, readRows } from './rows.ts';
 import { type Column, type Sort, Table, type TableProps } from './table.tsx';
 
 const PAGE_ROWS = 50;
-const LOADED_MAX = 5_000;
-const LOADED_REFRESH_MS = 10_000;
+/** The rows that the browser keeps from one reading of a list. A page beyond them reads the list again. */
+const KEPT_ROWS = 20 * PAGE_ROWS;
+
+const PAUSE_MS_MAX = 30_000;
+
+/** A list that is slow to read, such as a sort of all items, is refreshed so that it takes a tenth of the time. */
+function pauseAfter(took: number): number {
+  return Math.min(PAUSE_MS_MAX, Math.max(REFRESH_MS, 9 * took));
+}
 
 type Query = Readonly<Record<string, string | undefined>>;
 
@@ -29,22 +37,22 @@ interface ListProps<Row> extends Omit<TableProps<Row>, 'rows'> {
 interface PagedProps<Row> extends Omit<ListProps<Row>, 'sort'> {
   readonly path: string;
   readonly query?: Query;
-  /** The values of `sort` in the address that the API can serve, with their parameters. */
-  readonly orders?: Readonly<Record<string, Query>>;
+  /** Returns the path that serves an order. Without it, the browser sorts. */
+  readonly sortedPath?: (sort: Sort | undefined) => string;
 }
 
 /** The address has the column in `sort`, such as `added`, or `-added` for descending order. */
 export function PagedTable<Row>({
   path,
   query,
-  orders = {},
+  sortedPath,
   ...list
 }: PagedProps<Row>): JSX.Element {
   const wanted = readRoute(location.hash).query.get('sort') ?? '';
   const sort = sortOf(list.columns, wanted);
   const columns = list.columns.map((column) => withSortLink(column, wanted));
-  const asked = withQuery(path, { ...query, ...orders[wanted] });
-  const Rows = needsAllRows(list.search, sort, wanted in orders)
+  const asked = withQuery(sortedPath === undefined ? path : sortedPath(sort), { ...query });
+  const Rows = needsAllRows(list.search, sort, sortedPath !== undefined)
     ? LoadedPages<Row>
     : ServedPages<Row>;
   // The key resets the table to its first page when the query changes.
@@ -70,7 +78,9 @@ function needsAllRows(
 function sortOf<Row>(columns: readonly Column<Row>[], wanted: string): Sort | undefined {
   const name = wanted.replace(/^-/, '');
   const column = columns.find(({ title, sortBy }) => sortBy && title.toLowerCase() === name);
-  return column && { title: column.title, isDescending: name !== wanted };
+  return column?.sortBy === undefined
+    ? undefined
+    : { title: column.title, by: column.sortBy, isDescending: name !== wanted };
 }
 
 function withSortLink<Row>(column: Column<Row>, wanted: string): Column<Row> {
@@ -91,7 +101,11 @@ function ServedPages<Row>({ asked, show = showTable, ...table }: PagesProps<Row>
   /** The cursors of the visited pages after the first. */
   const [cursors, setCursors] = useState<readonly string[]>([]);
   const from = cursors.at(-1);
-  const answer = useReads(`${asked} ${from}`, (get) => readRows<Row>(get, asked, PAGE_ROWS, from));
+  const answer = useReads(
+    `${asked} ${from}`,
+    (get) => readRows<Row>(get, asked, PAGE_ROWS, from),
+    pauseAfter,
+  );
   return (
     <PollView of={answer}>
       {({ items, cursor }) => (
@@ -109,39 +123,33 @@ function ServedPages<Row>({ asked, show = showTable, ...table }: PagesProps<Row>
   );
 }
 
-function arrange<Row>(
-  { items }: List<Row>,
-  { columns, sort, search }: ListProps<Row>,
-): readonly Row[] {
-  const found = search ? searchRows(items, search) : items;
-  if (sort === undefined) return found;
-  const { sortBy } = columns.find(({ title }) => title === sort.title) as Required<Column<Row>>;
-  return sortRows(found, sortBy, sort.isDescending);
+function comparisonOf<Row>({ sort }: ListProps<Row>): Arrangement<Row>['compare'] {
+  if (sort === undefined) return undefined;
+  const sortBy = sort.by as (row: Row) => SortValue;
+  return (one, other) => compareValues(sortBy(one), sortBy(other), sort.isDescending);
 }
 
 function LoadedPages<Row>({ asked, show = showTable, ...table }: PagesProps<Row>): JSX.Element {
   const [page, setPage] = useState(0);
-  const [every, setEvery] = useState(LOADED_REFRESH_MS);
-  const answer = useReads(
-    asked,
-    async (get) => {
-      const list = await readRows<Row>(get, asked, LOADED_MAX);
-      setEvery(list.items.length > 4 * PAGE_ROWS ? LOADED_REFRESH_MS : REFRESH_MS);
-      return { rows: arrange(list, table), isPartial: list.cursor !== null };
-    },
-    every,
-  );
+  const [read, onProgress] = useState(0);
   const end = (page + 1) * PAGE_ROWS;
+  const count = Math.ceil(end / KEPT_ROWS) * KEPT_ROWS + 1;
+  const { search = '' } = table;
+  const answer = useReads(
+    `${asked} ${count}`,
+    (get) =>
+      findFirst<Row>((cursor) => get(withQuery(asked, { limit: LIMIT_MAX, cursor })), {
+        search,
+        compare: comparisonOf(table),
+        count,
+        onProgress,
+      }),
+    pauseAfter,
+  );
   return (
-    <PollView of={answer}>
-      {({ rows, isPartial }) => (
+    <PollView of={answer} progress={read > 0 && `${formatCount(read)} rows`}>
+      {(rows) => (
         <>
-          {isPartial && (
-            <p class="notice warn">
-              Only the first {formatCount(LOADED_MAX)} rows were searched and sorted. Narrow the
-              filters to cover all.
-            </p>
-          )}
           {show({ ...table, rows: rows.slice(end - PAGE_ROWS, end) }, answer.reload)}
           <Pager label={table.label} page={page} hasNext={end < rows.length} onTurn={setPage} />
         </>

@@ -12,16 +12,20 @@ export function escapeContent(content: ComponentChildren): ComponentChildren {
 
 interface PollViewProps<Answer> {
   readonly of: PollResult<Answer>;
+  /** How far the first request has come. */
+  readonly progress?: string | false;
   readonly children: (data: Answer) => ComponentChildren;
 }
 
 /** Renders the latest response, with an error message above it if the latest request failed. */
-export function PollView<Answer>({ of, children }: PollViewProps<Answer>): JSX.Element {
+export function PollView<Answer>({ of, progress, children }: PollViewProps<Answer>): JSX.Element {
   const { data, error, isStale } = of;
   return (
     <div class="polled" aria-busy={isStale}>
       {error !== undefined && <RequestError error={error} />}
-      {data === undefined ? error === undefined && <p class="empty">Loading…</p> : children(data)}
+      {data === undefined
+        ? error === undefined && <p class="empty">Loading… {progress}</p>
+        : children(data)}
     </div>
   );
 }

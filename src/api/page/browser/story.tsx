@@ -1,10 +1,10 @@
 /** Shows who did what to an item, a machine, a lock or a job, up to the moment that the page shows. */
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SubjectKind } from '../../../base/subject.ts';
 import type { Story as StoryPage, StoryStep } from '../../../projections/why/story.ts';
 import { withQuery } from './api.ts';
-import { PollView, type Tone } from './components.tsx';
+import { Card, Heading, type HeadingProps, PollView, type Tone } from './components.tsx';
 import { escapeInvisible, formatCount, formatDateTime } from './format.ts';
 import { type Getter, type PollResult, useReads } from './hooks.ts';
 import { isPast, readMoment, shownTime } from './moment.ts';
@@ -23,6 +23,8 @@ interface Steps {
 }
 
 export interface ToldStory extends PollResult<Steps> {
+  /** Such as `work:w1`. */
+  readonly subject: string;
   readonly showOlder: () => void;
 }
 
@@ -52,20 +54,34 @@ async function readSteps(get: Getter, { kind, id }: Subject, count: number): Pro
 
 export function useStory(subject: Subject): ToldStory {
   const [count, setCount] = useState(STEPS);
-  const answer = useReads(
-    `${subject.kind}:${subject.id}`,
-    (get) => readSteps(get, subject, count),
-    REFRESH_MS,
-  );
+  const name = `${subject.kind}:${subject.id}`;
+  const answer = useReads(name, (get) => readSteps(get, subject, count), REFRESH_MS);
   const showOlder = (): void => {
     setCount(count * 2);
     answer.reload();
   };
-  return { ...answer, showOlder };
+  return { ...answer, subject: name, showOlder };
 }
 
 export function Story(subject: Subject): JSX.Element {
   return <StorySteps story={useStory(subject)} />;
+}
+
+interface HistoryPageProps extends Subject, Required<Pick<HeadingProps, 'parent'>> {
+  readonly children?: ComponentChildren;
+}
+
+/** Renders the page of a subject, which ends with its history. */
+export function HistoryPage({ kind, id, parent, children }: HistoryPageProps): JSX.Element {
+  return (
+    <>
+      <Heading title={id} parent={parent} />
+      {children}
+      <Card title="History">
+        <Story kind={kind} id={id} />
+      </Card>
+    </>
+  );
 }
 
 export function StorySteps({ story }: { readonly story: ToldStory }): JSX.Element {
@@ -73,7 +89,7 @@ export function StorySteps({ story }: { readonly story: ToldStory }): JSX.Elemen
     <PollView of={story}>
       {({ steps, hasOlder, isTrimmed }) => (
         <>
-          <StepList steps={steps} />
+          <StepList steps={steps} subject={story.subject} />
           {hasOlder ? (
             <button type="button" onClick={story.showOlder}>
               Show older steps
@@ -87,12 +103,14 @@ export function StorySteps({ story }: { readonly story: ToldStory }): JSX.Elemen
   );
 }
 
-function StepList({ steps }: { readonly steps: readonly StoryStep[] }): JSX.Element {
+type OfSubject = Pick<ToldStory, 'subject'>;
+
+function StepList({ steps, subject }: Pick<Steps, 'steps'> & OfSubject): JSX.Element {
   if (steps.length === 0) return <p class="empty">The log does not name it.</p>;
   return (
     <ol class="steps">
       {steps.map((step) => (
-        <Step key={`${step.index} ${step.text}`} step={step} />
+        <Step key={`${step.index} ${step.text}`} step={step} subject={subject} />
       ))}
     </ol>
   );
@@ -116,7 +134,7 @@ export function formatActor(actor: string): string {
 /** The lines of a quoted error after its first. The entry has them all. */
 const MORE_LINES = /\n[^]*?(?="(?:;|$))/;
 
-function Step({ step }: { readonly step: StoryStep }): JSX.Element {
+function Step({ step, subject }: { readonly step: StoryStep } & OfSubject): JSX.Element {
   const { index, at, actor, text, count, last_at } = step;
   return (
     <li class={toneOfStep(step)}>
@@ -124,7 +142,15 @@ function Step({ step }: { readonly step: StoryStep }): JSX.Element {
       <span class="soft">
         <time>{formatDateTime(at)}</time>
         {actor !== null && ` · by ${formatActor(actor)}`}
-        {count > 1 && ` · ${formatCount(count)} times, until ${formatDateTime(last_at)}`}
+        {count > 1 && (
+          <>
+            {' · '}
+            <a href={linkTo('log', '', { subject, after: String(index - 1) })}>
+              {formatCount(count)} times
+            </a>
+            , until {formatDateTime(last_at)}
+          </>
+        )}
         {' · '}
         <a href={linkTo('log', String(index))}>entry {index}</a>
       </span>

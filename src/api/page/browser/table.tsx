@@ -1,5 +1,6 @@
 /** The table that all lists use. */
 import type { ComponentChildren, JSX } from 'preact';
+import type { SortValue } from '../../../base/sort-values.ts';
 import { escapeContent } from './poll-view.tsx';
 
 export interface Column<Row> {
@@ -11,12 +12,13 @@ export interface Column<Row> {
   readonly kind?: 'minor' | 'bare' | 'wide' | 'select';
   /** Replaces the title in the header. */
   readonly header?: ComponentChildren;
-  /** Makes a `PagedTable` sortable by this column. Rows with null come last. */
-  readonly sortBy?: (row: Row) => string | number | null;
+  /** Makes a `PagedTable` sortable by this column: the value of a row, or the column's name in the API. */
+  readonly sortBy?: ((row: Row) => SortValue) | string;
 }
 
 export interface Sort {
   readonly title: string;
+  readonly by: NonNullable<Column<never>['sortBy']>;
   readonly isDescending: boolean;
 }
 

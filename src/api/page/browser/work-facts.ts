@@ -1,4 +1,5 @@
 /** What the list of items and the page of an item both derive from an item. */
+import { durationAt } from '../../../base/sort-values.ts';
 import { FAILURES, HELD, type Status, WAITING } from '../../../base/work-statuses.ts';
 import { shownTime } from './moment.ts';
 import type { Work } from './responses.ts';
@@ -32,10 +33,8 @@ export function isIn(statuses: readonly Status[], { status }: Pick<Work, 'status
   return statuses.includes(status);
 }
 
-/** Returns how long the newest attempt took or has taken, or null if the item waits or never ran. */
 export function durationOf(item: Work): number | null {
-  if (item.claimed_at === null || isIn(WAITING, item)) return null;
-  return (item.ended_at ?? shownTime()) - item.claimed_at;
+  return durationAt(item, shownTime());
 }
 
 /** A line such as `ValueError: …` or `Error: …`. */

@@ -5,6 +5,7 @@ import {
   Badge,
   Choice,
   type Column,
+  Count,
   Heading,
   MachineLink,
   PagedTable,
@@ -13,10 +14,15 @@ import {
   TextFilter,
   Time,
 } from '../components.tsx';
-import { type Route, setQuery } from '../route.ts';
+import { linkTo, type Route, setQuery } from '../route.ts';
+import { HistoryPage } from '../story.tsx';
 
 const COLUMNS: readonly Column<Assignment>[] = [
-  { title: 'Assignment', sortBy: (row) => row.job_id, cell: ({ job_id: id }) => id },
+  {
+    title: 'Assignment',
+    sortBy: (row) => row.job_id,
+    cell: ({ job_id: id }) => <a href={linkTo('assignments', id)}>{id}</a>,
+  },
   { title: 'Type', sortBy: (row) => row.job_type, cell: ({ job_type: type }) => type },
   {
     title: 'Machine',
@@ -38,13 +44,17 @@ const COLUMNS: readonly Column<Assignment>[] = [
     title: 'Moved',
     kind: 'minor',
     sortBy: (row) => row.reassigned_count,
-    cell: ({ reassigned_count: times }) => times,
+    cell: ({ job_id, reassigned_count }) => (
+      <Count of={reassigned_count} href={linkTo('assignments', job_id)} />
+    ),
     isNumber: true,
   },
   { title: 'Error', kind: 'wide', cell: ({ error }) => error ?? '–' },
 ];
 
 export function AssignmentsView({ route }: { readonly route: Route }): JSX.Element {
+  if (route.id !== '')
+    return <HistoryPage kind="assignment" id={route.id} parent={['assignments', 'Assignments']} />;
   const asked = {
     status: route.query.get('status') ?? '',
     node: route.query.get('node') ?? '',

@@ -44,7 +44,8 @@ export function ClusterCard(): JSX.Element {
 function Health({ status }: { readonly status: RaftStatus }): JSX.Element {
   return (
     <span class="soft">
-      term {formatCount(status.term)}, {formatCount(status.applied_index)} entries{' '}
+      term {formatCount(status.term)},{' '}
+      <a href="#/log">{formatCount(status.applied_index)} entries</a>{' '}
       <Badge>{HEALTH[status.cluster_health]}</Badge>
     </span>
   );

@@ -12,7 +12,7 @@ const USES = [
 ] as const;
 
 function linkToMachines({ model }: GpuCount, gpus?: string): string {
-  return linkTo('nodes', '', { gpu_model: model ?? undefined, gpus });
+  return linkTo('nodes', '', { gpu_model: model ?? 'unnamed', gpus });
 }
 
 function UseBar({ count }: { readonly count: GpuCount }): JSX.Element {
@@ -64,9 +64,20 @@ export function GpuCard({
 }: {
   readonly overview: Overview;
 }): JSX.Element {
-  const sum = (use: 'in_use' | 'free'): string =>
-    formatCount(gpus.reduce((total, count) => total + count[use], 0));
-  const title = gpus.length === 0 ? 'GPUs' : `GPUs: ${sum('in_use')} in use, ${sum('free')} free`;
+  const sum = (use: 'in_use' | 'free'): JSX.Element => (
+    <Count
+      of={gpus.reduce((total, count) => total + count[use], 0)}
+      href={linkTo('nodes', '', { gpus: use })}
+    />
+  );
+  const title =
+    gpus.length === 0 ? (
+      'GPUs'
+    ) : (
+      <>
+        GPUs: {sum('in_use')} in use, {sum('free')} free
+      </>
+    );
   return (
     <Card title={title} aside={<Conditions machines={machines} />}>
       <Table

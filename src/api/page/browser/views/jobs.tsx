@@ -10,6 +10,7 @@ import {
   Card,
   Choice,
   type Column,
+  Count,
   Fact,
   FoldedJson,
   Heading,
@@ -17,12 +18,35 @@ import {
   PollView,
   Search,
   searchIn,
+  Table,
   Time,
 } from '../components.tsx';
 import { linkTo, type Route, setQuery } from '../route.ts';
-import { formatCount } from '../format.ts';
+import { formatCount, formatElapsed } from '../format.ts';
 import { Story } from '../story.tsx';
 import { Measurements } from './measurements.tsx';
+
+type TotalName = 'total_completed' | 'total_failed';
+
+/** The gate's own total is ahead of the results while datacenters still run. */
+function totalOf(job: Job, name: TotalName): number {
+  return Math.max(job[name], job.aggregate[name]);
+}
+
+/** Renders a total as a link to the results by datacenter, if it is their sum. */
+function Total({ job, of }: { readonly job: Job; readonly of: TotalName }): JSX.Element {
+  if (job[of] > job.aggregate[of]) return <>{formatCount(job[of])}</>;
+  return <Count of={job.aggregate[of]} href={linkTo('jobs', job.job_id)} />;
+}
+
+const RESULTS: readonly Column<Job['results'][number]>[] = [
+  { title: 'Datacenter', cell: ({ dc_id }) => dc_id },
+  { title: 'Status', kind: 'bare', cell: ({ status }) => <Badge>{status}</Badge> },
+  { title: 'Completed', cell: (row) => formatCount(row.total_completed), isNumber: true },
+  { title: 'Failed', cell: (row) => formatCount(row.total_failed), isNumber: true },
+  { title: 'Duration', cell: (row) => formatElapsed(row.elapsed_ms), isNumber: true },
+  { title: 'Errors', kind: 'wide', cell: ({ errors }) => errors.join('; ') || '–' },
+];
 
 const JOBS: readonly Column<Job>[] = [
   {
@@ -40,14 +64,14 @@ const JOBS: readonly Column<Job>[] = [
   { title: 'Datacenters', cell: ({ target_dcs: targets }) => targets.join(', ') || '–' },
   {
     title: 'Completed',
-    sortBy: (row) => row.total_completed,
-    cell: (job) => formatCount(job.total_completed),
+    sortBy: (job) => totalOf(job, 'total_completed'),
+    cell: (job) => <Total job={job} of="total_completed" />,
     isNumber: true,
   },
   {
     title: 'Failed',
-    sortBy: (row) => row.total_failed,
-    cell: (job) => formatCount(job.total_failed),
+    sortBy: (job) => totalOf(job, 'total_failed'),
+    cell: (job) => <Total job={job} of="total_failed" />,
     isNumber: true,
   },
   {
@@ -118,6 +142,15 @@ function OneJob({ id }: { readonly id: string }): JSX.Element {
         {(job) => (
           <>
             <Facts job={job} />
+            <Card title="Results by datacenter">
+              <Table
+                label="Results by datacenter"
+                columns={RESULTS}
+                rows={job.results}
+                keyOf={({ dc_id }) => dc_id}
+                empty="No datacenter has reported its result."
+              />
+            </Card>
             <Card title="Measurements">
               <Measurements job={id} endedAt={job.ended_at} />
             </Card>
@@ -143,8 +176,8 @@ function Facts({ job }: { readonly job: Job }): JSX.Element {
       </Fact>
       <Fact name="Leader">{job.leader?.leader_id ?? 'nobody'}</Fact>
       <Fact name="Datacenters">{job.target_dcs.join(', ') || 'not set'}</Fact>
-      <Fact name="Completed">{formatCount(job.total_completed)}</Fact>
-      <Fact name="Failed">{formatCount(job.total_failed)}</Fact>
+      <Fact name="Completed">{formatCount(totalOf(job, 'total_completed'))}</Fact>
+      <Fact name="Failed">{formatCount(totalOf(job, 'total_failed'))}</Fact>
       <Fact name="Created">
         <Time at={job.created_at} />
       </Fact>

@@ -59,6 +59,14 @@ function UsedGpu({ machine, gpu }: OfMachine & { readonly gpu: number }): JSX.El
   );
 }
 
+/** The log does not record which device a worker chose. */
+export function GpuOrderNote({ isShown }: { readonly isShown: boolean }): JSX.Element | null {
+  if (!isShown) return null;
+  return (
+    <p class="soft footnote">GPUs are drawn in the order of the claims, not by device number.</p>
+  );
+}
+
 /** Renders a box for each GPU, filled by the items that run on it. */
 export function GpuBoxes({ machine }: OfMachine): JSX.Element {
   return (

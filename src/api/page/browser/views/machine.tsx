@@ -19,7 +19,7 @@ import { shownTime } from '../moment.ts';
 import type { List } from '../responses.ts';
 import { linkTo } from '../route.ts';
 import { Story } from '../story.tsx';
-import { GpuBoxes, gpusOf, loadCell, MachineActions } from './machine-parts.tsx';
+import { GpuBoxes, GpuOrderNote, gpusOf, loadCell, MachineActions } from './machine-parts.tsx';
 import { MachineTimeline } from './timeline.tsx';
 
 const ITEM_COLUMNS: readonly Column<FleetMachine['items'][number]>[] = [
@@ -69,6 +69,7 @@ function Details({ machine }: { readonly machine: FleetMachine }): JSX.Element {
         aside={<a href={linkTo('work', '', { holder: node_id })}>{formatCount(held)} held</a>}
       >
         <GpuBoxes machine={machine} />
+        <GpuOrderNote isShown={machine.gpu_use.length > 0} />
         <Table
           label="Held items"
           columns={ITEM_COLUMNS}

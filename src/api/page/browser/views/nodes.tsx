@@ -16,7 +16,7 @@ import { isPast } from '../moment.ts';
 import { linkTo, type Route, setQuery } from '../route.ts';
 import { AlertLine } from './alerts.tsx';
 import { Conditions } from './gpus.tsx';
-import { gpusOf, loadCell, WhatRuns } from './machine-parts.tsx';
+import { GpuOrderNote, gpusOf, loadCell, WhatRuns } from './machine-parts.tsx';
 import { MachineView } from './machine.tsx';
 
 const COLUMNS: readonly Column<FleetMachine>[] = [
@@ -113,6 +113,7 @@ function Fleet({ route }: { readonly route: Route }): JSX.Element {
           example="name, GPU or queue"
           onChange={(text) => setQuery({ search: text })}
         />
+        <GpuOrderNote isShown />
       </div>
       <PagedTable<FleetMachine>
         label="Machines"

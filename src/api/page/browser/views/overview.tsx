@@ -82,12 +82,9 @@ function WorkSummary({ stats }: { readonly stats: Stats | undefined }): JSX.Elem
       <ActivityCharts />
       {stats && (
         <dl class="facts totals">
-          {STATUS_GROUPS.map(({ title, statuses }) => (
+          {STATUS_GROUPS.map(({ title, status }) => (
             <Fact key={title} name={title}>
-              <Count
-                of={countOf(stats, statuses)}
-                href={linkTo('work', '', { status: statuses.join() })}
-              />
+              <Count of={countOf(stats, status)} href={linkTo('work', '', { status })} />
             </Fact>
           ))}
         </dl>

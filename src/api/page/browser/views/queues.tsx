@@ -1,5 +1,6 @@
 /** The queues view, which shows the depth and throughput of each queue, and lets operators pause and resume it. */
 import type { JSX } from 'preact';
+import { expandStatuses, type StatusName } from '../../../../base/work-statuses.ts';
 import { ActivityCharts } from '../activity.tsx';
 import { send } from '../api.ts';
 import {
@@ -15,32 +16,31 @@ import {
 } from '../components.tsx';
 import { formatCount } from '../format.ts';
 import { usePolling } from '../hooks.ts';
-import type { Queue, Work } from '../responses.ts';
+import type { Queue } from '../responses.ts';
 import { linkTo, type Route, setQuery } from '../route.ts';
 import { useHasRole } from '../session.tsx';
 
-type Statuses = readonly Work['status'][];
-
-export const STATUS_GROUPS: readonly { readonly title: string; readonly statuses: Statuses }[] = [
-  { title: 'Waiting', statuses: ['scheduled', 'pending'] },
-  { title: 'Running', statuses: ['claimed', 'running'] },
-  { title: 'Completed', statuses: ['completed'] },
-  { title: 'Failed', statuses: ['failed', 'timeout', 'dead'] },
+export const STATUS_GROUPS: readonly { readonly title: string; readonly status: StatusName }[] = [
+  { title: 'Waiting', status: 'waiting' },
+  { title: 'Running', status: 'held' },
+  { title: 'Completed', status: 'completed' },
+  { title: 'Failed', status: 'failures' },
 ];
 
-export function countOf({ by_status }: Pick<Queue, 'by_status'>, statuses: Statuses): number {
-  return statuses.reduce((sum, status) => sum + by_status[status], 0);
+export function countOf({ by_status }: Pick<Queue, 'by_status'>, status: StatusName): number {
+  return expandStatuses([status]).reduce((sum, one) => sum + by_status[one], 0);
 }
 
 function ItemCount({
   queue,
-  statuses,
+  status,
 }: {
   readonly queue: Queue;
-  readonly statuses: Statuses;
+  readonly status: StatusName;
 }): JSX.Element {
-  const href = linkTo('work', '', { queue: queue.queue, status: statuses.join() });
-  return <Count of={countOf(queue, statuses)} href={href} />;
+  return (
+    <Count of={countOf(queue, status)} href={linkTo('work', '', { queue: queue.queue, status })} />
+  );
 }
 
 export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
@@ -55,11 +55,11 @@ export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
     cell: (queue) => <Badge>{stateOf(queue)}</Badge>,
     sortBy: stateOf,
   },
-  ...STATUS_GROUPS.map(({ title, statuses }): Column<Queue> => ({
+  ...STATUS_GROUPS.map(({ title, status }): Column<Queue> => ({
     title,
     isNumber: true,
-    cell: (queue) => <ItemCount queue={queue} statuses={statuses} />,
-    sortBy: (queue) => countOf(queue, statuses),
+    cell: (queue) => <ItemCount queue={queue} status={status} />,
+    sortBy: (queue) => countOf(queue, status),
   })),
 ];
 
@@ -101,10 +101,10 @@ export function QueuesView({ route }: { readonly route: Route }): JSX.Element {
 }
 
 const OF_ONE_QUEUE: typeof STATUS_GROUPS = [
-  { title: 'Scheduled', statuses: ['scheduled'] },
-  { title: 'Pending', statuses: ['pending'] },
+  { title: 'Scheduled', status: 'scheduled' },
+  { title: 'Pending', status: 'pending' },
   ...STATUS_GROUPS.slice(1),
-  { title: 'Cancelled', statuses: ['cancelled'] },
+  { title: 'Cancelled', status: 'cancelled' },
 ];
 
 function OneQueue({ name }: { readonly name: string }): JSX.Element {
@@ -122,9 +122,9 @@ function OneQueue({ name }: { readonly name: string }): JSX.Element {
       <PollView of={answer}>
         {(queue) => (
           <dl class="facts totals">
-            {OF_ONE_QUEUE.map(({ title, statuses }) => (
+            {OF_ONE_QUEUE.map(({ title, status }) => (
               <Fact key={title} name={title}>
-                <ItemCount queue={queue} statuses={statuses} />
+                <ItemCount queue={queue} status={status} />
               </Fact>
             ))}
             <Fact name="Full at">{formatCount(queue.limits.hard)}</Fact>

@@ -6,6 +6,7 @@ import {
   Action,
   Badge,
   type Column,
+  Count,
   Heading,
   PagedTable,
   Search,
@@ -13,10 +14,15 @@ import {
 } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
 import { useHasRole } from '../session.tsx';
+import { HistoryPage } from '../story.tsx';
 import { formatCount, formatDateTime } from '../format.ts';
 
 const COLUMNS: readonly Column<Training>[] = [
-  { title: 'Configuration', sortBy: (row) => row.config, cell: ({ config }) => config },
+  {
+    title: 'Configuration',
+    sortBy: (row) => row.config,
+    cell: ({ config }) => <a href={linkTo('training', config)}>{config}</a>,
+  },
   {
     title: 'State',
     kind: 'bare',
@@ -33,7 +39,12 @@ const COLUMNS: readonly Column<Training>[] = [
   {
     title: 'Runs',
     sortBy: (row) => row.completed_runs,
-    cell: ({ completed_runs }) => formatCount(completed_runs),
+    cell: ({ config, completed_runs }) => (
+      <Count
+        of={completed_runs}
+        href={linkTo('work', '', { prefix: `training:${config}:`, status: 'completed' })}
+      />
+    ),
     isNumber: true,
   },
   { title: 'Elo', sortBy: (row) => row.elo, cell: ({ elo }) => elo ?? '–', isNumber: true },
@@ -61,6 +72,8 @@ const RESUME: Column<Training> = {
 
 export function TrainingView({ route }: { readonly route: Route }): JSX.Element {
   const columns = useHasRole('operator') ? [...COLUMNS, RESUME] : COLUMNS;
+  if (route.id !== '')
+    return <HistoryPage kind="training" id={route.id} parent={['training', 'Training']} />;
   return (
     <>
       <Heading title="Training" />

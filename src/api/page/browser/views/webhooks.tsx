@@ -1,22 +1,33 @@
 /** The webhooks view, which lists the delivery progress and the last error of each webhook. */
 import type { JSX } from 'preact';
-import type { WebhookView as Webhook } from '../../../../projections/webhooks/webhook-queries.ts';
+import type {
+  WaitingEvent,
+  WebhookView as Webhook,
+} from '../../../../projections/webhooks/webhook-queries.ts';
 import { send } from '../api.ts';
 import {
   Action,
   Badge,
+  Card,
   type Column,
+  Count,
   Heading,
   PagedTable,
   Search,
   searchIn,
+  Time,
 } from '../components.tsx';
-import type { Route } from '../route.ts';
+import { linkTo, type Route } from '../route.ts';
+import { HistoryPage } from '../story.tsx';
 import { useHasRole } from '../session.tsx';
 import { escapeInvisible, formatAgo, formatCount } from '../format.ts';
 
 const COLUMNS: readonly Column<Webhook>[] = [
-  { title: 'Webhook', sortBy: (row) => row.id, cell: ({ id }) => id },
+  {
+    title: 'Webhook',
+    sortBy: (row) => row.id,
+    cell: ({ id }) => <a href={linkTo('webhooks', id)}>{id}</a>,
+  },
   { title: 'Origin', kind: 'bare', cell: ({ origin }) => origin },
   {
     title: 'Delivered',
@@ -27,7 +38,7 @@ const COLUMNS: readonly Column<Webhook>[] = [
   {
     title: 'Waiting',
     sortBy: (row) => row.backlog,
-    cell: ({ backlog }) => formatCount(backlog),
+    cell: ({ id, backlog }) => <Count of={backlog} href={linkTo('webhooks', id)} />,
     isNumber: true,
   },
   {
@@ -61,8 +72,40 @@ const TEST: Column<Webhook> = {
   cell: ({ id }) => <Action act={() => send('POST', `/v1/webhooks/${id}/test`, {})}>Test</Action>,
 };
 
+const EVENTS: readonly Column<WaitingEvent>[] = [
+  { title: 'Event', cell: ({ type }) => <code>{type}</code> },
+  { title: 'Number', cell: ({ sequence }) => sequence, isNumber: true },
+  { title: 'Caused', cell: ({ at }) => <Time at={at} /> },
+  { title: 'Entry', cell: ({ index }) => <a href={linkTo('log', String(index))}>{index}</a> },
+  {
+    title: 'About',
+    kind: 'wide',
+    cell: ({ data }) =>
+      Object.entries(data)
+        .map((field) => field.join(' '))
+        .join(', ') || '–',
+  },
+];
+
+function OneWebhook({ id }: { readonly id: string }): JSX.Element {
+  return (
+    <HistoryPage kind="webhook" id={id} parent={['webhooks', 'Webhooks']}>
+      <Card title="Waiting">
+        <PagedTable<WaitingEvent>
+          label="Waiting events"
+          path={`/v1/webhooks/${encodeURIComponent(id)}/events`}
+          columns={EVENTS}
+          keyOf={({ sequence }) => String(sequence)}
+          empty="No event waits for delivery."
+        />
+      </Card>
+    </HistoryPage>
+  );
+}
+
 export function WebhooksView({ route }: { readonly route: Route }): JSX.Element {
   const columns = useHasRole('operator') ? [...COLUMNS, TEST] : COLUMNS;
+  if (route.id !== '') return <OneWebhook id={route.id} />;
   return (
     <>
       <Heading title="Webhooks" />

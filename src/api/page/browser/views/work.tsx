@@ -25,6 +25,7 @@ import { readMoment } from '../moment.ts';
 import { getAt } from '../past-reads.ts';
 import type { List, Stats, Work } from '../responses.ts';
 import { linkTo, linkWith, type Route, setQuery } from '../route.ts';
+import type { Sort } from '../table.tsx';
 import { durationOf, gistOf } from '../work-facts.ts';
 import { ItemPage, Progress } from './item.tsx';
 import { SelectableTable } from './work-selection.tsx';
@@ -44,51 +45,51 @@ const COLUMNS: readonly Column<Work>[] = [
   {
     title: 'Item',
     cell: ({ work_id: id }) => <WorkLink id={id} />,
-    sortBy: ({ work_id: id }) => id,
+    sortBy: 'work_id',
   },
   {
     title: 'Status',
     cell: ({ status }) => <Badge>{status}</Badge>,
     kind: 'bare',
-    sortBy: ({ status }) => STATUSES.indexOf(status),
+    sortBy: 'status',
   },
   {
     title: 'Queue',
     cell: ({ queue }) => <a href={linkTo('queues', queue)}>{queue}</a>,
     kind: 'bare',
-    sortBy: ({ queue }) => queue,
+    sortBy: 'queue',
   },
   {
     title: 'Type',
     cell: ({ work_type: type }) => type,
     kind: 'minor',
-    sortBy: ({ work_type: type }) => type,
+    sortBy: 'work_type',
   },
   {
     title: 'Priority',
     cell: ({ priority }) => priority,
     isNumber: true,
     kind: 'minor',
-    sortBy: ({ priority }) => priority,
+    sortBy: 'priority',
   },
   {
     title: 'Machine',
     cell: ({ claimed_by: id }) => (id === null ? '–' : <MachineLink id={id} />),
     kind: 'bare',
-    sortBy: ({ claimed_by: id }) => id,
+    sortBy: 'claimed_by',
   },
   {
     title: 'Duration',
     cell: (item) => formatOptional(durationOf(item)),
     isNumber: true,
     kind: 'bare',
-    sortBy: durationOf,
+    sortBy: 'duration',
   },
   {
     title: 'Added',
     cell: ({ added_at: at }) => <Time at={at} />,
     kind: 'minor',
-    sortBy: ({ added_at: at }) => at,
+    sortBy: 'added',
   },
   { title: 'Progress or error', cell: detailOf, kind: 'wide' },
 ];
@@ -97,12 +98,21 @@ function formatOptional(duration: number | null): string {
   return duration === null ? '–' : formatElapsed(duration);
 }
 
-const ORDERS = {
-  '': { order: 'newest' },
-  '-added': { order: 'newest' },
-  added: { order: 'oldest' },
-  queue: { order: 'queue' },
-};
+/** An index has the order of arrival. For any other, the node reads all matching items. */
+function sortedPath({ path, filters }: Source, sort: Sort | undefined): string {
+  const asked = sort && parameterOf(sort);
+  if (filters === undefined) return withQuery(path, { sort: asked });
+  return indexedPath(path, asked) ?? withQuery('/v1/overview/work', { sort: asked });
+}
+
+function parameterOf({ by, isDescending }: Sort): string {
+  return `${isDescending ? '-' : ''}${String(by)}`;
+}
+
+function indexedPath(path: string, sort = '-added'): string | undefined {
+  const order = { '-added': 'newest', added: 'oldest' }[sort];
+  return order && withQuery(path, { order });
+}
 
 export function WorkView({ route }: { readonly route: Route }): JSX.Element {
   return route.id === '' ? <WorkList query={route.query} /> : <ItemPage route={route} />;
@@ -133,7 +143,8 @@ export function ItemList(source: Source): JSX.Element {
     <PagedTable<Work>
       label="Items"
       path={path}
-      {...(filters && { query: { ...filters, order: 'newest' }, orders: ORDERS })}
+      query={{ ...filters }}
+      sortedPath={(sort) => sortedPath(source, sort)}
       columns={COLUMNS}
       keyOf={({ work_id: id }) => id}
       empty="No item matches."
