@@ -14,14 +14,14 @@ import { workload } from '../load/workload.ts';
 const OURS = { found: quorate, isOurs: true } as const;
 const ETCD = { found: etcd(), isOurs: false } as const;
 
-const STREAM: Side = {
+export const STREAM: Side = {
   ...OURS,
   program: 'stream-load',
   workload: 'lock',
   connections: 1,
   spread: 'leader',
 };
-const GRPC: Side = {
+export const GRPC: Side = {
   ...ETCD,
   program: 'grpc-load',
   workload: 'put',

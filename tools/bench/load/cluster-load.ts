@@ -9,6 +9,7 @@ import { until } from '../../../test/support/condition.ts';
 import { diskFlushes } from '../../../test/support/processes/process-figures.ts';
 import type { Settings } from '../harness/benchmark.ts';
 import {
+  allRunning,
   asked,
   type Cluster,
   cpuOf,
@@ -134,7 +135,7 @@ async function measured(running: Running): Promise<ClusterRound> {
   const { orders, leader } = await ordersFor(running);
   load.send(orders);
   await hear(load, 'measuring');
-  const own = [...cluster.members.map(({ pid }) => pid), load.pid!];
+  const own = [...allRunning(cluster).map(({ pid }) => pid), load.pid!];
   const [before, others] = [await sampled(cluster), await OthersLoad.start(own)];
   const measurement = await hear(load, 'measured');
   const [after, share] = [await sampled(cluster), await others.share(own)];

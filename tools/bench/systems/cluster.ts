@@ -43,6 +43,8 @@ export interface Member {
 export interface Cluster {
   readonly label: string;
   readonly members: readonly Member[];
+  /** A store that the members need. It starts before them, and its costs count as theirs. */
+  readonly store?: Cluster;
 }
 
 /** Makes the members of a cluster; none of them runs yet. */
@@ -57,15 +59,26 @@ export function withCluster<Result>(
   return withDirectory(settings, async (directory) => {
     const cluster = await found(directory, settings);
     try {
-      await Promise.all(cluster.members.map((member) => member.start()));
-      await settled(cluster);
+      await start(cluster);
       return await use(cluster, directory);
     } finally {
       for (const { pid } of running(cluster)) process.kill(pid, 'SIGCONT');
       const end = settings.profile === undefined ? 'kill' : 'terminate';
       await Promise.all(running(cluster).map((member) => member[end]()));
+      await Promise.all(allRunning(cluster).map((member) => member.kill()));
     }
   });
+}
+
+async function start(cluster: Cluster): Promise<void> {
+  if (cluster.store !== undefined) await start(cluster.store);
+  await Promise.all(cluster.members.map((member) => member.start()));
+  await settled(cluster);
+}
+
+/** The running members, with those of the store. */
+export function allRunning(cluster: Cluster): readonly Member[] {
+  return [...running(cluster), ...(cluster.store === undefined ? [] : running(cluster.store))];
 }
 
 export function running({ members }: Cluster): readonly Member[] {
@@ -94,17 +107,17 @@ function agree(first: NodeReport, other: NodeReport | undefined): boolean {
 
 /** CPU seconds of all who run together. */
 export async function cpuOf(cluster: Cluster): Promise<number> {
-  return sum(await Promise.all(running(cluster).map(({ pid }) => cpuSeconds(pid))));
+  return sum(await Promise.all(allRunning(cluster).map(({ pid }) => cpuSeconds(pid))));
 }
 
 /** MiB of all who run together. */
 export async function rssOf(cluster: Cluster): Promise<number> {
-  const each = await Promise.all(running(cluster).map(({ pid }) => memoryOf(pid)));
+  const each = await Promise.all(allRunning(cluster).map(({ pid }) => memoryOf(pid)));
   return sum(each.map(({ rss }) => rss));
 }
 
 export async function fsyncsIn(cluster: Cluster): Promise<number> {
-  return sum(await Promise.all(running(cluster).map((member) => member.fsyncs())));
+  return sum(await Promise.all(allRunning(cluster).map((member) => member.fsyncs())));
 }
 
 function sum(values: readonly number[]): number {
