@@ -20,6 +20,7 @@ import { claims } from './work/claims.ts';
 import { core } from './consensus/core.ts';
 import { elections } from './consensus/elections.ts';
 import { endurance } from './work/endurance.ts';
+import { ON_ETCD } from './consensus/on-etcd.ts';
 import { FAILOVER } from './consensus/failover.ts';
 import { GOSSIP } from './fleet/gossip.ts';
 import { roughNight } from './fleet/rough-night.ts';
@@ -58,6 +59,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   claims,
   stats,
   ...FAILOVER,
+  ...ON_ETCD,
   rollingRestart,
   voters,
   ...GOSSIP,

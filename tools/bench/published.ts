@@ -22,6 +22,8 @@ export const PUBLISHED: Readonly<Record<string, Sizes>> = {
   'pipelined-256': { rounds: 2 },
   'one-in-flight': { rounds: 2 },
   reads: { rounds: 2 },
+  'on-etcd': { rounds: 3 },
+  'on-etcd-failover': { rounds: 3 },
   'rolling-restart': { rounds: 1 },
   voters: { rounds: 1, times: 3, seconds: 3 },
   memory: { millions: 0.3 },
