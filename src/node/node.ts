@@ -130,7 +130,9 @@ export class Node {
     const histories = await NewHistories.examine({ config, logger, log });
     const parts = { config, logger, log, faults, histories };
     const onFault = (fault: Error): void => faults.emit(fault);
-    const cluster = await openCluster({ ...parts, checks: [histories], onFault }).catch(closeOnError(log, clients));
+    const cluster = await openCluster({ ...parts, checks: [histories], onFault }).catch(
+      closeOnError(log, clients),
+    );
     try {
       const main = await openMain({ ...parts, cluster });
       const groups = hostGroups({ ...parts, cluster }, main);
@@ -280,7 +282,10 @@ export class Node {
       survey: new SharedSurvey(realClock),
       peering: cluster,
       rpc: cluster?.groupDirectory,
-      sections: { set_aside: () => listQuarantined(this.#parts.config.dataDir), ...cluster?.engines.sections },
+      sections: {
+        set_aside: () => listQuarantined(this.#parts.config.dataDir),
+        ...cluster?.engines.sections,
+      },
       get isStopping(): boolean {
         return isStopping();
       },

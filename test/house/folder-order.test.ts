@@ -18,7 +18,7 @@ const ORDER = `
   config
   api/wire api/responses api/past api/state api/validation api/access api/metrics api/endpoint api/stream api/openapi
   api/admin api/routes api/compat api/page api/server
-  node/engines node/services node
+  node/etcd node/engines node/services node
   client api/page/browser api/page/browser/views
   cli/terminal cli/log cli/backup cli/cluster cli/node cli/service/submit cli/service cli/worker cli/lock cli
 `

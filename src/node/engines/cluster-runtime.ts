@@ -76,7 +76,11 @@ export class ClusterRuntime {
   #main: Group | undefined;
   #joining: ClusterJoiner | undefined;
 
-  private constructor(options: ClusterRuntimeOptions, assembly: EngineAssembly, network: TcpNetwork) {
+  private constructor(
+    options: ClusterRuntimeOptions,
+    assembly: EngineAssembly,
+    network: TcpNetwork,
+  ) {
     const exchange = assembly.router;
     this.#options = options;
     this.#exchange = exchange;
@@ -103,15 +107,7 @@ export class ClusterRuntime {
       exchange,
       group: () => this.#main,
     });
-    this.#leaderIntake = new LeaderIntake({
-      nodeId: options.config.nodeId,
-      exchange,
-      leader: () => this.#engine?.leader,
-      own: async () => ({
-        rulesDue: await this.upgrade.rulesDue(),
-        isDiskFull: options.log.usage().disk_level === 'reject',
-      }),
-    });
+    this.#leaderIntake = this.#leaderIntakeWith(exchange);
     this.engines = assembly.assemble({
       clocks: this.#clocks,
       main: () => this.#main,
@@ -126,16 +122,22 @@ export class ClusterRuntime {
    * Starts listening for peers.
    * @throws TlsFileError, or a listen error if the port is in use or the address is not local.
    */
-  static async start(options: ClusterRuntimeOptions, assembly: EngineAssembly): Promise<ClusterRuntime> {
+  static async start(
+    options: ClusterRuntimeOptions,
+    assembly: EngineAssembly,
+  ): Promise<ClusterRuntime> {
     const { config, cluster, log, logger } = options;
-    const { network } = await startNetwork({
-      nodeId: config.nodeId,
-      storeId: log.identity.storeId,
-      clusterId: () => log.identity.clusterId || undefined,
-      cluster,
-      listen: { host: cluster.host, port: cluster.port },
-      logger,
-    }, assembly.router);
+    const { network } = await startNetwork(
+      {
+        nodeId: config.nodeId,
+        storeId: log.identity.storeId,
+        clusterId: () => log.identity.clusterId || undefined,
+        cluster,
+        listen: { host: cluster.host, port: cluster.port },
+        logger,
+      },
+      assembly.router,
+    );
     return new ClusterRuntime(options, assembly, network);
   }
 
@@ -209,7 +211,9 @@ export class ClusterRuntime {
 
   loops(): readonly LoopStatus[] {
     if (this.#joining === undefined) return [];
-    return [this.#joining, this.#clocks, this.#checks, ...this.engines.loops].map((loop) => loop.status());
+    return [this.#joining, this.#clocks, this.#checks, ...this.engines.loops].map((loop) =>
+      loop.status(),
+    );
   }
 
   /** The removal of this node from the cluster, or undefined if none has been detected. */
@@ -302,6 +306,19 @@ export class ClusterRuntime {
       }),
       new SecondClusterGuard({ ...this.#options, exchange, engine, links: () => this.links() }),
     ];
+  }
+
+  #leaderIntakeWith(exchange: Router): LeaderIntake {
+    const options = this.#options;
+    return new LeaderIntake({
+      nodeId: options.config.nodeId,
+      exchange,
+      leader: () => this.#engine?.leader,
+      own: async () => ({
+        rulesDue: await this.upgrade.rulesDue(),
+        isDiskFull: options.log.usage().disk_level === 'reject',
+      }),
+    });
   }
 
   #discoveryWith(exchange: Router): AddressDiscovery {

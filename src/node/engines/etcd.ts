@@ -39,7 +39,10 @@ export async function withEtcd<Started>(
     await assertOwnPrefix(store, etcd, log);
     await log.markEtcd();
     const router = new Router(routerOptions(logger));
-    return await start({ router, assemble: (host) => new EtcdEngines({ ...parts, etcd, store, router }, host) });
+    return await start({
+      router,
+      assemble: (host) => new EtcdEngines({ ...parts, etcd, store, router }, host),
+    });
   } catch (error) {
     store.close();
     throw error;
@@ -49,7 +52,9 @@ export async function withEtcd<Started>(
 /** Only a store without other members may move to etcd, because every entry in it then counts as committed. */
 function assertMayMove(log: Log): void {
   const { nodeId, formatVersion } = log.identity;
-  const configurations = log.groups().flatMap((group) => log.hardState(group)?.members.slice(-1) ?? []);
+  const configurations = log
+    .groups()
+    .flatMap((group) => log.hardState(group)?.members.slice(-1) ?? []);
   const ids = configurations.flatMap(({ configuration }) => [...membersById(configuration).keys()]);
   if (formatVersion === FORMAT_VERSION && ids.every((id) => id === nodeId)) return;
   throw new LogError(
@@ -88,7 +93,8 @@ class EtcdEngines implements Engines {
       clock: realClock,
       exchange: router,
       main: host.main,
-      onSpace: (lack) => (lack === undefined ? logger.info('etcd_has_space') : logger.warn({ lack }, 'etcd_full')),
+      onSpace: (lack) =>
+        lack === undefined ? logger.info('etcd_has_space') : logger.warn({ lack }, 'etcd_full'),
       onEvicted: (leader) => logger.info({ leader }, 'etcd_lease_revoked'),
       onError: (error) => logger.warn({ reason: (error as Error).message }, 'etcd'),
     });
@@ -119,7 +125,8 @@ class EtcdEngines implements Engines {
     return EtcdEngine.start({
       ...this.#optionsOf(start),
       onMembers: () => undefined,
-      onRole: (change) => this.#parts.logger.debug({ group: start.group.id, ...change }, 'etcd_became'),
+      onRole: (change) =>
+        this.#parts.logger.debug({ group: start.group.id, ...change }, 'etcd_became'),
     });
   }
 

@@ -112,7 +112,13 @@ export class Appender {
     const set = { ...this.#takeTrim(from), ...this.#dueResignation() };
     const frames = batch.map(({ frame }) => frame);
     this.#sent = batch;
-    const result = await this.#options.writer.write({ expected, from, set, frames, conditions: [] });
+    const result = await this.#options.writer.write({
+      expected,
+      from,
+      set,
+      frames,
+      conditions: [],
+    });
     this.#sent = [];
     if (set.leader !== undefined) this.#resignation = undefined;
     if (result === 'written') void this.#answer(batch, from);
@@ -133,7 +139,7 @@ export class Appender {
   }
 
   get #nextBytes(): number {
-    return this.#queue.first?.frame.length ?? 0;
+    return this.#queue.at(0)?.frame.length ?? 0;
   }
 
   #takeTrim({ trimmed }: HeadFields): Partial<HeadFields> {
@@ -155,9 +161,7 @@ export class Appender {
 
   /** Answers a batch that was not written. The queue is refused too, so that no proposal overtakes an earlier one. */
   #fail(batch: readonly Proposal[], result: Exclude<WriteResult, 'written'>): void {
-    const oversized = batch.length === 1 ? 'too-large' : 'backpressure';
-    const code = result === 'too-large' ? oversized : 'no-leader';
-    for (const { answer } of batch) answer(result === 'unknown' ? UNKNOWN : { kind: 'refused', code });
+    for (const { answer } of batch) answer(failureOf(result, batch.length));
     this.#refuseQueued('no-leader');
     this.#options.onDoubt();
   }
@@ -168,4 +172,11 @@ export class Appender {
     this.#trim = undefined;
     this.#resignation = undefined;
   }
+}
+
+function failureOf(result: Exclude<WriteResult, 'written'>, entries: number): ProposalResult {
+  if (result === 'unknown') return UNKNOWN;
+  if (result === 'refused') return { kind: 'refused', code: 'no-leader' };
+  // An etcd with a lowered request limit may take these entries in smaller batches.
+  return { kind: 'refused', code: entries === 1 ? 'too-large' : 'backpressure' };
 }

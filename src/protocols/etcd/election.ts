@@ -98,19 +98,26 @@ export class Election {
 
   /** Returns the conditions under which the group may be founded, or undefined if it may not be now. */
   async #foundingConditions(): Promise<readonly Condition[] | undefined> {
-    const { runtime, group } = this.#options;
-    if (group.incarnation > 0) return this.#whileNotSwept();
+    if (this.#options.group.incarnation > 0) return this.#whileNotSwept();
     if (this.#seesMajority) return [];
-    this.#leaderlessSince ??= this.#options.clock.monotonic();
-    if (this.#options.clock.monotonic() - this.#leaderlessSince > PATIENCE_MS) runtime.report(new Error(NOT_FOUNDED));
+    this.#reportIfLate();
     return undefined;
+  }
+
+  #reportIfLate(): void {
+    const { runtime, clock } = this.#options;
+    this.#leaderlessSince ??= clock.monotonic();
+    if (clock.monotonic() - this.#leaderlessSince > PATIENCE_MS)
+      runtime.report(new Error(NOT_FOUNDED));
   }
 
   /** Founders whose settings name different prefixes or different etcds would otherwise each begin a log. */
   get #seesMajority(): boolean {
     const { runtime, local } = this.#options;
     const { voters } = local.members();
-    const seen = voters.filter(({ store }) => runtime.session.alive.some((alive) => alive.store === store));
+    const seen = voters.filter(({ store }) =>
+      runtime.session.alive.some((alive) => alive.store === store),
+    );
     return 2 * seen.length > voters.length;
   }
 
@@ -119,7 +126,9 @@ export class Election {
     const { runtime, group } = this.#options;
     const { index, unchanged } = await runtime.sweeper.swept();
     const { main } = runtime;
-    return main !== undefined && main.position.index >= index && isLive(main, group) ? [unchanged] : undefined;
+    return main !== undefined && main.position.index >= index && isLive(main, group)
+      ? [unchanged]
+      : undefined;
   }
 
   #isVacant(head: HeadFields): boolean {
@@ -144,7 +153,11 @@ export class Election {
     return this.#campaign({ expected: value, from: { ...fields, why }, conditions: [] });
   }
 
-  async #campaign({ expected, from, conditions }: Omit<HeadChange, 'set' | 'frames'>): Promise<void> {
+  async #campaign({
+    expected,
+    from,
+    conditions,
+  }: Omit<HeadChange, 'set' | 'frames'>): Promise<void> {
     const { runtime, nodeId, clock, writer, opening, rules } = this.#options;
     const { session } = runtime;
     const { lease } = session;

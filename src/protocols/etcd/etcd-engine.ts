@@ -54,6 +54,8 @@ export interface RoleChange {
   readonly why: string;
 }
 
+const NO_ROLE: RoleChange = { role: 'follower', term: 0, leader: undefined, why: '' };
+
 export type EtcdEngineOptions = Parameters<StartEngine>[0] & {
   readonly runtime: EtcdRuntime;
   readonly log: Log;
@@ -93,26 +95,43 @@ export class EtcdEngine implements GroupEngine {
   private constructor(options: EtcdEngineOptions, time: LogTime, tail: Tail) {
     this.#options = options;
     this.#time = time;
-    this.#role = { role: 'follower', term: 0, leader: undefined, why: '', since: options.clock.now() };
+    this.#role = { ...NO_ROLE, since: options.clock.now() };
     const onInstalled = (): void => this.#onInstalled();
     const local = new LocalLog({ ...options, time, tail, onInstalled });
     this.#local = local;
-    const host = { status: () => ({ term: this.#term, floor: this.#floor, commit: local.tail.index }) };
+    const host = {
+      status: () => ({ term: this.#term, floor: this.#floor, commit: local.tail.index }),
+    };
     this.#sender = new SnapshotSender({ ...options, host, onSent: () => undefined });
-    this.#receiver = new SnapshotReceiver({ ...options, host, onReceived: ({ snapshot }) => local.install(snapshot) });
-    const entries = new PeerEntries({ ...options, sender: this.#sender, peers: () => this.#sources() });
-    this.#replica = new Replica({ ...options, time, local, entries, onChanged: () => this.#noteRole() });
+    this.#receiver = new SnapshotReceiver({
+      ...options,
+      host,
+      onReceived: ({ snapshot }) => local.install(snapshot),
+    });
+    const entries = new PeerEntries({
+      ...options,
+      sender: this.#sender,
+      peers: () => this.#sources(),
+    });
+    this.#replica = new Replica({
+      ...options,
+      time,
+      local,
+      entries,
+      onChanged: () => this.#noteRole(),
+    });
     this.#appender = this.#createAppender();
     this.#leadership = this.#createLeadership();
-    this.#history = new PeerHistory({
-      ...options,
-      host: local,
-      peers: () => this.#others(),
-      silenceOf: (id) => this.silenceOf(id),
-    });
+    this.#history = this.#createHistory();
     this.membershipChanges = this.#createMembershipChanges();
     this.#forwarder = this.#createForwarder();
-    const served = [this.#forwarder, this.#history, this.#receiver, entries, this.#replica.progress];
+    const served = [
+      this.#forwarder,
+      this.#history,
+      this.#receiver,
+      entries,
+      this.#replica.progress,
+    ];
     this.#topics = new Map(served.flatMap(({ topics }) => Object.entries(topics)));
     this.#registrations = [this.#join(), this.#listen()];
   }
@@ -131,7 +150,9 @@ export class EtcdEngine implements GroupEngine {
   propose(frame: Buffer, traffic: Traffic): Promise<ProposalResult> {
     if (frame.length - FRAME_HEADER_BYTES > COMMAND_BYTES_MAX) return refuse('too-large');
     const leader = this.membershipChanges.otherLeader;
-    return leader === undefined ? this.#proposeHere(frame, traffic) : this.#proposeThere(leader, frame, traffic);
+    return leader === undefined
+      ? this.#proposeHere(frame, traffic)
+      : this.#proposeThere(leader, frame, traffic);
   }
 
   read(): Promise<ReadPoint> {
@@ -246,9 +267,18 @@ export class EtcdEngine implements GroupEngine {
     if (this.#options.group.incarnation === 0 && this.membershipChanges.mustHandOver(why))
       await this.membershipChanges.handOver();
     this.#stopped = true;
-    for (const leave of this.#registrations) leave();
+    this.#registrations.forEach((leave) => leave());
     for (const part of [this.#replica, this.#leadership, this.#appender, this.#sender]) part.stop();
     await Promise.all([this.#history.stop(), this.#receiver.stop(), this.#local.stop()]);
+  }
+
+  #createHistory(): PeerHistory {
+    return new PeerHistory({
+      ...this.#options,
+      host: this.#local,
+      peers: () => this.#others(),
+      silenceOf: (id) => this.silenceOf(id),
+    });
   }
 
   #createAppender(): Appender {
@@ -305,7 +335,8 @@ export class EtcdEngine implements GroupEngine {
       propose: (frame, traffic) => this.#proposeHere(frame, traffic),
       change: (wanted) => this.membershipChanges.changeFor(wanted),
       transfer: (to, why) => this.membershipChanges.transferHere(to, why),
-      digestAt: async (index) => (index <= this.#local.applied ? digestAt(index).catch(() => '') : ''),
+      digestAt: async (index) =>
+        index <= this.#local.applied ? digestAt(index).catch(() => '') : '',
     });
   }
 
@@ -393,7 +424,9 @@ export class EtcdEngine implements GroupEngine {
   get #currentRole(): EngineRole {
     if (this.#stopped) return 'stopped';
     if (this.isLeader) return 'leader';
-    return this.members().learners.some(({ id }) => id === this.#options.nodeId) ? 'learner' : 'follower';
+    return this.members().learners.some(({ id }) => id === this.#options.nodeId)
+      ? 'learner'
+      : 'follower';
   }
 
   #noteRole(): void {
@@ -408,7 +441,10 @@ export class EtcdEngine implements GroupEngine {
   }
 
   #why(leader: string | undefined): string {
-    if (leader === undefined) return this.#options.runtime.session.lease === undefined ? 'it has no lease in etcd' : 'no leader has a lease';
+    if (leader === undefined)
+      return this.#options.runtime.session.lease === undefined
+        ? 'it has no lease in etcd'
+        : 'no leader has a lease';
     return this.isLeader ? 'it holds the head in etcd' : `${leader} holds the head in etcd`;
   }
 
@@ -420,7 +456,9 @@ export class EtcdEngine implements GroupEngine {
   /** Returns the ids of the other members. The leader is first, because it is the most likely to respond. */
   #others(): readonly string[] {
     const ids = [this.leader, ...membersById(this.members()).keys()];
-    return [...new Set(ids)].filter((id): id is string => id !== undefined && id !== this.#options.nodeId);
+    return [...new Set(ids)].filter(
+      (id): id is string => id !== undefined && id !== this.#options.nodeId,
+    );
   }
 
   /** Returns the nodes that may have entries. A node that is behind does not know the present members. */
@@ -431,6 +469,8 @@ export class EtcdEngine implements GroupEngine {
   }
 }
 
-function refuse(code: EngineRefusal): Promise<{ readonly kind: 'refused'; readonly code: EngineRefusal }> {
+function refuse(
+  code: EngineRefusal,
+): Promise<{ readonly kind: 'refused'; readonly code: EngineRefusal }> {
   return Promise.resolve({ kind: 'refused', code });
 }

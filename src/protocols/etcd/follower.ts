@@ -11,7 +11,14 @@
  */
 import { type GroupId, groupName } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { decodeBlock, decodeHead, type Head, type HeadFields, nameOf, type Tail } from './layout.ts';
+import {
+  decodeBlock,
+  decodeHead,
+  type Head,
+  type HeadFields,
+  nameOf,
+  type Tail,
+} from './layout.ts';
 import type { LocalLog } from './local-log.ts';
 import { assertCluster, assertContinues } from './mismatch.ts';
 import type { PeerEntries } from './peer-entries.ts';
@@ -78,7 +85,8 @@ export class Follower {
   }
 
   headWritten(value: Uint8Array): void {
-    if (this.#head !== undefined && !this.#head.value.equals(value)) this.observe(decodeHead(value));
+    if (this.#head !== undefined && !this.#head.value.equals(value))
+      this.observe(decodeHead(value));
   }
 
   blockWritten(last: number, value: Uint8Array): void {
@@ -130,7 +138,7 @@ export class Follower {
   async #catchUp(): Promise<void> {
     const { local } = this.#options;
     const target = this.committed;
-    for (let before = -1; before < local.tail.index && this.#lacks(target); ) {
+    for (let before = -1; before < local.tail.index && this.#lacks(target);) {
       before = local.tail.index;
       if (!local.hasRoom) await local.whenSettled();
       await this.#fetch();
@@ -166,7 +174,9 @@ export class Follower {
     if (fetched === 'snapshot') return;
     local.giveUpWaits();
     runtime.report(
-      new Error(`this node lacks entries of ${groupName(group)} that etcd no longer holds, and no node that has them answers`),
+      new Error(
+        `this node lacks entries of ${groupName(group)} that etcd no longer holds, and no node that has them answers`,
+      ),
     );
   }
 }

@@ -19,11 +19,19 @@ import type { Log } from '../../log/log.ts';
 import type { LogTime } from '../log-time.ts';
 import { type Condition, EtcdError, type Operation, type Transaction } from './etcd-store.ts';
 import type { Follower } from './follower.ts';
-import { decodeHead, encodeBlock, encodeHead, hashOf, type Head, type HeadFields, nameOf } from './layout.ts';
+import {
+  decodeHead,
+  encodeBlock,
+  encodeHead,
+  hashOf,
+  type Head,
+  type HeadFields,
+  nameOf,
+} from './layout.ts';
 import type { LocalLog } from './local-log.ts';
 import type { EtcdRuntime } from './runtime.ts';
 
-const RETRY_MS: Milliseconds = 50;
+const RETRY_MS: Milliseconds = 40;
 /** How long a transaction is repeated. It spans an election in etcd. */
 const PATIENCE_MS: Milliseconds = 5_000;
 
@@ -154,11 +162,14 @@ export class HeadWriter {
   }
 
   async #mayRepeat({ change }: Prepared, until: Milliseconds): Promise<boolean> {
-    const { clock, runtime } = this.#options;
+    const { clock } = this.#options;
     if (this.#stopped) return false;
     await new Promise<void>((resolve) => void clock.after(RETRY_MS, resolve));
-    const mayWrite = !this.#stopped && runtime.session.lease !== undefined;
-    return mayWrite && clock.monotonic() < until && !this.#hasMovedOn(change);
+    return this.#mayWrite && clock.monotonic() < until && !this.#hasMovedOn(change);
+  }
+
+  get #mayWrite(): boolean {
+    return !this.#stopped && this.#options.runtime.session.lease !== undefined;
   }
 
   /** Reports whether the head is known to have changed, so that no attempt can succeed any more. */

@@ -8,7 +8,12 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import { includesMember, type Member } from '../../log/format/members.ts';
 import type { Log } from '../../log/log.ts';
-import { areValidMembers, type ConfigurationChange, type ProposalResult, type WantedMembers } from '../engine.ts';
+import {
+  areValidMembers,
+  type ConfigurationChange,
+  type ProposalResult,
+  type WantedMembers,
+} from '../engine.ts';
 import { CHANGE_IN_DOUBT, refuseChange } from '../replica/change-refusals.ts';
 import { encodeMembers } from '../replica/configuration-entry.ts';
 import type { Appender } from './appender.ts';
@@ -113,7 +118,11 @@ export class Leadership {
       void this.#resign(successor, 'its disk does not answer');
   }
 
-  async #change(wanted: WantedMembers, answers: readonly Answer[], head: Head): Promise<ConfigurationChange> {
+  async #change(
+    wanted: WantedMembers,
+    answers: readonly Answer[],
+    head: Head,
+  ): Promise<ConfigurationChange> {
     const { local, propose } = this.#options;
     if (!keepsEntries(wanted.voters, local.members().voters, answers, head.fields.trimmed))
       return refuseChange('not_caught_up');
@@ -123,12 +132,18 @@ export class Leadership {
     return result.kind === 'unknown' ? CHANGE_IN_DOUBT : refuseChange('uncommitted_full');
   }
 
-  async #transfer(to: string | undefined, why: string, answers: readonly Answer[]): Promise<ConfigurationChange> {
+  async #transfer(
+    to: string | undefined,
+    why: string,
+    answers: readonly Answer[],
+  ): Promise<ConfigurationChange> {
     const successor = this.#successors(answers).find((id) => to === undefined || id === to);
     if (successor === undefined)
       return refuseChange(this.#isOtherVoter(to) ? 'not_caught_up' : 'unknown_member');
     await this.#resign(successor, why);
-    return (await this.#nextLeader()) === successor ? { kind: 'changed', index: 0 } : CHANGE_IN_DOUBT;
+    return (await this.#nextLeader()) === successor
+      ? { kind: 'changed', index: 0 }
+      : CHANGE_IN_DOUBT;
   }
 
   #isOtherVoter(wanted: string | undefined): boolean {
@@ -141,7 +156,9 @@ export class Leadership {
     const { local, nodeId, led } = this.#options;
     const trimmed = led()?.fields.trimmed ?? Number.POSITIVE_INFINITY;
     return answersOf(local.members().voters, answers)
-      .filter(({ id, phase, durable }) => id !== nodeId && phase !== 'starting' && durable >= trimmed)
+      .filter(
+        ({ id, phase, durable }) => id !== nodeId && phase !== 'starting' && durable >= trimmed,
+      )
       .map(({ id }) => id);
   }
 

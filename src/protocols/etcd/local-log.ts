@@ -192,7 +192,9 @@ export class LocalLog {
     this.#tail = tailOf(last);
     time.resume(timestampOf(last));
     this.#saveHardState(frames.flatMap(configurationIn));
-    void log.appendAll(group, frames, 'control').then(() => (this.#unwrittenBytes -= bytes), onFault);
+    void log
+      .appendAll(group, frames, 'control')
+      .then(() => (this.#unwrittenBytes -= bytes), onFault);
     // Apply in the next turn, so that a leader's next transaction is under way meanwhile.
     void yieldTurn().then(() => this.#commit());
   }
@@ -241,7 +243,10 @@ function tailOf(frame: Buffer): Tail {
   return { index: indexOf(frame), term: termOf(frame), hash: hashOf(frame) };
 }
 
-export interface ReplayOptions extends Pick<LocalLogOptions, 'log' | 'group' | 'sink' | 'time' | 'yieldTurn'> {
+export interface ReplayOptions extends Pick<
+  LocalLogOptions,
+  'log' | 'group' | 'sink' | 'time' | 'yieldTurn'
+> {
   /** The index that the sink has already restored from a snapshot. */
   readonly applied: number;
 }

@@ -67,8 +67,12 @@ export class Progress {
   /** Returns the answers of the members that respond, including this node. */
   async poll(): Promise<readonly Answer[]> {
     const members = [...membersById(this.#options.local.members()).values()];
-    const answers = await Promise.all(members.map((member) => this.#ask(member).catch(() => undefined)));
-    const contacts = members.map((member, at) => [member.id, this.#contactOf(member, answers[at])] as const);
+    const answers = await Promise.all(
+      members.map((member) => this.#ask(member).catch(() => undefined)),
+    );
+    const contacts = members.map(
+      (member, at) => [member.id, this.#contactOf(member, answers[at])] as const,
+    );
     this.#contacts = new Map(contacts.filter(([id]) => id !== this.#options.nodeId));
     return answers.filter((answer) => answer !== undefined);
   }

@@ -27,7 +27,8 @@ const READS_MAX = 10_000;
 const NO_LEADER: ReadPoint = { kind: 'refused', code: 'no-leader' };
 
 export interface ReplicaOptions
-  extends Omit<ElectionOptions, 'follower' | 'writer'>,
+  extends
+    Omit<ElectionOptions, 'follower' | 'writer'>,
     Pick<FollowerOptions, 'entries'>,
     Pick<HeadWriterOptions, 'time'>,
     Pick<ProgressOptions, 'exchange'> {
@@ -68,10 +69,12 @@ export class Replica {
 
   /** The head, if it names a leader whose lease lives. A node without a lease of its own cannot tell. */
   get headWithLeader(): Head | undefined {
-    const { session } = this.#options.runtime;
     const { head } = this.follower;
-    if (head === undefined || this.#state !== 'running') return undefined;
-    return session.lease !== undefined && session.isAlive(head.fields.lease) ? head : undefined;
+    return head !== undefined &&
+      this.#mayJudge &&
+      this.#options.runtime.session.isAlive(head.fields.lease)
+      ? head
+      : undefined;
   }
 
   /** The head, if this process leads. */
@@ -123,13 +126,12 @@ export class Replica {
 
   /** Handles an error. Only those of etcd are retried. */
   fail(error: unknown): undefined {
-    const { runtime, local, onFault } = this.#options;
+    const { runtime, local } = this.#options;
     if (this.#state === 'stopped') return;
     this.#isInDoubt = true;
     local.giveUpWaits();
-    if (error instanceof EtcdError) return void runtime.report(error);
-    this.stop();
-    onFault(error as Error);
+    if (error instanceof EtcdError) runtime.report(error);
+    else this.#halt(error as Error);
   }
 
   stop(): void {
@@ -137,8 +139,17 @@ export class Replica {
     for (const part of [this.follower, this.writer, this.election]) part.stop();
   }
 
+  #halt(fault: Error): void {
+    this.stop();
+    this.#options.onFault(fault);
+  }
+
   #leaderOf(head: Head | undefined): string | undefined {
     return head?.fields.leader;
+  }
+
+  get #mayJudge(): boolean {
+    return this.#state === 'running' && this.#options.runtime.session.lease !== undefined;
   }
 
   get #phase(): Phase {
@@ -192,8 +203,12 @@ export class Replica {
   get #isRemoved(): boolean {
     const { log, group, local, nodeId: id } = this.#options;
     const members = local.members();
-    if (group.incarnation > 0 || log.identity.isJoining === true || members === NO_MEMBERS) return false;
-    return !includesMember([...members.voters, ...members.learners], { id, store: log.identity.storeId });
+    if (group.incarnation > 0 || log.identity.isJoining === true || members === NO_MEMBERS)
+      return false;
+    return !includesMember([...members.voters, ...members.learners], {
+      id,
+      store: log.identity.storeId,
+    });
   }
 
   /** A removed node could go on reading etcd. It stops, so that it serves nothing and reports its removal. */
@@ -209,6 +224,7 @@ export class Replica {
     this.#options.onChanged();
     // A new leader of `main` is confirmed at once, because the node is not ready before that.
     const isNew = !Number.isFinite(this.age);
-    if (head !== undefined && [isBehind, isNew, this.leader === undefined].includes(true)) this.poke();
+    if (head !== undefined && [isBehind, isNew, this.leader === undefined].includes(true))
+      this.poke();
   }
 }

@@ -18,7 +18,13 @@ import type { Log } from '../../log/log.ts';
 import { requiredGroupHistory } from '../../projections/machine/histories.ts';
 import type { Engine } from '../engine.ts';
 import type { NodeRpc } from '../transport/router.ts';
-import { EtcdError, type EtcdStatus, type EtcdStore, type KeyChange, withPrefix } from './etcd-store.ts';
+import {
+  EtcdError,
+  type EtcdStatus,
+  type EtcdStore,
+  type KeyChange,
+  withPrefix,
+} from './etcd-store.ts';
 import { Eviction } from './eviction.ts';
 import { Keys, nameOf } from './layout.ts';
 import { Session } from './session.ts';
@@ -98,7 +104,11 @@ export class EtcdRuntime {
     });
     this.space = new Space(shared);
     this.sweeper = new Sweeper(shared);
-    this.eviction = new Eviction({ ...shared, nodeId, voters: () => main()?.status().voters ?? [] });
+    this.eviction = new Eviction({
+      ...shared,
+      nodeId,
+      voters: () => main()?.status().voters ?? [],
+    });
     const loop = (name: string, interval: Milliseconds, run: () => Promise<void>): Loop =>
       new Loop({ name, clock, interval, run, onError: this.report });
     this.loops = [
@@ -227,7 +237,8 @@ export class EtcdRuntime {
 
   #dispatchPut(key: string, value: Uint8Array): void {
     const { heads } = this.keys;
-    if (key.startsWith(heads)) return this.#listeners.get(key.slice(heads.length))?.headWritten(value);
+    if (key.startsWith(heads))
+      return this.#listeners.get(key.slice(heads.length))?.headWritten(value);
     const [name, last] = this.keys.parseBlock(key);
     this.#listeners.get(name)?.blockWritten(last, value);
   }

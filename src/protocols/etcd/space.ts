@@ -14,7 +14,8 @@ const FULL_SHARE = 0.7;
 const REMEDIES = {
   none: undefined,
   full: 'etcd uses more than 70 % of ETCD_QUOTA; compact it, and run it with --auto-compaction-retention=5m',
-  alarm: 'etcd has raised the alarm NOSPACE; compact and defragment it, then run `etcdctl alarm disarm`',
+  alarm:
+    'etcd has raised the alarm NOSPACE; compact and defragment it, then run `etcdctl alarm disarm`',
 } as const;
 export type SpaceLevel = keyof typeof REMEDIES;
 

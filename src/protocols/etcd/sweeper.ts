@@ -44,12 +44,19 @@ export class Sweeper {
     const [found] = await store.range({ key });
     if (found === undefined) return { index: 0, unchanged: { kind: 'absent', key } };
     const { value } = found;
-    return { index: Number(Buffer.from(value).toString()), unchanged: { kind: 'value', key, value } };
+    return {
+      index: Number(Buffer.from(value).toString()),
+      unchanged: { kind: 'value', key, value },
+    };
   }
 
   async sweep(main: MainMachine): Promise<void> {
     const { store, keys } = this.#options;
-    const page = await store.range({ ...withPrefix(keys.heads), key: this.#from, limit: PAGE_HEADS });
+    const page = await store.range({
+      ...withPrefix(keys.heads),
+      key: this.#from,
+      limit: PAGE_HEADS,
+    });
     this.#from = page[PAGE_HEADS - 1]?.key ?? keys.heads;
     const names = page.map(({ key }) => key.slice(keys.heads.length));
     const ended = names.filter((name) => hasEnded(main, groupNamed(name)));
@@ -75,5 +82,7 @@ export function isLive({ tables }: MainMachine, { id, incarnation }: GroupId): b
 
 /** A group whose creation `main` has not applied yet has not ended. */
 function hasEnded(main: MainMachine, group: GroupId): boolean {
-  return group.incarnation > 0 && group.incarnation <= main.momentAt(0).token && !isLive(main, group);
+  return (
+    group.incarnation > 0 && group.incarnation <= main.momentAt(0).token && !isLive(main, group)
+  );
 }

@@ -46,11 +46,15 @@ export class Trimmer {
     this.#mark(head, now);
     const byMajority = heldByMajority(voters, answers);
     this.#lacksMajority = byMajority === undefined;
-    const byAll = Math.min(...answers.filter(({ isMember }) => isMember).map(({ durable }) => durable));
+    const byAll = Math.min(
+      ...answers.filter(({ isMember }) => isMember).map(({ durable }) => durable),
+    );
     const isCrowded = head.written - head.freed > GRACE_BYTES;
     const isWaitedFor = ({ trimmed, at }: Mark): boolean =>
       trimmed > byAll && now - at < GRACE_MS && !isCrowded;
-    const mark = this.#marks.findLast((each) => each.trimmed <= (byMajority ?? 0) && !isWaitedFor(each));
+    const mark = this.#marks.findLast(
+      (each) => each.trimmed <= (byMajority ?? 0) && !isWaitedFor(each),
+    );
     return mark && { trimmed: mark.trimmed, freed: mark.freed };
   }
 
@@ -67,7 +71,10 @@ function heldByMajority(voters: readonly Member[], answers: readonly Answer[]): 
 }
 
 /** Returns the answers of these members, the longest log first. */
-export function answersOf(members: readonly Member[], answers: readonly Answer[]): readonly Answer[] {
+export function answersOf(
+  members: readonly Member[],
+  answers: readonly Answer[],
+): readonly Answer[] {
   return answers
     .filter(({ id, isMember }) => isMember && members.some((member) => member.id === id))
     .sort((one, other) => other.durable - one.durable);

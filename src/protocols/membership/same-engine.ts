@@ -25,10 +25,11 @@ export function withinEngine(
 ): NodeRpc {
   const isEtcd = engine === 'etcd';
   const reason = `all nodes of a cluster need the same engine, and the one that was asked runs ${isEtcd ? 'with' : 'without'} CONSENSUS_MODE=etcd`;
-  const reported = new LruMap<string, true>(REPORTED_MAX);
+  const reported = new LruMap<true>(REPORTED_MAX);
   for (const topic of TOPICS)
     exchange.handle(topicOf(topic, !isEtcd), ({ nodeId }) => {
-      if (reported.get(nodeId) === undefined) onMismatch(new Error(`${nodeId} is refused: ${reason}`));
+      if (reported.get(nodeId) === undefined)
+        onMismatch(new Error(`${nodeId} is refused: ${reason}`));
       reported.set(nodeId, true);
       return Promise.resolve(['refused', reason]);
     });

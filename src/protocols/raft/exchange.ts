@@ -50,7 +50,7 @@ export class Exchange extends Router<Message> {
     }
   }
 
-  message(from: PeerIdentity, bytes: Buffer): void {
+  override message(from: PeerIdentity, bytes: Buffer): void {
     try {
       const link = { from: from.nodeId, store: from.storeId, to: this.#nodeId };
       for (const { group, message } of decodeMessages(bytes, link))

@@ -43,7 +43,13 @@ import { handlerOf, type RequestHandler } from '../transport/router.ts';
 import { PeerHistory } from '../replica/peer-history.ts';
 import { LeaderContact, leadershipAge, createPeerFormatter } from './leader-contact.ts';
 import { lastStamp, readRestoredState } from './restore.ts';
-import { toChangeResult, toProposalResult, toReadPoint, refuseNow, PendingRequests } from './pending-requests.ts';
+import {
+  toChangeResult,
+  toProposalResult,
+  toReadPoint,
+  refuseNow,
+  PendingRequests,
+} from './pending-requests.ts';
 import { type ReceivedSnapshot, SnapshotReceiver } from '../replica/snapshot-receiver.ts';
 import { SnapshotSender } from '../replica/snapshot-sender.ts';
 
@@ -151,7 +157,12 @@ export class RaftEngine implements MemberEngine {
       handOverMs: this.#options.timing.election.most,
       commitChange: (wanted) => this.#requestChange((id) => ({ kind: 'change', id, wanted })),
       commitTransfer: (to, why) =>
-        this.#requestChange((id) => ({ kind: 'transfer', id, to, ...(why === undefined ? {} : { why }) })),
+        this.#requestChange((id) => ({
+          kind: 'transfer',
+          id,
+          to,
+          ...(why === undefined ? {} : { why }),
+        })),
       forwarding: () => this.#forwarding,
       members: () => this.members(),
       objectionTo: (leaving, staying) => this.#history.objectionTo(leaving, staying),

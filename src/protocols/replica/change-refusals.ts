@@ -1,5 +1,10 @@
 /** The codes and messages for rejected membership changes and leadership transfers. */
-import { type ChangeRefusal, type ConfigurationChange, LEARNERS_MAX, VOTERS_MAX } from '../engine.ts';
+import {
+  type ChangeRefusal,
+  type ConfigurationChange,
+  LEARNERS_MAX,
+  VOTERS_MAX,
+} from '../engine.ts';
 
 interface RefusalText {
   readonly code: ChangeRefusal;
@@ -50,4 +55,3 @@ export const CHANGE_IN_DOUBT: ConfigurationChange = {
 export function refuseChange(reason: keyof typeof REFUSAL_TEXTS): ConfigurationChange {
   return { kind: 'refused', ...REFUSAL_TEXTS[reason] };
 }
-

@@ -43,4 +43,3 @@ function isMarked(frame: Buffer): boolean {
   for (let at = MARK.length - 1; at >= 0; at--) if (frame[from + at] !== MARK[at]) return false;
   return true;
 }
-

@@ -43,7 +43,10 @@ export async function startFoundedEngine<Options extends FoundedEngineOptions>(
   return engine;
 }
 
-function isFounder(engine: GroupEngine, { nodeId: id, log, voters }: FoundedEngineOptions): boolean {
+function isFounder(
+  engine: GroupEngine,
+  { nodeId: id, log, voters }: FoundedEngineOptions,
+): boolean {
   const self = { id, store: log.identity.storeId, addresses: [] };
   return engine.members() === NO_MEMBERS && includesMember(voters, self);
 }

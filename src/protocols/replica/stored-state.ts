@@ -15,4 +15,3 @@ export function readHardState(log: Log, group: GroupId): HardState {
   const { last } = log.bounds(group);
   return { ...hard, members: hard.members.filter(({ index }, at) => at === 0 || index <= last) };
 }
-

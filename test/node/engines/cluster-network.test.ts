@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import { setImmediate as turn, setTimeout as rest } from 'node:timers/promises';
 import { pino } from 'pino';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { EngineParts } from '../../../src/node/engines/engines.ts';
 import { assembleRaft } from '../../../src/node/engines/raft.ts';
 import { timingOf } from '../../../src/protocols/raft/timing.ts';

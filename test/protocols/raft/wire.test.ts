@@ -6,12 +6,8 @@ import type { Members } from '../../../src/log/format/members.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import type { Message } from '../../../src/protocols/raft/core/messages.ts';
 import { BadMessage } from '../../../src/protocols/transport/fields.ts';
-import {
-  entryOf,
-  createFrameMaker,
-  isStamped,
-  decodeMembers,
-} from '../../../src/protocols/raft/frames.ts';
+import { decodeMembers } from '../../../src/protocols/replica/configuration-entry.ts';
+import { entryOf, createFrameMaker, isStamped } from '../../../src/protocols/raft/frames.ts';
 import { decodeMessages, encodeMessages } from '../../../src/protocols/raft/wire.ts';
 
 const GROUP = { id: 'job/42', incarnation: 17 };

@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
 import { Fields } from '../../../src/protocols/transport/fields.ts';
-import { type ReceivedSnapshot, SnapshotReceiver } from '../../../src/protocols/replica/snapshot-receiver.ts';
+import {
+  type ReceivedSnapshot,
+  SnapshotReceiver,
+} from '../../../src/protocols/replica/snapshot-receiver.ts';
 import { MAIN, openedLog, temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const LEADER = { nodeId: 'n2', storeId: 's2', clusterId: 'c' };

@@ -5,7 +5,10 @@ import { fileSystem, type Files } from '../../../src/log/store/files.ts';
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import type { SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';
-import { SnapshotSender, type SnapshotSent } from '../../../src/protocols/replica/snapshot-sender.ts';
+import {
+  SnapshotSender,
+  type SnapshotSent,
+} from '../../../src/protocols/replica/snapshot-sender.ts';
 import {
   LinkLost,
   type Network,

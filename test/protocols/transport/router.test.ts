@@ -8,7 +8,7 @@ const PEER: PeerIdentity = { nodeId: 'b', storeId: 's-b', clusterId: 'c' };
 const JOB = { id: 'job', incarnation: 7 };
 
 class QuestionRouter extends Router {
-  message(): void {
+  override message(): void {
     throw new Error('no messages are sent here');
   }
 }

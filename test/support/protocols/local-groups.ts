@@ -8,7 +8,11 @@ import { GROUP_PROJECTIONS } from '../../../src/projections/registry.ts';
 import type { ProposalResponse } from '../../../src/protocols/group/proposal-response.ts';
 import { Group } from '../../../src/protocols/group/group.ts';
 import { Groups, type HostingTimes } from '../../../src/protocols/hosting/groups.ts';
-import { startFoundedEngine } from '../../../src/protocols/replica/founded-engine.ts';
+import { RaftEngine, type RaftOptions } from '../../../src/protocols/raft/raft-engine.ts';
+import {
+  type FoundedEngineOptions,
+  startFoundedEngine,
+} from '../../../src/protocols/replica/founded-engine.ts';
 import { requestRejoin } from '../../../src/protocols/membership/rejoin.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';
 import { until } from '../condition.ts';
@@ -72,41 +76,44 @@ function opened(
     clock,
     projections: GROUP_PROJECTIONS[row.kind],
     startEngine: (start) =>
-      startFoundedEngine({
-        ...start,
-        log,
-        nodeId: member.id,
-        clock,
-        random: Math.random,
-        timing: {
-          heartbeat: 50,
-          election: { least: 300, most: 600 },
-          disk_timeout: 3_000,
-          quorum_timeout: 600,
-          news: 10,
-          stall: 300,
-          quiesce_after: 3,
-          absence: 1_000,
-          ease_after: Number.POSITIVE_INFINITY,
+      startFoundedEngine<RaftOptions & FoundedEngineOptions>(
+        {
+          ...start,
+          log,
+          nodeId: member.id,
+          clock,
+          random: Math.random,
+          timing: {
+            heartbeat: 50,
+            election: { least: 300, most: 600 },
+            disk_timeout: 3_000,
+            quorum_timeout: 600,
+            news: 10,
+            stall: 300,
+            quiesce_after: 3,
+            absence: 1_000,
+            ease_after: Number.POSITIVE_INFINITY,
+          },
+          bounds: {
+            in_flight_messages: 64,
+            in_flight_bytes: MIB,
+            eager_messages: 2,
+            message_bytes: MIB,
+            message_entries: 1_000,
+            uncommitted_bytes: 4 * MIB,
+            cache_bytes: 64 * 1024,
+            reads: 10_000,
+            promotion_lag: 256,
+          },
+          exchange,
+          voters: row.members,
+          membersOfMain: () => member.engine.members(),
+          onTrace: () => undefined,
+          onError: (error) => errors.push(error),
+          onFault: (fault) => errors.push(fault),
         },
-        bounds: {
-          in_flight_messages: 64,
-          in_flight_bytes: MIB,
-          eager_messages: 2,
-          message_bytes: MIB,
-          message_entries: 1_000,
-          uncommitted_bytes: 4 * MIB,
-          cache_bytes: 64 * 1024,
-          reads: 10_000,
-          promotion_lag: 256,
-        },
-        exchange,
-        voters: row.members,
-        membersOfMain: () => member.engine.members(),
-        onTrace: () => undefined,
-        onError: (error) => errors.push(error),
-        onFault: (fault) => errors.push(fault),
-      }),
+        (options) => RaftEngine.start(options),
+      ),
     snapshotInterval: 60_000,
     retention: { kind: 'all' },
     historyBytes: 0,

@@ -1,6 +1,6 @@
 /** The inputs of a core and the effects that it returns to its host. All are plain data. */
 import type { WantedMembers } from '../../engine.ts';
-import type { Configuration, Member } from './configuration.ts';
+import type { Configuration } from './configuration.ts';
 import type { Entry, FrameMaker, EntryId } from './entry.ts';
 import type { Message, SnapshotMetadata } from './messages.ts';
 

@@ -21,7 +21,7 @@ import { ClusterJoiner } from '../../../../src/protocols/membership/cluster-join
 import { LeaderPreference } from '../../../../src/protocols/raft/leader-preference.ts';
 import { PeerClocks } from '../../../../src/protocols/membership/peer-clocks.ts';
 import { RaftEngine, type RaftOptions } from '../../../../src/protocols/raft/raft-engine.ts';
-import { readHardState } from '../../../../src/protocols/raft/restore.ts';
+import { readHardState } from '../../../../src/protocols/replica/stored-state.ts';
 import { RemovalCheck } from '../../../../src/protocols/membership/removal-check.ts';
 import type { Store } from '../../../../src/log/store/store.ts';
 import type { Chance } from '../raft-core/chance.ts';
@@ -264,12 +264,15 @@ export class SimulatedNode {
       exchange,
       open: (group, row) =>
         this.#group(log, life, group, GROUP_PROJECTIONS[row.kind], (start) =>
-          startFoundedEngine({
-            ...this.#raft({ log, life, exchange, clocks }, start),
-            timing: { ...this.parts.timing, quiesce_after: 8 },
-            voters: row.members,
-            membersOfMain: () => main.members(),
-          }),
+          startFoundedEngine(
+            {
+              ...this.#raft({ log, life, exchange, clocks }, start),
+              timing: { ...this.parts.timing, quiesce_after: 8 },
+              voters: row.members,
+              membersOfMain: () => main.members(),
+            },
+            (options) => RaftEngine.start(options),
+          ),
         ),
       askToReturn: (group, others) => {
         const self = { id, store: log.identity.storeId, addresses: [id] };
