@@ -2,7 +2,7 @@
 import { listLocks, Lock, lockView } from '../../projections/locks/lock-queries.ts';
 import { LOCKS as LOCK_TABLE } from '../../projections/locks/lock-table.ts';
 import { pageOf } from '../responses/parts.ts';
-import type { Endpoint } from '../endpoint/endpoint.ts';
+import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { INDEX } from '../endpoint/fields.ts';
 import { list, LIST } from '../endpoint/list.ts';
@@ -40,6 +40,8 @@ const ENDPOINTS: readonly Endpoint[] = [
     reply: (asked) => {
       const { group, params } = asked;
       const view = lockView(group.machine.tables, now(group), params.name);
+      // Waiters do not change `changed_index`. A view that has some gets a weak ETag, which never leads to a 304.
+      if (view?.waiting !== undefined) return ok(view, { etag: `W/"${view.changed_index}"` });
       return resourceOr404(`held lock ${params.name}: it is free`, view, asked.incoming);
     },
   }),
