@@ -4,9 +4,9 @@
  * package is installed.
  *
  * The command is bundled because Node.js spends about a millisecond on each module, and a node has 700 of them.
- * It is bundled twice: as ES modules, whose chunks the view of the past shares, and as the one script that
- * `src/cli/precompiled.ts` describes. `bundled-libraries.mjs` decides how both load libraries. The exported client and
- * other child processes use the compiler's output.
+ * It is bundled twice: as ES modules for a node and its view of the past, and for all other commands as the scripts that
+ * `src/cli/precompiled.ts` describes. `bundled-libraries.mjs` decides which libraries are inside. The exported client
+ * and other child processes use the compiler's output.
  */
 import { execFile } from 'node:child_process';
 import {
@@ -19,9 +19,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join, relative, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
+import { Archive, SCRIPTS } from '../dist/cli/precompiled.js';
 import { bundledLibraries, licences, REQUIRE, withZodNamespace } from './bundled-libraries.mjs';
+import { toScripts } from './chunk-script.mjs';
 
 const ROOT = join(import.meta.dirname, '..');
 const SOURCE = join(ROOT, 'src');
@@ -29,14 +32,14 @@ const DIST = join(ROOT, 'dist');
 const PAGE_SOURCE = join(SOURCE, 'api', 'page', 'browser');
 const PAGE = join(DIST, 'api', 'page', 'assets', 'app.js');
 const COMMAND = join(DIST, 'cli', 'main.js');
+const PAST_MAIN = join(SOURCE, 'node', 'services', 'past-main.ts');
 const PRECOMPILED = join(DIST, 'precompiled');
-/** The lazy imports that the script of everyday commands leaves out. */
-const HEAVY_PARTS = /^\.\/(?:(?:node|worker|log|backup)\/|cluster\.ts|submit\/)/;
 const CHUNKS = join(DIST, 'bundle');
 const PRECOMPILE = join(import.meta.dirname, 'precompile.mjs');
-const SCRIPTS = [
+const TOOLS = [
   import.meta.filename,
   join(import.meta.dirname, 'bundled-libraries.mjs'),
+  join(import.meta.dirname, 'chunk-script.mjs'),
   PRECOMPILE,
 ];
 
@@ -46,7 +49,7 @@ function changedAt(path) {
 
 function isStale(bundle, folder) {
   const files = readdirSync(folder, { recursive: true }).map((name) => join(folder, name));
-  const inputs = [...files, join(ROOT, 'package-lock.json'), ...SCRIPTS];
+  const inputs = [...files, join(ROOT, 'package-lock.json'), ...TOOLS];
   return changedAt(bundle) <= Math.max(...inputs.map(changedAt));
 }
 
@@ -83,8 +86,10 @@ function withOwnLocation(path, text) {
 }
 
 function loadSource({ path }) {
-  const contents = withOwnLocation(path, withZodNamespace(readFileSync(path, 'utf8')));
-  return { contents, loader: 'ts' };
+  const source = readFileSync(path, 'utf8');
+  if (/^export (?:let|var) /m.test(source))
+    throw new Error(`${path} exports a variable, whose changes other chunks would not see`);
+  return { contents: withOwnLocation(path, withZodNamespace(source)), loader: 'ts' };
 }
 
 const COMMAND_OPTIONS = {
@@ -100,26 +105,29 @@ const COMMAND_OPTIONS = {
   logLevel: 'warning',
 };
 
+const AS_CHUNKS = { splitting: true, format: 'esm', banner: { js: REQUIRE } };
+
 async function bundleCommand() {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     ...COMMAND_OPTIONS,
+    ...AS_CHUNKS,
     entryPoints: {
       'cli/bundled-entry': join(SOURCE, 'cli', 'entry.ts'),
-      'node/services/past-main': join(SOURCE, 'node', 'services', 'past-main.ts'),
+      'node/services/past-main': PAST_MAIN,
     },
     outdir: DIST,
     chunkNames: 'bundle/[name]-[hash]',
-    splitting: true,
-    format: 'esm',
-    banner: { js: REQUIRE },
+    metafile: true,
   });
-  await bundleScript();
+  const inputs = Object.keys(metafile.inputs).map((path) => join(ROOT, path));
+  const modules = inputs.filter((path) => path.startsWith(SOURCE + sep) && path !== PAST_MAIN);
+  await writeScripts(await splitByModule(modules));
   writeFileSync(join(DIST, 'THIRD-PARTY-LICENSES.txt'), licences(ROOT));
   const files = [...outputFiles, ...(await bundleLauncher())];
   writeBundle(new Map(files.map(({ path, contents }) => [path, contents])));
 }
 
-/** The launcher shares no chunk with the program, so that an everyday command loads one ES module. */
+/** The launcher shares no chunk with the program, so that a command loads one ES module. */
 async function bundleLauncher() {
   const entry = { path: './bundled-entry.js', external: true };
   const setup = (plugin) => plugin.onResolve({ filter: /^\.\/entry\.ts$/ }, () => entry);
@@ -133,24 +141,27 @@ async function bundleLauncher() {
   return outputFiles;
 }
 
-/** Writes the script. The old code caches go first, because V8 compares only the length of a script. */
-async function bundleScript() {
+/** Returns the chunks for the scripts. Each module is an entry point, so that it gets a chunk and loads on its own. */
+async function splitByModule(modules) {
+  const nameFor = (path) => relative(SOURCE, path).replaceAll(sep, '.').replace(/\.ts$/, '');
   const { outputFiles } = await build({
     ...COMMAND_OPTIONS,
-    stdin: {
-      contents: "export { main } from './entry.ts'; export { run } from './program.ts';",
-      resolveDir: join(SOURCE, 'cli'),
-    },
-    format: 'cjs',
-    plugins: [...COMMAND_OPTIONS.plugins, { name: 'everyday', setup: leaveOutHeavyParts }],
-    supported: { 'dynamic-import': false },
-    define: { 'import.meta.url': 'scriptUrl' },
-    banner: { js: '(function (module, require, scriptUrl) { "use strict";' },
-    footer: { js: '})' },
+    ...AS_CHUNKS,
+    entryPoints: modules.map((path) => ({ in: path, out: nameFor(path) })),
+    outdir: PRECOMPILED,
   });
+  return outputFiles;
+}
+
+/** Writes the chunks as scripts. The old code caches go first, because V8 compares only the length of a script. */
+async function writeScripts(chunks) {
+  const isEntry = ({ path }) => Number(path === join(PRECOMPILED, 'cli.entry.js'));
+  const scripts = await toScripts(chunks.toSorted((one, other) => isEntry(other) - isEntry(one)));
   rmSync(PRECOMPILED, { recursive: true, force: true });
   mkdirSync(PRECOMPILED, { recursive: true });
-  writeFileSync(join(PRECOMPILED, 'program.js'), toAscii(outputFiles[0].text));
+  const file = fileURLToPath(SCRIPTS);
+  writeFileSync(`${file}.new`, Archive.encode(scripts));
+  renameSync(`${file}.new`, file);
 }
 
 /** Adds the code caches for this version of V8, unless they exist. */
@@ -159,25 +170,12 @@ async function addCaches() {
   await Promise.all([[], flagsOfShebang()].map(precompile));
 }
 
-/** Loading takes time for each byte of the script. `isEveryday` in `precompiled.ts` keeps commands from these parts. */
-function leaveOutHeavyParts(plugin) {
-  plugin.onResolve({ filter: HEAVY_PARTS }, ({ path, kind }) =>
-    kind === 'dynamic-import' ? { path, external: true } : undefined,
-  );
-}
-
 /** The command also works without a cache, so a failure does not fail an installation. */
 async function precompile(flags) {
   const options = { env: {}, timeout: 60_000 };
   await promisify(execFile)(process.execPath, [...flags, PRECOMPILE], options).catch((error) =>
     console.warn(`quorate will start more slowly, because precompiling failed: ${error.message}`),
   );
-}
-
-/** ASCII needs no decoding. esbuild escapes other characters everywhere but in comments and regular expressions. */
-function toAscii(text) {
-  const escape = (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  return text.replaceAll(/[\u0080-\uffff]/g, escape);
 }
 
 function flagsOfShebang() {

@@ -6,19 +6,14 @@ import { readFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { join } from 'node:path';
 
-/** Libraries in the bundle. Most commands need them, and each consists of many modules. */
-const INSIDE = ['commander', 'zod'];
+/** Libraries in the bundle. Many commands need them before their first action, and only the bundle has a code cache. */
+const INSIDE = ['commander', 'zod', 'ipaddr.js'];
 
-/** Modules that are loaded when one of their exports is first used. */
-const ON_FIRST_USE = [
-  '@datadog/sketches-js',
-  'cli-progress',
-  'ws',
-  'node:child_process',
-  'node:crypto',
-  'node:fs/promises',
-  'node:os',
-];
+/**
+ * Modules that are loaded when one of their exports is first used. The scripts defer every named import anyway, so this
+ * list has only what a node may never use, and what commander requires.
+ */
+const ON_FIRST_USE = ['@datadog/sketches-js', 'cli-progress', 'ws', 'node:child_process'];
 
 /** Defines `require` in an ES module. */
 export const REQUIRE = `const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);`;

@@ -1,15 +1,16 @@
 /**
- * Writes the code cache of the command's script for the V8 version and the flags of this process. A cache holds only
- * the functions that have run, so some everyday commands run first, against a stand-in for a node.
+ * Writes the code caches of the command's scripts for the V8 version and the flags of this process. A cache holds only
+ * the functions that have run, so every script is loaded first, and some commands run against a stand-in for a node.
+ * Other commands use the same caches, and compile the few functions that only they call.
  */
 import { once } from 'node:events';
 import { renameSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import { CACHE, compile, evaluate } from '../dist/cli/precompiled.js';
+import { Archive, CACHES, ENTRY, ScriptLoader, SCRIPTS } from '../dist/cli/precompiled.js';
 
-const COMMANDS = [['work', 'list'], ['work', 'add'], ['status']];
+const COMMANDS = ['--help', 'work list', 'work add', 'status', 'check', 'config', 'log stat'];
 /** An empty page, and the outcome of a write. */
 const ANSWER = JSON.stringify({ items: [], cursor: null, facts: [{ client: 1 }] });
 
@@ -21,11 +22,16 @@ const server = createServer((_request, response) => response.end(ANSWER));
 await once(server.listen(0, '127.0.0.1'), 'listening');
 const env = { QUORATE_URL: `127.0.0.1:${server.address().port}` };
 
-const script = compile();
-const { run } = evaluate(script);
-for (const words of COMMANDS) await run(words, { stdout: discard(), stderr: discard(), env });
+const scripts = new Archive(SCRIPTS);
+const loader = new ScriptLoader(scripts);
+const places = Array.from({ length: scripts.count }, (_, place) => place);
+for (const place of places) loader.load(String(place));
+const { run } = loader.load(ENTRY);
+for (const command of COMMANDS)
+  await run(command.split(' '), { stdout: discard(), stderr: discard(), env });
 
-const file = fileURLToPath(CACHE);
-writeFileSync(`${file}.new`, script.createCachedData());
+const caches = places.map((place) => loader.compiled.get(place).createCachedData());
+const file = fileURLToPath(CACHES);
+writeFileSync(`${file}.new`, Archive.encode(caches));
 renameSync(`${file}.new`, file);
 process.exit();

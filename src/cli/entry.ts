@@ -2,6 +2,8 @@
 import { EXIT } from './terminal/exit.ts';
 import { run } from './program.ts';
 
+export { run };
+
 /**
  * Delay before a forced exit after an error. A handle left open must not keep the process alive, because a supervisor
  * may be waiting for it to exit.

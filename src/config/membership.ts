@@ -3,6 +3,7 @@ import type { Milliseconds } from '../base/time.ts';
 import { ADDRESSES_MAX } from '../protocols/swim/core/messages.ts';
 import type { SwimTiming } from '../protocols/swim/core/swim.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
+import { SWIM_PORT } from './gossip-port.ts';
 import { setting } from './setting.ts';
 import type { SettingValues } from './settings.ts';
 import {
@@ -18,7 +19,7 @@ import {
 } from './values.ts';
 import { parseNodeUrl } from './locations.ts';
 
-export const SWIM_PORT = 7947;
+export { SWIM_PORT };
 export const MEMBERSHIP_MODES = ['http', 'swim', 'hybrid'] as const;
 export type MembershipMode = (typeof MEMBERSHIP_MODES)[number];
 

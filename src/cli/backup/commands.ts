@@ -60,7 +60,7 @@ function addRestore(program: Command, invocation: Invocation, ends: ExitCallback
     .option(
       '--node-id <name>',
       'name of the node that will use the directory',
-      schemaParser(identifier),
+      (text: string) => schemaParser(identifier)(text),
       hostname(),
     )
     .addOption(outputOption())

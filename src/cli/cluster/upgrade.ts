@@ -16,21 +16,23 @@ import { parseResponse } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
 import { withNode } from '../terminal/connection.ts';
 
-const UPGRADE = z.object({
-  rules_version: z.number(),
-  supported: z.number().nullable(),
-  behind: z.array(z.string()),
-  finishes_at: z.number().nullable(),
-  nodes: z.array(
-    z.object({
-      node_id: z.string(),
-      part: z.string(),
-      rules_version: z.number().nullable(),
-      build: z.string().nullable(),
-    }),
-  ),
-});
-type Upgrade = z.output<typeof UPGRADE>;
+/** A function, so that declaring the commands does not load zod. */
+const upgradeSchema = () =>
+  z.object({
+    rules_version: z.number(),
+    supported: z.number().nullable(),
+    behind: z.array(z.string()),
+    finishes_at: z.number().nullable(),
+    nodes: z.array(
+      z.object({
+        node_id: z.string(),
+        part: z.string(),
+        rules_version: z.number().nullable(),
+        build: z.string().nullable(),
+      }),
+    ),
+  });
+type Upgrade = z.output<ReturnType<typeof upgradeSchema>>;
 
 export function addUpgradeCommands(
   program: Command,
@@ -70,7 +72,7 @@ function finishUpgrade(invocation: Invocation, asking: ConnectionFlags): Promise
 }
 
 function reportOf(screen: Screen, data: unknown): Report {
-  const upgrade = parseResponse(UPGRADE, data);
+  const upgrade = parseResponse(upgradeSchema(), data);
   const titles = ['NODE', 'PART', 'BUILD', 'RULES'].map((title) => screen.paint('dim', title));
   const rows = upgrade.nodes.map(({ node_id, part, build, rules_version }) => [
     node_id,

@@ -77,13 +77,13 @@ export async function withRecords<Result>(
 }
 
 /** Like `withRecords`, with the rules of the log's group. */
-export async function withLog<Result>(
+export function withLog<Result>(
   invocation: Invocation,
   options: LogOptions,
   work: (source: LogSource) => Promise<Result>,
 ): Promise<Result> {
-  const { projectionsOf } = await import('../../projections/registry.ts');
-  return withRecords(invocation, options, (source) => {
+  return withRecords(invocation, options, async (source) => {
+    const { projectionsOf } = await import('../../projections/registry.ts');
     const projections = projectionsOf(source.evidence.group.id);
     return work({ ...source, evidence: { ...source.evidence, projections } });
   });

@@ -1,8 +1,8 @@
 /** `quorate probe` checks the node on this machine, for service managers and container runtimes. */
 import { once } from 'node:events';
-import * as http from 'node:http';
-import * as https from 'node:https';
-import { isIPv6 } from 'node:net';
+import { get as getHttp, type IncomingMessage } from 'node:http';
+import { get as getHttps } from 'node:https';
+import { isIP } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { Config } from '../../config/config.ts';
 import { readNodeFile } from '../../log/store/node-file.ts';
@@ -50,7 +50,8 @@ export async function ownUrl({ host, port, http: { tls }, dataDir }: Config): Pr
 
 function localHost(listening: string): string {
   const host = LOOPBACK[listening] ?? listening;
-  return isIPv6(host) ? `[${host}]` : host;
+  // Unlike `isIPv6`, this compiles no large regular expression for an IPv4 address.
+  return isIP(host) === 6 ? `[${host}]` : host;
 }
 
 async function chosenPort(dataDir: string): Promise<string> {
@@ -65,8 +66,8 @@ export async function get(
 ): Promise<{ status: number | undefined; body: string }> {
   // The certificate rarely names the loopback address, and the request carries no secret.
   const options = { agent: false, rejectUnauthorized: false, signal };
-  const request = (url.protocol === 'https:' ? https : http).get(url, options);
-  const [response] = (await once(request, 'response')) as [http.IncomingMessage];
+  const request = (url.protocol === 'https:' ? getHttps : getHttp)(url, options);
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
   return { status: response.statusCode, body: await text(response) };
 }
 

@@ -155,12 +155,12 @@ function addGossipOptions(command: Command): void {
     .option(
       '--swim-port <port>',
       `UDP and TCP port for gossip (default: ${SWIM_PORT}, or a free one)`,
-      schemaParser(MEMBERSHIP_SETTINGS.SWIM_PORT.schema),
+      (text) => schemaParser(MEMBERSHIP_SETTINGS.SWIM_PORT.schema)(text),
     )
     .option(
       '--relay-peers <addresses>',
       'nodes that relay gossip to a machine that can only dial out',
-      schemaParser(MEMBERSHIP_SETTINGS.RELAY_PEERS.schema),
+      (text) => schemaParser(MEMBERSHIP_SETTINGS.RELAY_PEERS.schema)(text),
     )
     .option('--show-members', 'print each change of a member that gossip reports');
 }

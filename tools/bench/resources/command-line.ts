@@ -4,9 +4,10 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
 import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
 import type { Figure, Report } from '../harness/report.ts';
@@ -19,20 +20,49 @@ const NAMES = {
 };
 const RATIO_MAX = 3;
 /** Linux counts CPU time in ticks of 10 ms, so a figure is the mean of several runs. */
-const RUNS = 5;
+const RUNS = 3;
 const TICK_MS = 10;
 
-const STARTS = [
+/** With the next lists, a command of each family that runs no node. PORT stands for the port of the server. */
+const REQUESTING = [
   'work list',
-  'work add',
-  'locks list',
-  'nodes list',
-  'status',
+  'queues list',
   'lock l -- true',
-  'log checkpoint',
+  'why work w1',
+  'nodes list',
+  'jobs list',
+  'groups list',
+  'training list',
+  'webhooks list',
+  'diff --from 1',
+  'status',
+  'raft status',
+  'upgrade status',
+  'rolling-restart --dry-run --command true',
+  'agent --join 127.0.0.1:PORT',
+  'check',
+  'probe --port PORT',
   'log dump',
+  'log verify',
+  'backup copy',
 ];
-const WHOLE = ['work add', 'work show w1', 'work list', 'status', 'log stat'];
+/** These end when they find that their file or directory is missing. */
+const READING = [
+  'work add --file missing',
+  'log stat --data-dir missing',
+  'restore missing --data-dir new',
+];
+const PRINTING = ['token new --node n', 'config', '--help'];
+/** A worker starts its watchdog, a second Node.js process, and then loads websockets. It has no limit. */
+const WORKER = ['worker -- true'];
+/** These have no limit. They include loading the rules, which a command does after its first action. */
+const WHOLE = ['work add --file items.csv', 'log stat'];
+
+interface Place {
+  readonly program: string;
+  readonly folder: string;
+  readonly url: string;
+}
 
 interface Case {
   readonly label: string;
@@ -40,27 +70,41 @@ interface Case {
   run(): Promise<void>;
 }
 
-/** The environment is empty, because NODE_EXTRA_CA_CERTS can triple the time of bare Node.js and flatter the ratio. */
-function spawnNode(words: readonly string[], url = '') {
-  return spawn(process.execPath, words, { env: { QUORATE_URL: url }, stdio: 'ignore' });
+/** The environment is bare, because NODE_EXTRA_CA_CERTS can triple the time of bare Node.js and flatter the ratio. */
+function spawnNode(words: readonly string[], { folder, url }: Place) {
+  const env = { QUORATE_URL: url, HOME: folder, PATH: process.env['PATH'] };
+  return spawn(process.execPath, words, { cwd: folder, env, stdio: ['ignore', 'ignore', 'pipe'] });
 }
 
-async function runToEnd(words: readonly string[], url?: string): Promise<void> {
-  const [code] = (await once(spawnNode(words, url), 'exit')) as [number];
-  if (code !== 0) throw new Error(`${words.join(' ')} ended with ${code}`);
+async function runNode(words: readonly string[], place: Place) {
+  const child = spawnNode(words, place);
+  const [[code], errors] = await Promise.all([once(child, 'exit'), text(child.stderr)]);
+  return { code: code as number, errors };
+}
+
+async function runToEnd(command: string, place: Place): Promise<void> {
+  const { code, errors } = await runNode([place.program, ...command.split(' ')], place);
+  if (code !== 0) throw new Error(`${command} ended with ${code}: ${errors}`);
+}
+
+async function runToRead(command: string, place: Place): Promise<void> {
+  const { errors } = await runNode([place.program, ...command.split(' ')], place);
+  if (!errors.includes('missing')) throw new Error(`${command} read no file: ${errors}`);
 }
 
 /** Kills the command when its first request arrives. */
-async function runToRequest(words: readonly string[]): Promise<void> {
+async function runToRequest(command: string, place: Place): Promise<void> {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const child = spawnNode(words, `127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const { port } = server.address() as AddressInfo;
+  const words = [place.program, ...command.replace('PORT', String(port)).split(' ')];
+  const child = spawnNode(words, { ...place, url: `127.0.0.1:${port}` });
   server.on('connection', (socket) =>
     socket.on('error', () => undefined).once('data', () => child.kill('SIGKILL')),
   );
-  const [code] = (await once(child, 'exit')) as [number | null];
+  const [[code], errors] = await Promise.all([once(child, 'exit'), text(child.stderr)]);
   server.close();
-  if (code !== null) throw new Error(`${words.join(' ')} sent no request`);
+  if (code !== null) throw new Error(`${command} sent no request: ${errors}`);
 }
 
 /** Returns the CPU time of the children that have ended: `cutime` and `cstime` of proc(5). */
@@ -69,42 +113,48 @@ async function childrenMs(): Promise<number> {
   return (Number(fields[13]) + Number(fields[14])) * TICK_MS;
 }
 
-async function measure(one: Case): Promise<number> {
+async function measure(run: () => Promise<unknown>, runs: number): Promise<number> {
   const before = await childrenMs();
-  for (let run = 0; run < RUNS; run++) await one.run();
-  return ((await childrenMs()) - before) / RUNS;
+  for (let done = 0; done < runs; done++) await run();
+  return ((await childrenMs()) - before) / runs;
 }
 
-const BARE: Case = { label: 'node -e 0', run: () => runToEnd(['-e', '0']) };
-
-function casesOf(program: string, url: string): readonly Case[] {
-  const wordsOf = (command: string) => [program, ...command.split(' ')];
+function casesOf(place: Place): readonly Case[] {
+  const cases = (commands: readonly string[], until: string, run: typeof runToEnd) =>
+    commands.map((command) => ({ label: `${command}, ${until}`, run: () => run(command, place) }));
+  const starts = [
+    ...cases(REQUESTING, 'until its first request', runToRequest),
+    ...cases(READING, 'until its first read', runToRead),
+    ...cases(PRINTING, 'to its end', runToEnd),
+  ];
   return [
-    ...STARTS.map((command) => ({
-      label: `${command}, until its first request`,
-      must: RATIO_MAX,
-      run: () => runToRequest(wordsOf(command)),
-    })),
-    ...WHOLE.map((command) => ({
-      label: `${command}, to its end`,
-      run: () => runToEnd(wordsOf(command), url),
-    })),
+    ...starts.map((one) => ({ ...one, must: RATIO_MAX })),
+    ...cases(WORKER, 'until its first request', runToRequest),
+    ...cases(WHOLE, 'to its end', runToEnd),
   ];
 }
 
-async function figuresOf(cases: readonly Case[], rounds: number): Promise<readonly Figure[]> {
-  const figures: Figure[] = [];
-  const allBare: number[] = [];
+/** Bare Node.js runs once before each case, and its mean is the unit of the round. */
+async function measureRound(cases: readonly Case[], place: Place) {
+  const times = new Map<Case, number>();
+  let bare = 0;
   for (const one of cases) {
-    const [bare, ours]: [number[], number[]] = [[], []];
-    while (ours.length < rounds) {
-      bare.push(await measure(BARE));
-      ours.push(await measure(one));
-    }
-    allBare.push(...bare);
-    figures.push({ ...one, unit: 'times', series: ratios(ours, bare), best: 'low' });
+    bare += await measure(() => runNode(['-e', '0'], place), 1);
+    times.set(one, await measure(() => one.run(), RUNS));
   }
-  return [{ label: BARE.label, unit: 'ms', series: series(allBare) }, ...figures];
+  return { bare: bare / cases.length, times };
+}
+
+async function figuresOf(place: Place, count: number): Promise<readonly Figure[]> {
+  const cases = casesOf(place);
+  const rounds: Awaited<ReturnType<typeof measureRound>>[] = [];
+  while (rounds.length < count) rounds.push(await measureRound(cases, place));
+  const bare = rounds.map((round) => round.bare);
+  const figures = cases.map((one): Figure => {
+    const ours = rounds.map(({ times }) => Number(times.get(one)));
+    return { ...one, unit: 'times', series: ratios(ours, bare), best: 'low' };
+  });
+  return [{ label: 'node -e 0', unit: 'ms', series: series(bare) }, ...figures];
 }
 
 async function run({ program, rounds }: Settings, folder: string): Promise<Report> {
@@ -112,8 +162,8 @@ async function run({ program, rounds }: Settings, folder: string): Promise<Repor
   const node = new NodeProcess({ directory: join(folder, 'data'), outputFile, program });
   await node.start();
   try {
-    await runToEnd([program, 'work', 'add', 'w1'], node.url);
-    const figures = await figuresOf(casesOf(program, node.url), rounds);
+    await writeFile(join(folder, 'items.csv'), 'id\nw1\n');
+    const figures = await figuresOf({ program, folder, url: node.url }, rounds);
     return { ...NAMES, figures, notes: ['user and system time of all threads'], failures: [] };
   } finally {
     await node.terminate();
