@@ -9,6 +9,7 @@ import { VERSION } from '../../base/version.ts';
 import type { Registration } from '../../protocols/fleet/registration.ts';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
+import { fetchDirectly } from '../terminal/direct-fetch.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
 import { wrapClientError } from './client-error.ts';
 import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
@@ -39,7 +40,10 @@ export async function startAgent(
   options: AgentOptions,
 ): Promise<Exit> {
   const urls = options.join.map(readAddress);
-  const client = connect(urls, { token: readToken(options.token) });
+  const client = connect(urls, {
+    token: readToken(options.token),
+    environment: { fetch: fetchDirectly },
+  });
   const tell = (line: string): void => screen.printStderr(line);
   const { gpu, readGpus } = await detectGpus(options.gpu, env);
   const machine = new HostMonitor(process.cwd(), { cpuMilli: options.cpus, readGpus });

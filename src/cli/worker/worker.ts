@@ -16,6 +16,7 @@ import { realClock } from '../../base/real-clock.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { ConnectionFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
+import { fetchDirectly } from '../terminal/direct-fetch.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
 import { escapeControls } from '../terminal/text.ts';
 import { registrationOf } from './agent.ts';
@@ -69,7 +70,7 @@ export async function startWorker(
   await checkCommand(words, env);
   const client = connect(options.url.map(readAddress), {
     token: readToken(options.token),
-    environment: { onTerminate: onTerminateOrHangUp },
+    environment: { fetch: fetchDirectly, onTerminate: onTerminateOrHangUp },
   });
   const ended = screen.ignoreClosedStdout();
   const output = openOutput(screen, realClock);
