@@ -5,8 +5,11 @@
 import { once } from 'node:events';
 import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
 import { isSecure, readProxyChoice } from '../../base/env-proxy.ts';
 import type { Milliseconds } from '../../base/time.ts';
+import { VERSION } from '../../base/version.ts';
 import { realEnvironment } from '../../client/environment.ts';
 
 /** The connect timeout of `fetch`. Its error code tells the client that the request was not sent. */
@@ -16,6 +19,9 @@ const CONNECT_TIMEOUT = 'UND_ERR_CONNECT_TIMEOUT';
 const IDLE_MS: Milliseconds = 4_000;
 /** Keeps a connection open from one heartbeat to the next. A node closes it after 72 s, many load balancers after 60 s. */
 const HEARTBEAT_IDLE_MS: Milliseconds = 50_000;
+
+/** Like `fetch`, these name the program, which some gateways demand, and let a reverse proxy compress. */
+const HEADERS = { 'user-agent': `quorate/${VERSION}`, 'accept-encoding': 'gzip' };
 
 const PROXIES = readProxyChoice(process);
 
@@ -59,14 +65,19 @@ async function send(
   // Node sends the body of a DELETE without a length unless it is given.
   const length = body === '' ? {} : { 'content-length': Buffer.byteLength(body) };
   const { request, agent } = protocolOf(url, pool);
-  const sent = request(url, { ...options, agent, headers: { ...headers, ...length } });
+  const sent = request(url, { ...options, agent, headers: { ...HEADERS, ...headers, ...length } });
   // An error after the response has begun also fails the reading of its body.
   sent.on('error', () => undefined).once('socket', (socket) => limitConnecting(sent, socket));
   const [response] = (await once(sent.end(body), 'response')) as [IncomingMessage];
   const chunks: Buffer[] = [];
   response.on('data', (chunk: Buffer) => chunks.push(chunk));
   await once(response, 'end');
-  return toResponse(response, Buffer.concat(chunks));
+  return toResponse(response, await decode(response, Buffer.concat(chunks)));
+}
+
+async function decode({ headers }: IncomingMessage, bytes: Buffer): Promise<Buffer> {
+  const isCompressed = headers['content-encoding']?.toLowerCase() === 'gzip';
+  return isCompressed ? promisify(gunzip)(bytes) : bytes;
 }
 
 /** The global agents are not used, because newer Node versions let them choose a proxy by other rules. */

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { fetchDirectly } from '../../../src/cli/terminal/direct-fetch.ts';
 import { isNeverSent } from '../../../src/client/failures.ts';
@@ -20,6 +21,15 @@ test('a DELETE carries its body, and the response has its status, headers and by
   const response = await fetchDirectly(url, { method: 'DELETE', body: '"größe"' });
   expect([response.ok, response.status, response.headers.get('etag')]).toEqual([false, 409, '"7"']);
   expect(Buffer.from(await response.arrayBuffer()).toString()).toBe('"größe"');
+});
+
+test('a request names the program, and a reverse proxy may compress the response', async () => {
+  const url = await serve(({ headers }, response) => {
+    response.writeHead(200, { 'content-encoding': headers['accept-encoding'] });
+    response.end(gzipSync(String(headers['user-agent'])));
+  });
+  const bytes = await (await fetchDirectly(url)).arrayBuffer();
+  expect(Buffer.from(bytes).toString()).toMatch(/^quorate\/\d/);
 });
 
 test('a redirect is no success, and is not followed', async () => {
