@@ -23,6 +23,11 @@ const EITHER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
 const SURELY_COMMA = /^[+-]?(?:\d+,0\d+|0,\d{2,}|\d,\d+e[+-]\d+)$/i;
 const IP_ADDRESS = /^\d+(?:\.\d+){3}$/;
 
+/** East Asian keyboards type digits and marks at full width. Other forms, such as the exponent of `10²`, stay. */
+function toHalfWidth(text: string): string {
+  return text.replaceAll(/[\uFF01-\uFF5E]/g, (letter) => letter.normalize('NFKC'));
+}
+
 function swapMarks(text: string): string {
   return text.replaceAll(/[.,]/g, (mark) => (mark === '.' ? ',' : '.'));
 }
@@ -47,7 +52,7 @@ export function inferStyle(cells: readonly string[], delimiter: string): NumberS
  * @throws InvalidArgumentError if it may be either, or either of two numbers.
  */
 export function readNumber(cell: string, { mark, isNamed }: NumberStyle): number | undefined {
-  const signed = cell.replace(/^[−–]/, '-');
+  const signed = toHalfWidth(cell).replace(/^[−–]/, '-');
   const text = mark === 'comma' ? swapMarks(signed) : signed;
   if (isNamed) return exactNumber(withoutGroups(text));
   if (isAmbiguous(text, mark)) throw ambiguous();
@@ -83,7 +88,7 @@ function isInRange(number: number, text: string): boolean {
 
 /** Rewrites a cell that must be a quantity, such as `0,5`, `80.0` or `1,5 GiB`, as an option would take it. */
 export function toPlainQuantity(cell: string, style: NumberStyle): string {
-  return cell.replace(/^\d(?:[\d.,'’]|\s(?=\d))*(?:e[+-]\d+)?/i, (digits) =>
+  return toHalfWidth(cell).replace(/^\d(?:[\d.,'’]|\s(?=\d))*(?:e[+-]\d+)?/i, (digits) =>
     // Here a comma cannot separate a list, so it needs no evidence from other cells.
     /^\d+[.,](?:\d{1,2}|\d{4,})$|^0[.,]\d+$/.test(digits)
       ? String(Number(digits.replace(',', '.')))

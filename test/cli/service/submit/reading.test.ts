@@ -83,13 +83,21 @@ describe('a cell of config', () => {
   test.each([
     ['1e-3', 0.001],
     ['−2', -2],
+    ['－０．５', -0.5],
     ['TRUE', true],
     ['"[1, 2]"', [1, 2]],
     ['"0,001"', 0.001],
     ['="12"', '12'],
-    ...['007', '1234e56', '12345678901234567890', '10.100.200.250', '[ -f x ]', '1e-999'].map(
-      (text) => [text, text] as const,
-    ),
+    ...[
+      '007',
+      '10²',
+      '第１',
+      '1234e56',
+      '12345678901234567890',
+      '10.100.200.250',
+      '[ -f x ]',
+      '1e-999',
+    ].map((text) => [text, text] as const),
   ] as const)('%s is %j', async (cell, value) => {
     expect(await valueOf(cell)).toEqual(value);
   });
