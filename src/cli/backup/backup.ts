@@ -33,7 +33,6 @@ import { wrapDiskError } from './disk-error.ts';
 import { describeGaps, type StoppedNode, withStoppedNode } from './stopped-node.ts';
 import { liveGroups, type VerifiedBackup, withVerifiedBackup } from './verified-backup.ts';
 
-const STATUS = z.object({ cluster: z.object({ cluster_id: z.string() }) });
 /** Maximum attempts per group. If the log is trimmed while it is read, the copy restarts from a newer snapshot. */
 const TRIES_MAX = 5;
 
@@ -128,7 +127,9 @@ async function copyAll(
   const copied = new Set<number>();
   await withNode(invocation, asking, async (service) => {
     const { client, call } = service;
-    const { cluster } = parseResponse(STATUS, await client.cluster.status(call));
+    const status = await client.cluster.status(call);
+    const schema = z.object({ cluster: z.object({ cluster_id: z.string() }) });
+    const { cluster } = parseResponse(schema, status);
     await writer.begin({ ...cluster, created_at: new Date().toISOString() });
     await copyGroup(service, writer, MAIN);
     copied.add(MAIN.incarnation);
