@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { ReadonlyTables } from '../../projections/machine/projection.ts';
 import { type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
-import type { PageRequest } from '../../projections/tables/page.ts';
+import type { Page, PageRequest } from '../../projections/tables/page.ts';
 import { byUrgency } from '../../projections/why/alert.ts';
 import { clusterAlerts, recordedHealth } from '../../projections/why/cluster-alerts.ts';
 import {
@@ -20,6 +20,7 @@ import {
   placeItems,
   useOfGpus,
 } from '../../projections/why/fleet-view.ts';
+import type { AlertItem } from '../../projections/why/item-groups.ts';
 import { workView } from '../../projections/work-queue/queries.ts';
 import { WORK, type WorkRow } from '../../projections/work-queue/work-table.ts';
 import type { Load } from '../../protocols/fleet/report.ts';
@@ -81,15 +82,32 @@ const SORTED = {
     ),
 };
 
-async function sortedList(
-  slices: Iterable<readonly WorkRow[]>,
-  { serving, group, query, incoming }: Omit<ReadRequest<never, typeof SORTED>, 'params'>,
-): Promise<Reply> {
-  const { sort, limit, cursor: after } = query;
-  const signal = incoming.gone();
-  const cut = await sortWork(slices, { sort, limit, after, now: now(group).now, signal });
+type SortedRead = Omit<ReadRequest<never, typeof SORTED>, 'params'>;
+
+async function sortedList(slices: Iterable<readonly WorkRow[]>, asked: SortedRead): Promise<Reply> {
+  const { sort, limit, cursor: after } = asked.query;
+  const request = { sort, limit, after, now: now(asked.group).now, signal: asked.incoming.gone() };
+  const cut = await sortWork(slices, request);
+  return listOfIds(asked, (page) => cut(page.limit));
+}
+
+/** The order of arrival needs no rows, so an action on all items of an alert does not read them for each page. */
+function alertList(items: readonly AlertItem[], asked: SortedRead): Reply | Promise<Reply> {
+  if (asked.query.sort !== 'added')
+    return sortedList(listedSlices(asked.group.machine.tables.of(WORK), items), asked);
+  const arrived = items.toSorted((one, other) => one.arrival - other.arrival);
+  return listOfIds(asked, (page) => {
+    const { rows, next } = pageAfter(arrived, ({ arrival }) => arrival, page);
+    return { rows: rows.map(({ work_id }) => work_id), next };
+  });
+}
+
+function listOfIds(
+  { serving, group, query }: SortedRead,
+  idsOf: (page: PageRequest) => Page<string>,
+): Reply {
   return list(query, (page) => {
-    const { rows, next } = cut(page.limit);
+    const { rows, next } = idsOf(page);
     const views = rows.flatMap((id) => workView(group.machine.tables, now(group), id) ?? []);
     return { rows: views.map((view) => withProgress(serving, view)), next };
   });
@@ -126,7 +144,7 @@ const ALERT_ITEMS = longQuery({
         'such alert about items',
         'it may be over; GET /v1/overview lists the alerts',
       );
-    const page = await sortedList(listedSlices(group.machine.tables.of(WORK), found.items), asked);
+    const page = await alertList(found.items, asked);
     return withFields(page, { alert: found.alert });
   },
 });

@@ -45,7 +45,7 @@ interface Position {
   readonly arrival: number;
 }
 
-type Ranked = Position & AlertItem;
+type Ranked = Position & Pick<WorkRow, 'work_id'>;
 
 /** Yields the matching items in slices. The scan is by queue and arrival, so a change of status repeats no item. */
 export function* matchingSlices(

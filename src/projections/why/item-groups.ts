@@ -1,10 +1,13 @@
 /** Collects the items of each alert, so that its count and its list always agree. */
 import { checksum } from '../../log/format/checksum.ts';
+import { arrivalOf } from '../work-queue/pending-items.ts';
 import type { WorkRow } from '../work-queue/work-table.ts';
 import type { Alert } from './alert.ts';
 
 export interface AlertItem {
   readonly work_id: string;
+  /** Unique, and increasing in the order in which items were added. */
+  readonly arrival: number;
 }
 
 export interface ItemAlert {
@@ -13,7 +16,7 @@ export interface ItemAlert {
 }
 
 export function itemOf(row: WorkRow): AlertItem {
-  return { work_id: row.work_id };
+  return { work_id: row.work_id, arrival: arrivalOf(row) };
 }
 
 /** Returns a short name for a group that is safe in a URL. */
