@@ -17,6 +17,9 @@ interface Timed {
   readonly at: number;
 }
 
+/** Ticks in a range of fewer seconds than this may name seconds, so their labels need more room. */
+const SECONDS_SHOWN_BELOW = 600;
+
 export interface Line<Point> {
   readonly label: string;
   readonly color: string;
@@ -142,7 +145,7 @@ function optionsOf<Point>(lines: readonly Line<Point>[], parent: HTMLElement): u
       {
         ...axis,
         size: 24,
-        space: 72,
+        space: (_chart, _axis, from, to) => (to - from < SECONDS_SHOWN_BELOW ? 110 : 72),
         values: (_plot, ticks) =>
           ticks.map((tick) =>
             formatTick(tick * 1000, 1000 * (Number(ticks[1]) - Number(ticks[0]))),

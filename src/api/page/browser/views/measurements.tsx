@@ -9,6 +9,7 @@ import { Chart, type Line } from '../chart.tsx';
 import { usePolling } from '../hooks.ts';
 import { shownTime } from '../moment.ts';
 import {
+  Card,
   PollView,
   Choice,
   type Column,
@@ -86,7 +87,9 @@ export function MeasurementsView({ route: { id, query } }: { readonly route: Rou
           empty="Enter the id of a job to see its percentiles."
         />
       ) : (
-        <Measurements job={id} group={group} endedAt={null} />
+        <Card title="Percentiles and rate">
+          <Measurements job={id} group={group} endedAt={null} />
+        </Card>
       )}
     </>
   );
