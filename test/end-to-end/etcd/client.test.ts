@@ -1,6 +1,5 @@
 /** The gRPC client against a real etcd: members that fail, certificates, passwords, and `quorate etcd check`. */
 import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
@@ -12,8 +11,8 @@ import { until } from '../../support/condition.ts';
 import { issueCertificates } from '../../support/etcd/certificates.ts';
 import { connectWith, flagsOf, type Settings } from '../../support/etcd/connect.ts';
 import { RealEtcd } from '../../support/etcd/real-etcd.ts';
+import { startSecured } from '../../support/etcd/secured-etcd.ts';
 import { HELD, Link } from '../../support/faults/proxy.ts';
-import { temporaryFolder } from '../../support/folder.ts';
 import { freePorts } from '../../support/processes/free-ports.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
 
@@ -55,7 +54,7 @@ async function unusedEndpoint(): Promise<string> {
   return `127.0.0.1:${(await freePorts(1))[0]}`;
 }
 
-test('the client leaves a frozen member, skips a dead one, and reports a lost majority', async () => {
+test('the client leaves a frozen member, and reports a lost majority', async () => {
   const etcd = await RealEtcd.start({ members: 3 });
   const leader = await etcd.leader();
   const [first, last] = etcd.members.filter((member) => member !== leader);
@@ -116,27 +115,6 @@ test('a wrong address is named, and members of two clusters are refused', async 
   expect(code).toBe(1);
   expect(text).toMatch(/^✗ .*refuses the connection.*\n✓ .*answers; version 3\./);
 });
-
-async function startSecured(): Promise<{ etcd: RealEtcd; tls: Settings; login: Settings }> {
-  const tls = await issueCertificates('root');
-  const flags = ['--client-cert-auth', '--auth-token-ttl=1', '--bcrypt-cost=4'];
-  const etcd = await RealEtcd.start({ tls, flags });
-  const steps = [
-    'user add root:root-password',
-    'user add quorate:open-sesame',
-    'role add quorate',
-    'role grant-permission quorate --prefix readwrite /quorate/',
-    'role grant-permission quorate --prefix read /read-only/',
-    'user grant-role quorate quorate',
-    'auth enable',
-  ];
-  for (const step of steps) await etcd.ctl(...step.split(' '));
-  const passwordFile = join(await temporaryFolder(), 'password');
-  await writeFile(passwordFile, 'open-sesame\r\n');
-  const files = { ETCD_TLS_CA: tls.ca, ETCD_TLS_CERT: tls.cert, ETCD_TLS_KEY: tls.key };
-  const login = { ETCD_USER: 'quorate', ETCD_PASSWORD_FILE: passwordFile };
-  return { etcd, tls: { ETCD_ENDPOINTS: etcd.endpoints, ...files }, login };
-}
 
 test('certificates and passwords work, and each wrong one is named', async () => {
   const { etcd, tls, login } = await startSecured();

@@ -21,19 +21,15 @@ export interface EtcdMember {
   readonly port: number;
   /** `host:port` for clients. */
   readonly endpoint: string;
+  readonly metricsUrl: string;
   readonly process: ChildUnderTest;
   /** The flags that `etcd` and `etcdctl snapshot restore` share. */
   readonly identity: readonly string[];
   readonly directory: string;
 }
 
-interface EndpointStatus {
-  readonly Status: {
-    readonly header: { readonly member_id: number; readonly revision: number };
-    readonly leader?: number;
-  };
-}
-
+/** Each member has consecutive ports for clients, peers and metrics. */
+const PORTS = 3;
 /** Elections take half of the default time. The shortest lease is then 1 s. */
 const TIMING = ['--heartbeat-interval=50', '--election-timeout=500'];
 
@@ -45,12 +41,13 @@ export class RealEtcd {
   private constructor(folder: string, ports: readonly number[], options: EtcdOptions) {
     this.#folder = folder;
     this.#options = options;
-    const peers = ports.slice(ports.length / 2).map((port) => `http://127.0.0.1:${port}`);
-    this.members = peers.map((_, at) => this.#plan(at, ports[at]!, peers));
+    const clientPorts = ports.filter((_, at) => at % PORTS === 0);
+    const peers = clientPorts.map((port) => `http://127.0.0.1:${port + 1}`);
+    this.members = clientPorts.map((port, at) => this.#plan(at, port, peers));
   }
 
   static async start(options: EtcdOptions = {}): Promise<RealEtcd> {
-    const ports = await freePorts(2 * (options.members ?? 1));
+    const ports = await freePorts(PORTS * (options.members ?? 1));
     const etcd = new RealEtcd(await memoryFolder(), ports, options);
     onTestFinished(() => etcd.kill());
     await etcd.resume();
@@ -81,15 +78,20 @@ export class RealEtcd {
 
   leader(): Promise<EtcdMember> {
     return until('etcd has a leader', async () => {
-      const all = await Promise.all(this.members.map((member) => this.#statusOf(member)));
-      return this.members[all.findIndex((one) => one && one.leader === one.header.member_id)];
+      const all = this.members.map((member) => readMetric(member, 'etcd_server_is_leader'));
+      return this.members[(await Promise.all(all)).indexOf(1)];
     });
+  }
+
+  revision(): Promise<number> {
+    return until('etcd shows its revision', async () =>
+      readMetric(await this.leader(), 'etcd_debugging_mvcc_current_revision'),
+    );
   }
 
   /** Discards all revisions but the newest. */
   async compact(): Promise<void> {
-    const status = await this.#statusOf(await this.leader());
-    await this.ctl('compact', '--physical', String(status!.header.revision));
+    await this.ctl('compact', '--physical', String(await this.revision()));
   }
 
   /** Returns the file of a new snapshot. */
@@ -119,28 +121,22 @@ export class RealEtcd {
       `--initial-cluster=${peers.map((url, place) => `etcd-${place}=${url}`).join(',')}`,
     ];
     const url = `${tls ? 'https' : 'http'}://127.0.0.1:${port}`;
-    const listen = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
+    const metricsUrl = `http://127.0.0.1:${port + 2}`;
+    const listen = [`--listen-metrics-urls=${metricsUrl}`, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
     const secure = tls
       ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`, `--trusted-ca-file=${tls.ca}`]
       : [];
     const words = [...identity, ...listen, `--listen-peer-urls=${peers[at]}`, ...secure, ...TIMING];
     const launch = { program: 'etcd', words: [...words, ...flags], outputFile: `${directory}.log` };
     const process = new ChildUnderTest(launch);
-    return { port, endpoint: `127.0.0.1:${port}`, process, identity, directory };
-  }
-
-  async #statusOf(member: EtcdMember): Promise<EndpointStatus['Status'] | undefined> {
-    if (!member.process.isRunning) return undefined;
-    const words = ['endpoint', 'status', '--write-out=json', '--command-timeout=1s'];
-    const text = await this.#ctlAt([member], words).catch(() => '[]');
-    return (JSON.parse(text) as readonly EndpointStatus[])[0]?.Status;
+    return { port, endpoint: `127.0.0.1:${port}`, metricsUrl, process, identity, directory };
   }
 
   #ctlAt(members: readonly EtcdMember[], words: readonly string[]): Promise<string> {
     const { tls } = this.#options;
     const secure = tls ? [`--cacert=${tls.ca}`, `--cert=${tls.cert}`, `--key=${tls.key}`] : [];
     const endpoints = `--endpoints=${members.map(({ endpoint }) => endpoint).join(',')}`;
-    return run('etcdctl', [endpoints, ...secure, ...words]);
+    return run('etcdctl', [endpoints, '--dial-timeout=30s', '--command-timeout=30s', ...secure, ...words]);
   }
 }
 
@@ -153,4 +149,13 @@ function restoreInto(snapshot: string, identity: readonly string[]): Promise<str
 async function run(program: string, words: readonly string[]): Promise<string> {
   const env = { PATH: process.env['PATH'] };
   return (await promisify(execFile)(program, words, { env, timeout: 60_000 })).stdout;
+}
+
+/** Returns undefined if the member does not answer. */
+async function readMetric({ metricsUrl }: EtcdMember, name: string): Promise<number | undefined> {
+  const text = await fetch(`${metricsUrl}/metrics`, { signal: AbortSignal.timeout(2_000) })
+    .then((response) => response.text())
+    .catch(() => '');
+  const [, value] = text.split(new RegExp(`^${name} (.+)$`, 'm'));
+  return value === undefined ? undefined : Number(value);
 }

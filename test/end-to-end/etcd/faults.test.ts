@@ -1,0 +1,173 @@
+/** I3 to I7 in the mode etcd: three node processes on a real etcd, with clients that keep working through each fault. */
+import { expect, onTestFinished, test } from 'vitest';
+import { connect, type QuorateError } from '../../../src/client/client.ts';
+import { until } from '../../support/condition.ts';
+import { Audience } from '../../support/etcd/audience.ts';
+import { connectWith } from '../../support/etcd/connect.ts';
+import { NODE_IDS, NodesOnEtcd } from '../../support/etcd/nodes-on-etcd.ts';
+import { RealEtcd } from '../../support/etcd/real-etcd.ts';
+import { HELD, Link } from '../../support/faults/proxy.ts';
+
+const MIB = 1024 * 1024;
+
+interface Scene {
+  readonly etcd: RealEtcd;
+  readonly nodes: NodesOnEtcd;
+  readonly audience: Audience;
+  /** One proxy for each member of etcd, which all nodes use. */
+  readonly links: readonly Link[];
+}
+
+type Fault = (scene: Scene) => Promise<void>;
+
+async function startScene(etcd: RealEtcd, settings = {}): Promise<Scene> {
+  const targets = etcd.members.map(({ port }) => ({ host: '127.0.0.1', port }));
+  const links = await Promise.all(targets.map((target) => Link.open(target)));
+  for (const link of links) onTestFinished(() => link.close());
+  const ETCD_ENDPOINTS = links.map(({ port }) => `127.0.0.1:${port}`).join();
+  const nodes = await NodesOnEtcd.start({ ETCD_ENDPOINTS, ...settings });
+  return { etcd, nodes, links, audience: await Audience.of(nodes.cluster) };
+}
+
+async function survive(scene: Scene, faults: Readonly<Record<string, Fault>>): Promise<void> {
+  await scene.audience.progress('the start');
+  for (const [name, fault] of Object.entries(faults)) {
+    await fault(scene);
+    await scene.audience.progress(name);
+  }
+  expect(scene.nodes.cluster.ids).toEqual(NODE_IDS);
+  await scene.audience.judge();
+}
+
+async function successorOf(leader: string, { cluster }: NodesOnEtcd): Promise<void> {
+  const witness = NODE_IDS.find((id) => id !== leader)!;
+  await until(`another node than ${leader} leads`, async () => {
+    const { leader: now } = await cluster.members(witness);
+    return now !== null && now !== leader;
+  });
+}
+
+/** The node returns after etcd has discarded the revisions that it missed. */
+const killLeaderAndCompact: Fault = async ({ nodes, audience, etcd }) => {
+  const leader = await nodes.cluster.leader();
+  await nodes.cluster.kill(leader);
+  await successorOf(leader, nodes);
+  await audience.progress('the election');
+  await etcd.compact();
+  await nodes.startAll();
+};
+
+/** The thawed node believes that it leads, and has requests waiting. */
+const freezeLeader: Fault = async ({ nodes }) => {
+  const leader = await nodes.cluster.leader();
+  await nodes.cluster.node(leader).freeze();
+  await successorOf(leader, nodes);
+  await nodes.cluster.write(NODE_IDS.find((id) => id !== leader)!);
+  nodes.cluster.node(leader).thaw();
+};
+
+/** etcd applies transactions whose answers never arrive. */
+const loseAnswers: Fault = async ({ etcd, nodes, links }) => {
+  const written: string[] = [];
+  for (const id of NODE_IDS) {
+    const before = await etcd.revision();
+    for (const link of links) link.set('back', HELD);
+    const writing = nodes.cluster.write(id);
+    await until('etcd has applied a write', async () => (await etcd.revision()) > before);
+    for (const link of links) link.reset();
+    for (const link of links) link.heal();
+    written.push(await writing);
+  }
+  const additions = await nodes.cluster.additions(await nodes.cluster.leader());
+  expect(written.map((id) => additions.get(id))).toEqual(written.map(() => 1));
+};
+
+const killEtcdLeader: Fault = async ({ etcd, audience }) => {
+  await (await etcd.leader()).process.kill();
+  await audience.progress('the election in etcd');
+  await etcd.resume();
+};
+
+const freezeEtcdLeader: Fault = async ({ etcd, audience }) => {
+  const { process } = await etcd.leader();
+  await process.freeze();
+  await audience.progress('the election in etcd');
+  process.thaw();
+};
+
+/** Expects that no node acknowledges a write or answers a linearizable read. */
+async function expectOutage({ cluster }: NodesOnEtcd): Promise<void> {
+  const calls = NODE_IDS.flatMap((id) => {
+    const { locks } = connect(cluster.node(id).url, { timeoutMs: 1_000 });
+    return [locks.acquire(`outage-${id}`, { owner: id }), locks.get('outage')];
+  });
+  const results = await Promise.allSettled(calls);
+  expect(results.filter(({ status }) => status === 'fulfilled')).toEqual([]);
+}
+
+const restartEtcd: Fault = async ({ etcd, nodes }) => {
+  await etcd.kill();
+  await expectOutage(nodes);
+  await etcd.resume();
+};
+
+const freezeEtcd: Fault = async ({ etcd, nodes }) => {
+  await etcd.members[0]!.process.freeze();
+  await expectOutage(nodes);
+  etcd.members[0]!.process.thaw();
+};
+
+/** Together they exceed the default limits of gRPC, for a node that reads them at once. */
+const sendLargestCommands: Fault = async ({ nodes }) => {
+  const leader = await nodes.cluster.leader();
+  const late = nodes.cluster.node(NODE_IDS.find((id) => id !== leader)!);
+  const config = { text: 'x'.repeat(MIB - 2_000) };
+  await late.freeze();
+  const { work } = connect(nodes.cluster.node(leader).url, { timeoutMs: 120_000 });
+  const added = await Promise.all([1, 2, 3, 4, 5].map(() => work.add({ queue: 'large', config })));
+  late.thaw();
+  const read = await connect(late.url, { timeoutMs: 120_000 }).work.get(added[4]!.work_id);
+  expect(read?.config).toEqual(config);
+};
+
+/** Another user fills etcd until it raises NOSPACE. An operator then frees the space. */
+const fillEtcd: Fault = async ({ etcd, nodes }) => {
+  const store = await connectWith({ ETCD_ENDPOINTS: etcd.endpoints });
+  const put = { kind: 'put', key: '/other/ballast', value: Buffer.alloc(MIB) } as const;
+  const fill = () => store.txn({ conditions: [], success: [put], failure: [] }).then(() => false);
+  await until('etcd is full', () => fill().catch(({ kind }) => kind === 'no_space'));
+  const { cluster } = nodes;
+  const { work, cluster: node } = connect(cluster.node(await cluster.leader()).url);
+  const unreadiness = () => node.ready().then(String, ({ message }: QuorateError) => message);
+  await expect.poll(unreadiness).toContain('etcdctl alarm disarm');
+  await expect(work.add({}, { retry: false })).rejects.toMatchObject({ status: 429 });
+  await etcd.compact();
+  await etcd.ctl('defrag');
+  await etcd.ctl('alarm', 'disarm');
+  await nodes.client.work.add({});
+};
+
+test('on three members of etcd, leaders of both systems are killed and frozen, and answers are lost', async () => {
+  const scene = await startScene(await RealEtcd.start({ members: 3 }));
+  await survive(scene, {
+    killLeaderAndCompact,
+    killEtcdLeader,
+    freezeLeader,
+    freezeEtcdLeader,
+    loseAnswers,
+    sendLargestCommands,
+  });
+});
+
+test('on one member, etcd is restarted, frozen and filled, and the leader is killed', async () => {
+  const etcd = await RealEtcd.start({ flags: [`--quota-backend-bytes=${16 * MIB}`] });
+  const scene = await startScene(etcd, { ETCD_QUOTA: '16MiB' });
+  await survive(scene, {
+    restartEtcd,
+    freezeEtcd,
+    loseAnswers,
+    fillEtcd,
+    killLeaderAndCompact,
+    freezeLeader,
+  });
+});
