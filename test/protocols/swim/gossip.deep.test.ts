@@ -30,6 +30,32 @@ test('fifty members find each other, a silent one, and sooner a killed one', () 
   expect(new Set(verdicts)).toEqual(new Set(['m7 false 3', 'm8 true 3']));
 });
 
+test('members that join one after another share packets', () => {
+  const fleet = whole(5);
+  let packets = 0;
+  fleet.lag = () => ((packets += 1), 0);
+  for (let place = 0; place < 50; place++) {
+    fleet.start(`new-${place}`);
+    fleet.pass(200);
+  }
+  expect(fleet.untilWhole()).toBeLessThan(3000);
+  // With four rounds of gossip per interval there are more than 10 000.
+  expect(packets).toBeLessThan(6000);
+});
+
+test('a member that stalls while it starts is not suspected, but one that stays silent is found dead', () => {
+  const fleet = whole(10);
+  const { life } = fleet.start('slow');
+  fleet.start('silent');
+  fleet.untilWhole();
+  life.pause();
+  fleet.silence('silent');
+  fleet.pass(2000);
+  life.continue();
+  expect(fleet.untilAllSay('silent', 'dead')).toBeLessThan(8000);
+  expect(fleet.verdicts.filter(({ node_id }) => node_id === 'slow')).toEqual([]);
+});
+
 test('a member that leaves is not found dead, and leaves no timer behind', async () => {
   const fleet = whole(12);
   const { gossip, life } = fleet.member('m3');

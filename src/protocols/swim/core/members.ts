@@ -8,6 +8,8 @@ export const MEMBERS_MAX = 4096;
 
 export interface Member {
   claim: MemberClaim;
+  /** The time at which the member was added to the list. */
+  readonly addedAt: number;
   /** The time of the last change of state or incarnation. */
   since: number;
   /** The path on which the last ack was received. */
@@ -53,7 +55,12 @@ export class Members {
     const [oldest] = this.gone;
     if (this.#isFull && oldest !== undefined) this.forget(oldest);
     if (this.#isFull) return false;
-    const member: Member = { claim: { ...claim, state: 'left' }, since: now, path: undefined };
+    const member: Member = {
+      claim: { ...claim, state: 'left' },
+      addedAt: now,
+      since: now,
+      path: undefined,
+    };
     this.#byId.set(claim.id, member);
     this.update(member, claim, now);
     return true;

@@ -11,6 +11,8 @@ const EXPECTED_MEMBERS = 50;
 const REPEATS_PER_DECADE = 5;
 /** The maximum number of queued broadcasts. On overflow the oldest is dropped, and a later sync repairs the loss. */
 const BROADCASTS_MAX = 256;
+/** About the number of claims that fill a datagram. */
+const FULL_DATAGRAM_CLAIMS = 24;
 
 export interface OutgoingMessage {
   readonly to: Peer;
@@ -35,6 +37,12 @@ export class Outbox {
 
   get hasBroadcasts(): boolean {
     return this.#news.size > 0;
+  }
+
+  /** Whether the queued broadcasts are only joins, and too few to fill a datagram. */
+  get mayBatch(): boolean {
+    if (this.#news.size > FULL_DATAGRAM_CLAIMS) return false;
+    return [...this.#news.values()].every(({ claim }) => isJoin(claim));
   }
 
   broadcast(claim: MemberClaim): void {
@@ -101,6 +109,10 @@ export class Outbox {
       if (++each.sent >= repeats) this.#news.delete(each.claim.id);
     return claims;
   }
+}
+
+function isJoin({ state, incarnation }: MemberClaim): boolean {
+  return state === 'alive' && incarnation === 0;
 }
 
 function takeFitting(claims: readonly MemberClaim[], packetBytes: number): readonly MemberClaim[] {

@@ -29,6 +29,11 @@ const HELPERS = 3;
 const PROBES_MAX = 64;
 /** The maximum local health multiplier, which scales the probe interval and the probe timeout. */
 const SLOWDOWN_MAX = 8;
+/**
+ * How long a new member may miss probes, in probe timeouts. A process answers late while it starts, and suspicions
+ * would add traffic just when a whole fleet starts. A closed port counts at once.
+ */
+const STARTING_TIMEOUTS = 4;
 /** The `seq` of a ping whose ack is ignored. */
 const UNTRACKED = 0;
 
@@ -61,12 +66,14 @@ export class Probes {
   slowdown = 1;
   readonly #parts: CoreParts;
   readonly #stepMs: number;
+  readonly #startingMs: number;
   readonly #open = new Map<number, Probe>();
   #seq = UNTRACKED;
 
   constructor(parts: CoreParts, timeout: number) {
     this.#parts = parts;
     this.#stepMs = timeout / 4;
+    this.#startingMs = STARTING_TIMEOUTS * timeout;
   }
 
   get deadline(): number {
@@ -79,7 +86,7 @@ export class Probes {
       (probe) => this.#askHelpers(probe),
       (probe) => this.#pingByStream(probe),
       () => undefined,
-      (probe, at) => this.#suspect(probe, at),
+      (probe, at) => this.#suspect(probe, now - member.addedAt < this.#startingMs, at),
     ];
     this.#start(member, { steps, onAck: () => this.slowBy(-1) }, now);
   }
@@ -199,15 +206,16 @@ export class Probes {
       });
   }
 
-  #suspect(probe: Probe, now: number): void {
+  #suspect(probe: Probe, isStarting: boolean, now: number): void {
     const { members, beliefs } = this.#parts;
     const { target, helpers, nacks } = probe;
     // If no helper responded either, the problem is probably local.
-    if (nacks.size === 0 && helpers.length > 0) this.slowBy(1);
+    if (isUnanswered(probe)) this.slowBy(1);
     const witnesses = helpers.map(({ claim }) => claim).filter(({ id }) => nacks.has(id));
     const names = new Set([members.self, ...witnesses].map(({ node_id }) => node_id));
     const observers = [...names].slice(0, OBSERVERS_MAX);
     const refused = [isRefused(probe), ...nacks.values()].filter(Boolean).length >= 2;
+    if (isStarting && !refused) return;
     beliefs.applyAndBroadcast({ ...target, state: 'suspect', observers, refused }, now);
   }
 
@@ -219,6 +227,10 @@ export class Probes {
       ...new Set([from.path, ...(member === undefined ? [] : members.pathsTo(member.claim))]),
     ];
   }
+}
+
+function isUnanswered({ helpers, nacks }: Probe): boolean {
+  return nacks.size === 0 && helpers.length > 0;
 }
 
 function isRefused({ target, closed }: Probe): boolean {

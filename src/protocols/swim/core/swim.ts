@@ -22,6 +22,7 @@ import { Syncs } from './syncs.ts';
 
 /** The number of members that receive broadcasts in each gossip round. */
 const FANOUT = 3;
+/** The rate of gossip rounds. Joins get one round per interval, so that many of them share a packet. */
 const ROUNDS_PER_INTERVAL = 4;
 /** The fanout of a leave message. It is larger because a leaving member gossips only once. */
 const LEAVE_FANOUT = 8;
@@ -70,7 +71,7 @@ export class Swim {
   readonly #syncs: Syncs;
   readonly #startedAt: number;
   #probeAt: number;
-  #gossipAt: number;
+  #gossipedAt = Number.NEGATIVE_INFINITY;
 
   readonly #handlers: Handlers = {
     ping: (message, from) => this.#probes.handlePing(message, from),
@@ -108,7 +109,6 @@ export class Swim {
     this.#probes = new Probes(parts, PROBE_INTERVALS * timing.interval_ms);
     this.#syncs = new Syncs(parts, this.#probes);
     this.#probeAt = now + random() * timing.interval_ms;
-    this.#gossipAt = now;
     this.#startedAt = now;
     this.#outbox.broadcast(self);
   }
@@ -213,12 +213,14 @@ export class Swim {
   }
 
   get #nextGossip(): number {
-    const hasListeners = this.#members.living.length > 0;
-    return this.#outbox.hasBroadcasts && hasListeners ? this.#gossipAt : Number.POSITIVE_INFINITY;
+    if (!this.#outbox.hasBroadcasts || this.#members.living.length === 0)
+      return Number.POSITIVE_INFINITY;
+    const rounds = this.#outbox.mayBatch ? 1 : ROUNDS_PER_INTERVAL;
+    return this.#gossipedAt + this.#options.timing.interval_ms / rounds;
   }
 
   #gossip(now: number): void {
-    this.#gossipAt = now + this.#options.timing.interval_ms / ROUNDS_PER_INTERVAL;
+    this.#gossipedAt = now;
     for (const { claim } of this.#members.sample(FANOUT))
       if (this.#outbox.hasBroadcasts)
         this.#outbox.send(claim.id, this.#members.pathsTo(claim), { kind: 'gossip' });
