@@ -7,9 +7,9 @@ import { HostMonitor, type HostMonitorOptions } from '../../node/services/host-l
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 import type { Registration } from '../../protocols/fleet/registration.ts';
+import { fetchForHeartbeats } from '../terminal/direct-fetch.ts';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { fetchDirectly } from '../terminal/direct-fetch.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
 import { wrapClientError } from './client-error.ts';
 import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
@@ -42,7 +42,7 @@ export async function startAgent(
   const urls = options.join.map(readAddress);
   const client = connect(urls, {
     token: readToken(options.token),
-    environment: { fetch: fetchDirectly },
+    environment: { fetch: fetchForHeartbeats },
   });
   const tell = (line: string): void => screen.printStderr(line);
   const { gpu, readGpus } = await detectGpus(options.gpu, env);

@@ -13,10 +13,10 @@ import {
   WorkStopped,
 } from '../../client/client.ts';
 import { realClock } from '../../base/real-clock.ts';
+import { fetchForHeartbeats } from '../terminal/direct-fetch.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { ConnectionFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { fetchDirectly } from '../terminal/direct-fetch.ts';
 import { readAddress, readToken } from '../terminal/node-address.ts';
 import { escapeControls } from '../terminal/text.ts';
 import { registrationOf } from './agent.ts';
@@ -70,7 +70,7 @@ export async function startWorker(
   await checkCommand(words, env);
   const client = connect(options.url.map(readAddress), {
     token: readToken(options.token),
-    environment: { fetch: fetchDirectly, onTerminate: onTerminateOrHangUp },
+    environment: { onTerminate: onTerminateOrHangUp, fetch: fetchForHeartbeats },
   });
   const ended = screen.ignoreClosedStdout();
   const output = openOutput(screen, realClock);
