@@ -13,9 +13,13 @@ export interface Filter {
   readonly text: string;
   /** The predicate on the entry type, or undefined to match all entries. */
   readonly matches: NameMatcher | undefined;
+  /** Filters with the same `types` have the same `matches`. Default: `text`. */
+  readonly types?: string;
   /** A further predicate on the entries whose type matches. */
   readonly admits?: (item: Item) => boolean;
 }
+
+export const EVERYTHING: Filter = { text: '*', matches: undefined };
 
 /** An entry that can be put into a batch. */
 export interface Item {
@@ -38,7 +42,7 @@ export interface Batch {
   readonly items: Buffer;
 }
 
-const NO_ITEMS = Buffer.alloc(0);
+export const NO_ITEMS = Buffer.alloc(0);
 
 /** Collects entries until a frame is full. */
 export class BatchBuilder {

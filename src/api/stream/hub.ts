@@ -8,13 +8,15 @@
  * ```
  *
  * There are no per-subscriber queues, so a slow subscriber costs only a cursor. Nothing is cached or encoded while
- * there are no subscribers.
+ * there are no subscribers. An entry wakes only the subscribers that want its type (`audience.ts`).
  */
+import { BEGIN_HISTORY } from '../../projections/machine/histories.ts';
 import type { AppliedEntry } from '../../projections/machine/machine.ts';
 import { memoryOf } from '../../projections/tables/row-bytes.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { entryText } from '../endpoint/entry-text.ts';
-import { type Batch, type Filter, BatchBuilder, type Item } from './batch.ts';
+import { Audience } from './audience.ts';
+import { type Batch, EVERYTHING, type Filter, BatchBuilder, type Item } from './batch.ts';
 
 const RING_ENTRIES = 8192;
 /** The memory limits of the ring for `main` and for other groups, of which a node can have thousands. */
@@ -22,6 +24,8 @@ const RING_BYTES_MAX = 16 * 1024 * 1024;
 export const GROUP_RING_BYTES_MAX = 256 * 1024;
 /** The maximum number of batches cached for subscribers at the same cursor. The cache is cleared on each wake-up. */
 const SHARED_MAX = 256;
+/** The subscribers woken in one event-loop turn. Writing to thousands of sockets at once would delay Raft's heartbeats. */
+export const WAKES_MAX = 256;
 
 /** Schedules a task for the end of this event-loop turn. Returns a function that cancels the task. */
 export type TaskScheduler = (task: () => void) => () => void;
@@ -66,7 +70,13 @@ export class Hub {
   readonly #group: Group;
   readonly #soon: TaskScheduler;
   readonly #bytesMax: number;
-  readonly #wakes = new Set<() => void>();
+  /** The audiences, by the types that they want. */
+  readonly #audiences = new Map<string, Audience>();
+  /** The audiences for which entries were applied since the last wake-up. */
+  readonly #notified = new Set<Audience>();
+  /** The subscribers that have yet to be woken, in order. */
+  readonly #due = new Set<() => void>();
+  #subscribers = 0;
   readonly #shared = new Map<string, Batch>();
   #ring: (RecentEntry | undefined)[] = [];
   #first = 0;
@@ -83,14 +93,30 @@ export class Hub {
   }
 
   get subscribers(): number {
-    return this.#wakes.size;
+    return this.#subscribers;
   }
 
-  /** Subscribes `wake`, which is called soon after entries are applied. Returns a function that unsubscribes. */
-  join(wake: () => void): () => void {
-    if (this.#wakes.size === 0) this.#open();
-    this.#wakes.add(wake);
-    return () => this.#leave(wake);
+  /**
+   * Subscribes `wake`, which is called soon after entries of the filter's types are applied. Returns a function that
+   * unsubscribes.
+   */
+  join(wake: () => void, filter: Filter = EVERYTHING): () => void {
+    if (this.#subscribers === 0) this.#open();
+    const types = typesOf(filter);
+    const audience = this.#audiences.get(types) ?? new Audience(filter.matches, this.#last);
+    this.#audiences.set(types, audience);
+    audience.wakes.add(wake);
+    this.#subscribers += 1;
+    return () => {
+      if (!audience.wakes.delete(wake)) return;
+      if (audience.wakes.size === 0) this.#audiences.delete(types);
+      this.#leave(wake);
+    };
+  }
+
+  /** Returns the index to which a subscriber's cursor can move because the entries in between are of other types. */
+  skip(after: number, filter: Filter): number {
+    return this.#audiences.get(typesOf(filter))?.skip(after, this.#last) ?? after;
   }
 
   /** Reports whether the ring holds all applied entries after this index. */
@@ -131,8 +157,10 @@ export class Hub {
   }
 
   #leave(wake: () => void): void {
-    this.#wakes.delete(wake);
-    if (this.#wakes.size > 0) return;
+    this.#due.delete(wake);
+    this.#subscribers -= 1;
+    if (this.#subscribers > 0) return;
+    this.#notified.clear();
     this.#unlisten();
     this.#callOff?.();
     this.#callOff = undefined;
@@ -150,6 +178,21 @@ export class Hub {
     this.#last = entry.index;
     this.#bytes += entry.bytes;
     while (this.#bytes > this.#bytesMax) this.#drop();
+    this.#announce(entry);
+  }
+
+  #announce({ index, type }: RecentEntry): void {
+    // A new history ends every subscription, whatever its filter.
+    const isForAll = type === BEGIN_HISTORY;
+    for (const audience of this.#audiences.values())
+      if (isForAll || audience.wants(type)) {
+        audience.recordMatch(index);
+        this.#notify(audience);
+      }
+  }
+
+  #notify(audience: Audience): void {
+    this.#notified.add(audience);
     this.#wakeSoon();
   }
 
@@ -159,7 +202,6 @@ export class Hub {
    */
   #onSnapshot(index: number): void {
     this.#resetTo(index + 1);
-    this.#wakeSoon();
   }
 
   #wakeSoon(): void {
@@ -179,6 +221,10 @@ export class Hub {
     this.#bytes = 0;
     this.#first = to;
     this.#last = to - 1;
+    for (const audience of this.#audiences.values()) {
+      audience.reset(this.#last);
+      this.#notify(audience);
+    }
   }
 
   #drop(): void {
@@ -187,10 +233,30 @@ export class Hub {
     this.#first += 1;
   }
 
-  /** Wakes all subscribers. Runs once per event-loop turn, regardless of the number of entries applied. */
+  /** Wakes the next subscribers. Runs once per event-loop turn, regardless of the number of entries applied. */
   #wake(): void {
     this.#callOff = undefined;
     this.#shared.clear();
-    for (const wake of this.#wakes) wake();
+    if (this.#due.size === 0) this.#beginRound();
+    this.#wakeDue();
+    if (this.#due.size + this.#notified.size > 0) this.#wakeSoon();
   }
+
+  #beginRound(): void {
+    for (const { wakes } of this.#notified) for (const wake of wakes) this.#due.add(wake);
+    this.#notified.clear();
+  }
+
+  #wakeDue(): void {
+    let left = WAKES_MAX;
+    for (const wake of this.#due) {
+      if (left-- === 0) return;
+      this.#due.delete(wake);
+      wake();
+    }
+  }
+}
+
+function typesOf({ text, types = text }: Filter): string {
+  return types;
 }

@@ -8,6 +8,7 @@ export function machineFilter({ text, matches }: Filter, node: string, group: Gr
   return {
     // No list of types contains a slash, so the hub shares these batches only within the machine.
     text: `${node}/${text}`,
+    types: `/${text}`,
     matches: (type) => type === 'cancel_work' && (matches === undefined || matches(type)),
     admits: ({ work_id }) => work_id !== undefined && isItemOf(group.machine.tables, work_id, node),
   };

@@ -36,7 +36,7 @@ import type { ServedNode } from '../state/served-node.ts';
 import { TYPE_FILTER } from '../validation/type-filter.ts';
 import { FRAME_BYTES_MAX } from '../../base/json.ts';
 import { catchUpToCursor } from './cursor-wait.ts';
-import type { Filter } from './batch.ts';
+import { EVERYTHING, type Filter } from './batch.ts';
 import { CLOSE, Connection } from './connection.ts';
 import { GROUP_RING_BYTES_MAX, Hub } from './hub.ts';
 import { machineFilter } from './machine-filter.ts';
@@ -47,11 +47,12 @@ const CONNECTIONS_MAX = 10_000;
 /** The estimated memory of an idle websocket. */
 const CONNECTION_BYTES = 12 * 1024;
 const HEARTBEAT_MS = 5000;
+/** Heartbeats go out in slices, because writing to thousands of sockets at once would delay those of Raft. */
+export const BEATS_MAX = 100;
+const SLICE_PAUSE_MS = 10;
 export const STREAM_PATH = '/v1/stream';
 /** The role required to subscribe and read. A proposal requires the role of its command. */
 export const STREAM_ROLE = 'reader';
-
-const EVERYTHING: Filter = { text: '*', matches: undefined };
 
 export const STREAM_QUERY = z.strictObject({
   group: z.string().min(1).max(255).default('main'),
@@ -278,11 +279,17 @@ export class Streams {
     if (this.#connections.size === 0) this.#cancelBeat();
   }
 
-  #beatLater(): void {
-    this.#cancelBeat = this.#node.clock.after(HEARTBEAT_MS, () => {
-      for (const connection of this.#connections) connection.beat();
-      if (this.#connections.size > 0) this.#beatLater();
-    });
+  #beatLater(delay = HEARTBEAT_MS): void {
+    this.#cancelBeat = this.#node.clock.after(delay, () => this.#beat([...this.#connections], 0));
+  }
+
+  #beat(round: readonly Connection[], slice: number): void {
+    const end = (slice + 1) * BEATS_MAX;
+    const open = round.slice(end - BEATS_MAX, end).filter((each) => this.#connections.has(each));
+    for (const connection of open) connection.beat();
+    if (end < round.length)
+      this.#cancelBeat = this.#node.clock.after(SLICE_PAUSE_MS, () => this.#beat(round, slice + 1));
+    else if (this.#connections.size > 0) this.#beatLater(HEARTBEAT_MS - slice * SLICE_PAUSE_MS);
   }
 
   async #stop({ websocketServer }: FastifyInstance): Promise<void> {

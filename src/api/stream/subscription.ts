@@ -24,7 +24,7 @@ import type { Group } from '../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
 import type { NodeMemory } from '../../protocols/group/node-memory.ts';
 import { entryText } from '../endpoint/entry-text.ts';
-import { type Batch, type Filter, BatchBuilder, type Item } from './batch.ts';
+import { type Batch, type Filter, BatchBuilder, type Item, NO_ITEMS } from './batch.ts';
 import type { Hub } from './hub.ts';
 import type { FrameSender } from './frame-sender.ts';
 
@@ -96,9 +96,9 @@ export class Subscription {
   }
 
   start(): void {
-    const { hub, group, after, outlet, oldest } = this.#options;
+    const { hub, group, after, outlet, oldest, filter } = this.#options;
     this.#history = group.lineage.history;
-    this.#leave = hub.join(() => this.pump());
+    this.#leave = hub.join(() => this.pump(), filter);
     if (!hub.covers(after)) this.#state = 'catchup';
     outlet.sendMessage({
       kind: 'subscribed',
@@ -120,6 +120,7 @@ export class Subscription {
   /** Sends a `progress` message, which also serves as the heartbeat. */
   progress(): void {
     const { group, outlet, clock } = this.#options;
+    this.#skipOtherTypes();
     const head = group.machine.position.index;
     const entries = head - this.#covered;
     const ms = entries === 0 ? 0 : Math.max(0, clock.now() - this.#coveredAt);
@@ -136,7 +137,8 @@ export class Subscription {
   /** Sends entries while the send buffer has room. Called when entries are applied and when the buffer drains. */
   pump(): void {
     this.#room();
-    if (this.#reading !== undefined || this.#state === 'stopped') return;
+    this.#skipOtherTypes();
+    if (this.#isBusy) return;
     if (this.#options.hub.covers(this.#covered)) this.#fromHub();
     else this.#catchUp();
   }
@@ -148,6 +150,19 @@ export class Subscription {
     this.#leave();
     this.#room();
     await this.#reading;
+  }
+
+  get #isBusy(): boolean {
+    return this.#reading !== undefined || this.#isStopped;
+  }
+
+  /** Moves the cursor over the entries for which the hub did not wake this subscriber. The hub may have evicted them. */
+  #skipOtherTypes(): void {
+    const { hub, filter, clock } = this.#options;
+    if (this.#isBusy) return;
+    const covered = hub.skip(this.#covered, filter);
+    if (covered > this.#covered)
+      this.#send({ covered, at: clock.now(), count: 0, items: NO_ITEMS });
   }
 
   #fromHub(): void {

@@ -1,0 +1,47 @@
+/**
+ * The subscribers of a hub that want the same types of entries.
+ *
+ * Every worker subscribes to cancellations, which are rare. If each entry woke each worker's subscription, a node's load
+ * would grow with the square of the fleet. So the hub matches an entry once for each audience, and subscribers skip the
+ * entries that did not match without looking at them.
+ */
+import type { NameMatcher } from '../validation/glob.ts';
+
+/** A subscriber that is behind by more matching entries than this examines each entry. */
+const MATCHES_MAX = 256;
+
+export class Audience {
+  readonly wakes = new Set<() => void>();
+  readonly #matches: NameMatcher | undefined;
+  /** The indexes of all matching entries after `#since`, in ascending order. */
+  #matched: number[] = [];
+  #since: number;
+
+  /** @param since the index of the newest entry that is already applied */
+  constructor(matches: NameMatcher | undefined, since: number) {
+    this.#matches = matches;
+    this.#since = since;
+  }
+
+  wants(type: string): boolean {
+    return this.#matches === undefined || this.#matches(type);
+  }
+
+  recordMatch(index: number): void {
+    if (this.#matches === undefined) this.#since = index;
+    else if (this.#matched.push(index) > MATCHES_MAX) this.#since = this.#matched.shift() as number;
+  }
+
+  /** Forgets all matches, because the entries up to `since` were replaced by a snapshot. */
+  reset(since: number): void {
+    this.#matched = [];
+    this.#since = since;
+  }
+
+  /** Returns the highest index, up to `last`, to which a cursor at `after` can move without passing a matching entry. */
+  skip(after: number, last: number): number {
+    if (after < this.#since) return after;
+    const next = this.#matched[this.#matched.findLastIndex((index) => index <= after) + 1];
+    return next === undefined ? Math.max(after, last) : next - 1;
+  }
+}
