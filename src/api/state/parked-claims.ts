@@ -8,9 +8,9 @@
  *            └─ the node is stopping ─────────────────────────────────────▶ stopped
  * ```
  *
- * Each item wakes at most one waiter. When an entry makes items pending, the waiters are visited in arrival order, and
- * each is woken for the first remaining item that it can claim. A woken waiter retries its claim and parks again if it
- * loses the race. There is no cost while no claim is parked.
+ * Each item wakes at most one waiter. When an entry makes items pending, the waiters of their queue are visited in arrival
+ * order, and each is woken for the first remaining item that it can claim. A woken waiter retries its claim and parks
+ * again if it loses the race. There is no cost while no claim is parked.
  *
  * A machine that is granted no items (`barOf`) is passed over, and is woken when that ends. An overloaded or degraded
  * machine is offered only the items that are still pending after `HEAD_START_MS`. The delay also lets the claims that
@@ -68,6 +68,8 @@ interface Waiter {
   readonly settle: (parked: ParkResult) => void;
 }
 
+const NOBODY: ReadonlySet<Waiter> = new Set();
+
 type Change = AppliedEntry['changes'][number];
 
 export class ParkedClaims {
@@ -76,6 +78,8 @@ export class ParkedClaims {
   readonly #contact: Contact;
   /** The waiters in arrival order. */
   readonly #waiters = new Set<Waiter>();
+  /** The same waiters under each of their queues, so that an item costs nothing for the waiters of other queues. */
+  readonly #byQueue = new Map<string, Set<Waiter>>();
   /** Cancels each delayed offer. There is at most one for each item or queue offered within `HEAD_START_MS`. */
   readonly #delayed = new Set<() => void>();
   #unlisten: () => void = () => undefined;
@@ -164,6 +168,8 @@ export class ParkedClaims {
   #enter(waiter: Waiter): void {
     if (this.#waiters.size === 0) this.#listen();
     this.#waiters.add(waiter);
+    for (const queue of waiter.claimer.queues)
+      this.#byQueue.set(queue, (this.#byQueue.get(queue) ?? new Set<Waiter>()).add(waiter));
     this.#group.memory.clients.take(waiter.bytes);
   }
 
@@ -177,12 +183,20 @@ export class ParkedClaims {
   }
 
   #leave(waiter: Waiter): void {
-    if (this.#waiters.delete(waiter)) this.#group.memory.clients.release(waiter.bytes);
+    if (this.#waiters.delete(waiter)) this.#forget(waiter);
     if (this.#waiters.size > 0) return;
     this.#unlisten();
     this.#unwatch();
     for (const cancel of this.#delayed) cancel();
     this.#delayed.clear();
+  }
+
+  #forget(waiter: Waiter): void {
+    this.#group.memory.clients.release(waiter.bytes);
+    for (const queue of waiter.claimer.queues) {
+      this.#byQueue.get(queue)?.delete(waiter);
+      if (this.#waitersIn(queue).size === 0) this.#byQueue.delete(queue);
+    }
   }
 
   #applied({ changes }: AppliedEntry): void {
@@ -213,11 +227,21 @@ export class ParkedClaims {
     const items = new FirstFitTree(BY_ARRIVAL);
     for (const row of rows) items.put(row);
     const passed = new Set<Rank>();
-    for (const waiter of this.#waiters) {
+    for (const waiter of this.#candidatesFor(rows)) {
       if (items.isEmpty) break;
       this.#offerOne(items, waiter, { ranks, passed });
     }
     return passed.has('last');
+  }
+
+  /** Returns, in arrival order, at least the waiters that may want one of the items. */
+  #candidatesFor(rows: readonly WorkRow[]): ReadonlySet<Waiter> {
+    const [queue = '', other] = new Set(rows.map((row) => row.queue));
+    return other === undefined ? this.#waitersIn(queue) : this.#waiters;
+  }
+
+  #waitersIn(queue: string): ReadonlySet<Waiter> {
+    return this.#byQueue.get(queue) ?? NOBODY;
   }
 
   /** Wakes the waiter if it can claim one of the items and has one of the ranks, and removes that item from `items`. */
@@ -282,8 +306,7 @@ export class ParkedClaims {
   }
 
   *#waitersOf(queue: string, rank: Rank): Generator<Waiter> {
-    for (const waiter of this.#waiters)
-      if (waiter.claimer.queues.includes(queue) && this.#rankOf(waiter) === rank) yield waiter;
+    for (const waiter of this.#waitersIn(queue)) if (this.#rankOf(waiter) === rank) yield waiter;
   }
 }
 

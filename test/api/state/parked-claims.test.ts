@@ -1,5 +1,9 @@
 import { request } from 'node:http';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { ParkedClaims } from '../../../src/api/state/parked-claims.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
+import { claimerOf } from '../../../src/projections/work-queue/shape.ts';
 import { Asking, type Said } from '../ask.ts';
 import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 
@@ -194,4 +198,24 @@ describe('a machine that has one of its eight GPUs free', () => {
     await ask.post('/v1/work/big/cancel', {});
     expect(ids(await waiting)).toEqual(['small']);
   });
+});
+
+test('an item is not compared with the claims that wait for other queues', async () => {
+  const claims = new ParkedClaims(node.group, realClock);
+  let reads = 0;
+  const park = (queues: string[]) => {
+    const plain = claimerOf(node.group.machine.tables, 'a', CLAIM_FILTER.parse({ queues }));
+    const claimer = new Proxy(plain, { get: (...read) => ((reads += 1), Reflect.get(...read)) });
+    return claims.park({ claimer, sent: 0, within: 30_000, signal: new AbortController().signal });
+  };
+  const [left, both] = [park(['left']), park(['left', 'right'])];
+  reads = 0;
+  await ask.post('/v1/work', { queue: 'elsewhere' });
+  expect([reads, claims.size]).toEqual([0, 2]);
+  await ask.post('/v1/work', { queue: 'right' });
+  expect([await both, claims.size]).toEqual(['offered', 1]);
+  await ask.post('/v1/work/batch', {
+    items: ['right', 'left'].map((queue) => ({ queue, work_id: queue })),
+  });
+  expect(await left).toBe('offered');
 });
