@@ -6,13 +6,30 @@ import { type Benchmark, type Settings, withDirectory } from '../harness/benchma
 import { AGENTS, GossipingFleet, VOTERS } from './gossiping-fleet.ts';
 import { quiet } from '../harness/quiet.ts';
 import type { Figure, Report } from '../harness/report.ts';
-import { ratios, series } from '../harness/series.ts';
+import { series } from '../harness/series.ts';
 
-/** Of each kind, in a round. */
-const LOSSES = 3;
 const IDLE_SECONDS = 10;
+/** The time for the news of the start to die down, and the time over which real traffic is counted. */
+const SETTLE_SECONDS = 4;
+const COUNT_SECONDS = 3;
+/**
+ * The share of pairs at which both programs are compared. Serf repairs a join that gossip missed only at its next full
+ * exchange, once a minute at this size. Its time for the last pair is therefore a second or a minute, by chance.
+ */
+const MOST = 0.99;
 
-type Measured = Record<'whole' | 'silent' | 'killed' | 'bytes' | 'falselyDead', number[]>;
+const MEASURES = [
+  'loading',
+  'cpu',
+  'most',
+  'whole',
+  'unknown',
+  'silent',
+  'killed',
+  'bytes',
+  'falselyDead',
+] as const;
+type Measured = Record<(typeof MEASURES)[number], number[]>;
 type Findings = Pick<Report, 'figures' | 'notes'>;
 
 function low(
@@ -31,23 +48,43 @@ const BOUNDS = {
   bytes: { must: 800, goal: 400 },
 };
 
-async function round(
-  start: (fleet: GossipingFleet) => Promise<void>,
-  measured: Measured,
-): Promise<void> {
+async function measureStart(fleet: GossipingFleet, measured: Measured): Promise<void> {
+  measured.most.push(((await fleet.known(MOST)) - fleet.loadedAt) / 1000);
+  measured.loading.push((fleet.loadedAt - fleet.spawnedAt) / 1000);
+  measured.cpu.push(await fleet.cpuOfAgent());
+}
+
+async function measureLosses(fleet: GossipingFleet, measured: Measured): Promise<void> {
+  const [silent, killed] = await Promise.all([fleet.lose('SIGSTOP'), fleet.lose('SIGKILL')]);
+  measured.silent.push(silent);
+  measured.killed.push(killed);
+  measured.falselyDead.push(fleet.falselyDead.size);
+}
+
+async function quorateRound(path: string, { program }: Settings, measured: Measured) {
   const fleet = new GossipingFleet();
   try {
-    await start(fleet);
-    measured.whole.push(((await fleet.whole()) - fleet.loadedAt) / 1000);
-    await pause(1000 * IDLE_SECONDS);
+    await fleet.startQuorate(path, program);
+    await measureStart(fleet, measured);
+    measured.whole.push(((await fleet.known(1)) - fleet.loadedAt) / 1000);
+    await pause(1000 * SETTLE_SECONDS);
     const before = await fleet.bytesSent();
-    await pause(1000 * IDLE_SECONDS);
-    measured.bytes.push(((await fleet.bytesSent()) - before) / IDLE_SECONDS);
-    for (let loss = 0; loss < LOSSES; loss++) {
-      measured.silent.push(await fleet.lose('SIGSTOP'));
-      measured.killed.push(await fleet.lose('SIGKILL'));
-    }
-    measured.falselyDead.push(fleet.falselyDead.size);
+    await pause(1000 * COUNT_SECONDS);
+    measured.bytes.push(((await fleet.bytesSent()) - before) / COUNT_SECONDS);
+    await measureLosses(fleet, measured);
+  } finally {
+    await fleet.stop();
+  }
+}
+
+async function serfRound(measured: Measured): Promise<void> {
+  const fleet = new GossipingFleet();
+  try {
+    await fleet.startSerf();
+    await measureStart(fleet, measured);
+    await pause(1000 * SETTLE_SECONDS);
+    measured.unknown.push(fleet.unknownPairs);
+    await measureLosses(fleet, measured);
   } finally {
     await fleet.stop();
   }
@@ -65,31 +102,31 @@ function serfVersion(): string {
 
 async function besideSerf(settings: Settings): Promise<Findings> {
   const peer = settings.against === 'none' ? [] : [serfVersion()];
-  const empty = (): Measured => ({ whole: [], silent: [], killed: [], bytes: [], falselyDead: [] });
+  const empty = () =>
+    Object.fromEntries(MEASURES.map((name) => [name, [] as number[]])) as Measured;
   const [ours, theirs] = [empty(), empty()];
   for (let done = 0; done < settings.rounds; done++) {
     await quiet(settings.force);
     settings.say(`round ${done + 1} of ${settings.rounds}`);
-    await withDirectory(settings, (path) =>
-      round((fleet) => fleet.startQuorate(path, settings.program), ours),
-    );
-    if (peer.length > 0) await round((fleet) => fleet.startSerf(), theirs);
+    await withDirectory(settings, (path) => quorateRound(path, settings, ours));
+    if (peer.length > 0) await serfRound(theirs);
   }
-  const compared = (name: keyof typeof BOUNDS, label: string): readonly Figure[] => [
-    low(label, 's', ours[name], BOUNDS[name]),
-    ...peer.flatMap(() => [
-      low('  Serf', 's', theirs[name]),
-      low('  ours / Serf', '', ratios(ours[name], theirs[name]).rounds),
-    ]),
+  const compared = (name: keyof Measured, label: string, bounds = {}): readonly Figure[] => [
+    low(label, 's', ours[name], bounds),
+    ...peer.map(() => low('  Serf', 's', theirs[name])),
   ];
   const figures = [
-    ...compared('whole', 'last agent loaded, until all know all'),
-    ...compared('silent', 'frozen, until all know'),
-    ...compared('killed', 'killed, until all know'),
+    ...compared('loading', 'first agent spawned, until the last has loaded'),
+    ...compared('most', 'last agent loaded, until 99 % of the pairs are known'),
+    ...compared('cpu', 'CPU of one agent until then'),
+    low('last agent loaded, until all know all', 's', ours.whole, BOUNDS.whole),
+    ...compared('silent', 'frozen, until all know', BOUNDS.silent),
+    ...compared('killed', 'killed, until all know', BOUNDS.killed),
     low('sent by an idle member', 'B/s', ours.bytes, BOUNDS.bytes),
     low('running agents that anybody took for dead', '', ours.falselyDead, { must: 0 }),
   ];
-  return { figures, notes: peer };
+  const missed = `pairs still unknown ${SETTLE_SECONDS} s after 99 %, by round: ${theirs.unknown.join(', ')}`;
+  return { figures, notes: peer.map((version) => `${version}; ${missed}`) };
 }
 
 function detection(size: number, losses: number): readonly Figure[] {

@@ -7,10 +7,12 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 import { Nodes } from '../../demo/nodes.ts';
+import { cpuSeconds } from '../../../test/support/processes/process-figures.ts';
 import { drawTokens, writeTokens } from '../../../test/support/processes/tokens.ts';
 
 export const VOTERS = 5;
 export const AGENTS = 50;
+const PAIRS = AGENTS * (VOTERS + AGENTS - 1);
 const WAIT_MS_MAX = 240_000;
 
 export interface Agent {
@@ -22,6 +24,8 @@ export interface Agent {
 
 export class GossipingFleet {
   agents: Agent[] = [];
+  /** When the first agent was spawned. */
+  spawnedAt = 0;
   /** When the last agent printed its first line. Before that it was loading. */
   loadedAt = 0;
   /** Those that were reported dead while they ran. */
@@ -47,6 +51,7 @@ export class GossipingFleet {
       `--token=${tokens.workers}`,
       '--show-members',
     ];
+    this.spawnedAt = performance.now();
     for (let place = 0; place < AGENTS; place++) {
       const name = `agent-${place}`;
       this.#watch(
@@ -72,34 +77,49 @@ export class GossipingFleet {
         `-retry-join=127.0.0.1:${ports[0]}`,
         '-retry-interval=1s',
       ];
+      if (place === VOTERS) this.spawnedAt = performance.now();
       const child = this.#spawn('serf', words);
-      if (place < VOTERS) await pause(300);
+      if (place < VOTERS) await pause(place === 0 ? 300 : 100);
       else this.#watch(name, child, /EventMember(?:(?<alive>Join)|Failed): (?<other>\S+)/);
     }
   }
 
-  /** @returns when every agent knew all members */
-  whole(): Promise<number> {
-    return this.#until(
-      ({ beliefs }) => [...beliefs.values()].filter(Boolean).length === VOTERS + AGENTS - 1,
-    );
+  /** The number of pairs of an agent and another member in which the agent does not take the member for alive. */
+  get unknownPairs(): number {
+    const known = this.agents.flatMap(({ beliefs }) => [...beliefs.values()].filter(Boolean));
+    return PAIRS - known.length;
   }
 
-  /** Ends or freezes one agent. @returns seconds until the last of the others reported its death */
+  /** @returns when the agents knew this share of all the other members */
+  known(share: number): Promise<number> {
+    return until(() => this.unknownPairs <= (1 - share) * PAIRS);
+  }
+
+  /** The mean processor time of an agent so far, in seconds. */
+  async cpuOfAgent(): Promise<number> {
+    const each = await Promise.all(this.agents.map(({ child }) => cpuSeconds(child.pid!)));
+    return mean(each);
+  }
+
+  /** Ends or freezes one agent. @returns seconds until the last of those that knew it reported its death */
   async lose(signal: 'SIGKILL' | 'SIGSTOP'): Promise<number> {
     const victim = this.agents.pop()!;
     const began = performance.now();
     victim.child.kill(signal);
-    const known = await this.#until(({ beliefs }) => beliefs.get(victim.name) === false);
+    const known = await until(() =>
+      this.agents.every(({ beliefs }) => beliefs.get(victim.name) !== true),
+    );
     victim.child.kill('SIGKILL');
     return (known - began) / 1000;
   }
 
-  /** The bytes of gossip that our first voter has sent. */
+  /** The mean bytes of gossip that one of our voters has sent. */
   async bytesSent(): Promise<number> {
-    if (this.#nodes === undefined) return 0;
-    const metrics = await (await fetch(`${this.#nodes.urls[0]}/metrics`)).text();
-    return Number(/^quorate_gossip_bytes_total\{direction="sent"\} (\d+)/m.exec(metrics)?.[1]);
+    const sentBy = async (url: string): Promise<number> => {
+      const metrics = await (await fetch(`${url}/metrics`)).text();
+      return Number(/^quorate_gossip_bytes_total\{direction="sent"\} (\d+)/m.exec(metrics)?.[1]);
+    };
+    return mean(await Promise.all(this.#nodes!.urls.map(sentBy)));
   }
 
   async stop(): Promise<void> {
@@ -132,14 +152,17 @@ export class GossipingFleet {
     for (const input of [child.stdout!, child.stderr!]) createInterface({ input }).on('line', read);
     this.agents.push({ name, child, beliefs });
   }
+}
 
-  async #until(met: (agent: Agent) => boolean): Promise<number> {
-    const deadline = performance.now() + WAIT_MS_MAX;
-    while (!this.agents.every(met)) {
-      if (performance.now() > deadline)
-        throw new Error('the members did not agree in four minutes');
-      await pause(20);
-    }
-    return performance.now();
+async function until(isMet: () => boolean): Promise<number> {
+  const deadline = performance.now() + WAIT_MS_MAX;
+  while (!isMet()) {
+    if (performance.now() > deadline) throw new Error('the members did not agree in four minutes');
+    await pause(20);
   }
+  return performance.now();
+}
+
+function mean(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
