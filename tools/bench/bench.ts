@@ -24,6 +24,7 @@ import { ON_ETCD } from './consensus/on-etcd.ts';
 import { FAILOVER } from './consensus/failover.ts';
 import { GOSSIP } from './fleet/gossip.ts';
 import { roughNight } from './fleet/rough-night.ts';
+import { SCALING } from './fleet/scaling.ts';
 import { commandLine } from './resources/command-line.ts';
 import { idle } from './resources/idle.ts';
 import { memory } from './resources/memory.ts';
@@ -64,6 +65,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   voters,
   ...GOSSIP,
   roughNight,
+  ...SCALING,
   waking,
   elections,
   core,

@@ -11,6 +11,7 @@ export type Sizes = Partial<
 export const PUBLISHED: Readonly<Record<string, Sizes>> = {
   'command-line': { rounds: 3 },
   gossip: { rounds: 3 },
+  scaling: {},
   workers: { rounds: 3, jobs: 120_000 },
   'workers-3': { rounds: 2, jobs: 80_000 },
   adding: { rounds: 3 },
