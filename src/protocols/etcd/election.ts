@@ -10,6 +10,7 @@ import type { GroupId } from '../../log/format/group.ts';
 import { includesMember } from '../../log/format/members.ts';
 import type { Log } from '../../log/log.ts';
 import type { ElectionReport, TermOpening } from '../engine.ts';
+import { encodeMembers } from '../replica/configuration-entry.ts';
 import { encodeNoOp } from '../term-entry.ts';
 import type { Condition } from './etcd-store.ts';
 import type { Follower } from './follower.ts';
@@ -153,6 +154,11 @@ export class Election {
     return this.#campaign({ expected: value, from: { ...fields, why }, conditions: [] });
   }
 
+  /** Any node may send a snapshot, so a node that joins must learn the first members from the log. */
+  #firstMembers(head: Buffer | undefined): readonly Buffer[] {
+    return head === undefined ? [encodeMembers(this.#options.local.members())] : [];
+  }
+
   async #campaign({
     expected,
     from,
@@ -168,7 +174,11 @@ export class Election {
       expected,
       from,
       set: { term, leader: nodeId, lease, successor: '', why: '' },
-      frames: [...opening(from.index), encodeNoOp(nodeId, from.why, rules)],
+      frames: [
+        ...opening(from.index),
+        encodeNoOp(nodeId, from.why, rules),
+        ...this.#firstMembers(expected),
+      ],
       conditions: [...conditions, ...session.takeOver(lease, from.lease)],
     });
     if (result !== 'written') await session.refresh();

@@ -9,7 +9,7 @@ import type { EtcdStatus, EtcdStore } from './etcd-store.ts';
 
 const INTERVAL_MS: Milliseconds = 1_000;
 /** The share of the quota from which new work is refused. */
-const FULL_SHARE = 0.7;
+export const FULL_SHARE = 0.7;
 
 const REMEDIES = {
   none: undefined,
