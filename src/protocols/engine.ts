@@ -81,6 +81,14 @@ export interface ClockReport {
   readonly heard: number;
 }
 
+/** What keeps an engine from working that depends on a system outside the cluster. Each text names a remedy. */
+export interface BackendHealth {
+  /** Why the system cannot be used, or undefined if it can. */
+  readonly outage: string | undefined;
+  /** Why new work is refused although the disks have room, or undefined if it is not. */
+  readonly lackOfSpace: string | undefined;
+}
+
 /** Describes an election that a node started. */
 export interface ElectionReport {
   readonly node_id: string;

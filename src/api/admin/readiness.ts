@@ -54,6 +54,8 @@ const NODE_CHECKS: readonly Reason[] = [
     return removal === null ? undefined : describeRemoval(removal);
   },
   ({ log }) => (log.usage().disk_is_silent ? 'its disk does not answer' : undefined),
+  ({ peering }) => peering?.backend?.outage,
+  ({ main, peering }) => (main.leader === undefined ? peering?.backend?.lackOfSpace : undefined),
   ({ main }) => (main.leader === undefined ? `no leader is known; ${IF_MAJORITY_LOST}` : undefined),
   ({ main }) => (Number.isFinite(main.status().age_ms) ? undefined : 'its log is not replayed yet'),
 ];
@@ -70,7 +72,7 @@ const SPACE_CHECKS: readonly Reason[] = [
     log.usage().disk_level === 'reject'
       ? 'its disk is fuller than DISK_REJECT allows; free space, or set LOG_RETENTION'
       : undefined,
-  ({ peering }) => peering?.lackOfSpace(),
+  ({ peering }) => peering?.backend?.lackOfSpace,
   (_, { isDiskFull }) =>
     isDiskFull
       ? 'the disk of its leader is fuller than DISK_REJECT allows; free space there, or set LOG_RETENTION'

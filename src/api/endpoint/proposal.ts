@@ -214,7 +214,7 @@ type EngineCode = AnswerOfKind<'refused'>['code'];
 
 const REASONS: { readonly [Code in EngineCode]: string } = {
   backpressure:
-    'the log cannot take more entries at the moment, because its disk is slow or almost full; nothing was written; try again later, and see `quorate status`',
+    'the log cannot take more entries at the moment, because its disk is slow or almost full, or etcd is full in the mode etcd; nothing was written; try again later, and see `quorate status`',
   'too-large':
     'a command has at most 1 MiB; split it, or store large data elsewhere and send its address',
   'not-leader': 'this node does not lead the group; send the request again, or to the leader',

@@ -25,6 +25,41 @@ export type Alive = z.output<typeof Alive>;
 
 const LEVEL = z.enum(LEVELS);
 
+const ETCD = z.object({
+  endpoints: z.array(z.string()).describe('The members of etcd.'),
+  prefix: z.string().describe('The beginning of all keys of this cluster.'),
+  lease: z.string().nullable().describe('The lease of this node; null while it has none.'),
+  is_watching: z.boolean().describe('The node watches the prefix.'),
+  alive: z.array(z.string()).describe('The nodes that hold a lease.'),
+  quota_bytes: COUNT.describe('The setting `ETCD_QUOTA`.'),
+  space: z
+    .enum(['none', 'full', 'alarm'])
+    .describe('Backpressure. `full`: new work is refused. `alarm`: etcd refuses all writes.'),
+  problem: z.string().nullable().describe('Why etcd cannot be used now; null if it can.'),
+  member: z
+    .object({
+      endpoint: z.string().describe('Its address.'),
+      version: z.string().describe('Its version of etcd.'),
+      size_bytes: COUNT.describe('The size of its database file.'),
+      in_use_bytes: COUNT.describe('The part of that file that holds data.'),
+      errors: z.array(z.string()).describe('Its alarms and errors.'),
+    })
+    .nullable()
+    .describe('The member that last reported its state; null if none has.'),
+  last_error: z
+    .object({ message: z.string().describe('The error.'), at: TIME })
+    .nullable()
+    .describe('The last call that failed; null: none.'),
+  log: z
+    .object({
+      last_index: INDEX.describe('The newest entry.'),
+      trimmed_index: INDEX.describe('The entries up to this one are only on the nodes.'),
+      bytes: COUNT.describe('The size of the entries that etcd still holds.'),
+    })
+    .nullable()
+    .describe('What etcd holds of `main`; null before the node has read that.'),
+});
+
 const LOG = z
   .object({
     entries: COUNT.describe('Entries that wait for the disk.'),
@@ -233,6 +268,7 @@ export const Status = z
       .describe('Commands that the cluster itself proposes, such as expiries.'),
     peers: z.array(Peer).describe('The followers; empty except on the leader.'),
     links: z.array(Link),
+    etcd: ETCD.optional().describe('Only in the mode etcd: its state, as this node sees it.'),
     background_loops: z.array(LOOP),
   })
   .meta({

@@ -56,12 +56,17 @@ export class PeerReports {
     const names = voters.map(({ id }) => id);
     return {
       hasLeader: main.leader !== undefined,
+      etcd: this.#etcd,
       voters: names,
       missing: names.filter(
         (id) => id !== nodeId && (!reached.includes(id) || silent.includes(id)),
       ),
       spaces: [this.#ownSpace(), ...answers.flatMap((one) => SPACE.safeParse(one).data ?? [])],
     };
+  }
+
+  get #etcd(): ClusterHealth['etcd'] {
+    return this.#node.peering?.backend;
   }
 
   #ownLoads(names: readonly string[]): readonly (Load | null)[] {

@@ -13,7 +13,12 @@ import type { Intake } from '../../protocols/membership/leader-intake.ts';
 import type { Gossip } from '../../protocols/swim/gossip.ts';
 import type { Invitation } from '../../protocols/swim/invitation.ts';
 import type { LoopStatus } from '../../base/loop.ts';
-import type { ClockReport, ElectionReport, Removal } from '../../protocols/engine.ts';
+import type {
+  BackendHealth,
+  ClockReport,
+  ElectionReport,
+  Removal,
+} from '../../protocols/engine.ts';
 import type { LinkStatus } from '../../protocols/transport/network.ts';
 import type { NodeRpc } from '../../protocols/transport/router.ts';
 import type { Upgrade } from '../../protocols/upgrade/upgrade.ts';
@@ -59,8 +64,8 @@ export interface Peering {
   readonly preference: LeaderPreferenceStatus;
   /** Queries whether the leader of `main` accepts commands. Resolves to undefined if no leader responds. */
   leaderIntake(): Promise<Intake | undefined>;
-  /** Returns why the engine refuses new work although the disk has room, or undefined if it does not. */
-  lackOfSpace(): string | undefined;
+  /** The state of etcd, or undefined if the engine does not use it. */
+  readonly backend: BackendHealth | undefined;
   /** Accepts a peer connection over a websocket. Undefined if such connections are disabled. */
   readonly accept: ((websocket: Websocket, remoteAddress: string) => void) | undefined;
 }

@@ -25,6 +25,15 @@ const LOOP = z.object({
 });
 type LoopLine = z.output<typeof LOOP>;
 
+const ETCD = z.object({
+  endpoints: z.array(z.string()),
+  prefix: z.string(),
+  quota_bytes: z.number(),
+  problem: z.string().nullable(),
+  member: z.object({ version: z.string(), in_use_bytes: z.number() }).nullable(),
+});
+type Etcd = z.output<typeof ETCD>;
+
 /** The displayed fields of `/status`. A section that the node could not collect falls back to placeholder values. */
 const STATUS = z.object({
   node_id: z.string(),
@@ -52,6 +61,7 @@ const STATUS = z.object({
   rule_faults: z.number().catch(0),
   fault: z.string().nullable().catch('unknown'),
   removed: REMOVED,
+  etcd: ETCD.optional().catch(undefined),
   voter_config: z
     .object({ said: z.array(z.string()), matches: z.boolean() })
     .nullish()
@@ -86,8 +96,10 @@ function isUnhealthy({ status }: LoopLine): boolean {
   return status === 'error' || status === 'degraded';
 }
 
-function exitOf({ fault, removed, background_loops: loops }: Status): Exit {
-  const isWell = fault === null && removed === undefined;
+function exitOf({ fault, removed, etcd, background_loops: loops }: Status): Exit {
+  const isWell = [fault, removed, problemOf(etcd)].every(
+    (finding) => finding === null || finding === undefined,
+  );
   return isWell && !loops.some(isUnhealthy) ? EXIT.fine : EXIT.finding;
 }
 
@@ -106,6 +118,7 @@ function linesOf(screen: Screen, url: string, status: Status): readonly string[]
     ],
     ['digest', status.digest],
     ['log', formatLog(log)],
+    ...etcdFacts(status.etcd),
     ['history', formatHistory(group.history)],
     [
       'snapshots',
@@ -122,9 +135,28 @@ function linesOf(screen: Screen, url: string, status: Status): readonly string[]
     ...peerLines(screen, status.peers),
     ...loopLines(screen, status.background_loops),
     ...errorLine(screen, status.fault),
+    ...etcdLine(screen, problemOf(status.etcd)),
     ...removalLine(screen, status.removed),
     ...votersLine(screen, status.voter_config),
   ];
+}
+
+function problemOf(etcd: Etcd | undefined): string | null {
+  return etcd?.problem ?? null;
+}
+
+function etcdFacts(etcd: Etcd | undefined): readonly (readonly [string, string])[] {
+  if (etcd === undefined) return [];
+  const { endpoints, prefix, member, quota_bytes: quota } = etcd;
+  const space =
+    member === null
+      ? 'size unknown'
+      : `version ${member.version}, ${percent(member.in_use_bytes / quota)} of the quota in use`;
+  return [['etcd', `${prefix} at ${endpoints.join(', ')}, ${space}`]];
+}
+
+function etcdLine(screen: Screen, problem: string | null): readonly string[] {
+  return problem === null ? [] : ['', screen.paint('red', problem)];
 }
 
 function formatLog(log: Status['log']): string {

@@ -225,8 +225,8 @@ export class ClusterRuntime {
     return this.engines.preference;
   }
 
-  lackOfSpace(): string | undefined {
-    return this.engines.lackOfSpace();
+  get backend(): Engines['backend'] {
+    return this.engines.backend;
   }
 
   get lastElection(): ElectionReport | null {

@@ -47,8 +47,7 @@ export interface Engines {
   readonly loops: readonly Pick<Loop, 'status'>[];
   /** Additional sections of `/status`, by name. */
   readonly sections: Readonly<Record<string, () => unknown>>;
-  /** Returns why the engine refuses new work although the disk has room, or undefined if it does not. */
-  lackOfSpace(): string | undefined;
+  readonly backend: Peering['backend'];
   /** Starts the background work. `main` is open. */
   start(): void;
   /** Releases what the engines share. Their groups have stopped. */

@@ -130,8 +130,8 @@ class EtcdEngines implements Engines {
     });
   }
 
-  lackOfSpace(): string | undefined {
-    return this.#runtime.space.lack;
+  get backend(): Engines['backend'] {
+    return this.#runtime.health;
   }
 
   start(): void {

@@ -35,6 +35,7 @@ export function assembleRaft(parts: EngineParts): EngineAssembly & { readonly ro
 class RaftEngines implements Engines {
   readonly preference: LeaderPreference;
   readonly checks: Engines['checks'];
+  readonly backend = undefined;
   readonly loops = [];
   readonly sections = {};
   readonly #parts: EngineParts;
@@ -78,10 +79,6 @@ class RaftEngines implements Engines {
       bounds: GROUP_BOUNDS,
       onTrace: (trace) => this.#onGroupTrace(start.group.id, trace),
     });
-  }
-
-  lackOfSpace(): undefined {
-    return undefined;
   }
 
   start(): void {

@@ -4,9 +4,11 @@ import { REASON_CODES } from './explanation.ts';
 
 /** The severity of each kind, most urgent first. */
 const SEVERITIES = {
+  'etcd-unreachable': 'critical',
   'no-leader': 'critical',
   'voter-missing': 'critical',
   'disk-full': 'critical',
+  'etcd-full': 'critical',
   'memory-full': 'critical',
   'machines-dead': 'critical',
   'queue-full': 'critical',

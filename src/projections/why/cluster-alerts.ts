@@ -17,6 +17,9 @@ export interface ClusterHealth {
   readonly voters: readonly string[];
   readonly missing: readonly string[];
   readonly spaces: readonly NodeSpace[];
+  /** Set in the mode etcd. Each text names a cause. */
+  readonly etcd?:
+    { readonly outage: string | undefined; readonly lackOfSpace: string | undefined } | undefined;
 }
 
 /** Returns what the tables record of the cluster. A read of the past knows no more. */
@@ -44,12 +47,37 @@ const NO_LEADER = createAlert('no-leader', {
 export function clusterAlerts(health: ClusterHealth): readonly Alert[] {
   return [
     ...(health.hasLeader ? [] : [NO_LEADER]),
+    ...etcdAlerts(health),
     ...voterAlerts(health),
     ...health.spaces.flatMap((space) => [...diskAlerts(space), ...memoryAlerts(space)]),
   ];
 }
 
-function voterAlerts({ voters, missing }: ClusterHealth): readonly Alert[] {
+function etcdAlerts({ etcd }: ClusterHealth): readonly Alert[] {
+  if (etcd === undefined) return [];
+  const { outage, lackOfSpace } = etcd;
+  const ofCluster = { about: 'cluster', count: 1 } as const;
+  const unreachable = (detail: string): Alert =>
+    createAlert('etcd-unreachable', {
+      ...ofCluster,
+      summary: 'this node cannot use etcd',
+      detail,
+      remedy: 'start etcd or restore the network to it; `quorate etcd check` tries every member',
+    });
+  const full = (remedy: string): Alert =>
+    createAlert('etcd-full', {
+      ...ofCluster,
+      summary: 'etcd is full',
+      detail: 'the cluster refuses new work',
+      remedy,
+    });
+  return [
+    ...(outage === undefined ? [] : [unreachable(outage)]),
+    ...(lackOfSpace === undefined ? [] : [full(lackOfSpace)]),
+  ];
+}
+
+function voterAlerts({ voters, missing, etcd }: ClusterHealth): readonly Alert[] {
   if (missing.length === 0) return [];
   const reached = voters.length - missing.length;
   const names = formatNames(missing);
@@ -59,7 +87,7 @@ function voterAlerts({ voters, missing }: ClusterHealth): readonly Alert[] {
       count: missing.length,
       summary:
         missing.length === 1 ? `the voter ${names} is missing` : `the voters ${names} are missing`,
-      detail: `${reached} of ${formatCount(voters.length, 'voter')} can be reached; ${marginOf(reached, voters.length)}`,
+      detail: `${reached} of ${formatCount(voters.length, 'voter')} can be reached; ${(etcd === undefined ? marginOf : marginOnEtcd)(reached, voters.length)}`,
       remedy: `start ${names} again, or replace what is lost with \`quorate voters set\``,
     }),
   ];
@@ -71,6 +99,12 @@ function marginOf(reached: number, voters: number): string {
   return spare === 0
     ? 'if one more fails, the cluster stops'
     : `the cluster survives ${formatCount(spare, 'more failure')}`;
+}
+
+function marginOnEtcd(reached: number, voters: number): string {
+  return 2 * reached > voters
+    ? 'the cluster goes on through etcd'
+    : 'the cluster goes on, but etcd keeps every entry until a majority is back, and no group can be sealed';
 }
 
 function diskAlerts({ node_id, disk_fraction, disk_level }: NodeSpace): readonly Alert[] {

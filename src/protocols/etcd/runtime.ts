@@ -16,7 +16,7 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { requiredGroupHistory } from '../../projections/machine/histories.ts';
-import type { Engine } from '../engine.ts';
+import type { BackendHealth, Engine } from '../engine.ts';
 import type { NodeRpc } from '../transport/router.ts';
 import {
   EtcdError,
@@ -173,6 +173,13 @@ export class EtcdRuntime {
     onError(error);
   };
 
+  get health(): BackendHealth {
+    const { lack } = this.space;
+    // After NOSPACE etcd grants no lease, but it does answer.
+    const isOut = this.session.lease === undefined && this.space.level !== 'alarm';
+    return { outage: isOut ? this.#describeOutage() : undefined, lackOfSpace: lack };
+  }
+
   /** Returns the section `etcd` of `/status`. */
   status(): object {
     const { prefix, quotaBytes } = this.#options;
@@ -184,9 +191,15 @@ export class EtcdRuntime {
       alive: this.session.alive.map(({ node }) => node).sort(),
       quota_bytes: quotaBytes,
       space: level,
+      problem: problemOf(this.health),
       member: status === undefined ? null : formatMember(status),
       last_error: this.#lastError,
     };
+  }
+
+  #describeOutage(): string {
+    const cause = this.#lastError?.message ?? 'it has just asked for one';
+    return `this node has no lease in etcd: ${cause}`;
   }
 
   #noteError(error: unknown): void {
@@ -246,4 +259,8 @@ export class EtcdRuntime {
 
 function formatMember({ endpoint, version, sizeBytes, inUseBytes, errors }: EtcdStatus): object {
   return { endpoint, version, size_bytes: sizeBytes, in_use_bytes: inUseBytes, errors };
+}
+
+function problemOf({ outage, lackOfSpace }: BackendHealth): string | null {
+  return outage ?? lackOfSpace ?? null;
 }
