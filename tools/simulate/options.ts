@@ -87,6 +87,7 @@ export function read(words: readonly string[], say?: (text: string) => void): As
     command.error(
       `error: no such fault of ${kind === 'core' ? 'cores' : 'whole nodes'}: ${unknown.join(', ')}; there are all, ${KINDS[kind].faults.join(', ')}`,
     );
+  assertRunsOn(kind, options, command);
   const { seed, from, story } = options;
   const seeds = options.seeds ?? tier[kind];
   const fresh = options.fresh ?? (isTier ? tier.fresh : 0);
@@ -159,6 +160,10 @@ function wantedOf(options: Options, usual: number | undefined): Wanted {
     milliseconds: minutes === undefined ? undefined : Math.round(minutes * 60_000),
     faults: faults?.includes('all') === true ? undefined : faults,
   };
+}
+
+function assertRunsOn(kind: Kind, { consensus }: Options, command: Command): void {
+  if (kind === 'core' && consensus === 'etcd') command.error('error: only whole nodes run on etcd');
 }
 
 function isKnown(kind: Kind, fault: string): boolean {

@@ -3,8 +3,8 @@ import { CONSENSUS_MODES, type ConsensusMode } from '../../../src/config/consens
 import { Chance } from './raft-core/chance.ts';
 import type { Noise } from './raft-core/network.ts';
 
-/** With `mixed`, a node draws its mode at every start, as during a rolling change. */
-export const CONSENSUS_CHOICES = [...CONSENSUS_MODES, 'mixed'] as const;
+/** With `mixed`, a node draws its mode at every start, as during a rolling change. `etcd` is for whole nodes. */
+export const CONSENSUS_CHOICES = [...CONSENSUS_MODES, 'mixed', 'etcd'] as const;
 export type ConsensusChoice = (typeof CONSENSUS_CHOICES)[number];
 
 export interface Happening<Fault extends string = string> {
@@ -68,6 +68,7 @@ export function sizeOf({ nodes, voters }: Wanted, drawn: Size): Size {
 /** Returns the consensus mode of a node in one of its lives. */
 export function modeOf(plan: PlanInCommon, id: string, life: number): ConsensusMode {
   const { seed, consensus = 'raft' } = plan;
+  if (consensus === 'etcd') return 'raft';
   if (consensus !== 'mixed') return consensus;
   return new Chance(seed).named(`mode of ${id} in life ${life}`).pick(CONSENSUS_MODES);
 }

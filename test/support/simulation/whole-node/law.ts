@@ -11,6 +11,7 @@ import type { Group } from '../../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Operation } from '../../linearizability/history.ts';
+import type { MemoryEtcd } from '../../memory-etcd.ts';
 import type { Chronicles } from './chronicle.ts';
 import type { Life } from './life.ts';
 import type { SimulatedNode } from './node.ts';
@@ -23,6 +24,8 @@ export interface Observed {
   readonly history: () => readonly Operation[];
   /** Stores whose disk was taken away: what they had promised is nobody's word any more. */
   readonly lostStores: ReadonlySet<string>;
+  /** Undefined if the nodes run Raft. */
+  readonly etcd?: MemoryEtcd | undefined;
 }
 
 /** A frame of the stream, as its client reads it. */

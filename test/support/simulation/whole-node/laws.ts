@@ -6,6 +6,7 @@ import type { Violation } from '../raft-core/laws.ts';
 import type { Applied, Law, LawMaker, Observed } from './law.ts';
 import { acknowledgedIsKept } from './laws/acknowledged-is-kept.ts';
 import { answeredIsDurable } from './laws/answered-is-durable.ts';
+import { answeredIsInEtcd } from './laws/answered-is-in-etcd.ts';
 import { bounded } from './laws/bounded.ts';
 import { cleanExit } from './laws/clean-exit.ts';
 import { durableBeforeAnswer } from './laws/durable-before-answer.ts';
@@ -36,6 +37,7 @@ export const LAWS: readonly LawMaker[] = [
   monotone,
   durableBeforeAnswer,
   answeredIsDurable,
+  answeredIsInEtcd,
   acknowledgedIsKept,
   inOrder,
   samePrefix,

@@ -10,12 +10,17 @@ import type { Retention } from '../../../../src/log/snapshots/retention.ts';
 import type { Projection } from '../../../../src/projections/machine/projection.ts';
 import { GROUP_PROJECTIONS } from '../../../../src/projections/registry.ts';
 import { Group } from '../../../../src/protocols/group/group.ts';
-import type { EngineSink, StartEngine } from '../../../../src/protocols/engine.ts';
+import type { EngineSink, MemberEngine, StartEngine } from '../../../../src/protocols/engine.ts';
+import { EtcdEngine } from '../../../../src/protocols/etcd/etcd-engine.ts';
+import { EtcdRuntime } from '../../../../src/protocols/etcd/runtime.ts';
 import { Groups, type HostingTimes } from '../../../../src/protocols/hosting/groups.ts';
 import { Loop } from '../../../../src/base/loop.ts';
 import type { Bounds, Timing, Trace } from '../../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../../src/protocols/raft/exchange.ts';
-import { startFoundedEngine } from '../../../../src/protocols/replica/founded-engine.ts';
+import {
+  type GroupEngine,
+  startFoundedEngine,
+} from '../../../../src/protocols/replica/founded-engine.ts';
 import { requestRejoin } from '../../../../src/protocols/membership/rejoin.ts';
 import { ClusterJoiner } from '../../../../src/protocols/membership/cluster-joiner.ts';
 import { LeaderPreference } from '../../../../src/protocols/raft/leader-preference.ts';
@@ -26,6 +31,7 @@ import { RemovalCheck } from '../../../../src/protocols/membership/removal-check
 import type { Store } from '../../../../src/log/store/store.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { SimulatedDisk } from './disk.ts';
+import { ETCD_SETTINGS, type SimulatedEtcd } from './etcd.ts';
 import type { EventLoop } from './event-loop.ts';
 import { Life, type Oscillator } from './life.ts';
 import type { NetworkParts, SimulatedNetworks } from './network.ts';
@@ -79,6 +85,8 @@ export interface NodeParts {
   readonly oscillator: Oscillator;
   readonly loop: EventLoop;
   readonly networks: SimulatedNetworks;
+  /** Undefined if the node runs Raft. */
+  readonly etcd?: SimulatedEtcd | undefined;
   readonly chance: Chance;
   readonly voters: readonly string[];
   readonly timing: Timing;
@@ -94,7 +102,8 @@ export interface NodeParts {
 export interface Running {
   readonly log: Log;
   readonly main: Group;
-  readonly engine: RaftEngine;
+  readonly engine: MemberEngine;
+  readonly runtime: EtcdRuntime | undefined;
   readonly groups: Groups;
   readonly joining: ClusterJoiner;
   readonly clocks: PeerClocks;
@@ -110,6 +119,7 @@ interface Seat {
   readonly life: Life;
   readonly exchange: Exchange;
   readonly clocks: PeerClocks;
+  readonly runtime: EtcdRuntime | undefined;
 }
 
 export class SimulatedNode {
@@ -126,6 +136,8 @@ export class SimulatedNode {
   voters: readonly string[];
   /** Replaces the plan's settings from the next start on. */
   consensus: Partial<ConsensusConfig> = {};
+  /** Whether it starts with `--restored`. */
+  isRestored = false;
 
   constructor(parts: NodeParts) {
     this.parts = parts;
@@ -181,12 +193,13 @@ export class SimulatedNode {
     const { running } = this;
     if (running === undefined) return;
     this.isStopping = true;
-    const { groups, main, log, joining, clocks, asking } = running;
+    const { groups, main, log, joining, clocks, asking, runtime } = running;
     await groups.stop();
     await main.stop();
     await joining.stop();
     await clocks.stop();
     await asking.stop();
+    await runtime?.stop();
     this.parts.networks.leave(this.life);
     await log.close();
     this.running = undefined;
@@ -218,7 +231,7 @@ export class SimulatedNode {
     });
     const identity = { nodeId: id, storeId: this.storeId, clusterId: undefined };
     exchange.use(networks.join(identity, life, exchange));
-    let engine: RaftEngine | undefined;
+    let engine: MemberEngine | undefined;
     const isOther = (other: string): boolean => other !== id;
     const clocks = new PeerClocks({
       clock: life.clock,
@@ -231,16 +244,15 @@ export class SimulatedNode {
       nodeId: id,
       clock: clocks,
       exchange,
-      engine: () => engine!,
+      engine: () => engine as RaftEngine,
       tables: () => main.machine.tables,
       isDiskFull: () => log.usage().disk_level === 'reject',
       onHandOver: () => undefined,
     });
+    const runtime = this.#runtime(log, life, exchange);
+    const seat = { log, life, exchange, clocks, runtime };
     const main: Group = await this.#group(log, life, MAIN, SIMULATED_PROJECTIONS, async (start) => {
-      engine = await RaftEngine.start({
-        ...this.#raft({ log, life, exchange, clocks }, start),
-        order: preference.order,
-      });
+      engine = await this.#engine(seat, start, { order: preference.order });
       return engine;
     });
     if (engine === undefined) throw new Error('the group has no engine');
@@ -265,13 +277,8 @@ export class SimulatedNode {
       open: (group, row) =>
         this.#group(log, life, group, GROUP_PROJECTIONS[row.kind], (start) =>
           startFoundedEngine(
-            {
-              ...this.#raft({ log, life, exchange, clocks }, start),
-              timing: { ...this.parts.timing, quiesce_after: 8 },
-              voters: row.members,
-              membersOfMain: () => main.members(),
-            },
-            (options) => RaftEngine.start(options),
+            { log, nodeId: id, voters: row.members, membersOfMain: () => main.members() },
+            () => this.#engine(seat, start, { timing: { ...this.parts.timing, quiesce_after: 8 } }),
           ),
         ),
       askToReturn: (group, others) => {
@@ -280,7 +287,19 @@ export class SimulatedNode {
       },
       onError: (group, error) => watcher.complained(this, `group ${group}`, error),
     });
-    this.running = { log, main, engine, groups, joining, clocks, standing, asking, preference };
+    this.running = {
+      log,
+      main,
+      engine,
+      runtime,
+      groups,
+      joining,
+      clocks,
+      standing,
+      asking,
+      preference,
+    };
+    runtime?.start();
     joining.start();
     clocks.start();
     asking.start();
@@ -288,7 +307,7 @@ export class SimulatedNode {
     seams.started?.(this, exchange);
   }
 
-  #joining(log: Log, life: Life, engine: RaftEngine, exchange: Exchange): ClusterJoiner {
+  #joining(log: Log, life: Life, engine: MemberEngine, exchange: Exchange): ClusterJoiner {
     const { voters } = this;
     const { id } = this.parts;
     return new ClusterJoiner({
@@ -311,7 +330,7 @@ export class SimulatedNode {
     });
   }
 
-  #standing(log: Log, engine: RaftEngine, exchange: Exchange): RemovalCheck {
+  #standing(log: Log, engine: MemberEngine, exchange: Exchange): RemovalCheck {
     return new RemovalCheck({
       contacts: this.voters.filter((id) => id !== this.id).map((nodeId) => ({ nodeId })),
       self: { id: this.id, store: log.identity.storeId },
@@ -362,6 +381,47 @@ export class SimulatedNode {
       install: (index) => group.install(index),
       leaderChanged: () => group.leaderChanged(),
     };
+  }
+
+  #runtime(log: Log, life: Life, exchange: Exchange): EtcdRuntime | undefined {
+    const { etcd, watcher } = this.parts;
+    if (etcd === undefined) return undefined;
+    return new EtcdRuntime({
+      ...ETCD_SETTINGS,
+      store: etcd.connect(this.id, life),
+      isRestored: this.isRestored,
+      log,
+      clock: life.clock,
+      exchange,
+      main: () => this.running?.main,
+      onSpace: () => undefined,
+      onEvicted: (leader) => watcher.complained(this, 'eviction', leader),
+      onError: (error) => watcher.complained(this, 'etcd', error),
+    });
+  }
+
+  #engine(
+    seat: Seat,
+    start: Parameters<StartEngine>[0],
+    ofRaft: Partial<RaftOptions>,
+  ): Promise<GroupEngine> {
+    const { runtime, life } = seat;
+    const options = this.#raft(seat, start);
+    if (runtime === undefined) return RaftEngine.start({ ...options, ...ofRaft });
+    return EtcdEngine.start({
+      ...options,
+      ...start,
+      runtime,
+      nextTurn: life.yieldTurn,
+      onMembers: () => undefined,
+      onRole: ({ role, term, why }) =>
+        options.onTrace({
+          kind: 'became',
+          role: role === 'leader' ? role : 'follower',
+          term,
+          why,
+        }),
+    });
   }
 
   #raft({ log, life, exchange, clocks }: Seat, start: Parameters<StartEngine>[0]): RaftOptions {

@@ -16,6 +16,7 @@ import {
 import { Chance } from '../raft-core/chance.ts';
 import type { Latency } from '../raft-core/disk.ts';
 import { type Noise, QUIET } from '../raft-core/network.ts';
+import { ETCD_FAULTS, type EtcdFault } from './etcd.ts';
 
 /** Conditions that hold during the whole safety phase. */
 const CONDITIONS = [
@@ -80,6 +81,8 @@ export interface Plan extends PlanInCommon<TimedFault> {
   readonly jobs: boolean;
   /** When the newest rules are put in force. 0: at once, as in a new cluster. Infinity: version 1 stays. */
   readonly upgradeAt: number;
+  /** If set, the nodes run on etcd, and each of these faults happens once. */
+  readonly etcd?: readonly EtcdFault[];
 }
 
 const KIB = 1024;
@@ -120,6 +123,7 @@ export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
     spares,
     milliseconds,
     consensus: wanted.consensus,
+    ...drawEtcd(wanted, chance.named('etcd')),
     clients: chance.whole(2, 5),
     objects: chance.whole(2, 8),
     thinking: chance.pick([100, 400, 1_000]),
@@ -137,6 +141,10 @@ export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
     upgradeAt: drawUpgrade(milliseconds, chance.named('upgrade')),
     happenings: drawHappenings(faults, milliseconds, voters + spares, chance),
   };
+}
+
+function drawEtcd({ consensus }: Wanted<Fault>, chance: Chance): Pick<Plan, 'etcd'> {
+  return consensus === 'etcd' ? { etcd: ETCD_FAULTS.filter(() => chance.happens(TAKES_PART)) } : {};
 }
 
 function drawUpgrade(milliseconds: number, chance: Chance): number {
@@ -225,6 +233,7 @@ export function told(plan: Plan): string {
   );
   return [
     `seed ${seed}: ${voters} voters, ${spares} others, ${milliseconds} ms; ${links}; ${rest}; ${rules}`,
+    ...(plan.etcd === undefined ? [] : [`  on etcd: ${plan.etcd.join(', ') || 'no faults'}`]),
     ...events,
   ].join('\n');
 }

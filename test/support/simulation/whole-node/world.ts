@@ -16,6 +16,7 @@ import { Administrator } from './administrator.ts';
 import { Chronicles } from './chronicle.ts';
 import { Clients } from './clients.ts';
 import { SimulatedDisk } from './disk.ts';
+import { SimulatedEtcd } from './etcd.ts';
 import { EventLoop } from './event-loop.ts';
 import { Follower } from './follower.ts';
 import { Jobs } from './jobs.ts';
@@ -39,6 +40,8 @@ export class World implements Watcher {
   readonly story: NodeStory;
   readonly chronicles = new Chronicles();
   readonly networks: SimulatedNetworks;
+  /** Undefined if the nodes run Raft. */
+  readonly etcd: SimulatedEtcd | undefined;
   readonly nodes: readonly SimulatedNode[];
   readonly laws: Laws;
   readonly clients: Clients;
@@ -54,6 +57,7 @@ export class World implements Watcher {
     this.plan = plan;
     this.chance = new Chance(plan.seed).named('world');
     this.story = new NodeStory(recorded);
+    this.etcd = plan.etcd && new SimulatedEtcd(this, plan.etcd);
     const { networks = (parts) => new SimulatedNetworks(parts) } = seams;
     this.networks = networks({
       loop: this.loop,
@@ -68,6 +72,7 @@ export class World implements Watcher {
       chronicles: this.chronicles,
       history: () => this.clients.history(),
       lostStores: this.lostStores,
+      etcd: this.etcd?.server,
     });
     this.clients = new Clients(this);
     this.follower = new Follower(this);
@@ -198,6 +203,7 @@ export class World implements Watcher {
       oscillator,
       loop,
       networks,
+      etcd: this.etcd,
       chance: chance.named('node'),
       voters,
       timing,

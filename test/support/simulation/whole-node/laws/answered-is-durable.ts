@@ -10,14 +10,16 @@ import { holdsDurably } from '../durable.ts';
 import type { Law, Observed } from '../law.ts';
 
 export function answeredIsDurable(
-  { nodes, lostStores }: Observed,
+  { nodes, lostStores, etcd }: Observed,
   broken: (how: string) => void,
 ): Law {
   const holds = ({ id, store }: Member, group: GroupId, index: number): boolean =>
     lostStores.has(store) ||
     nodes.some((node) => node.id === id && holdsDurably(node.parts.disk, group, index));
+  const name = 'I1: answered is durable on a majority';
+  if (etcd !== undefined) return { name };
   return {
-    name: 'I1: answered is durable on a majority',
+    name,
     answered: (node, { type }, answer, group) => {
       const { voters, outgoing } = membersIn(nodes, group);
       if (answer.kind !== 'answered' || voters.length === 0) return;
@@ -36,7 +38,7 @@ export function answeredIsDurable(
 }
 
 /** Who takes part in a group, as the node says that has come furthest. */
-function membersIn(nodes: readonly SimulatedNode[], { id }: GroupId): Members {
+export function membersIn(nodes: readonly SimulatedNode[], { id }: GroupId): Members {
   const machines = nodes.flatMap(
     ({ running }) => (id === MAIN.id ? running?.main : running?.groups.inMemory(id)) ?? [],
   );
@@ -47,7 +49,7 @@ function membersIn(nodes: readonly SimulatedNode[], { id }: GroupId): Members {
 }
 
 /** Whether any node has applied the end of a group. */
-function hasEnded(nodes: readonly SimulatedNode[], { id, incarnation }: GroupId): boolean {
+export function hasEnded(nodes: readonly SimulatedNode[], { id, incarnation }: GroupId): boolean {
   return nodes.some(({ running }) => {
     const row = running?.main.machine.tables.of(GROUPS).get(id);
     return row?.incarnation === incarnation && hasGroupEnded(row);

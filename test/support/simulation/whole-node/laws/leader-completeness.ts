@@ -3,9 +3,15 @@ import { readStamp } from '../../../../../src/log/format/frame.ts';
 import type { Chronicle } from '../chronicle.ts';
 import type { Law, Observed } from '../law.ts';
 
-export function leaderCompleteness({ chronicles }: Observed, broken: (how: string) => void): Law {
+export function leaderCompleteness(
+  { chronicles, etcd }: Observed,
+  broken: (how: string) => void,
+): Law {
+  const name = 'I2: leader completeness';
+  // On etcd a new leader has applied the whole log, but need not have it on disk yet.
+  if (etcd !== undefined) return { name };
   return {
-    name: 'I2: leader completeness',
+    name,
     traced: (node, group, trace) => {
       if (trace.kind !== 'became' || trace.role !== 'leader') return;
       if (node.running === undefined) return;
