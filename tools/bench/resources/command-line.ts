@@ -51,6 +51,7 @@ const READING = [
   'work add --file missing',
   'log stat --data-dir missing',
   'restore missing --data-dir new',
+  'worker -- missing',
 ];
 const PRINTING = ['token new --node n', 'config', '--help'];
 /** A worker starts its watchdog, a second Node.js process, and then loads websockets. It has no limit. */
