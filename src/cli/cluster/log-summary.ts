@@ -34,6 +34,8 @@ const MEMBERS = z.object({
 });
 const PROGRESS = z.object({ what: z.string() });
 const SIGNALLED = z.object({ signal: z.string() });
+const RETRIED = z.object({ reason: z.string() });
+const LACKING = z.object({ lack: z.string() });
 const FAILED = z.object({ err: z.object({ message: z.string() }) });
 
 type Became = z.output<typeof BECAME>;
@@ -45,12 +47,23 @@ const ROLES: Readonly<Record<Became['role'], (became: Became) => LogSummary>> = 
   pre_candidate: ({ why }) => early('yellow', `checks whether it can win an election: ${why}`),
 };
 
+const formatRole = createFormatter(BECAME, (became) => ROLES[became.role](became));
+const formatMembers = createFormatter(MEMBERS, ({ configuration }) =>
+  early('cyan', membersIn(configuration)),
+);
+
 /** Formatters by log message. Listen addresses need none, because the cluster's overview table shows them. */
 const FORMATTERS: Readonly<Record<string, (line: Line) => LogSummary | undefined>> = {
-  raft_became: createFormatter(BECAME, (became) => ROLES[became.role](became)),
-  raft_configuration: createFormatter(MEMBERS, ({ configuration }) =>
-    early('cyan', membersIn(configuration)),
-  ),
+  raft_became: formatRole,
+  etcd_became: formatRole,
+  raft_configuration: formatMembers,
+  etcd_configuration: formatMembers,
+  etcd: createFormatter(RETRIED, ({ reason }) => ({
+    colour: 'yellow',
+    text: reason,
+    early: false,
+  })),
+  etcd_full: createFormatter(LACKING, ({ lack }) => early('red', lack)),
   joining: createFormatter(PROGRESS, ({ what }) => early('dim', what)),
   stopping: createFormatter(SIGNALLED, ({ signal }) => early('dim', `stops (${signal})`)),
 };
@@ -96,8 +109,8 @@ function summarizePlainLine(text: string): LogSummary | undefined {
 }
 
 function summarizeJsonLine(line: Line): LogSummary | undefined {
-  const form = FORMATTERS[line.msg];
-  if (form !== undefined) return form(line);
+  const summary = FORMATTERS[line.msg]?.(line);
+  if (summary !== undefined) return summary;
   return line.level < WARNING ? undefined : summarizeWarning(line);
 }
 

@@ -17,6 +17,7 @@ import {
   type Operation,
   withPrefix,
 } from '../../protocols/etcd/etcd-store.ts';
+import { FULL_SHARE } from '../../protocols/etcd/space.ts';
 import { type CheckResult, reportOfChecks } from '../cluster/check.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { formatSize } from '../terminal/layout.ts';
@@ -26,8 +27,6 @@ import { type ConfigOptions, formatConfigErrors, readConfig } from './config.ts'
 
 /** The largest command, and room for its frame, the head and the keys. */
 const REQUEST_BYTES = COMMAND_BYTES_MAX + 64 * 1024;
-/** The share of ETCD_QUOTA from which nodes refuse new work. */
-const FULL = 0.7;
 /** With more revisions and no compaction, automatic compaction is probably off. */
 const UNCOMPACTED_MAX = 500_000;
 const COMPACTION_FLAG = '--auto-compaction-retention=5m';
@@ -162,7 +161,7 @@ function checkSpace(statuses: readonly EtcdStatus[], { quotaBytes }: EtcdConfig)
   const inUse = Math.max(...statuses.map(({ inUseBytes }) => inUseBytes));
   const size = Math.max(...statuses.map(({ sizeBytes }) => sizeBytes));
   const detail = `${formatSize(inUse)} in use, in a file of ${formatSize(size)}; ETCD_QUOTA is ${formatSize(quotaBytes)}`;
-  if (inUse < FULL * quotaBytes) return { ok: true, detail };
+  if (inUse < FULL_SHARE * quotaBytes) return { ok: true, detail };
   const remedy = 'compact etcd, or raise its --quota-backend-bytes and ETCD_QUOTA';
   return { ok: false, detail: `${detail}, so nodes refuse new work; ${remedy}` };
 }

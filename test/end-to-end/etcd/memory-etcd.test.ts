@@ -39,7 +39,11 @@ function outcomeOf(call: Promise<unknown>): Promise<unknown> {
 function watchAll(store: EtcdStore): Promise<readonly KeyChange[]> {
   const seen: KeyChange[] = [];
   return new Promise((resolve, ended) => {
-    store.watch(ALL, { started: () => resolve(seen), changed: (each) => seen.push(...each), ended });
+    store.watch(ALL, {
+      started: () => resolve(seen),
+      changed: (each) => seen.push(...each),
+      ended,
+    });
   });
 }
 
@@ -76,7 +80,9 @@ async function transactAtRandom(store: EtcdStore): Promise<unknown> {
 async function useLeases(store: EtcdStore): Promise<unknown> {
   const changes = await watchAll(store);
   const [revoked, expiring] = [await store.grantLease(60), await store.grantLease(2)];
-  await store.txn(write({ ...put(KEY), lease: revoked.id }, { ...put(KEYS[1]!), lease: expiring.id }));
+  await store.txn(
+    write({ ...put(KEY), lease: revoked.id }, { ...put(KEYS[1]!), lease: expiring.id }),
+  );
   const calls = [
     () => store.keepAlive(revoked.id),
     () => store.revokeLease(revoked.id),

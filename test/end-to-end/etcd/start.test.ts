@@ -62,7 +62,11 @@ test('quorate cluster --etcd keeps its data between runs, and stops its etcd', a
 test('without etcd, quorate cluster --etcd says how to install it', async () => {
   const folder = await temporaryFolder();
   const words = ['cluster', '--etcd', '--dir', folder, '--port', '0', '--raft-port', '0'];
-  const options = { env: { PATH: join(folder, 'none') }, encoding: 'utf8', timeout: 60_000 } as const;
+  const options = {
+    env: { PATH: join(folder, 'none') },
+    encoding: 'utf8',
+    timeout: 60_000,
+  } as const;
   const { status, stderr } = spawnSync(process.execPath, [PROGRAM, ...words], options);
   expect([status, stderr]).toEqual([78, expect.stringContaining('apt-get install etcd-server')]);
 });

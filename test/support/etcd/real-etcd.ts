@@ -122,7 +122,11 @@ export class RealEtcd {
     ];
     const url = `${tls ? 'https' : 'http'}://127.0.0.1:${port}`;
     const metricsUrl = `http://127.0.0.1:${port + 2}`;
-    const listen = [`--listen-metrics-urls=${metricsUrl}`, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
+    const listen = [
+      `--listen-metrics-urls=${metricsUrl}`,
+      `--listen-client-urls=${url}`,
+      `--advertise-client-urls=${url}`,
+    ];
     const secure = tls
       ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`, `--trusted-ca-file=${tls.ca}`]
       : [];
@@ -136,7 +140,13 @@ export class RealEtcd {
     const { tls } = this.#options;
     const secure = tls ? [`--cacert=${tls.ca}`, `--cert=${tls.cert}`, `--key=${tls.key}`] : [];
     const endpoints = `--endpoints=${members.map(({ endpoint }) => endpoint).join(',')}`;
-    return run('etcdctl', [endpoints, '--dial-timeout=30s', '--command-timeout=30s', ...secure, ...words]);
+    return run('etcdctl', [
+      endpoints,
+      '--dial-timeout=30s',
+      '--command-timeout=30s',
+      ...secure,
+      ...words,
+    ]);
   }
 }
 

@@ -26,4 +26,3 @@ export async function startSecured(): Promise<{ etcd: RealEtcd; tls: Settings; l
   const login = { ETCD_USER: 'quorate', ETCD_PASSWORD_FILE: passwordFile };
   return { etcd, tls: { ETCD_ENDPOINTS: etcd.endpoints, ...files }, login };
 }
-
