@@ -49,6 +49,8 @@ export interface Side {
   readonly jobs?: (leader: Member, count: number, cluster: Cluster) => Promise<void>;
   /** Whether what it acknowledged can be looked up in its log. */
   readonly isOurs: boolean;
+  /** Replaces the warm-up of the benchmark for this side. */
+  readonly warmUpMs?: number;
 }
 
 export interface Pressure {
@@ -115,7 +117,7 @@ async function ordersFor({ side, pressure, cluster, directory, settings }: Runni
     workload: side.workload,
     inFlight: pressure.inFlight,
     rate: pressure.rate,
-    warmUpMs: pressure.warmUpMs ?? WARM_UP_MS,
+    warmUpMs: side.warmUpMs ?? pressure.warmUpMs ?? WARM_UP_MS,
     measuredMs: settings.seconds * 1000,
     from: 0,
     commands: null,

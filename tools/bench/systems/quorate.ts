@@ -70,14 +70,14 @@ class QuorateMember implements Member {
 export const quorate: Founding = (directory, settings) => founded(directory, settings, {});
 
 /** With settings of its own. */
-export function quorateWith(env: Readonly<Record<string, string>>): Founding {
-  return (directory, settings) => founded(directory, settings, env);
+export function quorateWith(env: Readonly<Record<string, string>>, nodes = NODES): Founding {
+  const anyPorts = Array.from({ length: nodes }, () => 0);
+  return (directory, settings) => founded(directory, settings, env, anyPorts);
 }
 
 /** With this many voters. */
 export function quorateOf(voters: number): Founding {
-  const anyPorts = Array.from({ length: voters }, () => 0);
-  return (directory, settings) => founded(directory, settings, {}, anyPorts);
+  return quorateWith({}, voters);
 }
 
 /** Each node keeps its HTTP port when it restarts, for clients that are given the addresses once. */
