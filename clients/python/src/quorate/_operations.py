@@ -66,6 +66,7 @@ from .types import (
     Training,
     TrainingPage,
     Upgrade,
+    WaitingEventPage,
     Webhook,
     WebhookPage,
     WorkAdded,
@@ -2783,6 +2784,40 @@ def delete_webhook(
     )
 
 
+def list_waiting_events(
+    id: str,
+    *,
+    consistency: Optional[Literal["linearizable", "local"]] = None,
+    min_index: Optional[int] = None,
+    limit: Optional[int] = None,
+    cursor: Optional[str] = None,
+    at: Optional[int] = None,
+    at_time: Optional[Time] = None,
+    timeout: Optional[float] = None,
+) -> Request[WaitingEventPage]:
+    """List the events that wait for delivery, oldest first.
+
+    Needs the role `reader` or a higher one (worker, operator, admin).
+
+    Args:
+        id: The name of the webhook.
+        consistency: `linearizable`: includes every write answered before. `local`: what this node knows.
+        min_index: Wait until the node has applied this entry, so that you read your own writes.
+        limit: The most items to return.
+        cursor: The `cursor` of the page before.
+        at: Answer from the state after this entry.
+        at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
+        timeout: Seconds for all attempts together.
+    """
+    return Request(
+        "read",
+        "GET",
+        f"/v1/webhooks/{segment(id)}/events",
+        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "at": at, "at_time": at_time},
+        timeout=timeout,
+    )
+
+
 def send_test_event(
     id: str,
     *,
@@ -4100,6 +4135,7 @@ def list_alert_items(
     min_index: Optional[int] = None,
     limit: Optional[int] = None,
     cursor: Optional[str] = None,
+    sort: Optional[Literal["work_id", "-work_id", "status", "-status", "queue", "-queue", "work_type", "-work_type", "priority", "-priority", "claimed_by", "-claimed_by", "duration", "-duration", "added", "-added"]] = None,
     at: Optional[int] = None,
     at_time: Optional[Time] = None,
     timeout: Optional[float] = None,
@@ -4114,6 +4150,7 @@ def list_alert_items(
         min_index: Wait until the node has applied this entry, so that you read your own writes.
         limit: The most items to return.
         cursor: The `cursor` of the page before.
+        sort: The column to sort by; a leading `-` reverses it. Items without a value come last, and equal ones oldest first. `duration` is that of the newest attempt. Default: "added".
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
         timeout: Seconds for all attempts together.
@@ -4122,7 +4159,57 @@ def list_alert_items(
         "read",
         "GET",
         f"/v1/overview/alerts/{segment(alert_id)}",
-        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "at": at, "at_time": at_time},
+        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "sort": sort, "at": at, "at_time": at_time},
+        timeout=timeout,
+    )
+
+
+def list_sorted_work(
+    *,
+    consistency: Optional[Literal["linearizable", "local"]] = None,
+    min_index: Optional[int] = None,
+    limit: Optional[int] = None,
+    cursor: Optional[str] = None,
+    sort: Optional[Literal["work_id", "-work_id", "status", "-status", "queue", "-queue", "work_type", "-work_type", "priority", "-priority", "claimed_by", "-claimed_by", "duration", "-duration", "added", "-added"]] = None,
+    status: Optional[Union[str, Sequence[str]]] = None,
+    queue: Optional[str] = None,
+    holder: Optional[str] = None,
+    claimed_by: Optional[str] = None,
+    work_type: Optional[str] = None,
+    prefix: Optional[str] = None,
+    search: Optional[str] = None,
+    error: Optional[str] = None,
+    at: Optional[int] = None,
+    at_time: Optional[Time] = None,
+    timeout: Optional[float] = None,
+) -> Request[WorkPage]:
+    """List items of work, sorted by a column. Each page reads all items that match.
+
+    Needs the role `reader` or a higher one (worker, operator, admin).
+
+    Args:
+        consistency: `linearizable`: includes every write answered before. `local`: what this node knows.
+        min_index: Wait until the node has applied this entry, so that you read your own writes.
+        limit: The most items to return.
+        cursor: The `cursor` of the page before.
+        sort: The column to sort by; a leading `-` reverses it. Items without a value come last, and equal ones oldest first. `duration` is that of the newest attempt. Default: "added".
+        status: Only items in these statuses, with commas between them. Groups: `waiting` (scheduled, pending), `held` (claimed, running), `ended`, `failures` (failed, timeout, dead). `claimed` also finds running items whose holder has not called `start`.
+        queue: Only items of this queue.
+        holder: Only items that this node holds.
+        claimed_by: Only items that this machine holds, or held when they ended.
+        work_type: Only items of this type.
+        prefix: Only items whose id begins with this text.
+        search: Only items whose id, type or error contains this text, in any letter case.
+        error: Only items whose error contains exactly this text.
+        at: Answer from the state after this entry.
+        at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
+        timeout: Seconds for all attempts together.
+    """
+    return Request(
+        "read",
+        "GET",
+        "/v1/overview/work",
+        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "sort": sort, "status": status, "queue": queue, "holder": holder, "claimed_by": claimed_by, "work_type": work_type, "prefix": prefix, "search": search, "error": error, "at": at, "at_time": at_time},
         timeout=timeout,
     )
 
@@ -4153,7 +4240,7 @@ def list_fleet(
         cursor: The `cursor` of the page before.
         condition: Only machines in this condition.
         alert: Only the machines that this alert counts.
-        gpu_model: Only machines with exactly this GPU model.
+        gpu_model: Only machines with exactly this GPU model; `unnamed` for GPUs without one.
         gpus: Only machines with a GPU that is counted as this.
         prefix: Only machines whose names begin with this. Default: \"".
         at: Answer from the state after this entry.
@@ -4438,6 +4525,7 @@ class Operations(Area[Mode]):
     get_webhook = operation(get_webhook)
     put_webhook = operation(put_webhook)
     delete_webhook = operation(delete_webhook)
+    list_waiting_events = operation(list_waiting_events)
     send_test_event = operation(send_test_event)
     skip_webhook_events = operation(skip_webhook_events)
     list_locks = operation(list_locks)
@@ -4482,6 +4570,7 @@ class Operations(Area[Mode]):
     report_node = operation(report_node)
     get_overview = operation(get_overview)
     list_alert_items = operation(list_alert_items)
+    list_sorted_work = operation(list_sorted_work)
     list_fleet = operation(list_fleet)
     get_activity = operation(get_activity)
     get_timeline = operation(get_timeline)

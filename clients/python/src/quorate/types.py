@@ -1371,6 +1371,28 @@ class WebhookPage(TypedDict):
     cursor: Optional[str]
 
 
+class WaitingEvent(TypedDict):
+    """An event that is not delivered yet."""
+    #: Its number among the events of this webhook.
+    sequence: int
+    #: The type of the event.
+    type: Literal["training_triggered", "training_started", "training_complete", "training_paused", "model_promoted", "node_offline", "work_dead", "leader_changed", "divergence", "node_benched", "node_unbenched", "test"]
+    #: The fields that the receiver gets.
+    data: dict[str, Any]
+    #: The entry that caused it.
+    index: int
+    #: The time of that entry.
+    at: float
+
+
+class WaitingEventPage(TypedDict):
+    """A page of events."""
+    #: The items, in order.
+    items: list[WaitingEvent]
+    #: Pass it on for the next page; null: this is the last.
+    cursor: Optional[str]
+
+
 class LockHeldWaitersItem(TypedDict):
     #: The owner that waits for the lock.
     owner: str
@@ -2270,7 +2292,7 @@ class ListedFleetNode(TypedDict):
     entry_index: int
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
-    #: Its load in the last heartbeat. Only the leader knows it: null at other nodes, and for a node that is silent.
+    #: Its load in the last heartbeat. Null if it is silent, if no leader answers, and in the past.
     load: Optional[ListedFleetNodeLoad]
     #: The highest of `cpu_percent`, `memory_percent` and the load average in percent of its CPUs (of ten, if it names none). Null if `load` is null.
     load_score: Optional[float]
@@ -2440,7 +2462,7 @@ class _AlertRequired(TypedDict):
     #: Names the alert. It is the same on every node while it lasts.
     alert_id: str
     #: The kind of alert. Later releases may add kinds.
-    kind: Literal["no-leader", "voter-missing", "disk-full", "memory-full", "machines-dead", "queue-full", "disk-filling", "machines-benched", "machines-disk", "items-blocked", "error-repeated", "items-failed"]
+    kind: Literal["etcd-unreachable", "no-leader", "voter-missing", "disk-full", "etcd-full", "memory-full", "machines-dead", "queue-full", "disk-filling", "machines-benched", "machines-disk", "items-blocked", "error-repeated", "items-failed"]
     #: `critical`: act now.
     severity: Literal["critical", "warning"]
     #: What is counted. `GET /v1/fleet?alert=` lists machines, and `GET /v1/overview/alerts/{alert_id}` lists items.
