@@ -23,8 +23,6 @@ import { isLive } from './sweeper.ts';
 
 /** How long the other voters wait for the successor that a leader chose. */
 const SUCCESSOR_MS: Milliseconds = 1_500;
-/** How long a cluster may be without a head before that is reported. */
-const PATIENCE_MS: Milliseconds = 3_000;
 const NOT_FOUNDED =
   'ETCD_PREFIX holds no log, and fewer than a majority of the voters have appeared under it; check that all nodes have the same ETCD_ENDPOINTS and ETCD_PREFIX';
 
@@ -46,7 +44,6 @@ export class Election {
   /** The head that named a successor, and when this node first saw it. */
   #handOver = { version: -1, at: 0 };
   #last: Omit<ElectionReport, 'node_id'> | null = null;
-  #leaderlessSince: Milliseconds | undefined;
   #stopped = false;
 
   constructor(options: ElectionOptions) {
@@ -101,15 +98,8 @@ export class Election {
   async #foundingConditions(): Promise<readonly Condition[] | undefined> {
     if (this.#options.group.incarnation > 0) return this.#whileNotSwept();
     if (this.#seesMajority) return [];
-    this.#reportIfLate();
+    this.#options.runtime.noteObstacle(NOT_FOUNDED);
     return undefined;
-  }
-
-  #reportIfLate(): void {
-    const { runtime, clock } = this.#options;
-    this.#leaderlessSince ??= clock.monotonic();
-    if (clock.monotonic() - this.#leaderlessSince > PATIENCE_MS)
-      runtime.report(new Error(NOT_FOUNDED));
   }
 
   /** Founders whose settings name different prefixes or different etcds would otherwise each begin a log. */

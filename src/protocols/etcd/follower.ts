@@ -85,18 +85,22 @@ export class Follower {
   }
 
   headWritten(value: Uint8Array): void {
-    if (this.#head !== undefined && !this.#head.value.equals(value))
+    if (this.#isFollowing && this.#head?.value.equals(value) === false)
       this.observe(decodeHead(value));
   }
 
   blockWritten(last: number, value: Uint8Array): void {
     const { local } = this.#options;
-    if (this.#head !== undefined && last > local.tail.index && local.hasRoom)
+    if (this.#isFollowing && last > local.tail.index && local.hasRoom)
       local.accept(decodeBlock(value));
   }
 
   stop(): void {
     this.#stopped = true;
+  }
+
+  get #isFollowing(): boolean {
+    return this.#head !== undefined && !this.#stopped;
   }
 
   #isNewer({ fields }: Head): boolean {
@@ -173,10 +177,8 @@ export class Follower {
     if (typeof fetched !== 'string') return local.accept(fetched);
     if (fetched === 'snapshot') return;
     local.giveUpWaits();
-    runtime.report(
-      new Error(
-        `this node lacks entries of ${groupName(group)} that etcd no longer holds, and no node that has them answers`,
-      ),
+    runtime.noteObstacle(
+      `this node lacks entries of ${groupName(group)} that etcd no longer holds, and no node that has them answers`,
     );
   }
 }

@@ -73,10 +73,8 @@ export class Restoration {
     const silent = ids.filter((voter) => !answers.some(({ id }) => id === voter));
     if (silent.length === 0) return this.#settle(answers.toSorted(byLength)[0]);
     const waiting = `after --restored, ${groupName(group)} waits for ${silent.join(', ')}, because any voter may have the longest log`;
-    runtime.report(
-      new Error(
-        `${waiting}; if one is gone for good, use \`quorate recover\` and a new ETCD_PREFIX`,
-      ),
+    runtime.noteObstacle(
+      `${waiting}; if one is gone for good, use \`quorate recover\` and a new ETCD_PREFIX`,
     );
     return false;
   }

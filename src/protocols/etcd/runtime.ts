@@ -38,6 +38,8 @@ const HOUSEKEEPING_MS: Milliseconds = 2_000;
 const MISSES_MAX = 3;
 /** The same error is reported at most once in this time. */
 const REPEAT_MS: Milliseconds = 30_000;
+/** Links and leases take a moment after a start. An obstacle is reported only once it has lasted this long. */
+const LASTING_MS: Milliseconds = 3_000;
 const ERRORS_MAX = 64;
 
 export type MainGroup = Pick<Engine, 'isLeader' | 'status'> & { readonly machine: MainMachine };
@@ -84,6 +86,10 @@ export class EtcdRuntime {
   /** The groups on disk that have not been compared with a restored etcd yet. */
   readonly #unsettled: Set<string>;
   readonly #reported = new LruMap<Milliseconds>(ERRORS_MAX);
+  /** When each obstacle was first and last met. */
+  readonly #obstacles = new LruMap<{ readonly since: Milliseconds; readonly at: Milliseconds }>(
+    ERRORS_MAX,
+  );
   #lastError: { readonly message: string; readonly at: Milliseconds } | null = null;
   #cancelWatch: (() => void) | undefined;
   #misses = 0;
@@ -172,6 +178,15 @@ export class EtcdRuntime {
     this.#reported.set(message, clock.monotonic());
     onError(error);
   };
+
+  /** Records that a group cannot go on, and reports that if it lasts. */
+  noteObstacle(message: string): void {
+    const at = this.#options.clock.monotonic();
+    const known = this.#obstacles.get(message);
+    const since = known !== undefined && at - known.at < REPEAT_MS ? known.since : at;
+    this.#obstacles.set(message, { since, at });
+    if (at - since >= LASTING_MS) this.report(new Error(message));
+  }
 
   get health(): BackendHealth {
     const { lack } = this.space;
