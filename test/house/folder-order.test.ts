@@ -76,6 +76,27 @@ test('a folder of src imports only the folders before it', () => {
   expect(imports.filter(({ from, to }) => rank(to) > rank(from))).toEqual([]);
 });
 
+test.each([
+  ['raft', ['src/node/engines/raft.ts']],
+  ['solo', ['src/node/engines/solo.ts']],
+])('only its assembly imports the engine %s', (engine, importers) => {
+  const folder = `src/protocols/${engine}/`;
+  const fromOutside = importsIn('src').filter(
+    ({ from, to }) => to.startsWith(folder) && !from.startsWith(folder),
+  );
+  expect([...new Set(fromOutside.map(({ from }) => from))]).toEqual(importers);
+});
+
+test('Raft or etcd is chosen in one place, and the etcd engine runs only there', () => {
+  const importersOf = (file: string): readonly string[] =>
+    importsIn('src')
+      .filter(({ to }) => to === file)
+      .map(({ from }) => from);
+  expect(importersOf('src/node/engines/raft.ts')).toEqual(['src/node/engines/choose.ts']);
+  expect(importersOf('src/node/engines/etcd.ts')).toEqual(['src/node/engines/choose.ts']);
+  expect(importersOf('src/protocols/etcd/etcd-engine.ts')).toEqual(['src/node/engines/etcd.ts']);
+});
+
 test('the client imports only types from the server, and base', () => {
   const fromServer = outside(importsIn('src/client'), 'src/client', 'src/base');
   expect(fromServer.length).toBeGreaterThan(0);
