@@ -61,15 +61,21 @@ async function loginOf({ user, passwordFile }: EtcdLogin): Promise<Access['login
   return { user, password };
 }
 
-/** Tries the rights to read and to write the prefix. Deleting works on a full etcd, and no key has this name. */
+/** Tries the rights to read and to write the prefix. The engine has no key of the name that is deleted. */
 export async function probe(member: Member, prefix: string): Promise<Probe> {
   try {
     const { header } = await member.call(RPC.range, { ...withPrefix(prefix), limit: 1 }, CALL_MS);
-    await member.call(RPC.txn, { success: [{ delete: { key: `${prefix}check` } }] }, CALL_MS);
+    const deletion = { success: [{ delete: { key: `${prefix}check` } }] };
+    await member.call(RPC.txn, deletion, CALL_MS).catch(ignoreLackOfSpace);
     return { member, clusterId: header.clusterId };
   } catch (error) {
     return { member, error: error as EtcdError };
   }
+}
+
+/** A full etcd 3.4.16 refuses even deletions. That is no wrong setting, and the node reports it once it runs. */
+function ignoreLackOfSpace(error: EtcdError): void {
+  if (error.kind !== 'no_space') throw error;
 }
 
 async function probeUntilDecided(

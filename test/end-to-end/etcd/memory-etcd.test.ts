@@ -112,6 +112,7 @@ async function reachLimits(store: EtcdStore): Promise<unknown> {
   return [outcomes, read.map(({ value }) => value.length)];
 }
 
+/** Deletions are not compared: a full etcd 3.4.23 takes them, and 3.4.16 does not. */
 async function runOutOfSpace(store: EtcdStore): Promise<unknown> {
   const { id } = await store.grantLease(600);
   const fill = () => outcomeOf(store.txn(write(put(KEY, Buffer.alloc(MIB)))));
@@ -123,8 +124,7 @@ async function runOutOfSpace(store: EtcdStore): Promise<unknown> {
     () => store.txn({ conditions: [], success: [], failure: [put(KEY)] }),
     () => store.grantLease(60),
     () => store.keepAlive(id),
-    () => store.txn(write({ kind: 'delete', ...ALL })),
-    () => store.range(ALL),
+    () => store.range(withPrefix(`${ALL.key}many/`)),
     () => store.revokeLease(id),
   ];
   const outcomes = [];
@@ -146,4 +146,6 @@ test('transactions, watches, leases, limits and a full quota give the same resul
     const [expected, simulated] = await Promise.all([script(real), script(memory)]);
     expect(simulated, script.name).toEqual(expected);
   }
+  // A node can start on the full etcd.
+  await connectWith({ ETCD_ENDPOINTS: etcd.endpoints });
 });
