@@ -23,6 +23,8 @@ export const FIRST = [
   'test/end-to-end/durability/kill-nine.test.ts',
   'test/end-to-end/node/short-path.test.ts',
   'test/openapi/document.deep.test.ts',
+  'test/end-to-end/etcd/faults.test.ts',
+  'test/end-to-end/etcd/moving.test.ts',
   'test/tools/drill/drill.deep.test.ts',
   'test/tools/campaign/campaign.deep.test.ts',
   'test/api/past/same-as-then.deep.test.ts',
