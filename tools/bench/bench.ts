@@ -1,8 +1,8 @@
 /**
- * The benchmarks, by name, or those that the docs publish:
+ * The benchmarks, by name, or the standard set:
  *
  *     npm run bench -- stream --rounds 5
- *     npm run bench -- --markdown all.md   the published run; docs/benchmarks.md says what it means
+ *     npm run bench -- --markdown all.md   the standard set; docs/benchmarks.md says what it means
  *
  * Ours and the peer run in alternating rounds on the same disk; load comes from processes of its own; a
  * node that served durable commands is killed and everything it acknowledged looked up.
@@ -103,7 +103,7 @@ const program = new Command('bench')
   .description('Measures one node, and three, against the goals and against peers on this machine.')
   .argument(
     '[names...]',
-    `which: ${BENCHMARKS.map(({ name, number }) => `${name} (${number})`).join(', ')}. Default: the run that the docs publish`,
+    `which: ${BENCHMARKS.map(({ name, number }) => `${name} (${number})`).join(', ')}. Default: the standard set`,
   )
   .option('--rounds <n>', 'rounds of each', positive, 5)
   .option('--seconds <s>', 'how long a round measures', positive, 4)
@@ -150,7 +150,7 @@ function chosen(names: readonly string[]): readonly Benchmark[] {
   });
 }
 
-/** Returns the sizes of the published run, except those that the command line sets. */
+/** Returns the sizes of the standard set, except those that the command line sets. */
 function publishedSizes({ name }: Benchmark): Sizes {
   if (program.args.length > 0) return {};
   const sizes = Object.entries(PUBLISHED[name] ?? {});

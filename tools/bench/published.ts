@@ -1,6 +1,6 @@
 /**
- * The run from which the docs take their figures. `npm run bench` without a name repeats it. The sizes keep the whole
- * run short enough to be repeated for every release.
+ * The benchmarks that `npm run bench` runs without a name. The sizes keep the run short enough to be repeated for every
+ * release.
  */
 import type { Settings } from './harness/benchmark.ts';
 
@@ -11,7 +11,8 @@ export type Sizes = Partial<
 export const PUBLISHED: Readonly<Record<string, Sizes>> = {
   'command-line': { rounds: 3 },
   gossip: { rounds: 3 },
-  scaling: {},
+  W2: {},
+  W3: {},
   workers: { rounds: 3, jobs: 120_000 },
   'workers-3': { rounds: 2, jobs: 80_000 },
   adding: { rounds: 3 },
@@ -24,6 +25,7 @@ export const PUBLISHED: Readonly<Record<string, Sizes>> = {
   'one-in-flight': { rounds: 2 },
   reads: { rounds: 2 },
   'on-etcd': { rounds: 3 },
+  'on-etcd-alone': { rounds: 3 },
   'on-etcd-failover': { rounds: 3 },
   'rolling-restart': { rounds: 1 },
   voters: { rounds: 1, times: 3, seconds: 3 },
