@@ -83,12 +83,6 @@ export class NodeConnection {
     return this.#pending.size === 0 ? this.#lastRef : undefined;
   }
 
-  /** Lets requests wait for the outcome of the dial, instead of declining them after `CONNECT_MS`. */
-  awaitDial(): void {
-    this.#cancelConnect();
-    this.#isUsable = !this.#isEnded;
-  }
-
   open(socket: Socket): void {
     this.#cancelConnect();
     this.#socket = socket;

@@ -3,30 +3,17 @@
  *
  * The subscription dials and redials. When a request fails over to the next node, the websocket moves with it. While no
  * node accepts a websocket, requests use HTTP.
- *
- * After a failover or a restart, a whole fleet reconnects at once, and HTTP would multiply the connections that the nodes
- * have to accept. So once a websocket has worked, requests wait for a slow dial. And they fail at once at a port that
- * has just refused a dial.
  */
 import type { Milliseconds } from '../base/time.ts';
 import type { Addresses } from './addresses.ts';
 import { type Fallback, OLDER_NODE_MS, sendOver } from './channel.ts';
 import type { Environment, Socket } from './environment.ts';
-import { QuorateError } from './errors.ts';
 import { NodeConnection } from './node-connection.ts';
 import type { WorkEvent } from './reporting.ts';
 import { isTransientError } from './retry-policy.ts';
 import { type Message, readMessages, type StreamAddress } from './stream.ts';
 import { connectionEndedError } from './subscription.ts';
 import { type Attempt, jsonOverHttp, type Transport, type TransportOptions } from './transport.ts';
-
-/** How long a refused dial stands for the node. The subscription dials each node again within a second. */
-const REFUSAL_MS: Milliseconds = 1_500;
-
-interface Refusal {
-  readonly error: QuorateError;
-  readonly until: Milliseconds;
-}
 
 interface WorkerChannelOptions extends TransportOptions {
   readonly addresses: Addresses;
@@ -49,12 +36,6 @@ export class WorkerChannel {
   /** The number of consecutive failed dials. */
   #failures = 0;
   #usesHttp = false;
-  /** True from an opened websocket until a dial gets neither a response nor a refusal. */
-  #trustsDials = false;
-  /** The connection whose dial requests wait for. */
-  #awaited: NodeConnection | undefined;
-  /** The last refused dial, by URL. */
-  readonly #refusals = new Map<string, Refusal>();
   #history: string | undefined;
   /** Maps the URL of each first-release node to the time until which requests to it use HTTP. */
   readonly #older = new Map<string, Milliseconds>();
@@ -63,8 +44,6 @@ export class WorkerChannel {
     this.#options = options;
     const overHttp = jsonOverHttp(options);
     const http: Transport<unknown> = async (attempt) => {
-      const refusal = this.#refusalBy(attempt.url);
-      if (refusal !== undefined) throw refusal;
       const json = await overHttp(attempt);
       this.#answeredOverHttp(attempt.url);
       return json;
@@ -73,7 +52,7 @@ export class WorkerChannel {
   }
 
   readonly transport: Transport<unknown> = (attempt) => {
-    const isUsable = this.#mayConnect(attempt.url) && !this.#isOlder(attempt.url);
+    const isUsable = !this.#hasNoWebsocket && !this.#isOlder(attempt.url);
     return sendOver(isUsable ? this.#lineTo(attempt.url) : undefined, attempt, this.#fallback);
   };
 
@@ -131,21 +110,9 @@ export class WorkerChannel {
     return this.#failures >= this.#options.addresses.count;
   }
 
-  #mayConnect(url: string): boolean {
-    if (this.#awaited?.url === url) return true;
-    return !this.#hasNoWebsocket && this.#refusalBy(url) === undefined;
-  }
-
-  #refusalBy(url: string): QuorateError | undefined {
-    const refusal = this.#refusals.get(url);
-    const now = this.#options.environment.clock.monotonic();
-    return refusal !== undefined && now < refusal.until ? refusal.error : undefined;
-  }
-
   #lineTo(url: string): NodeConnection {
     if (this.#line?.url === url) return this.#line;
     this.close();
-    this.#awaited = undefined;
     this.#line = new NodeConnection(url, this.#options.environment.clock);
     return this.#line;
   }
@@ -154,19 +121,11 @@ export class WorkerChannel {
     return (...address) => {
       const socket = this.#options.environment.dial(...address);
       socket.once('open', () => this.#opened(line, socket));
-      if (this.#trustsDials) this.#await(line);
       return socket;
     };
   }
 
-  #await(line: NodeConnection): void {
-    this.#awaited = line;
-    line.awaitDial();
-  }
-
   #opened(line: NodeConnection, socket: Socket): void {
-    this.#refusals.delete(line.url);
-    this.#trustsDials = true;
     // Requests have moved to another node during the dial.
     if (line !== this.#line) return socket.terminate();
     line.open(socket);
@@ -178,19 +137,12 @@ export class WorkerChannel {
   #closed(line: NodeConnection, failure: unknown): void {
     const { clock } = this.#options.environment;
     if (line.isRejected) this.#older.set(line.url, clock.monotonic() + OLDER_NODE_MS);
-    if (this.#line === line) this.#line = this.#awaited = undefined;
+    if (this.#line === line) this.#line = undefined;
     line.end(failure);
-    if (!line.wasOpen) this.#dialFailed(line.url, failure);
+    if (!line.wasOpen) this.#dialFailed(failure);
   }
 
-  #recordUnreachable(url: string, error: QuorateError): void {
-    const until = this.#options.environment.clock.monotonic() + REFUSAL_MS;
-    if (Object(error.cause).code === 'ECONNREFUSED') this.#refusals.set(url, { error, until });
-    else this.#trustsDials = false;
-  }
-
-  #dialFailed(url: string, failure: unknown): void {
-    if (isUnreachable(failure)) this.#recordUnreachable(url, failure);
+  #dialFailed(failure: unknown): void {
     this.#failures += 1;
     const { addresses, onEvent } = this.#options;
     if (this.#failures === addresses.count && isTransientError(failure))
@@ -206,8 +158,4 @@ export class WorkerChannel {
   #isOlder(url: string): boolean {
     return this.#options.environment.clock.monotonic() < (this.#older.get(url) ?? -Infinity);
   }
-}
-
-function isUnreachable(failure: unknown): failure is QuorateError {
-  return failure instanceof QuorateError && failure.code === 'unreachable';
 }

@@ -1,14 +1,9 @@
 /** A worker uses one websocket for its requests and its subscription. */
 import { expect, test } from 'vitest';
-import { realClock } from '../../src/base/real-clock.ts';
-import type { Clock } from '../../src/base/time.ts';
 import { connect, type WorkHandler } from '../../src/client/client.ts';
-import { pause } from '../../src/client/deadlines.ts';
 import { type Environment, realEnvironment, type Socket } from '../../src/client/environment.ts';
-import { CONNECT_MS } from '../../src/client/node-connection.ts';
 import { Asking } from '../api/ask.ts';
 import { until } from '../support/api/running-node.ts';
-import { freePorts } from '../support/processes/free-ports.ts';
 import {
   hurried,
   meddledWith,
@@ -169,43 +164,4 @@ test.each([
   await add(node, 'w1');
   expect(await ends(node, 'w1', 'completed')).toMatchObject({ result: { text } });
   expect(requests).toBe(expected);
-});
-
-test('a worker sends no HTTP request to a port that refuses its websocket', async () => {
-  const node = await serveNode();
-  const [closed] = await freePorts(1);
-  let [dials, requests] = [0, 0];
-  const dial: Environment['dial'] = (url, options) =>
-    realEnvironment.dial(++dials <= 3 ? `ws://127.0.0.1:${closed}` : url, options);
-  const counted: typeof fetch = (...request) => ((requests += 1), fetch(...request));
-  startWorker(connect(node.url, { environment: { dial, fetch: counted } }), async () => undefined);
-  await add(node, 'w1');
-  await ends(node, 'w1', 'completed');
-  expect([dials, requests]).toEqual([4, 0]);
-});
-
-test('a worker whose websocket has worked waits for a slow dial instead of using HTTP', async () => {
-  const node = await serveNode();
-  let requests = 0;
-  const counted: typeof fetch = (...request) => ((requests += 1), fetch(...request));
-  const sockets: Socket[] = [];
-  const dial: Environment['dial'] = (...address) => {
-    sockets.push(realEnvironment.dial(...address));
-    return sockets.at(-1)!;
-  };
-  // The time for which requests wait for a first dial passes in a tenth.
-  const after: Clock['after'] = (delay, task) =>
-    realClock.after(delay === CONNECT_MS ? delay / 10 : delay, task);
-  const environment = { dial, fetch: counted, clock: { ...realClock, after } };
-  const { events } = startWorker(connect(node.url, { environment }), async () => undefined);
-  await until('it is connected', () => events.length > 0);
-  await add(node, 'w1');
-  await until('the first item is completed', () => events.some(({ kind }) => kind === 'completed'));
-  const wake = node.node.wake.bind(node.node);
-  node.node.wake = (id) => pause(realClock, CONNECT_MS / 4).then(() => wake(id));
-  requests = 0;
-  sockets[0]!.terminate();
-  await add(node, 'w2');
-  await ends(node, 'w2', 'completed');
-  expect([sockets.length, requests]).toEqual([2, 0]);
 });
