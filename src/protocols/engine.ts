@@ -81,7 +81,7 @@ export interface ClockReport {
   readonly heard: number;
 }
 
-/** What keeps an engine from working that depends on a system outside the cluster. Each text names a remedy. */
+/** The problems of the external system that an engine depends on. Each text names a remedy. */
 export interface BackendHealth {
   /** Why the system cannot be used, or undefined if it can. */
   readonly outage: string | undefined;

@@ -1,6 +1,6 @@
 /**
- * What the runtime of a cluster node needs from a consensus engine. `choose.ts` selects the implementation, and no
- * other code depends on the choice.
+ * The interface between the runtime of a cluster node and a consensus engine. `choose.ts` selects the implementation,
+ * and no other code depends on the choice.
  */
 import type { Logger } from 'pino';
 import type { Peering } from '../../api/state/served-node.ts';
@@ -26,7 +26,7 @@ export interface EngineParts {
   readonly onFault: (fault: Error) => void;
 }
 
-/** What the runtime offers to the engines. */
+/** The services of the runtime that the engines use. */
 export interface EngineHost {
   /** The clock that timestamps entries. */
   readonly clocks: PeerClocks;

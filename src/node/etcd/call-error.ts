@@ -111,7 +111,7 @@ export class CallError extends EtcdError {
   }
 }
 
-/** What grpc-js and OpenSSL put around the cause: preambles, timestamps, addresses and source locations. */
+/** The preambles, timestamps, addresses and source locations that grpc-js and OpenSSL put around the cause. */
 const NOISE = [
   /^No connection established\. Last error: (?:Error(?: \[\w+\])?: )?/,
   /\.? ?Resolution note:.*$/s,

@@ -1,5 +1,5 @@
 /**
- * What the leader of a group does besides appending: it trims etcd, changes the members and hands over.
+ * The duties of a group's leader other than appending: trimming etcd, changing the members and handing over.
  *
  * etcd commits without the voters, so a change of members is a single entry and needs no joint step. The voters matter
  * because they keep what etcd has deleted. A node may become one only if it has all of that.

@@ -1,5 +1,5 @@
 /**
- * What the groups of one node share: the lease, the watch, the timer and the knowledge of space.
+ * Holds the lease, the watch, the timer and the space monitor, which all groups of one node share.
  *
  * ```
  *  watch on the prefix ─┬─ log/…, head/… ─▶ the group, if it is loaded
