@@ -7,7 +7,7 @@ import { rulesInForce } from '../../projections/machine/rules.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { removalOf, describeRemoval } from '../state/node-role.ts';
-import { IF_MAJORITY_LOST } from '../wire/lost-majority.ts';
+import { IF_MAJORITY_LOST, IF_ON_ETCD } from '../wire/lost-majority.ts';
 
 export interface ReadinessOptions {
   /** Whether to report the node as ready even if it rejects new work because its disk or memory is full. */
@@ -42,6 +42,10 @@ function firstReason(reasons: readonly Reason[], node: ServedNode, leader: Intak
   return reasons.map((reason) => reason(node, leader)).find((reason) => reason !== undefined);
 }
 
+function adviceOf({ peering }: ServedNode): string {
+  return peering?.backend === undefined ? IF_MAJORITY_LOST : IF_ON_ETCD;
+}
+
 /** Checks of the node's own state. Removal is checked before the leader, because a removed node may have no leader. */
 const NODE_CHECKS: readonly Reason[] = [
   ({ isStopping }) => (isStopping ? 'it is stopping' : undefined),
@@ -56,7 +60,7 @@ const NODE_CHECKS: readonly Reason[] = [
   ({ log }) => (log.usage().disk_is_silent ? 'its disk does not answer' : undefined),
   ({ peering }) => peering?.backend?.outage,
   ({ main, peering }) => (main.leader === undefined ? peering?.backend?.lackOfSpace : undefined),
-  ({ main }) => (main.leader === undefined ? `no leader is known; ${IF_MAJORITY_LOST}` : undefined),
+  (node) => (node.main.leader === undefined ? `no leader is known; ${adviceOf(node)}` : undefined),
   ({ main }) => (Number.isFinite(main.status().age_ms) ? undefined : 'its log is not replayed yet'),
 ];
 

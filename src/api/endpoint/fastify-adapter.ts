@@ -5,6 +5,7 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { type ByteBudget, formatMib } from '../../base/byte-budget.ts';
 import type { ServedNode } from '../state/served-node.ts';
+import { adviseFor } from '../wire/lost-majority.ts';
 import { LONG_LENGTH, offHeap } from '../wire/off-heap.ts';
 import { type Problem, problem, PROBLEM_TYPE } from '../wire/problem.ts';
 import {
@@ -56,8 +57,8 @@ function chargeUntilSent(bytes: number, answers: ByteBudget, { raw, request }: F
 
 /** Renders a reply and adds the common headers, which identify the position of `main` and its leader. */
 export function renderReply(path: string, reply: Reply, { main, nodeId }: ServedNode): Content {
-  const { term, leader_id = '' } = main.status();
-  const { status, headers, body } = renderProblem(reply, path);
+  const { engine, term, leader_id = '' } = main.status();
+  const { status, headers, body } = renderProblem(reply, path, engine);
   const common = {
     'quorate-index': String(main.machine.position.index),
     'quorate-term': String(term),
@@ -70,9 +71,9 @@ export function renderReply(path: string, reply: Reply, { main, nodeId }: Served
 }
 
 /** Serializes a problem with the request path as its `instance`. Returns other replies unchanged. */
-function renderProblem(reply: Reply, instance: string): Content {
+function renderProblem(reply: Reply, instance: string, engine: string): Content {
   if (reply.kind === 'content') return reply;
-  const found = { ...reply.problem, instance };
+  const found = { ...adviseFor(engine, reply.problem), instance };
   const headers = {
     'content-type': PROBLEM_TYPE,
     ...retryAfter(reply.problem),

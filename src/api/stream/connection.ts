@@ -19,6 +19,7 @@ import type { CallHandler } from '../endpoint/call-router.ts';
 import type { ReadHandler } from '../endpoint/query-router.ts';
 import { type Contact, CUT_OFF } from '../state/group-contact.ts';
 import { type Divergence, findDivergence } from '../wire/history.ts';
+import { adviseFor } from '../wire/lost-majority.ts';
 import { validationProblem, problem, type Problem } from '../wire/problem.ts';
 import { Calls } from './calls.ts';
 import { Liveness } from './liveness.ts';
@@ -109,7 +110,7 @@ export class Connection {
       onFrame,
       onRoom: () => this.#onRoom(),
     });
-    this.#replies = new Replies(this.#outlet);
+    this.#replies = new Replies(this.#outlet, options.group.status().engine);
     const answering = { ...options, outlet: this.#outlet, replies: this.#replies };
     this.#proposals = new Proposals(answering);
     // Each in-flight message can add a listener, so disable the listener limit.
@@ -259,7 +260,7 @@ export class Connection {
 
   #cutOff(): void {
     this.#unwatch();
-    this.#fail(CUT_OFF, CLOSE.cutOff);
+    this.#fail(adviseFor(this.#options.group.status().engine, CUT_OFF), CLOSE.cutOff);
     this.#scheduleTerminate();
   }
 

@@ -8,6 +8,7 @@
  *
  * A client that sends arrays of messages receives arrays of responses.
  */
+import { adviseFor } from '../wire/lost-majority.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import type { Ref } from './messages.ts';
 import type { FrameSender } from './frame-sender.ts';
@@ -19,6 +20,7 @@ const LENGTH_MAX = 256 * 1024;
 
 export class Replies {
   readonly #outlet: FrameSender;
+  readonly #engine: string;
   #underWay = 0;
   /** The problem with which all new messages are rejected, if set. */
   #obstacle: Problem | undefined;
@@ -28,8 +30,9 @@ export class Replies {
   #isFlushing = false;
   #idle: () => void = () => undefined;
 
-  constructor(outlet: FrameSender) {
+  constructor(outlet: FrameSender, engine = 'raft') {
     this.#outlet = outlet;
+    this.#engine = engine;
   }
 
   beginFrame(isArray: boolean): void {
@@ -60,7 +63,7 @@ export class Replies {
 
   /** Rejects a message with a problem and releases its slot. */
   refuse(ref: Ref, found: Problem): void {
-    this.#add('refused', ref, serializeProblem(found));
+    this.#add('refused', ref, serializeProblem(adviseFor(this.#engine, found)));
     this.#end();
   }
 

@@ -23,6 +23,7 @@ const STATUS = z.object({
   voters_alive: z.number(),
   voter_quorum_size: z.number(),
   voter_quorum_ok: z.boolean(),
+  etcd: z.object({ problem: z.string().nullable() }).optional().catch(undefined),
   background_loops: z.array(z.object({ name: z.string(), status: z.string() })),
 });
 type Status = z.output<typeof STATUS>;
@@ -39,7 +40,7 @@ interface FleetState {
   readonly alive: readonly FleetNode[];
 }
 
-type Check = (seen: FleetState, options: CheckOptions) => CheckResult;
+type Check = (seen: FleetState, options: CheckOptions) => CheckResult | undefined;
 
 const CHECKS: readonly Check[] = [
   ({ status: { leader_id } }) => ({
@@ -47,11 +48,13 @@ const CHECKS: readonly Check[] = [
     ok: leader_id !== null,
     detail: leader_id ?? 'no leader is known',
   }),
-  ({ status }) => ({
-    check: 'majority of voters',
-    ok: status.voter_quorum_ok,
-    detail: `${status.voters_alive} alive, ${status.voter_quorum_size} needed${status.voter_quorum_ok ? '' : `; ${IF_MAJORITY_LOST}`}`,
-  }),
+  ({ status: { etcd } }) =>
+    etcd && {
+      check: 'etcd',
+      ok: etcd.problem === null,
+      detail: etcd.problem ?? 'answers and has space',
+    },
+  enoughVoters,
   ({ alive }, { minPeers }) => ({
     check: 'alive nodes',
     ok: alive.length >= minPeers,
@@ -61,6 +64,18 @@ const CHECKS: readonly Check[] = [
   oneVersion,
   loopsWithoutError,
 ];
+
+const WITHOUT_MAJORITY_ON_ETCD =
+  'the cluster goes on, but etcd keeps every entry until they are back, and no group can be sealed';
+
+function enoughVoters({ status }: FleetState): CheckResult {
+  const { voters_alive: alive, voter_quorum_size: needed, voter_quorum_ok: ok, etcd } = status;
+  const [check, counts, advice] =
+    etcd === undefined
+      ? ['majority of voters', `${alive} alive, ${needed} needed`, IF_MAJORITY_LOST]
+      : ['voters', `${alive} alive, ${needed} needed to copy the log`, WITHOUT_MAJORITY_ON_ETCD];
+  return { check, ok, detail: ok ? counts : `${counts}; ${advice}` };
+}
 
 /** Checks that the nodes in `--expect` are alive. Without that option, checks every node that has not left. */
 function expectedNodes({ nodes, alive }: FleetState, { expect }: CheckOptions): CheckResult {
@@ -94,7 +109,7 @@ export function checkFleet(invocation: Invocation, options: CheckOptions): Promi
     const alive = nodes.filter(({ state }) => state === 'alive');
     return reportOfChecks(
       screen,
-      CHECKS.map((check) => check({ status, nodes, alive }, options)),
+      CHECKS.flatMap((check) => check({ status, nodes, alive }, options) ?? []),
     );
   });
 }

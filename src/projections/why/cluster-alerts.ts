@@ -44,9 +44,15 @@ const NO_LEADER = createAlert('no-leader', {
     'start the missing voters, or restore the network between them; a majority elects a leader within seconds',
 });
 
+const NO_LEADER_ON_ETCD: Alert = {
+  ...NO_LEADER,
+  remedy:
+    'see that etcd runs and has space, and start a voter; one that has caught up leads within seconds',
+};
+
 export function clusterAlerts(health: ClusterHealth): readonly Alert[] {
   return [
-    ...(health.hasLeader ? [] : [NO_LEADER]),
+    ...(health.hasLeader ? [] : [health.etcd === undefined ? NO_LEADER : NO_LEADER_ON_ETCD]),
     ...etcdAlerts(health),
     ...voterAlerts(health),
     ...health.spaces.flatMap((space) => [...diskAlerts(space), ...memoryAlerts(space)]),

@@ -207,6 +207,23 @@ test('a missing voter tells how many more may fail', () => {
   ]);
 });
 
+test('in the mode etcd, the alerts name etcd and do not ask for a majority', () => {
+  const cluster = { hasLeader: true, voters: ['n1', 'n2', 'n3'], missing: [], spaces: [] };
+  const etcd = { outage: undefined, lackOfSpace: undefined };
+  expect(clusterAlerts({ ...cluster, etcd })).toEqual([]);
+  expect(clusterAlerts({ ...cluster, etcd: { ...etcd, lackOfSpace: 'compact it' } })).toMatchObject(
+    [{ kind: 'etcd-full', severity: 'critical', remedy: 'compact it' }],
+  );
+  const cutOff = { ...cluster, hasLeader: false, etcd: { ...etcd, outage: 'no lease' } };
+  expect(clusterAlerts(cutOff)).toMatchObject([
+    { kind: 'no-leader', remedy: expect.stringContaining('etcd') },
+    { kind: 'etcd-unreachable', severity: 'critical', detail: 'no lease' },
+  ]);
+  expect(clusterAlerts({ ...cluster, missing: ['n2', 'n3'], etcd })).toMatchObject([
+    { kind: 'voter-missing', detail: expect.stringContaining('the cluster goes on') },
+  ]);
+});
+
 test('shares fill a GPU before the next, and unused GPUs of a dead machine are not free', async () => {
   const fleet = new Fleet([]).withGpus('a', 4).withGpus('dead', 8).withGpus('left', 2);
   fleet.observe('dead', 'dead').observe('left', 'left');
