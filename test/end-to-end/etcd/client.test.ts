@@ -1,4 +1,9 @@
-/** The gRPC client against a real etcd: members that fail, certificates, passwords, and `quorate etcd check`. */
+/**
+ * The gRPC client against a real etcd: members that fail, certificates, passwords, and `quorate etcd check`.
+ *
+ * A call has a deadline of two seconds, and a token here lasts one. On a busy machine any call can miss them, so each
+ * result is polled for.
+ */
 import { writeFile } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -26,8 +31,17 @@ function untilWritten(store: EtcdStore): Promise<unknown> {
   return until('a write succeeds', () => put(store).catch(() => false), 60_000);
 }
 
-/** Resolves once the watch is established. */
+/** Resolves once a watch is established. */
 function watchUntilEnded(store: EtcdStore): Promise<{ readonly ended: Promise<EtcdError> }> {
+  return until('a watch starts', () => tryWatch(store).catch(() => undefined));
+}
+
+function memberInUse(store: EtcdStore): Promise<string> {
+  const ask = () => store.status().then(({ endpoint }) => endpoint);
+  return until('a member answers', () => ask().catch(() => undefined));
+}
+
+function tryWatch(store: EtcdStore): Promise<{ readonly ended: Promise<EtcdError> }> {
   return new Promise((resolve, reject) => {
     const ended = new Promise<EtcdError>((end) => {
       const started = (): void => resolve({ ended });
@@ -37,17 +51,24 @@ function watchUntilEnded(store: EtcdStore): Promise<{ readonly ended: Promise<Et
   });
 }
 
-async function refusalOf(settings: Settings): Promise<string> {
-  const error = await connectWith(settings, 0).then(
-    () => expect.unreachable('the connection was accepted'),
-    (refusal: EtcdError) => refusal,
+function refusalOf(settings: Settings): Promise<string> {
+  return connectWith(settings, 0).then(
+    () => 'the connection was accepted',
+    ({ kind, message }: EtcdError) => `${kind}: ${message}`,
   );
-  return `${error.kind}: ${error.message}`;
 }
 
-async function check(settings: Settings): Promise<{ code: number; text: string }> {
-  const { code, stdout, stderr } = await quorate('etcd', 'check', ...flagsOf(settings));
-  return { code, text: stdout + stderr };
+async function expectRefusal(settings: Settings, message: string | RegExp): Promise<void> {
+  await expect.poll(() => refusalOf(settings)).toMatch(message);
+}
+
+async function expectCheck(settings: Settings, code: number, lines: readonly RegExp[]) {
+  const check = async (): Promise<void> => {
+    const ended = await quorate('etcd', 'check', ...flagsOf(settings));
+    for (const line of lines) expect(ended.stdout).toMatch(line);
+    expect(ended.code, ended.stdout + ended.stderr).toBe(code);
+  };
+  await vi.waitFor(check, 60_000);
 }
 
 async function unusedEndpoint(): Promise<string> {
@@ -62,7 +83,7 @@ test('the client leaves a frozen member, and reports a lost majority', async () 
   const store = await connectWith({ ETCD_ENDPOINTS: order.join(',') });
 
   const onFrozen = await watchUntilEnded(store);
-  const { endpoint } = await store.status();
+  const endpoint = await memberInUse(store);
   const frozen = etcd.members.find((member) => member.endpoint === endpoint)!;
   await frozen.process.freeze();
   await expect(put(store)).rejects.toThrow(`${endpoint} did not answer in time`);
@@ -70,7 +91,7 @@ test('the client leaves a frozen member, and reports a lost majority', async () 
   await untilWritten(store);
 
   await frozen.process.kill();
-  const inUse = (await store.status()).endpoint;
+  const inUse = await memberInUse(store);
   const alone = await connectWith({ ETCD_ENDPOINTS: inUse });
   const withoutMajority = await watchUntilEnded(alone);
   const other = etcd.members.find((one) => ![endpoint, inUse].includes(one.endpoint));
@@ -92,28 +113,26 @@ test('the client ignores a proxy in the environment, and replaces a silent conne
 
   link.connections[0]!.set('back', HELD);
   await expect(put(store)).rejects.toMatchObject({ kind: 'unavailable' });
-  expect(await etcd.ctl('get', KEY)).toContain('value');
+  await expect.poll(() => etcd.ctl('get', KEY)).toContain('value');
   await untilWritten(store);
 });
 
 test('a wrong address is named, and members of two clusters are refused', async () => {
   const [one, other] = await Promise.all([RealEtcd.start(), RealEtcd.start()]);
   const unused = await unusedEndpoint();
-  expect(await refusalOf({ ETCD_ENDPOINTS: unused })).toContain(
+  await expectRefusal(
+    { ETCD_ENDPOINTS: unused },
     `unavailable: etcd at ${unused} refuses the connection; start etcd, or correct ETCD_ENDPOINTS`,
   );
-  expect(await refusalOf({ ETCD_ENDPOINTS: `https://${one.endpoints}` })).toContain(
-    'does not answer with TLS',
-  );
-  expect(await refusalOf({ ETCD_ENDPOINTS: `${one.endpoints},${other.endpoints}` })).toMatch(
+  await expectRefusal({ ETCD_ENDPOINTS: `https://${one.endpoints}` }, 'does not answer with TLS');
+  await expectRefusal(
+    { ETCD_ENDPOINTS: `${one.endpoints},${other.endpoints}` },
     /^denied: .* belong to different etcd clusters/,
   );
 
   const partly = { ETCD_ENDPOINTS: `${unused},${one.endpoints}` };
-  expect((await put(await connectWith(partly))).succeeded).toBe(true);
-  const { code, text } = await check(partly);
-  expect(code).toBe(1);
-  expect(text).toMatch(/^✗ .*refuses the connection.*\n✓ .*answers; version 3\./);
+  await untilWritten(await connectWith(partly));
+  await expectCheck(partly, 1, [/^✗ .*refuses the connection.*\n✓ .*answers; version 3\./]);
 });
 
 test('certificates and passwords work, and each wrong one is named', async () => {
@@ -130,21 +149,21 @@ test('certificates and passwords work, and each wrong one is named', async () =>
     [{ ...right, ETCD_USER: 'nobody' }, /^denied: .* refuses the user or the password/],
     [{ ...right, ETCD_PREFIX: '/read-only/' }, /^denied: .* denies permission/],
   ];
-  for (const [settings, message] of wrong) expect(await refusalOf(settings)).toMatch(message);
-  expect(await check(right)).toMatchObject({ code: 0 });
+  for (const [settings, message] of wrong) await expectRefusal(settings, message);
+  await expectCheck(right, 0, []);
 
   const store = await connectWith(right);
-  await expect(put(store, '/other')).rejects.toMatchObject({ kind: 'denied' });
+  await expect.poll(() => put(store, '/other').catch(({ kind }: EtcdError) => kind)).toBe('denied');
   // A token expires after a second without use, and etcd looks for such tokens once a second.
   await pause(2_500);
   await watchUntilEnded(store);
-  expect((await put(store)).succeeded).toBe(true);
+  await untilWritten(store);
 
   await writeFile(login['ETCD_PASSWORD_FILE']!, 'another password');
   await etcd.ctl('user', 'delete', 'quorate');
   await etcd.ctl('user', 'add', 'quorate:another password');
   await etcd.ctl('user', 'grant-role', 'quorate', 'quorate');
-  expect((await put(store)).succeeded).toBe(true);
+  await untilWritten(store);
 });
 
 test('the check finds a low request limit, an alarm and a lack of space', async () => {
@@ -154,11 +173,11 @@ test('the check finds a low request limit, an alarm and a lack of space', async 
   const fill = () => put(store, KEY, Buffer.alloc(500_000)).then(() => false);
   await until('etcd is full', () => fill().catch(({ kind }: EtcdError) => kind === 'no_space'));
 
-  const { code, text } = await check({ ...settings, ETCD_QUOTA: '2MB' });
-  expect(code).toBe(1);
-  expect(text).toMatch(/✗ +rights .* is out of space/);
-  expect(text).toMatch(/✗ +request size .* --max-request-bytes/);
-  expect(text).toMatch(/✗ +alarms .*NOSPACE/);
-  expect(text).toMatch(/✗ +space .* nodes refuse new work/);
-  expect(text).toMatch(/compaction .* must run with --auto-compaction-retention/);
+  await expectCheck({ ...settings, ETCD_QUOTA: '2MB' }, 1, [
+    /✗ +rights .* is out of space/,
+    /✗ +request size .* --max-request-bytes/,
+    /✗ +alarms .*NOSPACE/,
+    /✗ +space .* nodes refuse new work/,
+    /compaction .* must run with --auto-compaction-retention/,
+  ]);
 });

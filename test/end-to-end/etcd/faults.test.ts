@@ -7,6 +7,7 @@ import { connectWith } from '../../support/etcd/connect.ts';
 import { NODE_IDS, NodesOnEtcd } from '../../support/etcd/nodes-on-etcd.ts';
 import { RealEtcd } from '../../support/etcd/real-etcd.ts';
 import { HELD, Link } from '../../support/faults/proxy.ts';
+import { quorate } from '../../support/processes/quorate-command.ts';
 
 const MIB = 1024 * 1024;
 
@@ -78,8 +79,10 @@ const loseAnswers: Fault = async ({ etcd, nodes, links }) => {
     for (const link of links) link.heal();
     written.push(await writing);
   }
-  const additions = await nodes.cluster.additions(await nodes.cluster.leader());
-  expect(written.map((id) => additions.get(id))).toEqual(written.map(() => 1));
+  const subject = written.map((id) => `work:${id}`);
+  const { items } = await nodes.client.log.read({ types: ['add_work'], subject });
+  const applied = items.filter(({ outcome }) => outcome === 'applied');
+  expect(applied.map((entry) => entry.subject)).toEqual(written);
 };
 
 const killEtcdLeader: Fault = async ({ etcd, audience }) => {
@@ -105,9 +108,28 @@ async function expectOutage({ cluster }: NodesOnEtcd): Promise<void> {
   expect(results.filter(({ status }) => status === 'fulfilled')).toEqual([]);
 }
 
+async function expectAlert(url: string, kind: string): Promise<void> {
+  const alerts = async () => (await connect(url).overview.get({ consistency: 'local' })).alerts;
+  await expect.poll(alerts).toContainEqual(expect.objectContaining({ kind }));
+}
+
+/** Expects that the alerts, a refusal and `quorate check` point to etcd, and not to the voters. */
+async function expectAdvice(url: string): Promise<void> {
+  await expectAlert(url, 'etcd-unreachable');
+  const refused = await fetch(`${url}/v1/locks/outage?timeout=1s`);
+  expect(await refused.json()).toMatchObject({
+    code: 'no-leader',
+    detail: expect.stringContaining('check that etcd and a voter are running'),
+  });
+  const { stdout } = await quorate('check', '--url', url);
+  expect(stdout).toMatch(/^✗ +etcd +this node has no lease in etcd/m);
+  expect(stdout).not.toMatch(/majority|recover/);
+}
+
 const restartEtcd: Fault = async ({ etcd, nodes }) => {
   await etcd.kill();
   await expectOutage(nodes);
+  await expectAdvice(nodes.cluster.node('node-1').url);
   await etcd.resume();
 };
 
@@ -130,17 +152,33 @@ const sendLargestCommands: Fault = async ({ nodes }) => {
   expect(read?.config).toEqual(config);
 };
 
+function unreadinessOf(url: string): Promise<string> {
+  return connect(url)
+    .cluster.ready()
+    .then(String, ({ message }: QuorateError) => message);
+}
+
 /** Another user fills etcd until it raises NOSPACE. An operator then frees the space. */
 const fillEtcd: Fault = async ({ etcd, nodes }) => {
   const store = await connectWith({ ETCD_ENDPOINTS: etcd.endpoints });
   const put = { kind: 'put', key: '/other/ballast', value: Buffer.alloc(MIB) } as const;
   const fill = () => store.txn({ conditions: [], success: [put], failure: [] }).then(() => false);
   await until('etcd is full', () => fill().catch(({ kind }) => kind === 'no_space'));
-  const { cluster } = nodes;
-  const { work, cluster: node } = connect(cluster.node(await cluster.leader()).url);
-  const unreadiness = () => node.ready().then(String, ({ message }: QuorateError) => message);
-  await expect.poll(unreadiness).toContain('etcdctl alarm disarm');
-  await expect(work.add({}, { retry: false })).rejects.toMatchObject({ status: 429 });
+  for (const id of NODE_IDS)
+    await expect
+      .poll(() => unreadinessOf(nodes.cluster.node(id).url))
+      .toContain('etcdctl alarm disarm');
+  const { url } = nodes.cluster.node('node-1');
+  const { work, cluster: node } = connect(url);
+  await expectAlert(url, 'etcd-full');
+  // A full etcd grants no lease. If a busy machine lets the leader's lease end now, nobody leads until there is space.
+  await until('new work is refused', async () => {
+    const status = await work.add({}, { retry: false }).then(
+      () => expect.unreachable('a full etcd took new work'),
+      (error: QuorateError) => error.status,
+    );
+    return status === 429 || (status === 503 && (await node.raft()).leader_id === null);
+  });
   await etcd.compact();
   await etcd.ctl('defrag');
   await etcd.ctl('alarm', 'disarm');

@@ -11,7 +11,7 @@ import {
   withPrefix,
 } from '../../../src/protocols/etcd/etcd-store.ts';
 import { until } from '../../support/condition.ts';
-import { connectWith } from '../../support/etcd/connect.ts';
+import { connectLeniently, connectWith } from '../../support/etcd/connect.ts';
 import { RealEtcd } from '../../support/etcd/real-etcd.ts';
 import { MemoryEtcd } from '../../support/memory-etcd.ts';
 import { between, type Random, seeded } from '../../support/random.ts';
@@ -79,10 +79,15 @@ async function transactAtRandom(store: EtcdStore): Promise<unknown> {
 
 async function useLeases(store: EtcdStore): Promise<unknown> {
   const changes = await watchAll(store);
-  const [revoked, expiring] = [await store.grantLease(60), await store.grantLease(2)];
-  await store.txn(
-    write({ ...put(KEY), lease: revoked.id }, { ...put(KEYS[1]!), lease: expiring.id }),
-  );
+  const revoked = await store.grantLease(600);
+  const expiring = await until('a key has the short lease before it ends', async () => {
+    const lease = await store.grantLease(2);
+    const puts = [
+      { ...put(KEY), lease: revoked.id },
+      { ...put(KEYS[1]!), lease: lease.id },
+    ];
+    return (await outcomeOf(store.txn(write(...puts)))) !== 'no_lease' && lease;
+  });
   const calls = [
     () => store.keepAlive(revoked.id),
     () => store.revokeLease(revoked.id),
@@ -140,7 +145,7 @@ async function callAfterClose(store: EtcdStore): Promise<unknown> {
 test('transactions, watches, leases, limits and a full quota give the same results', async () => {
   const quotaBytes = 24 * MIB;
   const etcd = await RealEtcd.start({ flags: [`--quota-backend-bytes=${quotaBytes}`] });
-  const real = await connectWith({ ETCD_ENDPOINTS: etcd.endpoints });
+  const real = connectLeniently(etcd.endpoints);
   const memory = Object.assign(new MemoryEtcd(), { quotaBytes }).connect();
   for (const script of [transactAtRandom, useLeases, reachLimits, runOutOfSpace, callAfterClose]) {
     const [expected, simulated] = await Promise.all([script(real), script(memory)]);

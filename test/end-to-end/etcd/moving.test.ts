@@ -1,6 +1,7 @@
 /** The procedures of `docs/etcd.md` with real processes: moving between the engines, and restoring etcd. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import type { Settings } from '../../support/etcd/connect.ts';
 import { NODE_IDS, NodesOnEtcd } from '../../support/etcd/nodes-on-etcd.ts';
@@ -43,6 +44,20 @@ async function succeed(...words: readonly string[]): Promise<void> {
   expect(code, stdout + stderr).toBe(0);
 }
 
+/** Expects that a job keeps its leader, that the log passes an audit, and that the dashboard is served. */
+async function expectServices({ client, cluster }: NodesOnEtcd): Promise<void> {
+  await client.jobs.set('nightly');
+  await client.jobs.lead('nightly', { leader_id: 'gate-1' });
+  await expect(client.jobs.lead('nightly', { leader_id: 'gate-2' })).rejects.toMatchObject({
+    code: 'already-claimed',
+  });
+  const { url } = cluster.node('node-2');
+  await succeed('log', 'verify', '--url', url);
+  expect(await (await fetch(url, { headers: { accept: 'text/html' } })).text()).toMatch(
+    /^<!doctype html>/i,
+  );
+}
+
 async function move(nodes: NodesOnEtcd, settings: Settings): Promise<void> {
   const { cluster } = nodes;
   const file = join(await temporaryFolder(), 'fleet.backup');
@@ -54,7 +69,8 @@ async function move(nodes: NodesOnEtcd, settings: Settings): Promise<void> {
   await nodes.launch('node-1', settings);
   await nodes.startAll(settings);
   await until('all nodes vote in both groups', async () => {
-    const views = await Promise.all(['main', GROUP].map((id) => nodes.client.cluster.raftOf(id)));
+    const first = connect(cluster.node('node-1').url, { timeoutMs: 120_000 });
+    const views = await Promise.all(['main', GROUP].map((id) => first.cluster.raftOf(id)));
     return views.every(({ voters }) => voters.length === NODE_IDS.length);
   });
 }
@@ -86,6 +102,7 @@ test('a cluster moves from Raft to etcd, outlives a restored and a lost etcd, an
   await tokens.expectRise('on-restored-etcd');
   await restoreEtcd(nodes, etcd);
   await tokens.expectRise('on-empty-etcd');
+  await expectServices(nodes);
 
   await move(nodes, RAFT);
   await etcd.kill();

@@ -89,9 +89,13 @@ export class RealEtcd {
     );
   }
 
-  /** Discards all revisions but the newest. */
+  /** Discards all revisions but the newest. An election in etcd can fail the call, even after it was applied. */
   async compact(): Promise<void> {
-    await this.ctl('compact', '--physical', String(await this.revision()));
+    const revision = String(await this.revision());
+    const isDone = ({ message }: Error): boolean => message.includes('has been compacted');
+    await until('etcd is compacted', () =>
+      this.ctl('compact', '--physical', revision).catch(isDone),
+    );
   }
 
   /** Returns the file of a new snapshot. */
