@@ -58,7 +58,7 @@ def test_output_is_followed_across_attempts_at_another_node(
     reader = Client(cluster.urls_from(cluster.leader())[1])
     client.work.add(work_id=name, queue=name)
     with running(client.worker(queues=[name], node_id=name), handle):
-        until(lambda: item_of(client, name)["claimed_by"])
+        until(lambda: dict(reader.work.get(name) or {}).get("claimed_by"))
         text = ""
         for part in reader.work.logs(name, follow=True):
             text += part["text"]

@@ -84,6 +84,7 @@ def test_a_long_item_is_extended_shows_its_progress_and_can_be_cancelled(
         until(lambda: item_of(client, name)["deadline_at"] != deadline)
         client.work.cancel(name, reason="not needed")
         assert client.work.wait(name)["verdict"] == "cancelled"
+        until(lambda: len(events) > 1)
     assert kinds(events) == ["claimed", "cancelled"]
     assert item_of(client, name)["claim_count"] == 1
 
@@ -157,18 +158,21 @@ def test_a_result_on_disk_is_handed_in_by_the_next_worker(
         relay.cut()
         return {"first": True}
 
-    monkeypatch.setattr(loop, "REPORT_SECONDS", 0)
-    monkeypatch.setattr(heartbeats, "LEAVE_SECONDS", 0.1)
     events: list[WorkEvent] = []
     client.work.add(work_id=name, queue=name)
     options: dict[str, Any] = {"queues": [name], "node_id": name, "results_dir": tmp_path}
-    with running(Client(relay.url).worker(**options), finish_in_outage):
-        [file] = until(lambda: list(tmp_path.glob("*.result.json")))
+    with monkeypatch.context() as hurried:
+        hurried.setattr(loop, "REPORT_SECONDS", 0)
+        hurried.setattr(heartbeats, "LEAVE_SECONDS", 0.1)
+        with running(Client(relay.url).worker(**options), finish_in_outage):
+            [file] = until(lambda: list(tmp_path.glob("*.result.json")))
     assert json.loads(file.read_text())["result"] == {"first": True}
     damaged = tmp_path / f"other.{'0' * 32}.result.json"
     damaged.write_text("{")
     with running(client.worker(**options, on_event=events.append), sleep_until_stopped):
         assert client.work.wait(name, timeout=PATIENCE_SECONDS)["result"] == {"first": True}
+        # Others may see the result before the worker has the response.
+        until(lambda: len(events) > 1)
     assert (kinds(events), list(tmp_path.iterdir())) == (["warning", "completed"], [damaged])
 
 
