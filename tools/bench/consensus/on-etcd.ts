@@ -29,7 +29,6 @@ function throughput(name: string, nodes: number): Benchmark {
     title: `commands per second, ${nodes === 1 ? 'one node' : `${nodes} nodes`} on etcd, 256 in flight, against plain puts`,
     inFlight: 256,
     rate: null,
-    warmUpMs: 10_000,
     ours: { ...STREAM, found: quorateOnEtcd(nodes) },
     // etcd is compiled ahead of time, so it needs little warm-up.
     theirs: { etcd: { ...GRPC, warmUpMs: 2_000 } },
