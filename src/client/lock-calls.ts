@@ -142,7 +142,9 @@ class LockWait {
   #isFinal(error: QuorateError): boolean {
     const { key, dryRun } = this.#request.options;
     const isKeySpent = key !== undefined && isRecorded(error);
-    return [this.#left === 0, dryRun, isKeySpent, !isTemporary(error)].includes(true);
+    // A request that was rejected for its wait has not tried the lock, so a plain one follows even if the time is up.
+    const isLate = this.#left === 0 && !rejectsWait(error);
+    return [isLate, dryRun, isKeySpent, !isTemporary(error)].includes(true);
   }
 
   /** A node rejects `wait_seconds`, or it ignores the field and records one refusal after another. */

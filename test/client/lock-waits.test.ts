@@ -1,5 +1,8 @@
 /** Waiting for locks, through the route and the client. */
 import { expect, test } from 'vitest';
+import { LINGER_MS } from '../../src/api/state/parked-locks.ts';
+import { realClock } from '../../src/base/real-clock.ts';
+import type { Clock } from '../../src/base/time.ts';
 import { type Client, connect, type HeldLock } from '../../src/client/client.ts';
 import { until } from '../support/condition.ts';
 import { entriesOf, type Served, serveNode, serveUpgradedNode } from './served.ts';
@@ -61,7 +64,12 @@ test('waiters are served in order, and a holder that asks again at once comes la
 });
 
 test('repeated polls keep their place and write no entry', async () => {
-  const { node } = await heldByAnn();
+  // One flush of a busy disk can take longer than a place is kept between two polls.
+  const clock: Clock = {
+    ...realClock,
+    after: (delay, task) => realClock.after(delay < LINGER_MS ? delay : 120 * delay, task),
+  };
+  const { node } = await heldByAnn(() => serveUpgradedNode({ served: { clock } }));
   const entries = entriesOf(node);
   for (const owner of ['bob', 'cem', 'cem', 'bob', 'cem'])
     expect(await put(node, { owner, wait_seconds: 0.01 })).toMatchObject({
@@ -145,6 +153,15 @@ test('before rules version 3, the route rejects the field and the client polls w
   await quorate.locks.release('door', held);
   await waiting;
   expect(entries.map(({ data }) => data['owner'])).toEqual(['cem', 'ann', 'bob']);
+});
+
+test('before rules version 3, a wait that ends during its first request still gets a free lock', async () => {
+  const { url } = await serveNode();
+  let skipped = 0;
+  const clock: Clock = { ...realClock, monotonic: () => realClock.monotonic() + skipped };
+  const slow: typeof fetch = (...request) => fetch(...request).finally(() => (skipped = 1_000));
+  const { locks } = connect(url, { environment: { clock, fetch: slow } });
+  expect(await locks.acquire('door', { owner: 'bob', wait_seconds: 1 })).toHaveProperty('token');
 });
 
 test.each([

@@ -31,8 +31,8 @@ export async function serveNode(changes?: NodeChanges): Promise<Served> {
 }
 
 /** As `serveNode`, with the rules version that has client sessions. */
-export async function serveUpgradedNode(): Promise<Served> {
-  const node = await serveNode();
+export async function serveUpgradedNode(changes?: NodeChanges): Promise<Served> {
+  const node = await serveNode(changes);
   for (const version of [2, 3])
     await node.group.propose({ type: 'raise_rules_version', data: { version } }, 'control');
   return node;
