@@ -1,5 +1,6 @@
 /** The worker loop reports running items, and gives handlers the results of their dependencies. */
 import { expect, test } from 'vitest';
+import { realClock } from '../../src/base/real-clock.ts';
 import { connect } from '../../src/client/client.ts';
 import type { Dependencies } from '../../src/client/dependencies.ts';
 import { ONE_TOKEN, startMachineNode } from '../api/access/machine-node.ts';
@@ -13,8 +14,11 @@ test('long jobs become running with one entry, and short jobs cause none', async
   await quorate.work.addAll(['long-1', 'short', 'long-2'].map((work_id) => ({ work_id })));
   const entries = entriesOf(node);
   const running = async () => (await quorate.work.list({ status: 'running' })).items;
-  startWorker(
-    quorate,
+  // The worker's time stands still, so that both long jobs reach the age for a report in the same moment.
+  let now = 0;
+  const clock = { ...realClock, monotonic: () => now };
+  const { events } = startWorker(
+    connect(node.url, { environment: { clock } }),
     async (item) => {
       if (item.work_id === 'short') return;
       await until('it is reported', () =>
@@ -25,6 +29,8 @@ test('long jobs become running with one entry, and short jobs cause none', async
     },
     { slots: 3 },
   );
+  await until('all have begun', () => events.filter(({ kind }) => kind === 'claimed').length === 3);
+  now = 1_000;
   expect((await quorate.work.wait(['long-1', 'short', 'long-2'])).ok).toBe(true);
   expect(entries.filter(({ type }) => type === 'report_running_work')).toMatchObject([
     { data: { items: [{ work_id: 'long-1' }, { work_id: 'long-2' }] } },

@@ -105,7 +105,7 @@ async function run(options: Options, directory: string, tokens: Tokens): Promise
     await fed(feeder, samples, options);
     await until('everything is completed', async () => {
       const { by_status } = await feeder.work.stats();
-      return by_status.pending + by_status.claimed === 0;
+      return by_status.pending + by_status.claimed + by_status.running === 0;
     });
     await samples.take();
     const claims = await fleetClaims({ feeder, samples, from: last + 1, running: workers.running });

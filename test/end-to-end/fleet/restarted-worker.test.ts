@@ -29,7 +29,8 @@ test('the item of a killed worker is offered again, and that of the worker besid
       `${work_id} is claimed`,
       async () => {
         const item = await quorate.work.get(work_id);
-        return item?.status === 'claimed' && item;
+        // The status is `claimed` only until the worker reports the item as running.
+        return item?.claimed_by === 'gpu-1' && item;
       },
       PATIENCE_MS,
     );
