@@ -84,7 +84,8 @@ test('any node of a cluster takes a report, and carries it to the leader', async
     body: { node_id: 'gpu-1', is_drained: false },
   });
   expect((await follower!.ask('/v1/nodes/gpu-2/heartbeat', {})).status).toBe(404);
-  // The follower fetches the load from the leader.
-  const loads = await Promise.all(nodes.map((each) => loadSeenBy(each)));
-  expect(loads).toMatchObject([{ cpu_percent: 0 }, { cpu_percent: 0 }]);
+  // The follower fetches the load from the leader, and leaves it out if that takes a second.
+  await expect
+    .poll(() => Promise.all(nodes.map((each) => loadSeenBy(each))))
+    .toMatchObject([{ cpu_percent: 0 }, { cpu_percent: 0 }]);
 });

@@ -33,14 +33,17 @@ async function startFleet() {
 test('a follower shows loads, alerts with their items, and the history that the leader shows', async () => {
   const { follower, client, before, atFollower } = await startFleet();
   await client.nodes.report('gpu-1', { load: { cpu_percent: 42 } });
-  expect((await atFollower.fleet({ gpus: 'free' })).items).toMatchObject([
-    {
-      node_id: 'gpu-1',
-      gpu_use: [1000, 0],
-      items: [{ work_id: 'train' }],
-      load: { cpu_percent: 42 },
-    },
-  ]);
+  // A follower leaves out the load if the leader takes a second to send it.
+  await expect
+    .poll(async () => (await atFollower.fleet({ gpus: 'free' })).items)
+    .toMatchObject([
+      {
+        node_id: 'gpu-1',
+        gpu_use: [1000, 0],
+        items: [{ work_id: 'train' }],
+        load: { cpu_percent: 42 },
+      },
+    ]);
   expect((await atFollower.fleet({ alert: 'machines-dead' })).items).toEqual([]);
 
   const { alert_id } = (await atFollower.get()).alerts.find(
@@ -78,6 +81,8 @@ test('the full disk of another node, and then its absence, are alerts', async ()
     (await overview.get()).alerts.some(({ alert_id }) => alert_id === id);
   await until('the disk is reported', () => has('disk-full.n3'));
   await third.node.stop();
-  await until('the voter is missed', () => has('voter-missing'));
-  expect((await overview.get()).alerts[0]?.summary).toBe('the voter n3 is missing');
+  // A voter that takes a second to answer is missed too, for that moment.
+  await expect
+    .poll(async () => (await overview.get()).alerts[0]?.summary)
+    .toBe('the voter n3 is missing');
 });

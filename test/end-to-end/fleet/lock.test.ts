@@ -111,11 +111,15 @@ test('the command has the terminal, and closing the terminal ends it and release
   expect(steps.map(({ kind }) => kind)).toContain('lock_released');
 });
 
-test.each(['SIGKILL', 'SIGSTOP'] as const)(
+// The guard of a frozen wrapper acts a tenth of the lease before its end, which must outlast a stall of the machine.
+test.each([
+  ['SIGKILL', '6s'],
+  ['SIGSTOP', '12s'],
+] as const)(
   'after %s to the wrapper, the processes of the command are gone before the next owner has the lock',
-  async (signal) => {
+  async (signal, ttl) => {
     const { url, locks } = await serve();
-    const run = await lock(url, STUBBORN, '--ttl', '3s').prints('ready');
+    const run = await lock(url, STUBBORN, '--ttl', ttl, '--grace', '100ms').prints('ready');
     run.child.kill(signal);
     await locks.acquire('door', { owner: 'next', wait_seconds: Infinity });
     expect(run.pids.map(isRunning)).toEqual([false, false]);
@@ -126,7 +130,7 @@ test.each(['SIGKILL', 'SIGSTOP'] as const)(
 
 test('the command is stopped if somebody else releases the lock', async () => {
   const { url, locks } = await serve();
-  const run = await lock(url, STUBBORN, '--ttl', '3s').prints('ready');
+  const run = await lock(url, STUBBORN, '--ttl', '12s', '--grace', '100ms').prints('ready');
   const { owner, token } = Object(await locks.get('door'));
   await locks.release('door', { owner, token });
   expect(await run.exit).toBe(69);

@@ -9,6 +9,7 @@ import { until, within } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
+import { unlessRefused } from '../../support/processes/refused.ts';
 import { smallDisk } from '../storage/tmpfs.ts';
 
 const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
@@ -56,13 +57,15 @@ test('output is followed across the death of the leader and into the next attemp
   await writeFile(join(folder, 'go'), '');
   expect(await within('following ends', follower.closed)).toEqual([0, null]);
   expect(follower.out).toBe('start 1\n100% 1\nstart 2\n100% 2\n');
-  expect(worker.out).toBe('w1 | start 1\nw1 | 100% 1\nw1 | start 2\nw1 | 100% 2\n');
+  await expect
+    .poll(() => worker.out)
+    .toBe('w1 | start 1\nw1 | 100% 1\nw1 | start 2\nw1 | 100% 2\n');
 
   worker.child.kill('SIGKILL');
   await worker.closed;
   await expect(work.output('w1')).rejects.toMatchObject({ problem: { reason: 'offline' } });
-  const again = startWorker();
-  await until('the worker is back', () => again.err.includes('connected'));
+  startWorker();
+  await until('the worker serves output again', () => unlessRefused(work.output('w1'), [409]));
   const earlier = await quorate('work', 'logs', 'w1', '--attempt', '1', '--url', third);
   expect(earlier).toMatchObject({ code: 0, stdout: 'start 1\n100% 1\n' });
 });
@@ -86,7 +89,8 @@ test('a disk that fills up costs output, and not the job', async () => {
   const { work } = connect(url);
   await work.add({ work_id: 'w1' });
   const { stdout } = await quorate('work', 'logs', 'w1', '-f', '--url', url);
-  expect(stdout).toMatch(/^\[[\d.]+ MiB of output were cut here/m);
+  // A reader that keeps up with the job sees the gap in several parts.
+  expect(stdout).toMatch(/^\[[\d.]+ [KM]iB of output were cut here/m);
   expect(await work.get('w1')).toMatchObject({ attempts: 1, result: { done: true } });
   expect(worker.err.match(/output cannot be kept/g)).toHaveLength(1);
 });
