@@ -7,7 +7,6 @@
  *     npm run demo -- --gates 2 --datacenters 2         load tests in several datacenters: `jobs/scenario.ts`
  */
 import { randomInt } from 'node:crypto';
-import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../src/base/quantities.ts';
@@ -100,9 +99,17 @@ function opened(options: Options): Promise<Show> {
 
 const EXIT = { held: 0, failed: 1, usage: 2, interrupted: 130 };
 
+/** The nodes have process groups of their own. The listeners stay, so that no signal ends the demo before its nodes. */
+function listenForInterruption(): Promise<'interrupted'> {
+  return new Promise((resolve) => {
+    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => resolve('interrupted'));
+    // The reader of the output has gone, as `tee` does on Ctrl-C.
+    process.stdout.on('error', () => resolve('interrupted'));
+  });
+}
+
 /** @returns the exit code */
-async function ran(show: Show): Promise<number> {
-  const interrupted = once(process, 'SIGINT').then(() => 'interrupted' as const);
+async function ran(show: Show, interrupted: Promise<'interrupted'>): Promise<number> {
   const ended = await Promise.race([show.run(), interrupted]);
   if (ended !== 'interrupted') return ended ? EXIT.held : EXIT.failed;
   show.screen.say('stopped');
@@ -120,8 +127,9 @@ function broken({ screen, outputs }: Show, fault: Error): number {
 async function main(): Promise<void> {
   program.parse();
   const options = program.opts<Options>();
+  const interrupted = listenForInterruption();
   const show = await opened(options);
-  const code = await ran(show).catch((fault: Error) => broken(show, fault));
+  const code = await ran(show, interrupted).catch((fault: Error) => broken(show, fault));
   process.exitCode = code;
   await show.close();
   if (options.keep === true || code === EXIT.failed) console.log(`kept: ${show.directory}`);

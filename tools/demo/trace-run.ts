@@ -79,6 +79,8 @@ export async function runTrace(stage: Stage, options: TraceOptions): Promise<boo
         ? ' (the bundled sample; --trace and --nodes take a real one)'
         : ''),
   );
+  // The demo may have been interrupted while it read its files.
+  stage.stopping.signal.throwIfAborted();
   const startMs = await nodes.start();
   for (const { id, process } of nodes.all)
     screen.say(`${id}, process ${process.pid}, listens on ${process.url}`);

@@ -5,11 +5,11 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 
 const PROJECT = join(import.meta.dirname, '../../..');
+/** The `tsx` command would kill a demo that takes 60 ms to notice a signal, and its nodes would go on. */
+const DEMO = ['--import', 'tsx', 'tools/demo/demo.ts'];
 
 async function demo(...words: readonly string[]): Promise<string> {
-  const program = join(PROJECT, 'tools/demo/demo.ts');
-  const tsx = join(PROJECT, 'node_modules/tsx/dist/cli.mjs');
-  const all = [tsx, program, ...words];
+  const all = [...DEMO, ...words];
   // A demo that fails says why on its output, which the error does not show.
   const { stdout } = await promisify(execFile)(process.execPath, all, { cwd: PROJECT }).catch(
     ({ stdout: said, stderr }: Record<string, string>) => ({ stdout: `✘ ${said}${stderr}` }),
