@@ -80,7 +80,8 @@ const loseAnswers: Fault = async ({ etcd, nodes, links }) => {
     written.push(await writing);
   }
   const subject = written.map((id) => `work:${id}`);
-  const { items } = await nodes.client.log.read({ types: ['add_work'], subject });
+  const range = { types: ['add_work'], subject };
+  const { items } = await nodes.client.log.read(range, { consistency: 'linearizable' });
   const applied = items.filter(({ outcome }) => outcome === 'applied');
   expect(applied.map((entry) => entry.subject)).toEqual(written);
 };
