@@ -27,6 +27,7 @@ import type { Load } from '../../protocols/fleet/report.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { pageAfter, withFields } from '../endpoint/computed-list.ts';
 import { type Endpoint, ok, type Reply, type RequestContext } from '../endpoint/endpoint.ts';
+import { INDEX } from '../endpoint/fields.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { longQuery, notFound, now, type ReadRequest } from '../endpoint/query.ts';
 import { WorkPage } from '../responses/work.ts';
@@ -49,8 +50,13 @@ const OVERVIEW = longQuery({
   operation: 'getOverview',
   summary: 'Tell what is wrong and what to do about it, and count machines and GPUs.',
   response: Overview,
+  query: {
+    skip: INDEX.optional().describe(
+      'Leave out this many of the most urgent alerts, to read those that `alerts_not_shown` counts.',
+    ),
+  },
   consistency: 'local',
-  reply: async ({ serving, group }) => {
+  reply: async ({ serving, group, query }) => {
     const [survey, health] = await Promise.all([
       surveyOf(serving, group),
       serving.node.peers?.health(),
@@ -61,7 +67,9 @@ const OVERVIEW = longQuery({
       ...machineAlerts(tables),
       ...queueAlerts(tables),
       ...survey.itemAlerts.map(({ alert }) => alert),
-    ].sort(byUrgency);
+    ]
+      .sort(byUrgency)
+      .slice(query.skip);
     return ok({
       alerts: alerts.slice(0, ALERTS_MAX),
       alerts_not_shown: Math.max(0, alerts.length - ALERTS_MAX),

@@ -33,6 +33,10 @@ const QUERY = {
   limit: LIMIT.default(100).describe(
     'The number of steps. The steps of one entry are never split.',
   ),
+  repeats: z
+    .enum(['fold', 'list'])
+    .default('fold')
+    .describe('`fold`: like entries, such as renewals, are one step. `list`: each is a step.'),
   cursor: CURSOR.refine(
     ([index]) => Number.isSafeInteger(index),
     'pass on the cursor of the previous page unchanged',
@@ -112,6 +116,7 @@ async function tell(asked: Asked): Promise<Reply> {
     from: Math.max(from, first),
     to,
     limit: query.limit,
+    repeats: query.repeats,
   } as const;
   const { steps, next } = await readStory(storyLogOf(asked), tables, request);
   return ok({

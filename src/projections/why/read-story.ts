@@ -14,7 +14,7 @@ import type { ReadonlyTables } from '../machine/projection.ts';
 import { isGranted, WORK } from '../work-queue/work-table.ts';
 import { AttemptEnds } from './attempt-ends.ts';
 import { searchedFor, selectOccurrences } from './selection.ts';
-import { StepList } from './step-list.ts';
+import { type Repeats, StepList } from './step-list.ts';
 import { describeStep } from './steps.ts';
 import { type DecidedEntry, Lookups, type StoryLog } from './story-log.ts';
 import type { StoryStep } from './story.ts';
@@ -28,6 +28,7 @@ export interface StoryRequest {
   readonly to: number;
   /** The number of steps. The steps of the last entry may exceed it. */
   readonly limit: number;
+  readonly repeats?: Repeats;
 }
 
 export interface StoryPage {
@@ -60,12 +61,13 @@ class PageReader {
   readonly #log: StoryLog;
   readonly #lookups: Lookups;
   readonly #request: StoryRequest;
-  readonly #steps = new StepList();
+  readonly #steps: StepList;
 
   constructor(log: StoryLog, lookups: Lookups, request: StoryRequest) {
     this.#log = log;
     this.#lookups = lookups;
     this.#request = request;
+    this.#steps = new StepList(request.repeats);
   }
 
   async read(): Promise<StoryPage> {

@@ -30,10 +30,18 @@ function keyOf({ kind, actor, text }: StoryStep): string {
   return `${kind} ${actor} ${text}`;
 }
 
+/** Whether like steps become one, or each stays a step. */
+export type Repeats = 'fold' | 'list';
+
 export class StepList {
+  readonly #repeats: Repeats;
   readonly #steps: StoryStep[] = [];
   /** The position of each run that an older step can still extend. */
   readonly #runs = new Map<string, number>();
+
+  constructor(repeats: Repeats = 'fold') {
+    this.#repeats = repeats;
+  }
 
   get length(): number {
     return this.#steps.length;
@@ -46,6 +54,7 @@ export class StepList {
 
   /** Adds a step that is older than all others. It may itself be a run. */
   add(step: StoryStep): void {
+    if (this.#repeats === 'list') return void this.#steps.push(step);
     const position = this.#runs.get(keyOf(step));
     if (position === undefined) return this.#append(step);
     const { count, last_index, last_at } = this.#steps[position] as StoryStep;
