@@ -77,11 +77,16 @@ function useLogStart(): number | undefined {
   return useReads('start', read, 60_000).data;
 }
 
+/** The present goes on after the view was rendered, and the thumb of the slider must stay at its end. */
+function timeAt(known: number | undefined, now: number): number {
+  return isPast() ? (known ?? now) : now;
+}
+
 function TimeBar({ time: known }: { readonly time: number | undefined }): JSX.Element {
   const now = useClock();
   const [span, setSpan] = useState<Span>('1 h');
   const [dragged, setDragged] = useState<number>();
-  const time = dragged ?? known ?? now;
+  const time = dragged ?? timeAt(known, now);
   const start = useLogStart() ?? now - HOUR_MS;
   return (
     <section class="time-bar" aria-label="Time">
