@@ -14,7 +14,6 @@ import { browser, expectAllWell, photograph, show, visit, wrongWith } from './br
 import { startSubPathProxy } from './sub-path-proxy.ts';
 
 const PROJECT = join(import.meta.dirname, '../../..');
-const TSX = join(PROJECT, 'node_modules/tsx/dist/cli.mjs');
 const VIEWS = [
   '',
   'queues',
@@ -150,7 +149,7 @@ test('the percentiles of a job are plotted, merged over its nodes', async () => 
   await page.getByText('There are no measurements').waitFor();
   await measure(url, 'load');
   await page.getByRole('img', { name: 'Percentiles: p50 12, p95 120, p99 240' }).waitFor();
-  await page.locator('.u-legend').getByText('240', { exact: true }).waitFor();
+  await page.locator('.chart-legend').getByText('240', { exact: true }).waitFor();
   await page.getByText('in steps of 5 s').click();
   expect(await page.locator('details tbody tr').count()).toBe(12);
   expect(await wrongWith(page)).toEqual([]);
@@ -207,13 +206,17 @@ test('the page has less than 200 KB when it is compressed', async () => {
 });
 
 test('during the demo, while work moves, the views that move are well', async () => {
-  const demo = spawn(process.execPath, [TSX, 'tools/demo/demo.ts', '--seconds', '600'], {
-    cwd: PROJECT,
-    stdio: ['ignore', 'pipe', 'ignore'],
-  });
+  const demo = spawn(
+    process.execPath,
+    ['--import', 'tsx', 'tools/demo/demo.ts', '--seconds', '600'],
+    {
+      cwd: PROJECT,
+      stdio: ['ignore', 'pipe', 'ignore'],
+    },
+  );
   onTestFinished(async () => {
     demo.kill('SIGINT');
-    if (demo.exitCode === null) await once(demo, 'close');
+    if (demo.exitCode === null && demo.signalCode === null) await once(demo, 'exit');
   });
   let said = '';
   demo.stdout.setEncoding('utf8').on('data', (text: string) => (said += text));

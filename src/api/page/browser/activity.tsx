@@ -1,17 +1,24 @@
 /** The charts of waiting, running and ended items, for one queue or for all. */
 import type { JSX } from 'preact';
 import type { ActivityStep, ActivitySteps } from '../../responses/overview.ts';
+import { withQuery } from './api.ts';
 import { Chart, type Line } from './chart.tsx';
 import { Card, PollView, Segments } from './components.tsx';
 import { shownSpan, SPANS, useHistory } from './history.ts';
-import { setQuery } from './route.ts';
+import { momentAt } from './moment.ts';
+import { linkTo, setQuery } from './route.ts';
 
 const WAITING: readonly Line<ActivityStep>[] = [
-  { label: 'waiting', color: '--series-1', of: ({ waiting }) => waiting },
+  {
+    label: 'waiting',
+    color: '--series-1',
+    of: ({ waiting }) => waiting,
+    counts: { status: 'waiting' },
+  },
 ];
 const RUNNING: readonly Line<ActivityStep>[] = [
-  { label: 'items', color: '--series-2', of: ({ running }) => running },
-  { label: 'GPUs', color: '--series-3', of: ({ gpus }) => gpus },
+  { label: 'items', color: '--series-2', of: ({ running }) => running, counts: { status: 'held' } },
+  { label: 'GPUs', color: '--series-3', of: ({ gpus }) => gpus, counts: { status: 'held' } },
 ];
 const ENDED: readonly Line<ActivityStep>[] = [
   { label: 'completed', color: '--series-3', of: ({ completed }) => completed },
@@ -36,6 +43,15 @@ function samplesOf({ steps, step_ms, until, known_since }: ActivitySteps): reado
   });
 }
 
+type Filters = Readonly<Record<string, string>>;
+
+/** A sample counts the items at its end, which may lie before the moment that the page shows. */
+function linkToItems({ at }: ActivityStep, filters: Filters, until: number): string {
+  const end = Math.round(at * 1000);
+  if (end >= until) return linkTo('work', '', filters);
+  return withQuery('#/work', { ...filters, ...momentAt(end - 1) });
+}
+
 export function SpanChoice(): JSX.Element {
   return (
     <Segments
@@ -56,19 +72,21 @@ export function CatchingUp({
   return <p class="notice warn">The node is still reading its log. The newest part is missing.</p>;
 }
 
-export function ActivityCharts({ queue }: { readonly queue?: string }): JSX.Element {
+export function ActivityCharts({ queue = '' }: { readonly queue?: string }): JSX.Element {
   const answer = useHistory<ActivitySteps>('/v1/activity', { queue });
   return (
     <Card title="Activity" aside={<SpanChoice />}>
       <PollView of={answer}>
         {(activity) => {
           const samples = samplesOf(activity);
+          const linkOf = (step: ActivityStep, filters: Filters): string =>
+            linkToItems(step, { ...filters, queue }, activity.until);
           return (
             <>
               <CatchingUp of={activity} />
               <div class="activity">
-                <Chart title="Waiting" lines={WAITING} samples={samples} />
-                <Chart title="Running" lines={RUNNING} samples={samples} />
+                <Chart title="Waiting" lines={WAITING} samples={samples} linkOf={linkOf} />
+                <Chart title="Running" lines={RUNNING} samples={samples} linkOf={linkOf} />
                 <Chart title="Attempts per minute" lines={ENDED} samples={samples} />
               </div>
             </>

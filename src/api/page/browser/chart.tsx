@@ -1,6 +1,6 @@
 /** Time-series line charts. A click on one shows that moment. */
-import type { JSX } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import type { ComponentChildren, JSX } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { formatAmount, formatTimeOfDay } from './format.ts';
@@ -24,47 +24,60 @@ export interface Line<Point> {
   readonly label: string;
   readonly color: string;
   readonly of: (sample: Point) => number;
+  /** The filters of the list of items that the line counts. */
+  readonly counts?: Readonly<Record<string, string>>;
 }
 
 interface ChartProps<Point> {
   readonly title: string;
   readonly lines: readonly Line<Point>[];
   readonly samples: readonly Point[];
+  /** Returns the address of the items that match the filters at the time of a sample. */
+  readonly linkOf?: (sample: Point, filters: Readonly<Record<string, string>>) => string;
 }
 
-export function Chart<Point extends Timed>({
-  title,
-  lines,
-  samples,
-}: ChartProps<Point>): JSX.Element {
+/** Draws an empty plot. Returns it with the function that removes it. */
+function draw(options: uPlot.Options, parent: HTMLElement): readonly [uPlot, () => void] {
+  const drawn = new uPlot(options, [[], ...options.series.slice(1).map(() => [])], parent);
+  drawn.over.addEventListener('click', ({ offsetX }) =>
+    showTime(drawn.posToVal(offsetX, 'x') * 1000),
+  );
+  const resized = new ResizeObserver(() =>
+    drawn.setSize({ width: parent.clientWidth, height: HEIGHT }),
+  );
+  resized.observe(parent);
+  const scheme = matchMedia('(prefers-color-scheme: dark)');
+  const redraw = (): void => drawn.redraw(false);
+  scheme.addEventListener('change', redraw);
+  const remove = (): void => {
+    scheme.removeEventListener('change', redraw);
+    resized.disconnect();
+    drawn.destroy();
+  };
+  return [drawn, remove];
+}
+
+export function Chart<Point extends Timed>(props: ChartProps<Point>): JSX.Element {
+  const { title, lines, samples } = props;
   const place = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
+  const [pointed, setPointed] = useState<number>();
   useEffect(() => {
     const { current: parent } = place;
     if (parent === null) return undefined;
-    const drawn = new uPlot(optionsOf(lines, parent), [[], ...lines.map(() => [])], parent);
+    const hooks = { setCursor: [({ cursor }: uPlot) => setPointed(cursor.idx ?? undefined)] };
+    const [drawn, remove] = draw({ ...optionsOf(lines, parent), hooks }, parent);
     plot.current = drawn;
-    drawn.over.addEventListener('click', ({ offsetX }) =>
-      showTime(drawn.posToVal(offsetX, 'x') * 1000),
-    );
-    const resized = new ResizeObserver(() =>
-      drawn.setSize({ width: parent.clientWidth, height: HEIGHT }),
-    );
-    resized.observe(parent);
-    const scheme = matchMedia('(prefers-color-scheme: dark)');
-    const redraw = (): void => drawn.redraw(false);
-    scheme.addEventListener('change', redraw);
-    return () => {
-      scheme.removeEventListener('change', redraw);
-      resized.disconnect();
-      drawn.destroy();
-    };
+    return remove;
   }, [lines]);
   useEffect(() => {
     const { current: drawn } = plot;
     if (drawn === undefined) return;
     drawn.setData([samples.map(({ at }) => at), ...lines.map(({ of }) => samples.map(of))]);
   }, [samples, lines]);
+  const sample = samples.at(pointed ?? -1);
+  const showLine = (line: number, show: boolean): void =>
+    plot.current?.setSeries(line + 1, { show });
   return (
     <figure class="chart">
       <figcaption>{title}</figcaption>
@@ -73,8 +86,50 @@ export function Chart<Point extends Timed>({
         role="img"
         aria-label={`${title}: ${describeNewest(lines, samples.at(-1))}`}
       />
+      <div class="chart-legend">
+        {sample && <span>at {formatPointed(sample.at * 1000)}</span>}
+        {lines.map((line, at) => (
+          <LineName key={line.label} line={line} onShow={(isShown) => showLine(at, isShown)}>
+            {sample && <Value {...props} line={line} sample={sample} />}
+          </LineName>
+        ))}
+      </div>
     </figure>
   );
+}
+
+interface LineNameProps<Point> {
+  readonly line: Line<Point>;
+  readonly onShow: (isShown: boolean) => void;
+  readonly children: ComponentChildren;
+}
+
+/** Names a line in the legend. A click on the name hides or shows the line. */
+function LineName<Point>({ line, onShow, children }: LineNameProps<Point>): JSX.Element {
+  const [isShown, setShown] = useState(true);
+  const toggle = (): void => {
+    setShown(!isShown);
+    onShow(!isShown);
+  };
+  return (
+    <span style={{ '--series': `var(${line.color})` }}>
+      <button type="button" class="inline" aria-pressed={isShown} onClick={toggle}>
+        {line.label}
+      </button>{' '}
+      {children}
+    </span>
+  );
+}
+
+interface ValueProps<Point> extends Pick<ChartProps<Point>, 'linkOf'> {
+  readonly line: Line<Point>;
+  readonly sample: Point;
+}
+
+function Value<Point>({ line: { of, counts }, sample, linkOf }: ValueProps<Point>): JSX.Element {
+  const href = counts && linkOf?.(sample, counts);
+  const text = formatAmount(of(sample));
+  return href === undefined ? <b>{text}</b> : <a href={href}>{text}</a>;
 }
 
 /** Formats the newest values as text for screen readers. */
@@ -111,23 +166,6 @@ function formatPointed(at: number): string {
 
 const TICK = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 
-/**
- * Returns a legend formatter that shows the value under the pointer, or the newest value if the pointer is outside the
- * plot.
- */
-function legend(write: (value: number) => string): uPlot.Series.Value {
-  return (plot, pointed: number | null, series) => {
-    // The first call comes before the plot has data.
-    const columns = (plot.data as uPlot.AlignedData | undefined) ?? [];
-    const value = pointed ?? newestOf(columns[series]);
-    return typeof value === 'number' ? write(value) : '–';
-  };
-}
-
-function newestOf(column: ArrayLike<unknown> = []): unknown {
-  return column[column.length - 1];
-}
-
 function optionsOf<Point>(lines: readonly Line<Point>[], parent: HTMLElement): uPlot.Options {
   const style = getComputedStyle(parent);
   const axis = {
@@ -140,6 +178,8 @@ function optionsOf<Point>(lines: readonly Line<Point>[], parent: HTMLElement): u
     width: parent.clientWidth,
     height: HEIGHT,
     cursor: { y: false, drag: { x: false } },
+    // The legend of uPlot can hold only text, and that of `Chart` has links.
+    legend: { show: false },
     scales: SCALES,
     axes: [
       {
@@ -154,14 +194,13 @@ function optionsOf<Point>(lines: readonly Line<Point>[], parent: HTMLElement): u
       { ...axis, size: 44, values: (_plot, ticks) => ticks.map((tick) => TICK.format(tick)) },
     ],
     series: [
-      { label: 'at', value: legend((at) => formatPointed(at * 1000)) },
+      {},
       ...lines.map(({ label, color }) => ({
         label,
         stroke: () => style.getPropertyValue(color),
         // The tokens are six hex digits, so two more make them translucent.
         fill: () => `${style.getPropertyValue(color)}1a`,
         width: 1.5,
-        value: legend(formatAmount),
       })),
     ],
   };

@@ -4,11 +4,22 @@ import type { Alert, Overview } from '../../../responses/overview.ts';
 import { Badge, Time } from '../components.tsx';
 import { escapeInvisible, formatCounted } from '../format.ts';
 import { isPast } from '../moment.ts';
-import { linkTo } from '../route.ts';
+import { linkTo, readRoute } from '../route.ts';
+
+/** Returns the number of more urgent alerts that the address leaves out. */
+export function skippedAlerts(): number {
+  const skip = readRoute(location.hash).query.get('skip') ?? '';
+  return /^\d{1,9}$/.test(skip) ? Number(skip) : 0;
+}
+
+/** The page of an alert finds it among the same alerts as the list that links to it. */
+function linkToAlert({ alert_id }: Alert): string {
+  return linkTo('', '', { alert: alert_id, skip: String(skippedAlerts() || '') });
+}
 
 const LINKS: Readonly<Record<Alert['about'], (alert: Alert) => string>> = {
-  cluster: ({ alert_id }) => linkTo('', '', { alert: alert_id }),
-  items: ({ alert_id }) => linkTo('', '', { alert: alert_id }),
+  cluster: linkToAlert,
+  items: linkToAlert,
   machines: ({ alert_id }) => linkTo('nodes', '', { alert: alert_id }),
   queue: ({ queue }) => linkTo('queues', queue),
 };
@@ -50,19 +61,42 @@ function verdictOf({ alerts, alerts_not_shown }: Overview): readonly [tone: stri
   return [TONES[first.severity], formatCounted(alerts.length + alerts_not_shown, 'problem')];
 }
 
-export function Alerts({ overview }: { readonly overview: Overview }): JSX.Element {
+function AlertLines({ overview }: { readonly overview: Overview }): JSX.Element {
   const { alerts, alerts_not_shown, is_partial } = overview;
-  const [tone, verdict] = verdictOf(overview);
+  const skip = String(skippedAlerts() + alerts.length);
   return (
-    <section class="card alerts" aria-label="Alerts">
-      <h2 class={`verdict ${tone}`}>{verdict}</h2>
+    <>
       {alerts.map((alert) => (
         <AlertLine key={alert.alert_id} alert={alert} />
       ))}
       {alerts_not_shown > 0 && (
-        <p>{formatCounted(alerts_not_shown, 'less urgent problem')} not shown.</p>
+        <p>
+          <a href={linkTo('', '', { skip })}>
+            {formatCounted(alerts_not_shown, 'less urgent problem')}
+          </a>
+        </p>
       )}
       {is_partial && <p>The waiting items have too many different needs to examine them all.</p>}
+    </>
+  );
+}
+
+export function Alerts({ overview }: { readonly overview: Overview }): JSX.Element {
+  const [tone, verdict] = verdictOf(overview);
+  return (
+    <section class="card alerts" aria-label="Alerts">
+      <h2 class={`verdict ${tone}`}>{verdict}</h2>
+      <AlertLines overview={overview} />
+    </section>
+  );
+}
+
+/** Renders the alerts that did not fit on the overview. It has no verdict, because it lacks the urgent ones. */
+export function LessUrgentAlerts({ overview }: { readonly overview: Overview }): JSX.Element {
+  if (overview.alerts.length === 0) return <p class="empty">There are no further problems.</p>;
+  return (
+    <section class="card alerts" aria-label="Alerts">
+      <AlertLines overview={overview} />
     </section>
   );
 }

@@ -15,7 +15,10 @@ import {
   Time,
 } from '../components.tsx';
 import { linkTo, type Route, setQuery } from '../route.ts';
-import { HistoryPage } from '../story.tsx';
+import { MOVES } from '../story-reads.ts';
+import { HistoryPage, type HistoryPart } from '../story.tsx';
+
+const MOVED: HistoryPart = { name: 'moves', title: 'Moves', select: MOVES };
 
 const COLUMNS: readonly Column<Assignment>[] = [
   {
@@ -45,7 +48,7 @@ const COLUMNS: readonly Column<Assignment>[] = [
     kind: 'minor',
     sortBy: (row) => row.reassigned_count,
     cell: ({ job_id, reassigned_count }) => (
-      <Count of={reassigned_count} href={linkTo('assignments', job_id)} />
+      <Count of={reassigned_count} href={linkTo('assignments', job_id, { only: MOVED.name })} />
     ),
     isNumber: true,
   },
@@ -54,7 +57,14 @@ const COLUMNS: readonly Column<Assignment>[] = [
 
 export function AssignmentsView({ route }: { readonly route: Route }): JSX.Element {
   if (route.id !== '')
-    return <HistoryPage kind="assignment" id={route.id} parent={['assignments', 'Assignments']} />;
+    return (
+      <HistoryPage
+        kind="assignment"
+        id={route.id}
+        parent={['assignments', 'Assignments']}
+        part={MOVED}
+      />
+    );
   const asked = {
     status: route.query.get('status') ?? '',
     node: route.query.get('node') ?? '',

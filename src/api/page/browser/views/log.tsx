@@ -173,17 +173,17 @@ function SubjectLink({ subject }: { readonly subject: Subject }): JSX.Element {
 /** The subjects of each entry, because an entry may have a thousand and is rendered again with every new one. */
 const TARGETS = new WeakMap<Entry, readonly Subject[]>();
 
-function subjectsIn(entry: Entry): JSX.Element | string {
+function subjectsIn(entry: Entry, shown: number): JSX.Element | string {
   // The cast is safe because the JSON of an entry has the fields of its outcome.
   const outcome = { ...entry, ...entry.refusal, kind: entry.outcome } as unknown as Outcome;
   const subjects = TARGETS.get(entry) ?? targetsOf(entry, outcome);
   TARGETS.set(entry, subjects);
   if (subjects.length === 0) return '–';
-  const more = subjects.length - SUBJECTS_SHOWN;
+  const more = subjects.length - shown;
   return (
     <>
       {subjects
-        .slice(0, SUBJECTS_SHOWN)
+        .slice(0, shown)
         .flatMap((subject, place) => [
           place > 0 && ', ',
           <SubjectLink key={subject} subject={subject} />,
@@ -213,7 +213,7 @@ const COLUMNS: readonly Column<Entry>[] = [
     kind: 'bare',
   },
   { title: 'Command', cell: ({ type }) => <code>{escapeInvisible(type)}</code>, kind: 'bare' },
-  { title: 'Subjects', cell: subjectsIn, kind: 'wide' },
+  { title: 'Subjects', cell: (entry) => subjectsIn(entry, SUBJECTS_SHOWN), kind: 'wide' },
   { title: 'Actor', cell: actorOf },
   {
     title: 'Outcome',
@@ -249,8 +249,10 @@ function OneEntry({ index }: { readonly index: string }): JSX.Element {
               <Fact name="Command">{entry.type}</Fact>
               <Fact name="Time">{formatDateTime(entry.at)}</Fact>
               <Fact name="Actor">{actorOf(entry)}</Fact>
-              <Fact name="Subjects">{subjectsIn(entry)}</Fact>
               <Fact name="Outcome">{entry.refusal?.detail ?? entry.outcome}</Fact>
+            </dl>
+            <dl class="facts">
+              <Fact name="Subjects">{subjectsIn(entry, Infinity)}</Fact>
             </dl>
             <Json value={entry} />
           </>

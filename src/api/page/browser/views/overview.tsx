@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import type { Overview as OverviewAnswer } from '../../../responses/overview.ts';
 import { ActivityCharts } from '../activity.tsx';
+import { withQuery } from '../api.ts';
 import {
   Action,
   Card,
@@ -13,14 +14,16 @@ import {
   Table,
   WorkLink,
 } from '../components.tsx';
+import { findFirst } from '../find-first.ts';
 import { formatDuration } from '../format.ts';
-import { type PollResult, usePolling } from '../hooks.ts';
+import { type Getter, type PollResult, usePolling, useReads } from '../hooks.ts';
 import type { List, Queue, Stats, Work } from '../responses.ts';
 import { linkTo, type Route } from '../route.ts';
+import { LIMIT_MAX } from '../rows.ts';
 import { runSample } from '../sample.ts';
 import { useHasRole } from '../session.tsx';
 import { AlertView } from './alert.tsx';
-import { Alerts } from './alerts.tsx';
+import { Alerts, LessUrgentAlerts, skippedAlerts } from './alerts.tsx';
 import { ClusterCard } from './cluster.tsx';
 import { GpuCard } from './gpus.tsx';
 import { LiveEntries } from './log.tsx';
@@ -28,9 +31,20 @@ import './overview.css';
 import { countOf, QUEUE_COLUMNS, STATUS_GROUPS } from './queues.tsx';
 
 export function Overview({ route }: { readonly route: Route }): JSX.Element {
-  const answer = usePolling<OverviewAnswer>('/v1/overview');
+  const skip = skippedAlerts() || undefined;
+  const answer = usePolling<OverviewAnswer>(withQuery('/v1/overview', { skip }));
   const alert = route.query.get('alert');
-  return alert === null ? <Summary answer={answer} /> : <AlertView id={alert} overview={answer} />;
+  if (alert !== null) return <AlertView id={alert} overview={answer} />;
+  return skip === undefined ? <Summary answer={answer} /> : <LessUrgent answer={answer} />;
+}
+
+function LessUrgent({ answer }: { readonly answer: PollResult<OverviewAnswer> }): JSX.Element {
+  return (
+    <>
+      <Heading title="Less urgent problems" parent={['', 'Overview']} />
+      <PollView of={answer}>{(overview) => <LessUrgentAlerts overview={overview} />}</PollView>
+    </>
+  );
 }
 
 function Summary({ answer }: { readonly answer: PollResult<OverviewAnswer> }): JSX.Element {
@@ -107,9 +121,12 @@ function WorkSummary({ stats }: { readonly stats: Stats | undefined }): JSX.Elem
 }
 
 const SHOWN = 5;
-/** The API's maximum page size. The API does not sort by lease expiry, so the view fetches a full page and sorts it. */
-const HELD_MAX = 1000;
 const LEASES_REFRESH_MS = 10_000;
+
+/** However many items are held, reading them takes at most a tenth of the time. */
+function pauseForLeases(took: number): number {
+  return Math.max(LEASES_REFRESH_MS, 9 * took);
+}
 
 const LEASE_COLUMNS: readonly Column<Work>[] = [
   { title: 'Item', cell: ({ work_id: id }) => <WorkLink id={id} /> },
@@ -122,20 +139,35 @@ function secondsLeftOf({ expires_in: left }: Work): number {
   return left ?? 0;
 }
 
+/** The API does not sort by the end of a lease, so this reads all held items. */
+function readSoonest(get: Getter): Promise<readonly Work[]> {
+  return findFirst<Work>(
+    (cursor) => get(withQuery('/v1/work', { status: 'held', limit: LIMIT_MAX, cursor })),
+    {
+      search: '',
+      compare: (one, other) => secondsLeftOf(one) - secondsLeftOf(other),
+      count: SHOWN,
+      onProgress: () => undefined,
+    },
+  );
+}
+
 /** Lists the leases that expire next. Unless such a lease is extended, its item goes to another worker. */
 function ExpiringLeases(): JSX.Element {
-  const path = `/v1/work?status=claimed,running&limit=${HELD_MAX}`;
-  const held = usePolling<List<Work>>(path, LEASES_REFRESH_MS).data?.items ?? [];
-  const soonest = held.toSorted((one, other) => secondsLeftOf(one) - secondsLeftOf(other));
+  const answer = useReads('leases', readSoonest, pauseForLeases);
   return (
     <Card title="Leases about to end">
-      <Table
-        label="Leases about to end"
-        columns={LEASE_COLUMNS}
-        rows={soonest.slice(0, SHOWN)}
-        keyOf={({ work_id: id }) => id}
-        empty="Nobody holds an item."
-      />
+      <PollView of={answer}>
+        {(soonest) => (
+          <Table
+            label="Leases about to end"
+            columns={LEASE_COLUMNS}
+            rows={soonest}
+            keyOf={({ work_id: id }) => id}
+            empty="Nobody holds an item."
+          />
+        )}
+      </PollView>
     </Card>
   );
 }

@@ -14,8 +14,12 @@ import {
 } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
 import { useHasRole } from '../session.tsx';
-import { HistoryPage } from '../story.tsx';
+import { COMPLETED_RUNS } from '../story-reads.ts';
+import { HistoryPage, type HistoryPart } from '../story.tsx';
 import { formatCount, formatDateTime } from '../format.ts';
+
+/** The runs come from the log, because their items are removed some time after they end. */
+const RUNS: HistoryPart = { name: 'runs', title: 'Completed runs', select: COMPLETED_RUNS };
 
 const COLUMNS: readonly Column<Training>[] = [
   {
@@ -40,10 +44,7 @@ const COLUMNS: readonly Column<Training>[] = [
     title: 'Runs',
     sortBy: (row) => row.completed_runs,
     cell: ({ config, completed_runs }) => (
-      <Count
-        of={completed_runs}
-        href={linkTo('work', '', { prefix: `training:${config}:`, status: 'completed' })}
-      />
+      <Count of={completed_runs} href={linkTo('training', config, { only: RUNS.name })} />
     ),
     isNumber: true,
   },
@@ -73,7 +74,9 @@ const RESUME: Column<Training> = {
 export function TrainingView({ route }: { readonly route: Route }): JSX.Element {
   const columns = useHasRole('operator') ? [...COLUMNS, RESUME] : COLUMNS;
   if (route.id !== '')
-    return <HistoryPage kind="training" id={route.id} parent={['training', 'Training']} />;
+    return (
+      <HistoryPage kind="training" id={route.id} parent={['training', 'Training']} part={RUNS} />
+    );
   return (
     <>
       <Heading title="Training" />
