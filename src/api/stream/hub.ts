@@ -119,6 +119,12 @@ export class Hub {
     return this.#audiences.get(typesOf(filter))?.skip(after, this.#last) ?? after;
   }
 
+  /** Takes note of an entry that a subscriber has read from the log, so that others with its types need not read it. */
+  noteRead({ index, type }: Item, filter: Filter): void {
+    const audience = this.#audiences.get(typesOf(filter));
+    if (audience !== undefined && !concerns(type, audience)) audience.recordMismatch(index);
+  }
+
   /** Reports whether the ring holds all applied entries after this index. */
   covers(after: number): boolean {
     return after >= this.#first - 1;
@@ -182,10 +188,8 @@ export class Hub {
   }
 
   #announce({ index, type }: RecentEntry): void {
-    // A new history ends every subscription, whatever its filter.
-    const isForAll = type === BEGIN_HISTORY;
     for (const audience of this.#audiences.values())
-      if (isForAll || audience.wants(type)) {
+      if (concerns(type, audience)) {
         audience.recordMatch(index);
         this.#notify(audience);
       }
@@ -255,6 +259,11 @@ export class Hub {
       wake();
     }
   }
+}
+
+/** A new history ends every subscription, whatever its filter. */
+function concerns(type: string, audience: Audience): boolean {
+  return type === BEGIN_HISTORY || audience.wants(type);
 }
 
 function typesOf({ text, types = text }: Filter): string {

@@ -258,9 +258,13 @@ export class Subscription {
 
   /** Sends one frame and returns the number of entries that it covers, which is at least one. */
   #sendFirst(entries: readonly RecordedEntry[]): number {
-    const { filter, group } = this.#options;
+    const { filter, group, hub } = this.#options;
     const gathering = new BatchBuilder(filter);
-    const left = entries.findIndex((recorded) => !gathering.tryAdd(itemOf(recorded, group.id.id)));
+    const left = entries.findIndex((recorded) => {
+      const item = itemOf(recorded, group.id.id);
+      hub.noteRead(item, filter);
+      return !gathering.tryAdd(item);
+    });
     this.#send(gathering.batch());
     return left === -1 ? entries.length : left;
   }

@@ -1,5 +1,5 @@
 /** The work that a node does for its subscribers must not grow with the product of subscribers and entries. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Audience } from '../../../src/api/stream/audience.ts';
 import { Hub, WAKES_MAX } from '../../../src/api/stream/hub.ts';
 import { machineFilter } from '../../../src/api/stream/machine-filter.ts';
@@ -55,6 +55,28 @@ test('a subscriber stays live while entries of other types pass through the hub 
     { kind: 'entries', prev: 1 },
     { kind: 'progress', covered },
   ]);
+});
+
+test('subscribers that resume together read the entries of other types once, and miss no match', async () => {
+  const { server, group, propose } = await setUp();
+  const url = await server.listen({ port: 0, host: '127.0.0.1' });
+  const resume = async (after: number, type = 'cancel_work'): Promise<readonly number[]> => {
+    const listening = await Listening.connect(url, `after=${after}&type=${type}`);
+    await listening.hears('caught_up');
+    expect(listening.broken).toBe(0);
+    return listening.indices;
+  };
+  for (const work_id of ['a', 'b']) await propose('add_work', { work_id });
+  await propose('cancel_work', { work_id: 'a' });
+  const cancelled = group.machine.position.index;
+  for (const work_id of ['c', 'd']) await propose('add_work', { work_id });
+  expect(await resume(0)).toEqual([cancelled]);
+  const read = vi.spyOn(group.history, 'read');
+  expect([await resume(cancelled), await resume(cancelled + 1)]).toEqual([[], []]);
+  expect(read).not.toHaveBeenCalled();
+  expect(await resume(1)).toEqual([cancelled]);
+  expect(read.mock.calls.map(([from]) => from)).toEqual([cancelled]);
+  expect(await resume(cancelled, 'add_work')).toEqual([cancelled + 1, cancelled + 2]);
 });
 
 test('a cursor skips to just before the next match, and not at all where matches are forgotten', () => {
