@@ -36,6 +36,9 @@ export class DeadlineError extends Error {
   override readonly name = 'DeadlineError';
 }
 
+/** The deadline of a request has expired, but its node has accepted a websocket since the request was sent. */
+export class OvertakenError extends DeadlineError {}
+
 interface Limits {
   readonly clock: Clock;
   readonly within: Milliseconds;

@@ -29,7 +29,7 @@ import {
   type TransportOptions,
 } from './transport.ts';
 import { RetryingCall } from './retrying-call.ts';
-import { pause, DeadlineError } from './deadlines.ts';
+import { pause, DeadlineError, OvertakenError } from './deadlines.ts';
 
 export type { Reply };
 
@@ -204,7 +204,8 @@ export class Requests {
 
   #failed(url: string, error: unknown): QuorateError {
     const found = toQuorateError(url, error);
-    if (isTransient(found)) this.#options.addresses.failOver(url);
+    if (isTransient(found) && !(error instanceof OvertakenError))
+      this.#options.addresses.failOver(url);
     return found;
   }
 

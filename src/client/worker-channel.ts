@@ -3,10 +3,14 @@
  *
  * The subscription dials and redials. When a request fails over to the next node, the websocket moves with it. While no
  * node accepts a websocket, requests use HTTP.
+ *
+ * Requests also use HTTP while a dial is slow, as it is when a whole fleet reconnects. If such a request times out after
+ * the websocket has opened, the worker stays with its node. Moving on would add to the load that made the request late.
  */
 import type { Milliseconds } from '../base/time.ts';
 import type { Addresses } from './addresses.ts';
 import { type Fallback, OLDER_NODE_MS, sendOver } from './channel.ts';
+import { DeadlineError, OvertakenError } from './deadlines.ts';
 import type { Environment, Socket } from './environment.ts';
 import { NodeConnection } from './node-connection.ts';
 import type { WorkEvent } from './reporting.ts';
@@ -44,7 +48,13 @@ export class WorkerChannel {
     this.#options = options;
     const overHttp = jsonOverHttp(options);
     const http: Transport<unknown> = async (attempt) => {
-      const json = await overHttp(attempt);
+      const before = this.#openLineTo(attempt.url);
+      const json = await overHttp(attempt).catch((error: unknown) => {
+        const isOvertaken = (this.#openLineTo(attempt.url) ?? before) !== before;
+        throw isOvertaken && error instanceof DeadlineError
+          ? new OvertakenError(error.message)
+          : error;
+      });
       this.#answeredOverHttp(attempt.url);
       return json;
     };
@@ -108,6 +118,10 @@ export class WorkerChannel {
 
   get #hasNoWebsocket(): boolean {
     return this.#failures >= this.#options.addresses.count;
+  }
+
+  #openLineTo(url: string): NodeConnection | undefined {
+    return this.#line?.url === url && this.#line.wasOpen ? this.#line : undefined;
   }
 
   #lineTo(url: string): NodeConnection {
