@@ -48,6 +48,12 @@ import { createActivityRecorder, createLogFeed } from './services/log-feed.ts';
 import { VERSION } from '../base/version.ts';
 import { WebhookService } from './services/webhooks.ts';
 
+/**
+ * The connections that may wait to be accepted, as when a whole fleet reconnects. The kernel drops further ones, and
+ * their clients retry only after seconds. Node's default is 511, and Linux allows at most `net.core.somaxconn`.
+ */
+const LISTEN_BACKLOG = 10_000;
+
 /** The reason why a node stopped. */
 export type NodeEnd =
   { readonly kind: 'clean' } | { readonly kind: 'fault'; readonly fault: Error };
@@ -201,7 +207,7 @@ export class Node {
   async #listen(): Promise<void> {
     const { host, port, dataDir } = this.#parts.config;
     try {
-      this.#url = await this.#server.listen({ host, port });
+      this.#url = await this.#server.listen({ host, port, backlog: LISTEN_BACKLOG });
       await writeNodeFile(dataDir, { pid: process.pid, url: this.#url });
     } catch (fault) {
       // The group's loops and duties are already running, so a failed start must stop them.
