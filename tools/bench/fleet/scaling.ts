@@ -13,7 +13,7 @@ import { ITEM_SECONDS } from './workforce.ts';
 const BUSY_MINUTES = 1 / 3;
 const IDLE_SECONDS = 10;
 /** Virtual time has no noise, so short phases suffice. Each spans whole rounds of the stream's heartbeat. */
-const SIMULATED_SECONDS = { idleSeconds: 5, busySeconds: 10 };
+const SIMULATED_SECONDS = { idleSeconds: 5, busySeconds: 5 };
 
 type Findings = Pick<Report, 'figures' | 'notes' | 'failures'>;
 
