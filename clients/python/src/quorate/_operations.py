@@ -3783,6 +3783,7 @@ def get_story(
     since: Optional[Time] = None,
     until: Optional[Time] = None,
     limit: Optional[int] = None,
+    repeats: Optional[Literal["fold", "list"]] = None,
     cursor: Optional[str] = None,
     timeout: Optional[float] = None,
 ) -> Request[Story]:
@@ -3799,6 +3800,7 @@ def get_story(
         since: Only steps at or after this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
         until: Only steps at or before this time.
         limit: The number of steps. The steps of one entry are never split.
+        repeats: `fold`: like entries, such as renewals, are one step. `list`: each is a step. Default: "fold".
         cursor: The `cursor` of the page before.
         timeout: Seconds for all attempts together.
     """
@@ -3806,7 +3808,7 @@ def get_story(
         "read",
         "GET",
         f"/v1/why/{segment(kind)}/{segment(id)}",
-        query={"consistency": consistency, "min_index": min_index, "group": group, "since": since, "until": until, "limit": limit, "cursor": cursor},
+        query={"consistency": consistency, "min_index": min_index, "group": group, "since": since, "until": until, "limit": limit, "repeats": repeats, "cursor": cursor},
         timeout=timeout,
     )
 
@@ -4104,6 +4106,7 @@ def get_overview(
     *,
     consistency: Optional[Literal["linearizable", "local"]] = None,
     min_index: Optional[int] = None,
+    skip: Optional[int] = None,
     at: Optional[int] = None,
     at_time: Optional[Time] = None,
     timeout: Optional[float] = None,
@@ -4115,6 +4118,7 @@ def get_overview(
     Args:
         consistency: `linearizable`: includes every write answered before. `local`: what this node knows.
         min_index: Wait until the node has applied this entry, so that you read your own writes.
+        skip: Leave out this many of the most urgent alerts, to read those that `alerts_not_shown` counts.
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
         timeout: Seconds for all attempts together.
@@ -4123,7 +4127,7 @@ def get_overview(
         "read",
         "GET",
         "/v1/overview",
-        query={"consistency": consistency, "min_index": min_index, "at": at, "at_time": at_time},
+        query={"consistency": consistency, "min_index": min_index, "skip": skip, "at": at, "at_time": at_time},
         timeout=timeout,
     )
 
