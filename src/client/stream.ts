@@ -43,6 +43,8 @@ export async function* readMessages(
   { dial, clock }: Pick<Environment, 'dial' | 'clock'>,
   { url, path, headers, signal }: StreamAddress,
 ): AsyncGenerator<Message> {
+  // `on` throws for a signal that is aborted, which would leave the socket open and its errors unhandled.
+  signal.throwIfAborted();
   const address = `${url.replace(/^http/, 'ws')}${path}`;
   const socket = dial(address, { headers, handshakeTimeout: HANDSHAKE_MS });
   const stopWatching = closeWhenSilent(socket, clock);
