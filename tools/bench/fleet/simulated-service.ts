@@ -26,6 +26,8 @@ const DISK = { kind: 'sound', latency: { least: 1, most: 3 } } as const;
 /** The defaults of a node. */
 const TIMING = timingOf({ tickMs: 10, heartbeatMs: 80, electionMs: 250 });
 const CONSENSUS = { mode: 'raft', leaseMs: 30_000, fallbackAfterMs: 10_000 } as const;
+/** The memory limit of a node. Its budgets bound the waiting claims, and the subscribers that read the log at once. */
+const MEMORY_BYTES = 2 ** 30;
 /** The time that the process of a node takes to load. */
 const LOAD_MS = 1_000;
 const LOOK_MS = 10;
@@ -147,7 +149,7 @@ export class SimulatedService implements Service {
       bounds: BOUNDS,
       consensus: () => CONSENSUS,
       retention: { kind: 'all' },
-      seams: { started: (node) => void this.#serve(node) },
+      seams: { memoryLimit: MEMORY_BYTES, started: (node) => void this.#serve(node) },
       watcher: { ...unheard, complained: ignore, failed },
     });
   }

@@ -10,6 +10,7 @@ import type { Retention } from '../../../../src/log/snapshots/retention.ts';
 import type { Projection } from '../../../../src/projections/machine/projection.ts';
 import { GROUP_PROJECTIONS } from '../../../../src/projections/registry.ts';
 import { Group } from '../../../../src/protocols/group/group.ts';
+import { NodeMemory } from '../../../../src/protocols/group/node-memory.ts';
 import type { EngineSink, MemberEngine, StartEngine } from '../../../../src/protocols/engine.ts';
 import { EtcdEngine } from '../../../../src/protocols/etcd/etcd-engine.ts';
 import { EtcdRuntime } from '../../../../src/protocols/etcd/runtime.ts';
@@ -55,6 +56,8 @@ export interface Seams {
     node: SimulatedNode,
     projections: readonly Projection[],
   ) => readonly Projection[];
+  /** The memory limit of each group, in bytes. Default: none. */
+  readonly memoryLimit?: number;
   /** What an engine is told of its bounds. */
   readonly bounds?: (bounds: Bounds) => Bounds;
   /** What a node does when it is asked to stop. */
@@ -360,6 +363,7 @@ export class SimulatedNode {
         const sink = this.#watched(start.sink as Group);
         return startEngine({ ...start, sink: seams.sink?.(this, sink) ?? sink });
       },
+      memory: new NodeMemory(seams.memoryLimit),
       snapshotInterval: 3_000,
       retention,
       historyBytes: 0,
