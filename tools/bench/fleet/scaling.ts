@@ -1,19 +1,20 @@
 /** What a fleet of workers costs three nodes, and how it recovers. docs/scaling.md has the figures. */
-import { realClock } from '../../../src/base/real-clock.ts';
+import { execFileSync } from 'node:child_process';
 import type { Benchmark, Settings } from '../harness/benchmark.ts';
+import { compiled } from '../harness/compiled.ts';
 import { quiet } from '../harness/quiet.ts';
 import type { Figure, Report } from '../harness/report.ts';
 import { series } from '../harness/series.ts';
-import { type Cluster, cpuOf, rssOf, running, settled, withCluster } from '../systems/cluster.ts';
-import { quorateOnFixedPorts } from '../systems/quorate.ts';
-import { SimulatedService } from './simulated-service.ts';
-import { type Phase, type Service, type Trial, WorkerTrial } from './worker-trial.ts';
+import type { TrialOrder } from './scaling-run.ts';
+import type { Phase, Trial } from './worker-trial.ts';
 import { ITEM_SECONDS } from './workforce.ts';
 
 const BUSY_MINUTES = 1 / 3;
 const IDLE_SECONDS = 10;
 /** Virtual time has no noise, so short phases suffice. Each spans whole rounds of the stream's heartbeat. */
 const SIMULATED_SECONDS = { idleSeconds: 5, busySeconds: 5 };
+/** Ten thousand workers and three nodes do not fit into the default heap. */
+const HEAP = '--max-old-space-size=8192';
 
 type Findings = Pick<Report, 'figures' | 'notes' | 'failures'>;
 
@@ -21,25 +22,15 @@ function figure(label: string, unit: string, value: number): Figure {
   return { label, unit, series: series([value]), best: 'low' };
 }
 
-async function serviceOf(cluster: Cluster): Promise<Service> {
-  const leader = await settled(cluster);
-  const members = [leader, ...cluster.members.filter((member) => member !== leader)];
-  return {
-    urls: members.map(({ url }) => url),
-    // A listener for each worker would make Node.js warn of a leak.
-    environment: { clock: realClock, onTerminate: () => () => undefined },
-    usage: async () => {
-      const [cpuSeconds, memoryMib] = await Promise.all([cpuOf(cluster), rssOf(cluster)]);
-      const { index = Number.NaN, term = Number.NaN } = { ...(await leader.standing()) };
-      return { cpuSeconds, memoryMib, index, term };
-    },
-    killFirst: () => leader.kill(),
-    killAll: () => Promise.all(running(cluster).map((member) => member.kill())),
-    restart: async () => {
-      await Promise.all(members.filter(({ isRunning }) => !isRunning).map((one) => one.start()));
-      await settled(cluster);
-    },
-  };
+function runTrial(order: TrialOrder): Trial {
+  const { profile } = order.settings;
+  const profiling = profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profile];
+  const words = [...profiling, HEAP, compiled('fleet/scaling-run'), JSON.stringify(order)];
+  const text = execFileSync(process.execPath, words, {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  return JSON.parse(text) as Trial;
 }
 
 function costs({ empty, idle, busy }: Trial, workers: number): readonly Figure[] {
@@ -78,10 +69,8 @@ function behaviour(trial: Trial): readonly Figure[] {
 async function measure(workers: number, settings: Settings): Promise<Findings> {
   await quiet(settings.force);
   const busySeconds = Math.round(settings.minutes * 60);
-  const plan = { workers, idleSeconds: IDLE_SECONDS, busySeconds, say: settings.say };
-  const trial = await withCluster(quorateOnFixedPorts, settings, async (cluster) =>
-    new WorkerTrial(await serviceOf(cluster), plan).run(),
-  );
+  const plan = { workers, idleSeconds: IDLE_SECONDS, busySeconds };
+  const trial = runTrial({ nodes: 'real', plan, settings });
   return {
     figures: [...costs(trial, workers), ...behaviour(trial)],
     failures: trial.failures,
@@ -89,10 +78,8 @@ async function measure(workers: number, settings: Settings): Promise<Findings> {
   };
 }
 
-async function simulate(workers: number, { say }: Settings): Promise<Findings> {
-  const trial = await SimulatedService.run((service) =>
-    new WorkerTrial(service, { workers, ...SIMULATED_SECONDS, say }).run(),
-  );
+function simulate(workers: number, settings: Settings): Findings {
+  const trial = runTrial({ nodes: 'simulated', plan: { workers, ...SIMULATED_SECONDS }, settings });
   const cpu = (trial.busy.cpuMsPerSecond - trial.empty.cpuMsPerSecond) / workers;
   return {
     figures: [
@@ -106,7 +93,7 @@ async function simulate(workers: number, { say }: Settings): Promise<Findings> {
 
 function benchmark(
   head: Omit<Benchmark, 'run'>,
-  find: (settings: Settings) => Promise<Findings>,
+  find: (settings: Settings) => Findings | Promise<Findings>,
 ): Benchmark {
   return {
     ...head,

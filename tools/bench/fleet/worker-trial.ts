@@ -13,6 +13,7 @@ import type { Environment } from '../../../src/client/environment.ts';
 import { Workforce } from './workforce.ts';
 
 const LOOK_MS = 20;
+const PROGRESS_MS = 1_000;
 const WAIT_MS_MAX = 120_000;
 /** The time for the work of a phase change to end. */
 const SETTLE_MS = 2_000;
@@ -147,7 +148,15 @@ export class WorkerTrial {
 
   async #untilConnected(cause: () => unknown): Promise<number> {
     const [began, workforce] = [this.#now, this.#workforce];
-    const isAll = (): boolean => workforce.connectedSince(began) === workforce.size;
+    let told = began;
+    const isAll = (): boolean => {
+      const connected = workforce.connectedSince(began);
+      if (this.#now - told >= PROGRESS_MS) {
+        told = this.#now;
+        this.#plan.say(`  ${connected} of ${workforce.size} workers are connected`);
+      }
+      return connected === workforce.size;
+    };
     const [, at] = await Promise.all([cause(), this.#until('all workers are connected', isAll)]);
     return at - began;
   }

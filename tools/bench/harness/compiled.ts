@@ -3,6 +3,7 @@
  * run as a release does, without the names that a development loader attaches to every function.
  */
 import { execFileSync } from 'node:child_process';
+import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const ROOT = join(import.meta.dirname, '../../..');
@@ -11,16 +12,16 @@ const COMPILER = join(ROOT, 'node_modules/typescript/bin/tsc');
 
 let isCompiled = false;
 
+function compile(): void {
+  const words = [COMPILER, '-p', join(ROOT, 'tools/tsconfig.json'), '--noCheck'];
+  execFileSync(process.execPath, words, { stdio: 'inherit' });
+  // The source reads its version from there.
+  copyFileSync(join(ROOT, 'package.json'), join(OUTPUT, 'package.json'));
+}
+
 /** @param program like `log/replay-run` @returns the file to run */
 export function compiled(program: string): string {
-  if (!isCompiled)
-    execFileSync(
-      process.execPath,
-      [COMPILER, '-p', join(ROOT, 'tools/tsconfig.json'), '--noCheck'],
-      {
-        stdio: 'inherit',
-      },
-    );
+  if (!isCompiled) compile();
   isCompiled = true;
   return join(OUTPUT, 'tools/bench', `${program}.js`);
 }
