@@ -75,6 +75,8 @@ export class SimulatedSockets implements Pick<Environment, 'dial' | 'fetch'> {
 
   listen(port: number, server: Server): void {
     this.#ports.set(port, { server, accepted: new Set() });
+    // These timeouts run in real time, in which the handshakes of one virtual millisecond may take a minute.
+    server.headersTimeout = server.requestTimeout = 0;
     server.emit('listening');
   }
 
