@@ -6,11 +6,11 @@ import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import { isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { WebSocket } from 'ws';
 import { RELAY_ROUTE, relayLink } from '../../api/server/relay.ts';
-import { SWIM_PORT } from '../../config/membership.ts';
+import { SWIM_PORT } from '../../config/gossip-port.ts';
 import { STREAM_BYTES_MAX } from '../../protocols/swim/core/codec.ts';
 import { ADDRESSES_MAX, MEMBER_ID_MAX } from '../../protocols/swim/core/messages.ts';
 import { Gossip, type GossipOptions } from '../../protocols/swim/gossip.ts';
@@ -107,7 +107,7 @@ function parseHostAndPort(text: string): HostAndPort {
 function listenHost(places: readonly HostAndPort[]): string {
   const hosts = places.map(({ host }) => host);
   if (hosts.every(isLoopback)) return String(hosts[0]);
-  return hosts.some((host) => isIPv6(host)) ? '::' : '0.0.0.0';
+  return hosts.some((host) => isIP(host) === 6) ? '::' : '0.0.0.0';
 }
 
 function openSockets(host: string, port: number | undefined): Promise<GossipSockets> {
@@ -138,7 +138,7 @@ export async function findSourceAddresses(
 }
 
 async function findSourceAddress({ host }: HostAndPort): Promise<readonly string[]> {
-  const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
+  const socket = createSocket(isIP(host) === 6 ? 'udp6' : 'udp4');
   try {
     socket.connect(SWIM_PORT, host);
     await once(socket, 'connect');

@@ -3,12 +3,40 @@
  * response. Cluster nodes request a seed from each other.
  */
 import { z } from 'zod';
+import { IDENTIFIER } from '../../projections/machine/identifier.ts';
 import type { NodeRpc } from '../transport/router.ts';
-import { CLAIM } from './core/codec.ts';
-import type { MemberClaim } from './core/messages.ts';
+import { ADDRESS_PATTERN } from './core/codec.ts';
+import {
+  ADDRESSES_MAX,
+  MEMBER_ID_MAX,
+  MEMBER_STATES,
+  type MemberClaim,
+  OBSERVERS_MAX,
+} from './core/messages.ts';
 
 /** The request has no fields. The response is the node's own claim as JSON, or `null`. */
 const SEED_TOPIC = 'gossip-seed';
+
+const NUMBER = z.int().min(0).max(MEMBER_ID_MAX);
+
+export const CLAIM = z.object({
+  id: NUMBER.min(1).describe('The process, by a number that it has drawn.'),
+  node_id: IDENTIFIER,
+  incarnation: NUMBER.describe('Rises when the process refutes a suspicion.'),
+  state: z.enum(MEMBER_STATES).describe('Its state in gossip.'),
+  addresses: z
+    .array(z.string().regex(ADDRESS_PATTERN))
+    .max(ADDRESSES_MAX)
+    .readonly()
+    .describe('Its addresses for gossip, best first.'),
+  via: NUMBER.describe('The process that relays packets to it; 0: none.'),
+  observers: z
+    .array(IDENTIFIER)
+    .max(OBSERVERS_MAX)
+    .readonly()
+    .describe('The nodes that did not reach it.'),
+  refused: z.boolean().describe('Its port was found closed.'),
+});
 
 export const INVITATION = z.object({
   keys: z

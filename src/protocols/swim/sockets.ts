@@ -11,7 +11,6 @@ import {
   createServer,
   isIP,
   isIPv4,
-  isIPv6,
   type Server,
   type Socket,
 } from 'node:net';
@@ -62,7 +61,7 @@ export class GossipSockets implements GossipNetwork {
     const server = createServer().listen(port, host);
     await once(server, 'listening');
     const bound = server.address() as AddressInfo;
-    const udp = createSocket(isIPv6(bound.address) ? 'udp6' : 'udp4');
+    const udp = createSocket(bound.family === 'IPv6' ? 'udp6' : 'udp4');
     try {
       await once(udp.bind(bound.port, bound.address), 'listening');
       return new GossipSockets(udp, server, clock);

@@ -1,5 +1,6 @@
 /** The parsers of gossip: messages, seals, and packets in a stream. */
 import * as fc from 'fast-check';
+import { pack } from 'msgpackr';
 import { expect, test } from 'vitest';
 import {
   bytesOf,
@@ -13,6 +14,7 @@ import {
   MEMBER_STATES,
   type Message,
 } from '../../../src/protocols/swim/core/messages.ts';
+import { CLAIM } from '../../../src/protocols/swim/invitation.ts';
 import { ReplayWindow, PacketCipher } from '../../../src/protocols/swim/packet-cipher.ts';
 import { framePackets, PacketReader } from '../../../src/protocols/swim/sockets.ts';
 import { KEY } from '../../support/protocols/simulated-fleet.ts';
@@ -84,6 +86,33 @@ test('a message that is cut is refused; one that is changed is refused or valid'
     }),
     SEEDED,
   );
+});
+
+test('a claim in a packet is accepted exactly when the schema of the API accepts it', () => {
+  const valid: unknown[] = [7, 'gpu-7', 0, 0, ['10.0.0.7:7947'], 0, [], false];
+  const numbers = [-1, 0, 0.5, 3, 4, MEMBER_ID_MAX, MEMBER_ID_MAX + 1];
+  const texts = ['', '1', 'a b', 'gpu', 'f'.repeat(54), 'f'.repeat(128), 'f'.repeat(129)];
+  const lists = [...texts.map((text) => [text]), [1], ...[3, 4, 5].map((n) => Array(n).fill('1'))];
+  const names = Object.keys(CLAIM.shape);
+  for (const [place, name] of names.entries())
+    for (const value of [...numbers, ...texts, ...lists, null, true, {}]) {
+      const values = valid.with(place, value);
+      const state = typeof values[3] === 'number' ? MEMBER_STATES[values[3]] : undefined;
+      const fields = Object.fromEntries(names.map((each, at) => [each, values[at]]));
+      expect(decode(pack([4, [values]]))?.claims[0], `${name}: ${JSON.stringify(value)}`).toEqual(
+        CLAIM.safeParse({ ...fields, state }).data,
+      );
+    }
+});
+
+test('a message with an unknown kind or a wrong field is refused, and extra fields are ignored', () => {
+  for (const values of [[6, []], [-1, []], [4], [4, [7]], [5, []], [5, [], 1], [2, [], 1, -1], 4])
+    expect(decode(pack(values)), JSON.stringify(values)).toBeUndefined();
+  expect(decode(pack([5, [], true, 'later']))).toEqual({
+    kind: 'sync',
+    is_answer: true,
+    claims: [],
+  });
 });
 
 test('a packet that is cut, changed in one bit, or made up does not open', () => {

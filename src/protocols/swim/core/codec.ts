@@ -8,17 +8,20 @@
  *
  * Kinds and states are encoded as list indexes. Extra elements at the end of an array are ignored, so later releases
  * can append fields.
+ *
+ * Messages are checked without zod. When a fleet starts, every agent decodes hundreds of claims before V8 has optimized
+ * anything, and loading and running the schemas would be its largest cost after Node.js itself.
  */
 import { Packr } from 'msgpackr';
-import { z } from 'zod';
 import { unpack } from '../../../log/format/message-pack.ts';
-import { IDENTIFIER } from '../../../projections/machine/identifier.ts';
 import {
   ADDRESSES_MAX,
   type MemberClaim,
   MEMBER_ID_MAX,
   MEMBER_STATES,
+  type MemberState,
   type Message,
+  NO_MEMBER,
   OBSERVERS_MAX,
 } from './messages.ts';
 
@@ -28,60 +31,54 @@ export const STREAM_BYTES_MAX = 1_000_000;
 /** An upper bound on the bytes that the encryption header, the tag and a message without claims occupy in a packet. */
 export const OVERHEAD_BYTES = 80;
 
-const NUMBER = z.int().min(0).max(MEMBER_ID_MAX);
+export const ADDRESS_PATTERN = /^[\da-fA-F.:[\]]{1,53}$/;
+const NAME_PATTERN = /^[A-Za-z0-9._:-]{1,128}$/;
 
-export const CLAIM = z.object({
-  id: NUMBER.min(1).describe('The process, by a number that it has drawn.'),
-  node_id: IDENTIFIER,
-  incarnation: NUMBER.describe('Rises when the process refutes a suspicion.'),
-  state: z.enum(MEMBER_STATES).describe('Its state in gossip.'),
-  addresses: z
-    .array(z.string().regex(/^[\da-fA-F.:[\]]{1,53}$/))
-    .max(ADDRESSES_MAX)
-    .readonly()
-    .describe('Its addresses for gossip, best first.'),
-  via: NUMBER.describe('The process that relays packets to it; 0: none.'),
-  observers: z
-    .array(IDENTIFIER)
-    .max(OBSERVERS_MAX)
-    .readonly()
-    .describe('The nodes that did not reach it.'),
-  refused: z.boolean().describe('Its port was found closed.'),
-});
+type Check = (value: unknown) => boolean;
+
+const isNumber: Check = (value) =>
+  Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MEMBER_ID_MAX;
+const isBoolean: Check = (value) => typeof value === 'boolean';
+const isName = matches(NAME_PATTERN);
+
+/** The checks of the elements of a claim, in the order of the wire format. */
+const CLAIM_CHECKS: readonly Check[] = [
+  (id) => isNumber(id) && id !== NO_MEMBER,
+  isName,
+  isNumber,
+  (state) => isIndexOf(MEMBER_STATES, state),
+  isListOf(matches(ADDRESS_PATTERN), ADDRESSES_MAX),
+  isNumber,
+  isListOf(isName, OBSERVERS_MAX),
+  isBoolean,
+];
 
 /** The order of the kinds and of their fields is part of the wire format. */
-const BODIES = {
-  ping: z.object({ seq: NUMBER, path: NUMBER, retry: z.boolean() }),
-  ack: z.object({ seq: NUMBER, path: NUMBER, digest: NUMBER }),
-  ping_request: z.object({ seq: NUMBER, target: NUMBER }),
-  nack: z.object({ seq: NUMBER, refused: z.boolean() }),
-  gossip: z.object({}),
-  sync: z.object({ is_answer: z.boolean() }),
-} satisfies Record<Message['kind'], z.ZodObject>;
+const BODIES: Record<Message['kind'], Readonly<Record<string, Check>>> = {
+  ping: { seq: isNumber, path: isNumber, retry: isBoolean },
+  ack: { seq: isNumber, path: isNumber, digest: isNumber },
+  ping_request: { seq: isNumber, target: isNumber },
+  nack: { seq: isNumber, refused: isBoolean },
+  gossip: {},
+  sync: { is_answer: isBoolean },
+};
 const KINDS = Object.keys(BODIES) as readonly Message['kind'][];
-const ENVELOPE = z.tuple([z.int(), z.array(z.array(z.unknown()))], z.unknown());
+
+type WireClaim = ReturnType<typeof encodeClaim>;
+type WireMessage = readonly [kind: number, claims: readonly WireClaim[], ...fields: unknown[]];
 
 const packr = new Packr({ useRecords: false });
 
 export function encode(message: Message): Uint8Array {
-  const claims = message.claims.map((claim) =>
-    toFieldList(CLAIM, { ...claim, state: MEMBER_STATES.indexOf(claim.state) }),
-  );
-  return packr.pack([
-    KINDS.indexOf(message.kind),
-    claims,
-    ...toFieldList(BODIES[message.kind], message),
-  ]);
+  const fields = Object.keys(BODIES[message.kind]).map((name) => message[name as keyof Message]);
+  return packr.pack([KINDS.indexOf(message.kind), message.claims.map(encodeClaim), ...fields]);
 }
 
 /** Returns undefined if the bytes are not a valid message. */
 export function decode(bytes: Uint8Array): Message | undefined {
   try {
-    const [place, claims, ...fields] = ENVELOPE.parse(unpack(bytes));
-    const kind = KINDS[place];
-    if (kind === undefined) return undefined;
-    const body = BODIES[kind].parse(fromFieldList(BODIES[kind], fields));
-    return { kind, ...body, claims: claims.map(decodeClaim) } as Message;
+    const values = unpack(bytes);
+    return isMessage(values) ? decodeMessage(values) : undefined;
   } catch {
     return undefined;
   }
@@ -89,21 +86,53 @@ export function decode(bytes: Uint8Array): Message | undefined {
 
 /** Returns an upper bound on the encoded size of a claim. All strings in a claim are ASCII. */
 export function bytesOf({ node_id, addresses, observers }: MemberClaim): number {
-  return [node_id, ...addresses, ...observers].reduce((sum, text) => sum + text.length + 2, 32);
+  return observers.reduce(addText, addresses.reduce(addText, addText(32, node_id)));
 }
 
-function decodeClaim(values: readonly unknown[]): MemberClaim {
-  const fields = fromFieldList(CLAIM, values);
-  return CLAIM.parse({ ...fields, state: MEMBER_STATES[fields['state'] as number] });
+function addText(bytes: number, text: string): number {
+  return bytes + text.length + 2;
 }
 
-function toFieldList({ shape }: z.ZodObject, value: object): readonly unknown[] {
-  return Object.keys(shape).map((name) => value[name as keyof object]);
+function encodeClaim(claim: MemberClaim) {
+  const { id, node_id, incarnation, addresses, via, observers, refused } = claim;
+  const state = MEMBER_STATES.indexOf(claim.state);
+  return [id, node_id, incarnation, state, addresses, via, observers, refused] as const;
 }
 
-function fromFieldList(
-  { shape }: z.ZodObject,
-  values: readonly unknown[],
-): Record<string, unknown> {
-  return Object.fromEntries(Object.keys(shape).map((name, place) => [name, values[place]]));
+function decodeClaim(values: WireClaim): MemberClaim {
+  const [id, node_id, incarnation, place, addresses, via, observers, refused] = values;
+  const state = MEMBER_STATES[place] as MemberState;
+  return { id, node_id, incarnation, state, addresses, via, observers, refused };
+}
+
+function decodeMessage([place, claims, ...fields]: WireMessage): Message | undefined {
+  const kind = KINDS[place] as Message['kind'];
+  if (!passes(fields, Object.values(BODIES[kind]))) return undefined;
+  const body = Object.keys(BODIES[kind]).map((name, at) => [name, fields[at]] as const);
+  return { kind, ...Object.fromEntries(body), claims: claims.map(decodeClaim) } as Message;
+}
+
+const ENVELOPE_CHECKS: readonly Check[] = [
+  (kind) => isIndexOf(KINDS, kind),
+  isListOf((claim) => passes(claim, CLAIM_CHECKS), Number.POSITIVE_INFINITY),
+];
+
+function isMessage(values: unknown): values is WireMessage {
+  return passes(values, ENVELOPE_CHECKS);
+}
+
+function passes(values: unknown, checks: readonly Check[]): boolean {
+  return Array.isArray(values) && checks.every((check, place) => check(values[place]));
+}
+
+function isIndexOf(list: readonly unknown[], value: unknown): boolean {
+  return isNumber(value) && (value as number) < list.length;
+}
+
+function isListOf(check: Check, lengthMax: number): Check {
+  return (value) => Array.isArray(value) && value.length <= lengthMax && value.every(check);
+}
+
+function matches(pattern: RegExp): Check {
+  return (value) => typeof value === 'string' && pattern.test(value);
 }
