@@ -9,7 +9,8 @@ import type { TrialOrder } from './scaling-run.ts';
 import type { Phase, Trial } from './worker-trial.ts';
 import { ITEM_SECONDS } from './workforce.ts';
 
-const BUSY_MINUTES = 1 / 3;
+/** Several times the length of an item, so that the fleet is measured in its steady state. */
+const BUSY_MINUTES = 2;
 const IDLE_SECONDS = 10;
 /** Virtual time has no noise, so short phases suffice. Each spans whole rounds of the stream's heartbeat. */
 const SIMULATED_SECONDS = { idleSeconds: 5, busySeconds: 5 };
