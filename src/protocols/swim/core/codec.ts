@@ -10,7 +10,7 @@
  * can append fields.
  *
  * Messages are checked without zod. When a fleet starts, every agent decodes hundreds of claims before V8 has optimized
- * anything, and loading and running the schemas would be its largest cost after Node.js itself.
+ * anything, and loading and running the schemas would delay its join. A test compares the checks with `CLAIM`.
  */
 import { Packr } from 'msgpackr';
 import { unpack } from '../../../log/format/message-pack.ts';
